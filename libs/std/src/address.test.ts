@@ -2,6 +2,7 @@ import {
   hostPort,
   httpOrigin,
   isLoopback,
+  parseHostPort,
   parseHttpOrigin,
   reachableHost,
   withoutBrackets,
@@ -16,6 +17,13 @@ test.each([
   expect(hostPort(host, 80)).toBe(pair);
   expect(httpOrigin(host, 80)).toBe(origin);
   expect(parseHttpOrigin(origin)).toEqual({ host, port: 80 });
+  expect(parseHostPort(pair)).toEqual({ host, port: 80 });
+});
+
+test('what lacks a host or a port, or has more, is no pair of them', () => {
+  for (const text of ['', 'a', 'a:', ':80', '::1:80', 'a:80/b', 'a b:80', 'a:65536', '[]:80']) {
+    expect(parseHostPort(text)).toBeUndefined();
+  }
 });
 
 test('what has no host or no port is no origin', () => {

@@ -8,6 +8,16 @@ export function hostPort(host: string, port: number): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
+/** What `hostPort` has made. Undefined if `text` has another form. */
+export function parseHostPort(
+  text: string,
+): { readonly host: string; readonly port: number } | undefined {
+  const [, bracketed, plain, port] =
+    /^(?:\[([^\]\s]+)\]|([^:/\s[\]]+)):(\d{1,5})$/.exec(text) ?? [];
+  const host = bracketed ?? plain;
+  return host === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };
+}
+
 /** `http://[::1]:8080`, or with `https`. */
 export function httpOrigin(host: string, port: number, isSecure = false): string {
   return `${isSecure ? 'https' : 'http'}://${hostPort(host.replace('%', '%25'), port)}`;

@@ -4,6 +4,7 @@ import { DATA_BYTES } from './crc32c-module.ts';
 import { crc32c } from './crc32c.ts';
 import { type Chain, chain, logIndex, term } from './identity.ts';
 import { encodeUtf8 } from './utf8.ts';
+import { DATA_BYTES as XXH32_BYTES } from './xxh32-module.ts';
 import { xxh32 } from './xxh32.ts';
 
 describe('CRC-32C', () => {
@@ -51,12 +52,52 @@ describe('CRC-32C', () => {
   });
 });
 
+/** The specification, word for word. */
+function reference(bytes: Uint8Array, seed: number): number {
+  const [p1, p2, p3, p4, p5] = [2654435761n, 2246822519n, 3266489917n, 668265263n, 374761393n];
+  const u32 = (value: bigint): bigint => BigInt.asUintN(32, value);
+  const rotate = (value: bigint, by: bigint): bigint =>
+    u32((u32(value) << by) | (u32(value) >> (32n - by)));
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const start = BigInt(seed);
+  const lanes = [start + p1 + p2, start + p2, start, start - p1].map(u32);
+  let at = 0;
+  for (; at + 16 <= bytes.length; at += 16) {
+    for (const [n, lane] of lanes.entries()) {
+      const word = BigInt(view.getUint32(at + 4 * n, true));
+      lanes[n] = u32(rotate(lane + u32(word * p2), 13n) * p1);
+    }
+  }
+  const rotations = [1n, 7n, 12n, 18n];
+  const sum = lanes.reduce((all, lane, n) => all + rotate(lane, rotations[n]!), 0n);
+  let hash = u32((bytes.length >= 16 ? sum : start + p5) + BigInt(bytes.length));
+  for (; at + 4 <= bytes.length; at += 4) {
+    hash = u32(rotate(hash + BigInt(view.getUint32(at, true)) * p3, 17n) * p4);
+  }
+  for (; at < bytes.length; at++) hash = u32(rotate(hash + BigInt(bytes[at]!) * p5, 11n) * p1);
+  hash = u32((hash ^ (hash >> 15n)) * p2);
+  hash = u32((hash ^ (hash >> 13n)) * p3);
+  return Number(hash ^ (hash >> 16n));
+}
+
 describe('XXH32', () => {
   test('has the reference values', () => {
     expect(xxh32(new Uint8Array(0))).toBe(0x02cc_5d05);
     expect(xxh32(encodeUtf8('a'))).toBe(0x550d_7456);
     expect(xxh32(encodeUtf8('abc'))).toBe(0x32d1_53ff);
     expect(xxh32(encodeUtf8('Nobody inspects the spammish repetition'))).toBe(0xe229_3b2f);
+  });
+
+  test('is the same by the module and without it, for any length and seed', () => {
+    // Over the memory of the module, all of it is computed in JavaScript.
+    const all = Uint8Array.from({ length: XXH32_BYTES + 40 }, (_, i) => (i * i) >>> 3);
+    const lengths = [...Array(40).keys()].map((n) => 500 + n);
+    for (const length of [...lengths, 100_003, XXH32_BYTES - 1, XXH32_BYTES, XXH32_BYTES + 33]) {
+      const bytes = all.subarray(3, 3 + length);
+      for (const seed of [0, 0xffff_fffe]) {
+        expect([length, seed, xxh32(bytes, seed)]).toEqual([length, seed, reference(bytes, seed)]);
+      }
+    }
   });
 
   test('differs by seed', () => {

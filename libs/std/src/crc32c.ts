@@ -13,7 +13,7 @@ const table = Int32Array.from({ length: 256 }, (_, byte) => {
   for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
   return crc;
 });
-const { memory, update } = crc32cModule(table);
+const { memory, run } = crc32cModule(table);
 const data = new Uint8Array(memory.buffer, DATA_AT);
 
 /** CRC-32C of `bytes`, unsigned. Pass an earlier result as `seed` to continue over more bytes. */
@@ -29,7 +29,7 @@ export function crc32c(bytes: Uint8Array, seed = 0): number {
   for (let at = 0; at < length; at += DATA_BYTES) {
     const part = length <= DATA_BYTES ? bytes : bytes.subarray(at, at + DATA_BYTES);
     data.set(part);
-    crc = update(DATA_AT, DATA_AT + part.length, crc);
+    crc = run(DATA_AT, DATA_AT + part.length, crc);
   }
   return ~crc >>> 0;
 }

@@ -1,6 +1,6 @@
 /**
- * The platform globals that the pure libs use: the Encoding Standard, and what `crc32c-module.ts`
- * needs of WebAssembly. Every engine has them, and they are pure.
+ * The platform globals that the pure libs use: the Encoding Standard, and what `wasm.ts` needs
+ * of WebAssembly. Every engine has them, and they are pure.
  */
 declare class TextEncoder {
   encode(text: string): Uint8Array<ArrayBuffer>;

@@ -7,6 +7,7 @@ export {
   hostPort,
   httpOrigin,
   isLoopback,
+  parseHostPort,
   parseHttpOrigin,
   reachableHost,
   withoutBrackets,
@@ -45,8 +46,16 @@ export type {
 export { prefixEnd, sharesPrefix } from './key-prefix.ts';
 export { SeededRandom } from './random.ts';
 export type { Random } from './random.ts';
+export {
+  callByKvstore,
+  isCalledByKvstore,
+  isStarted,
+  programLine,
+  STARTED_VARIABLES,
+} from './program-line.ts';
 export { certificateOption, shellWord, tokenOption } from './shell-word.ts';
 export { decodeLine, decodeText } from './text.ts';
 export { tokensIn } from './token-text.ts';
+export { isUsername, USERNAME_FORM } from './username.ts';
 export { decodeUtf8, encodeUtf8 } from './utf8.ts';
 export { xxh32 } from './xxh32.ts';

@@ -1,11 +1,17 @@
 /**
  * XXH32 (xxHash specification 0.1.1): a fast 32-bit hash for chains and Bloom filters. Not a MAC.
  */
+import { DATA_BYTES, STRIPE_BYTES, xxh32Module } from './xxh32-module.ts';
+
 const P1 = 0x9e37_79b1;
 const P2 = 0x85eb_ca77;
 const P3 = 0xc2b2_ae3d;
 const P4 = 0x27d4_eb2f;
 const P5 = 0x1656_67b1;
+/** The module is slower for less, because the bytes are copied into its memory. */
+const MODULE_BYTES_MIN = 512;
+const { memory, run } = xxh32Module(P1, P2);
+const data = new Uint8Array(memory.buffer);
 // Why not `Math.imul` each time: in a `vm` context, the lookup of a global costs far more than the
 // multiplication.
 const { imul } = Math;
@@ -32,7 +38,11 @@ export function xxh32(bytes: Uint8Array, seed = 0): number {
   const length = bytes.length;
   let at = 0;
   let hash: number;
-  if (length >= 16) {
+  if (length >= MODULE_BYTES_MIN && length <= DATA_BYTES) {
+    data.set(bytes);
+    at = length - (length % STRIPE_BYTES);
+    hash = run(0, at, seed);
+  } else if (length >= STRIPE_BYTES) {
     let a = (seed + P1 + P2) | 0;
     let b = (seed + P2) | 0;
     let c = seed | 0;

@@ -1,0 +1,101 @@
+/**
+ * Puts together WebAssembly modules of one function that works through bytes in the module's memory.
+ * They need no compiler and no binary file. All numbers are i32.
+ *
+ * Core Specification 1.0, 5.4 (instructions) and 5.5 (modules).
+ */
+export type Code = readonly number[];
+
+const I32 = 0x7f;
+export const WASM_PAGE_BYTES = 64 * 1024;
+
+export const Op = {
+  block: 0x02,
+  loop: 0x03,
+  end: 0x0b,
+  br: 0x0c,
+  brIf: 0x0d,
+  localGet: 0x20,
+  localSet: 0x21,
+  load: 0x28,
+  loadByte: 0x2d,
+  const: 0x41,
+  isZero: 0x45,
+  isLess: 0x49,
+  isAtMost: 0x4d,
+  add: 0x6a,
+  multiply: 0x6c,
+  and: 0x71,
+  xor: 0x73,
+  shiftLeft: 0x74,
+  shiftRight: 0x76,
+  rotateLeft: 0x77,
+} as const;
+
+export interface WasmFunction {
+  readonly memory: { readonly buffer: ArrayBuffer };
+  readonly run: (from: number, to: number, seed: number) => number;
+}
+
+/** `code` leaves the result on the stack. Its locals 0 to 2 are the parameters, and `locals` more follow. */
+export function wasmFunction(pages: number, locals: number, code: Code): WasmFunction {
+  const body = [...[1, locals, I32], ...code, Op.end];
+  const bytes = new Uint8Array([
+    ...[0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
+    ...section(1, [0x60, 3, I32, I32, I32, 1, I32]),
+    ...section(3, [0]),
+    ...section(5, [1, pages, pages]),
+    ...section(7, [...name('memory'), 2, 0], [...name('run'), 0, 0]),
+    ...section(10, [...unsigned(body.length), ...body]),
+  ]);
+  const { exports } = new WebAssembly.Instance(new WebAssembly.Module(bytes));
+  return exports as unknown as WasmFunction;
+}
+
+export function load(address: Code, offset: number): Code {
+  return [...address, Op.load, 0, ...unsigned(offset)];
+}
+
+export function binary(operation: number, left: Code, right: Code): Code {
+  return [...left, ...right, operation];
+}
+
+export function constant(value: number): Code {
+  return [Op.const, ...signed(value | 0)];
+}
+
+export function local(number: number) {
+  return {
+    get: [Op.localGet, number] as Code,
+    set: (value: Code): Code => [...value, Op.localSet, number],
+  };
+}
+
+/** A loop in a block: the first branch leaves the block, the second begins the loop again. */
+export function whileTrue(condition: Code, ...steps: readonly Code[]): Code {
+  const NO_RESULT = 0x40;
+  const leaves = [...condition, Op.isZero, Op.brIf, 1];
+  const again = [Op.br, 0, Op.end, Op.end];
+  return [Op.block, NO_RESULT, Op.loop, NO_RESULT, ...leaves, ...steps.flat(), ...again];
+}
+
+function section(id: number, ...entries: readonly Code[]): Code {
+  const content = [...unsigned(entries.length), ...entries.flat()];
+  return [id, ...unsigned(content.length), ...content];
+}
+
+function name(text: string): Code {
+  return [text.length, ...new TextEncoder().encode(text)];
+}
+
+/** LEB128. */
+function unsigned(value: number): Code {
+  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
+}
+
+/** LEB128 of a number that may be negative: the highest bit of the last seven is its sign. */
+function signed(value: number): Code {
+  const [bits, rest] = [value & 0x7f, value >> 7];
+  const isLast = rest === (bits < 0x40 ? 0 : -1);
+  return isLast ? [bits] : [bits | 0x80, ...signed(rest)];
+}

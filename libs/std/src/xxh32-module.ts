@@ -1,0 +1,48 @@
+/** The loop of XXH32 over many bytes as a WebAssembly module, several times as fast as in JavaScript. */
+import {
+  binary,
+  type Code,
+  constant,
+  load,
+  local,
+  Op,
+  WASM_PAGE_BYTES,
+  wasmFunction,
+  type WasmFunction,
+  whileTrue,
+} from './wasm.ts';
+
+/** Room for the body of an entry. */
+const PAGES = 7;
+export const DATA_BYTES = PAGES * WASM_PAGE_BYTES;
+export const STRIPE_BYTES = 16;
+
+const AT = local(0);
+const END = local(1);
+const SEED = local(2);
+const LANES = [3, 4, 5, 6].map(local);
+/** How far the lanes are rotated before they are added up. */
+const ROTATIONS = [1, 7, 12, 18];
+
+/**
+ * Of whole stripes between two addresses, with a seed: the sum of the lanes, before the length and the rest
+ * of the bytes are added.
+ */
+export function xxh32Module(p1: number, p2: number): WasmFunction {
+  const begin = [p1 + p2, p2, 0, -p1];
+  const round = (lane: Code, input: Code): Code => {
+    const sum = binary(Op.add, lane, binary(Op.multiply, input, constant(p2)));
+    return binary(Op.multiply, binary(Op.rotateLeft, sum, constant(13)), constant(p1));
+  };
+  return wasmFunction(PAGES, LANES.length, [
+    ...LANES.flatMap((lane, n) => lane.set(binary(Op.add, SEED.get, constant(begin[n] as number)))),
+    ...whileTrue(
+      binary(Op.isLess, AT.get, END.get),
+      ...LANES.map((lane, n) => lane.set(round(lane.get, load(AT.get, 4 * n)))),
+      AT.set(binary(Op.add, AT.get, constant(STRIPE_BYTES))),
+    ),
+    ...LANES.map((lane, n) =>
+      binary(Op.rotateLeft, lane.get, constant(ROTATIONS[n] as number)),
+    ).reduce((a, b) => binary(Op.add, a, b)),
+  ]);
+}
