@@ -8,7 +8,7 @@ export { declarationTexts } from './gen/comments.ts';
 export { fileDescriptors } from './gen/descriptors.ts';
 export type * from './gen/messages.ts';
 export { decodeJson } from './json/decode-json.ts';
-export { encodeJson } from './json/encode-json.ts';
+export { encodeJson, jsonParts } from './json/encode-json.ts';
 export { parseJson } from './json/parse-json.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';
 export { decodeMessage, newMessage } from './protobuf/decode-message.ts';

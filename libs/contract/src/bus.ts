@@ -8,6 +8,8 @@ export interface BusMessage {
   readonly subject: string;
   /** Immutable: shared by all receivers, valid for as long as it is referenced. */
   readonly payload: Uint8Array;
+  /** Whether its sender waits for an answer. */
+  readonly isRequest: boolean;
   /** Answers a request; no effect on a published message. The bytes are the bus's afterwards. */
   respond(payload: Uint8Array): void;
 }
@@ -54,6 +56,15 @@ export interface Bus {
 export interface Lanes {
   readonly data: Bus;
   readonly control: Bus;
+}
+
+/** The ways of a consensus to storages, when there is one in its own process. */
+export interface StorageLanes {
+  readonly near: Pick<Bus, 'publish'>;
+  /** To the storages of other processes. */
+  readonly far: Pick<Bus, 'publish'>;
+  /** Of this process. Its reads are answered by the storage here. */
+  readonly gateway: string;
 }
 
 export type BusErrorCode = 'NO_RESPONDERS' | 'NOT_SENT' | 'TIMEOUT';

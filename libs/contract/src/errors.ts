@@ -243,12 +243,14 @@ export interface Failure {
   readonly extra?: Readonly<Record<string, JsonValue>>;
   /** HTTP status where it is not the one of the table: a condition of a transaction is a conflict. */
   readonly http?: number;
+  /** Repeating the request is useless, although it is not for most failures of this code. */
+  readonly retryable?: false;
 }
 
 export function failure(
   code: ErrorCode,
   detail: string,
-  more: Pick<Failure, 'retryAfterMs' | 'extra' | 'http'> = {},
+  more: Pick<Failure, 'retryAfterMs' | 'extra' | 'http' | 'retryable'> = {},
 ): Failure {
   return { kind: 'failure', code, detail, ...more };
 }

@@ -58,6 +58,8 @@ export const FrameKind = {
   queryReply: 24,
   compareRequest: 25,
   compareReply: 26,
+  readReplyUnderRules: 27,
+  queryReplyUnderRules: 28,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
@@ -87,6 +89,8 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.queryReply]: ['storage'],
   [FrameKind.compareRequest]: ['storage'],
   [FrameKind.compareReply]: ['storage'],
+  [FrameKind.readReplyUnderRules]: ['storage'],
+  [FrameKind.queryReplyUnderRules]: ['storage'],
 };
 
 export interface Sender {

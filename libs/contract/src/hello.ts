@@ -48,6 +48,8 @@ export interface MemberHello {
   readonly start?: OwnStart;
   /** A start of the asking disk that this disk does not know: it is an older copy. */
   readonly forgotten?: StartMark;
+  /** Where it listens for direct links, as `host:port`. Absent: it takes none. */
+  readonly link?: string;
 }
 
 /** Undefined when no valid answer comes in time. `process` is the name of the asking process. */
@@ -94,6 +96,7 @@ function memberOf(value: unknown): MemberHello {
     ...(fields.term === undefined ? {} : { term: termOf(fields.term) }),
     ...(fields.start === undefined ? {} : { start: decodeOwnStart(fields.start) }),
     ...(fields.forgotten === undefined ? {} : { forgotten: decodeStartMark(fields.forgotten) }),
+    ...(typeof fields.link === 'string' ? { link: fields.link } : {}),
   };
 }
 

@@ -327,6 +327,7 @@ messages<Hello>(
         start: { mark: { at: 2, token: 'x' }, after: { at: 1, token: 'y' } },
         forgotten: { at: 3, token: 'z' },
         removed: [nodeId('node-3')],
+        link: '127.0.0.1:4300',
       },
     },
   ],
@@ -446,6 +447,7 @@ const commands: readonly Encodable[] = [
   },
   { kind: 'upload-discard', ...write, idempotencyKey: undefined, upload: 9 },
   { kind: 'advance-revision', ...write, idempotencyKey: undefined, to: revision(9) },
+  { kind: 'set-access', ...write, idempotencyKey: undefined, replaces: 3, document: bytes('{}') },
 ];
 
 function encodedCommand(command: Encodable): Uint8Array {

@@ -3,6 +3,8 @@
  * bodies of each kind of frame, the batch and command format, limits, and the public error table.
  * It knows no transport and no framework.
  */
+export { openAnswer, sealAnswer } from './access-answer.ts';
+export type { OpenedAnswer } from './access-answer.ts';
 export type {
   ClusterStatus,
   GroupStatus,
@@ -36,7 +38,15 @@ export type { BatchHeader, EntryBody, EntryHeader } from './batch.ts';
 export { decodeBeacon, encodeBeacon, STORAGE_SILENT_MS } from './beacon.ts';
 export type { Beacon } from './beacon.ts';
 export { BusError } from './bus.ts';
-export type { Bus, BusErrorCode, BusMessage, BusStatus, BusSubscription, Lanes } from './bus.ts';
+export type {
+  Bus,
+  BusErrorCode,
+  BusMessage,
+  BusStatus,
+  BusSubscription,
+  Lanes,
+  StorageLanes,
+} from './bus.ts';
 export {
   COMPARING_LEVEL,
   decodeCompareReply,
@@ -74,6 +84,8 @@ export { ErrorCodes, errorRow, failure, GrpcStatus } from './errors.ts';
 export type { ErrorCode, Failure, JsonValue } from './errors.ts';
 export { claimedKind, FrameCodec, FrameKind, FrameRefusal, SenderRole } from './frame.ts';
 export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
+export { LeaseBoard } from './lease-board.ts';
+export type { GivenLease, Moment } from './lease-board.ts';
 export { Limits } from './limits.ts';
 export { checkMemberRequest, isStoragesBehind, STORAGES_BEHIND } from './members.ts';
 export type {

@@ -1,7 +1,8 @@
 /**
  * The configuration of a nats-server: one account with JetStream, one user per process, and for each
  * user exactly the subjects that `busPermissions` lists. Without a user nobody gets in, and there is
- * no monitoring port. Several servers are a NATS cluster whose routes have a password of their own.
+ * no monitoring port. Several servers are a NATS cluster whose routes have a password of their own. With TLS, each
+ * process and each server shows a certificate, too.
  */
 import { assert, hostPort } from '@kvstore/std';
 import { busPermissions, type BusIdentity } from './subjects.ts';
@@ -11,12 +12,23 @@ export interface NatsUser extends BusIdentity {
   readonly password: string;
 }
 
+/** Paths, as the nats-server finds them from the folder in which it is started. */
+export interface NatsServerTls {
+  /** For servers and clients: nats-servers are clients of each other. */
+  readonly certFile: string;
+  readonly keyFile: string;
+  /** Signs the certificates of all processes and nats-servers. */
+  readonly caFile: string;
+}
+
 export interface NatsServer {
   readonly name: string;
   readonly host: string;
   readonly client: number;
   readonly route: number | undefined;
   readonly storeDir: string;
+  /** Undefined: it speaks without TLS. All servers of a cluster have it, or none. */
+  readonly tls?: NatsServerTls | undefined;
 }
 
 export interface NatsClusterConfig {
@@ -31,6 +43,8 @@ export interface NatsClusterConfig {
 }
 
 const ROUTE_USER = 'route';
+/** Its default is 2, which a busy machine may need for one handshake. */
+const TLS_TIMEOUT_S = 10;
 
 export function natsUserName({ role, name }: Pick<BusIdentity, 'role' | 'name'>): string {
   return `${role}-${name}`;
@@ -50,6 +64,7 @@ export function natsConfig(server: NatsServer, all: NatsClusterConfig): string {
     '  # Twice the event_log_size.',
     `  max_file_store: ${all.fileStoreBytes}`,
     '}',
+    ...tlsLines(server, ''),
     natsAccounts(all.users),
   ];
   if (server.route !== undefined) lines.push(routes(server, all));
@@ -90,12 +105,27 @@ function routes(
     `  name: ${quote(cluster)}`,
     `  listen: ${quote(routeAddress(server))}`,
     '  no_advertise: true',
+    ...tlsLines(server, '  '),
     `  authorization { user: ${quote(ROUTE_USER)}, password: ${quote(routePassword)} }`,
     '  routes: [',
     ...others.map((each) => `    ${quote(`nats-route://${credentials}@${routeAddress(each)}`)}`),
     '  ]',
     '}',
   ].join('\n');
+}
+
+/** Both sides show a certificate: `verify` is for those that connect to this server. */
+function tlsLines({ tls }: NatsServer, indent: string): readonly string[] {
+  if (tls === undefined) return [];
+  return [
+    'tls {',
+    `  cert_file: ${quote(tls.certFile)}`,
+    `  key_file: ${quote(tls.keyFile)}`,
+    `  ca_file: ${quote(tls.caFile)}`,
+    '  verify: true',
+    `  timeout: ${TLS_TIMEOUT_S}`,
+    '}',
+  ].map((line) => indent + line);
 }
 
 function routeAddress({ host, route }: NatsServer): string {

@@ -5,8 +5,8 @@
  *   read:  u64 min index · u64 min revision · u32 wait ms · u16 reads × (u8+namespace · u16+key · u64 at revision)
  *   reply: u8 status · u64 revision · u16 answers × (u8 kind · u32+record)
  *
- * A reply holds as many answers, in order, as fit one frame, at least one; the caller asks again
- * for the rest. `at revision` 0 is "now".
+ * A reply holds as many answers, in order, as fit one frame and a storage's time, at least one; the
+ * caller asks again for the rest. `at revision` 0 is "now".
  */
 import {
   ByteReader,

@@ -71,8 +71,22 @@ export class Subjects {
     this.logs = `${this.#prefix}.log.*`;
   }
 
+  /** Whether several processes listen to it; every other subject belongs to one. */
+  isShared(subject: string): boolean {
+    return subject === this.live || subject === this.mark || subject === this.beacon;
+  }
+
   consensus(node: NodeId, operation: ConsensusOperation): string {
     return `${this.#prefix}.consensus.${node}.${operation}`;
+  }
+
+  /** Finds the node whose consensus alone hears a subject for this operation; undefined for all other subjects. */
+  nodeOf(operation: ConsensusOperation): (subject: string) => string | undefined {
+    const [before, behind] = [`${this.#prefix}.consensus.`, `.${operation}`];
+    return (subject) =>
+      subject.startsWith(before) && subject.endsWith(behind)
+        ? subject.slice(before.length, -behind.length)
+        : undefined;
   }
 
   storage(node: NodeId, operation: StorageOperation): string {
@@ -114,15 +128,39 @@ export function logStreamName(cluster: string, group: string, epoch: number): st
 export interface BusIdentity {
   readonly cluster: string;
   readonly group: string;
-  readonly role: SenderRole;
+  /** `node`: consensus and storage of that name, and a gateway, in one process. */
+  readonly role: SenderRole | 'node';
   readonly name: string;
+  /** Of a `node`: the name of its gateway. */
+  readonly gateway?: string;
+}
+
+interface BusPermissions {
+  readonly publish: readonly string[];
+  readonly subscribe: readonly string[];
 }
 
 /** What one process may say and hear on NATS: allow-lists of subjects, nothing else is allowed. */
-export function busPermissions({ cluster, group, role, name }: BusIdentity): {
-  readonly publish: readonly string[];
-  readonly subscribe: readonly string[];
-} {
+export function busPermissions(identity: BusIdentity): BusPermissions {
+  const { role, name, gateway = name } = identity;
+  if (role !== 'node') return permissionsOf({ ...identity, role });
+  const parts = [
+    permissionsOf({ ...identity, role: SenderRole.consensus }),
+    permissionsOf({ ...identity, role: SenderRole.storage }),
+    permissionsOf({ ...identity, role: SenderRole.gateway, name: gateway }),
+  ];
+  const all = (of: keyof BusPermissions): readonly string[] => [
+    ...new Set(parts.flatMap((each) => each[of])),
+  ];
+  return { publish: all('publish'), subscribe: all('subscribe') };
+}
+
+function permissionsOf({
+  cluster,
+  group,
+  role,
+  name,
+}: BusIdentity & { readonly role: SenderRole }): BusPermissions {
   const prefix = `kv.${cluster}.${group}`;
   const answers = (...roles: readonly SenderRole[]): string[] =>
     roles.map((to) => `kv.${cluster}.inbox.${to}.>`);

@@ -9,8 +9,9 @@
  * 4: idempotency keys that say how long they are remembered.
  * 5: values that consist of chunks.
  * 6: an empty store can move its revision ahead.
+ * 7: access rules.
  */
-export const FEATURE_LEVEL = 6;
+export const FEATURE_LEVEL = 7;
 
 /** The level of the last release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

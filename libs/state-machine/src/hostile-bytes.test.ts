@@ -91,6 +91,7 @@ const outcomes: readonly BatchOutcome[] = [
         revisions: 0,
       },
       { kind: 'upload', upload: 9, chunks: 2, bytes: 12 },
+      { kind: 'access-set', access: 3 },
     ],
   },
   { kind: 'session-expired' },

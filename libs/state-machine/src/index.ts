@@ -5,6 +5,8 @@
  *
  * Start at `StateMachine.apply`; see also DESIGN.md.
  */
+export { ACCESS_DOCUMENT_BYTES_MAX } from './access-rules.ts';
+export type { StoredRules } from './access-rules.ts';
 export type {
   Batch,
   Command,
@@ -32,6 +34,7 @@ export type { PutCommand } from './commands/put.ts';
 export type { PutUploadCommand } from './commands/put-upload.ts';
 export type { RaiseLevelCommand } from './commands/raise-level.ts';
 export type { KeepAliveCommand, RegisterSessionCommand } from './commands/session.ts';
+export type { SetAccessCommand } from './commands/set-access.ts';
 export type { SetRetentionCommand } from './commands/set-retention.ts';
 export type { SetTtlCommand } from './commands/set-ttl.ts';
 export type { Operation, TransactionCommand } from './commands/transaction.ts';
@@ -49,6 +52,7 @@ export type { KeyBounds, KeyValue, OrderedStore } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
 export { RejectCode } from './outcome.ts';
 export type {
+  AccessSetOutcome,
   BatchOutcome,
   DeletedOutcome,
   FailedCompare,

@@ -13,6 +13,7 @@
  *   6. The chunks of a live version are stored, and those of older versions down to the watermark.
  */
 import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
+import { AccessRules } from './access-rules.ts';
 import { isKey, isNamespace } from './command-validity.ts';
 import type { Content } from './commands/content.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
@@ -73,6 +74,7 @@ export interface NewValue extends Content {
 }
 
 export class Keyspace {
+  readonly access: AccessRules;
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly #store: OrderedStore;
@@ -88,6 +90,7 @@ export class Keyspace {
     this.#state = state;
     this.#expiry = expiry;
     this.leases = leases;
+    this.access = new AccessRules(store, state);
     this.retention = new Retention(store, state);
     this.uploads = new UploadTable(store, state, expiry);
   }

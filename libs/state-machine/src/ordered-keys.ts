@@ -15,6 +15,7 @@
  *                0A · u64 upload                             upload whose last command has not come
  *                0B · u64 upload · u32 n                     chunk of a value
  *                0C · u64 revision · u64 upload              chunks that a revision has ended
+ *                0D                                          access rules
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -42,6 +43,7 @@ export const System = {
   upload: 10,
   chunk: 11,
   endedChunks: 12,
+  accessRules: 13,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -199,6 +201,7 @@ export function changeOf(key: Uint8Array): { readonly revision: Revision; readon
 
 export const META_KEY: Uint8Array = Uint8Array.of(Space.system, System.meta);
 export const RETENTION_KEY: Uint8Array = Uint8Array.of(Space.system, System.retention);
+export const ACCESS_RULES_KEY: Uint8Array = Uint8Array.of(Space.system, System.accessRules);
 
 export function sessionKey(session: number): Uint8Array {
   return systemKey(System.session, session);

@@ -21,6 +21,7 @@
  *       added             integer · as put
  *     retained            u64 revision · oldest · its log time · age ms · revisions (0: any number)
  *     upload              u64 upload · u32 chunks · u64 bytes
+ *     access-set          u64 revision of the access rules
  */
 import {
   assertNever,
@@ -57,6 +58,7 @@ const OutcomeKind = {
   leaseRevoked: 10,
   retained: 11,
   upload: 12,
+  accessSet: 13,
 } as const;
 const NOTHING = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
@@ -113,6 +115,9 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
       return;
     case 'upload':
       writer.u8(OutcomeKind.upload).u64(outcome.upload).u32(outcome.chunks).u64(outcome.bytes);
+      return;
+    case 'access-set':
+      writer.u8(OutcomeKind.accessSet).u64(outcome.access);
       return;
     default:
       assertNever(outcome);
@@ -241,6 +246,8 @@ function decodeOutcome(reader: ByteReader): Outcome {
       return { kind: 'retained', ...readRetained(reader) };
     case OutcomeKind.upload:
       return { kind: 'upload', upload: reader.u64(), chunks: reader.u32(), bytes: reader.u64() };
+    case OutcomeKind.accessSet:
+      return { kind: 'access-set', access: reader.u64() };
     default:
       throw new DecodeError(`unknown outcome ${kind}`);
   }

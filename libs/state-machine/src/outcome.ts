@@ -24,6 +24,11 @@ export const RejectCode = {
   uploadsFull: 10,
   /** The command needs a store without keys. */
   notEmpty: 11,
+  /**
+   * The command was allowed under other access rules than the present ones, whose revision is
+   * `actualVersion`. Nothing was decided: it may be checked and sent again.
+   */
+  accessChanged: 12,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -130,6 +135,12 @@ export interface RetainedOutcome extends Retained {
   readonly kind: 'retained';
 }
 
+/** The access rules were replaced, and have this revision now. */
+export interface AccessSetOutcome {
+  readonly kind: 'access-set';
+  readonly access: number;
+}
+
 export type Outcome =
   | PutOutcome
   | DeletedOutcome
@@ -142,6 +153,7 @@ export type Outcome =
   | LeasedOutcome
   | LeaseRevokedOutcome
   | UploadOutcome
+  | AccessSetOutcome
   | Rejected;
 
 const DETAIL_CHARACTERS_MAX = 256;
@@ -161,6 +173,13 @@ export function rejected(
     actualVersion: actual === undefined ? 0 : actual.version,
     detail: detail.slice(0, DETAIL_CHARACTERS_MAX),
   };
+}
+
+/** The command was allowed under rules that are not those of revision `access`, the present ones. */
+export function accessChanged(revision: Revision, access: number): Rejected {
+  const detail = `the access rules have changed: they have revision ${access}`;
+  const actual = { modRevision: 0 as Revision, version: access };
+  return rejected(RejectCode.accessChanged, revision, detail, actual);
 }
 
 /** Outcome of a whole batch. */

@@ -15,7 +15,7 @@
  *   6. A command has the same effect on every build that knows the state's feature level.
  *
  * The replica provides durability, chooses the entries, and waits for an index or a revision. The
- * gateway checks permissions.
+ * gateway checks permissions. Apply only makes sure that it knew the present access rules.
  */
 import {
   assert,
@@ -49,7 +49,7 @@ import {
   SESSION_EXPIRED,
   STALE,
 } from './outcome-codec.ts';
-import { type BatchOutcome, type Outcome, rejected, RejectCode } from './outcome.ts';
+import { accessChanged, type BatchOutcome, type Outcome, rejected, RejectCode } from './outcome.ts';
 import { type Query, runQuery } from './queries/query.ts';
 import { type Retained, REVISIONS_AHEAD } from './retention.ts';
 import { SessionTable } from './session-table.ts';
@@ -145,6 +145,11 @@ export class StateMachine {
     return { keys: this.#state.keys, bytes: this.#state.bytes };
   }
 
+  /** Revision of the access rules. 0: there are none. */
+  get accessRevision(): number {
+    return this.#keyspace.access.revision;
+  }
+
   /** Number of live leases. */
   get leases(): number {
     return this.#keyspace.leases.count;
@@ -193,7 +198,7 @@ export class StateMachine {
    * the page early.
    */
   query(query: Query, isTimeUp: () => boolean): Uint8Array {
-    const { leases, retention, uploads } = this.#keyspace;
+    const { leases, retention, uploads, access } = this.#keyspace;
     const source = {
       store: this.#store,
       state: this.#state,
@@ -201,6 +206,7 @@ export class StateMachine {
       leases,
       retention,
       uploads,
+      access,
     };
     return runQuery(source, query, isTimeUp);
   }
@@ -311,6 +317,11 @@ export class StateMachine {
     const invalid = invalidReason(command);
     if (invalid !== undefined) {
       encodeOutcome(writer, this.#invalid(invalid));
+      return;
+    }
+    const { revision: access } = this.#keyspace.access;
+    if ((command.allowedBy ?? 0) < access) {
+      encodeOutcome(writer, accessChanged(this.#state.revision, access));
       return;
     }
     if (command.idempotencyKey === undefined) {

@@ -29,6 +29,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Compact": "Drops the history before a revision now. It is dropped for all namespaces, but for the last two minutes: `oldest` says what can still be read.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
+    "Invite": "Lets a new node in: answers with a name for it, and with what joins it with the others. `kvstore start --join` asks this. A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is away for some seconds. CONDITION_FAILED: the cluster has nats-servers.",
     "MemberRemove": "Removes a member. It may be the leader, or dead; its name never returns.",
     "MemberPromote": "Makes a learner a voter now. CONDITION_FAILED says what it lacks.",
     "MemberPriority": "Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s: leads_in_seconds says when, held_back why not.",
@@ -37,7 +38,17 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Backup": "Begins a backup, unless one is being made. It is there when the list has it.",
     "BackupVerify": "Restores a backup into a folder of the backup service, and compares its keys with the cluster.",
     "Restore": "Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and INVALID_ARGUMENT say why it cannot be; nothing was changed then.",
+    "WhoAmI": "Tells who the caller is to the store, and what its roles allow.",
+    "RoleList": "Lists the roles.",
+    "RoleSet": "Makes a role, or replaces its permissions.",
+    "RoleDelete": "Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it.",
+    "UserList": "Lists the users, without their passwords.",
+    "UserDelete": "Removes a user. It succeeds also when there is no such user. What the user has open ends. The last administrator stays, unless the request has the token of the store.",
+    "LimitList": "Lists the namespaces whose use is limited.",
+    "LimitSet": "Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit.",
+    "UserSet": "Makes a user, or replaces all that is known of it. Without a password it keeps the one that it has. From the first user on, every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.",
     "Consistency.CONSISTENCY_UNSPECIFIED": "The default: linearizable.",
+    "Consistency.LEASE": "Linearizable while clocks run evenly. A gateway in the leader's process does not ask it while its lease is valid.",
     "Consistency.SESSION": "At least as new as min_revision, which is required.",
     "Conditions": "All that are set must hold, or the call fails with CONDITION_FAILED.",
     "Conditions.version": "0: the key does not exist.",
@@ -170,6 +181,10 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Member.change": "\"joining\": a learner that will vote; \"leaving\": a voter until the change is committed.",
     "Member.leads_in_seconds": "Its priority is higher than the leader's, and leadership goes to it after so long if it keeps up until then.",
     "Member.held_back": "Why it does not lead, although its priority is higher than the leader's: \"silent\" (it does not answer), \"lags\", \"disk-full\" or \"learner\".",
+    "InviteRequest.public_key": "Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is sealed for it.",
+    "InviteResponse.node": "Nothing else has had this name.",
+    "InviteResponse.inviter": "The node that answers.",
+    "InviteResponse.peers": "Where each node takes links, as node-1=10.0.0.1:4300. That of the inviter may have no host: it is where this answer came from.",
     "Backups.target": "A folder, or \"s3://bucket/prefix\".",
     "Backups.backups": "The newest first.",
     "Backups.next_at": "When the next one is due by the schedule.",
@@ -200,7 +215,26 @@ export const declarationTexts = (): DeclarationTexts => ({
     "RestoreSource.cluster_id": "Id of the old cluster.",
     "RestoreSource.backup": "Id of the backup that it begins with.",
     "RestoreSource.revision": "The revision of the old cluster that is restored.",
-    "RestoreSource.time": "When it was the present one."
+    "RestoreSource.time": "When it was the present one.",
+    "Role.permissions": "Such as \"kvstore:read\", or \"kvstore:list:app:*\" for keys that begin with \"app:\".",
+    "User.auth_method": "How it shows who it is: \"password\" (the default), \"certificate\", \"jwt\" or \"ldap\".",
+    "User.namespace_prefix": "Its roles hold for keys that begin with this alone.",
+    "User.namespaces": "Its roles hold in these namespaces alone. None: in all.",
+    "User.requests_per_second": "What it may ask of each gateway. 0: as much as it likes.",
+    "WhoAmIResponse.principal": "The name of the user, \"token\", or \"anonymous\".",
+    "WhoAmIResponse.permissions": "Of all its roles. None with everything_allowed.",
+    "WhoAmIResponse.everything_allowed": "It has the token of the store, or the store has no users.",
+    "RoleListResponse.access_revision": "Grows with each change of roles and users.",
+    "RoleSetRequest.permissions": "Such as \"kvstore:read\", or \"kvstore:list:app:*\" for keys that begin with \"app:\".",
+    "LimitSetRequest.requests_per_second": "Reads and writes of keys that each gateway carries out in a second. 0: any number.",
+    "LimitSetRequest.bytes_per_second": "Bytes of values that are written through each gateway in a second. 0: any number.",
+    "UserSetRequest.auth_method": "How it shows who it is: \"password\" (the default), \"certificate\", \"jwt\" or \"ldap\".",
+    "UserSetRequest.namespace_prefix": "Its roles hold for keys that begin with this alone.",
+    "UserSetRequest.namespaces": "Its roles hold in these namespaces alone. None: in all.",
+    "UserSetRequest.requests_per_second": "Requests that it may send to each gateway in a second. 0: any number.",
+    "UserSetRequest.bytes_per_second": "Bytes of values that it may write through each gateway in a second. 0: any number.",
+    "UserSetRequest.watches": "Watches that it may have open at each gateway. 0: any number.",
+    "UserSetRequest.password": "8 to 1,024 bytes."
   },
   "examples": {
     "Put": [
@@ -388,6 +422,11 @@ export const declarationTexts = (): DeclarationTexts => ({
         "node": "node-4"
       }
     ],
+    "Invite": [
+      {
+        "public_key": "MCowBQYDK2VuAyEAZo7cE9ZTAbFqSdZufCS3idE6CDgzEqU3Hmv/w5RvLDg="
+      }
+    ],
     "MemberRemove": [
       {
         "node": "node-4"
@@ -424,6 +463,53 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "time": "2026-12-23T02:00:00Z",
         "prefix": "example/"
+      }
+    ],
+    "WhoAmI": [
+      {}
+    ],
+    "RoleList": [
+      {}
+    ],
+    "RoleSet": [
+      {
+        "role": "admin",
+        "permissions": [
+          "kvstore:*",
+          "cluster:*",
+          "backup:*"
+        ]
+      }
+    ],
+    "RoleDelete": [
+      {
+        "role": "unused"
+      }
+    ],
+    "UserList": [
+      {}
+    ],
+    "UserDelete": [
+      {
+        "username": "bob"
+      }
+    ],
+    "LimitList": [
+      {}
+    ],
+    "LimitSet": [
+      {
+        "namespace": "batch",
+        "requests_per_second": 1000
+      }
+    ],
+    "UserSet": [
+      {
+        "username": "ann",
+        "roles": [
+          "admin"
+        ],
+        "password": "correct horse battery"
       }
     ]
   }

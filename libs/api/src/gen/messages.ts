@@ -715,6 +715,22 @@ export interface MemberAddResponse {
   readonly members: Members | undefined;
 }
 
+export interface InviteRequest {
+  /** Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is sealed for it. */
+  readonly public_key: string;
+}
+
+export interface InviteResponse {
+  /** Nothing else has had this name. */
+  readonly node: string;
+  readonly cluster: string;
+  /** The node that answers. */
+  readonly inviter: string;
+  /** Where each node takes links, as node-1=10.0.0.1:4300. That of the inviter may have no host: it is where this answer came from. */
+  readonly peers: readonly string[];
+  readonly sealed_secret: string;
+}
+
 export interface MemberRemoveRequest {
   readonly node: string;
 }
@@ -862,4 +878,128 @@ export interface RestoreRequest {
 
 export interface RestoreResponse {
   readonly restore: RestoreState | undefined;
+}
+
+export interface Role {
+  readonly name: string;
+  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  readonly permissions: readonly string[];
+}
+
+export interface User {
+  readonly username: string;
+  readonly roles: readonly string[];
+  /** How it shows who it is: "password" (the default), "certificate", "jwt" or "ldap". */
+  readonly auth_method: string;
+  /** Its roles hold for keys that begin with this alone. */
+  readonly namespace_prefix: string;
+  /** Its roles hold in these namespaces alone. None: in all. */
+  readonly namespaces: readonly string[];
+  /** What it may ask of each gateway. 0: as much as it likes. */
+  readonly requests_per_second: number;
+  readonly bytes_per_second: number;
+  readonly watches: number;
+}
+
+export type WhoAmIRequest = Readonly<Record<never, never>>;
+
+export interface WhoAmIResponse {
+  /** The name of the user, "token", or "anonymous". */
+  readonly principal: string;
+  readonly roles: readonly string[];
+  /** Of all its roles. None with everything_allowed. */
+  readonly permissions: readonly string[];
+  /** It has the token of the store, or the store has no users. */
+  readonly everything_allowed: boolean;
+}
+
+export type RoleListRequest = Readonly<Record<never, never>>;
+
+export interface RoleListResponse {
+  readonly roles: readonly Role[];
+  /** Grows with each change of roles and users. */
+  readonly access_revision: number;
+}
+
+export interface RoleSetRequest {
+  readonly role: string;
+  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  readonly permissions: readonly string[];
+}
+
+export interface RoleSetResponse {
+  readonly access_revision: number;
+}
+
+export interface RoleDeleteRequest {
+  readonly role: string;
+}
+
+export interface RoleDeleteResponse {
+  readonly access_revision: number;
+  readonly existed: boolean;
+}
+
+export type UserListRequest = Readonly<Record<never, never>>;
+
+export interface UserListResponse {
+  readonly users: readonly User[];
+  readonly access_revision: number;
+}
+
+export interface Limit {
+  readonly namespace: string;
+  readonly requests_per_second: number;
+  readonly bytes_per_second: number;
+}
+
+export type LimitListRequest = Readonly<Record<never, never>>;
+
+export interface LimitListResponse {
+  readonly limits: readonly Limit[];
+  readonly access_revision: number;
+}
+
+export interface LimitSetRequest {
+  readonly namespace: string;
+  /** Reads and writes of keys that each gateway carries out in a second. 0: any number. */
+  readonly requests_per_second: number;
+  /** Bytes of values that are written through each gateway in a second. 0: any number. */
+  readonly bytes_per_second: number;
+}
+
+export interface LimitSetResponse {
+  readonly access_revision: number;
+}
+
+export interface UserSetRequest {
+  readonly username: string;
+  readonly roles: readonly string[];
+  /** How it shows who it is: "password" (the default), "certificate", "jwt" or "ldap". */
+  readonly auth_method: string;
+  /** Its roles hold for keys that begin with this alone. */
+  readonly namespace_prefix: string;
+  /** Its roles hold in these namespaces alone. None: in all. */
+  readonly namespaces: readonly string[];
+  /** Requests that it may send to each gateway in a second. 0: any number. */
+  readonly requests_per_second: number;
+  /** Bytes of values that it may write through each gateway in a second. 0: any number. */
+  readonly bytes_per_second: number;
+  /** Watches that it may have open at each gateway. 0: any number. */
+  readonly watches: number;
+  /** 8 to 1,024 bytes. */
+  readonly password: string;
+}
+
+export interface UserSetResponse {
+  readonly access_revision: number;
+}
+
+export interface UserDeleteRequest {
+  readonly username: string;
+}
+
+export interface UserDeleteResponse {
+  readonly access_revision: number;
+  readonly existed: boolean;
 }

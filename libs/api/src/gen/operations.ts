@@ -496,6 +496,16 @@ const MemberAddRequest = message('MemberAddRequest', [
 const MemberAddResponse = message('MemberAddResponse', [
   ['members', 1, Members, 'optional'],
 ]);
+const InviteRequest = message('InviteRequest', [
+  ['public_key', 1, 'text', 'required'],
+]);
+const InviteResponse = message('InviteResponse', [
+  ['node', 1, 'text', 'one'],
+  ['cluster', 2, 'text', 'one'],
+  ['inviter', 3, 'text', 'one'],
+  ['peers', 4, 'text', 'list'],
+  ['sealed_secret', 5, 'text', 'one'],
+]);
 const MemberRemoveRequest = message('MemberRemoveRequest', [
   ['node', 1, 'text', 'required'],
 ]);
@@ -591,6 +601,90 @@ const RestoreRequest = message('RestoreRequest', [
 ]);
 const RestoreResponse = message('RestoreResponse', [
   ['restore', 1, RestoreState, 'optional'],
+]);
+const Role = message('Role', [
+  ['name', 1, 'text', 'required'],
+  ['permissions', 2, 'text', 'list'],
+]);
+const User = message('User', [
+  ['username', 1, 'text', 'required'],
+  ['roles', 2, 'text', 'list'],
+  ['auth_method', 3, 'text', 'one'],
+  ['namespace_prefix', 4, 'text', 'one'],
+  ['namespaces', 5, 'text', 'list'],
+  ['requests_per_second', 6, 'uint32', 'one'],
+  ['bytes_per_second', 7, 'uint64', 'one'],
+  ['watches', 8, 'uint32', 'one'],
+]);
+const WhoAmIRequest = message('WhoAmIRequest', []);
+const WhoAmIResponse = message('WhoAmIResponse', [
+  ['principal', 1, 'text', 'one'],
+  ['roles', 2, 'text', 'list'],
+  ['permissions', 3, 'text', 'list'],
+  ['everything_allowed', 4, 'bool', 'one'],
+]);
+const RoleListRequest = message('RoleListRequest', []);
+const RoleListResponse = message('RoleListResponse', [
+  ['roles', 1, Role, 'list'],
+  ['access_revision', 2, 'uint64', 'one'],
+]);
+const RoleSetRequest = message('RoleSetRequest', [
+  ['role', 1, 'text', 'required'],
+  ['permissions', 2, 'text', 'list'],
+]);
+const RoleSetResponse = message('RoleSetResponse', [
+  ['access_revision', 1, 'uint64', 'one'],
+]);
+const RoleDeleteRequest = message('RoleDeleteRequest', [
+  ['role', 1, 'text', 'required'],
+]);
+const RoleDeleteResponse = message('RoleDeleteResponse', [
+  ['access_revision', 1, 'uint64', 'one'],
+  ['existed', 2, 'bool', 'one'],
+]);
+const UserListRequest = message('UserListRequest', []);
+const UserListResponse = message('UserListResponse', [
+  ['users', 1, User, 'list'],
+  ['access_revision', 2, 'uint64', 'one'],
+]);
+const Limit = message('Limit', [
+  ['namespace', 1, 'text', 'required'],
+  ['requests_per_second', 2, 'uint32', 'one'],
+  ['bytes_per_second', 3, 'uint64', 'one'],
+]);
+const LimitListRequest = message('LimitListRequest', []);
+const LimitListResponse = message('LimitListResponse', [
+  ['limits', 1, Limit, 'list'],
+  ['access_revision', 2, 'uint64', 'one'],
+]);
+const LimitSetRequest = message('LimitSetRequest', [
+  ['namespace', 1, 'text', 'required'],
+  ['requests_per_second', 2, 'uint32', 'one'],
+  ['bytes_per_second', 3, 'uint64', 'one'],
+]);
+const LimitSetResponse = message('LimitSetResponse', [
+  ['access_revision', 1, 'uint64', 'one'],
+]);
+const UserSetRequest = message('UserSetRequest', [
+  ['username', 1, 'text', 'required'],
+  ['roles', 2, 'text', 'list'],
+  ['auth_method', 3, 'text', 'one'],
+  ['namespace_prefix', 4, 'text', 'one'],
+  ['namespaces', 5, 'text', 'list'],
+  ['requests_per_second', 6, 'uint32', 'one'],
+  ['bytes_per_second', 7, 'uint64', 'one'],
+  ['watches', 8, 'uint32', 'one'],
+  ['password', 9, 'text', 'one'],
+]);
+const UserSetResponse = message('UserSetResponse', [
+  ['access_revision', 1, 'uint64', 'one'],
+]);
+const UserDeleteRequest = message('UserDeleteRequest', [
+  ['username', 1, 'text', 'required'],
+]);
+const UserDeleteResponse = message('UserDeleteResponse', [
+  ['access_revision', 1, 'uint64', 'one'],
+  ['existed', 2, 'bool', 'one'],
 ]);
 
 /** By the name of the method. */
@@ -813,6 +907,18 @@ export const operations = {
     request: MemberAddRequest,
     reply: MemberAddResponse,
   } as Operation<messages.MemberAddRequest, messages.MemberAddResponse>,
+  /**
+   * Lets a new node in: answers with a name for it, and with what joins it with the others. `kvstore start --join` asks this.
+   * A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is away for some seconds.
+   * CONDITION_FAILED: the cluster has nats-servers.
+   */
+  Invite: {
+    name: 'Invite',
+    path: '/kvstore.v1.KVStore/Invite',
+    routes: [{"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":""}],
+    request: InviteRequest,
+    reply: InviteResponse,
+  } as Operation<messages.InviteRequest, messages.InviteResponse>,
   /** Removes a member. It may be the leader, or dead; its name never returns. */
   MemberRemove: {
     name: 'MemberRemove',
@@ -887,6 +993,81 @@ export const operations = {
     request: RestoreRequest,
     reply: RestoreResponse,
   } as Operation<messages.RestoreRequest, messages.RestoreResponse>,
+  /** Tells who the caller is to the store, and what its roles allow. */
+  WhoAmI: {
+    name: 'WhoAmI',
+    path: '/kvstore.v1.KVStore/WhoAmI',
+    routes: [{"method":"GET","path":"/api/v1/whoami","body":"","answer":""}],
+    request: WhoAmIRequest,
+    reply: WhoAmIResponse,
+  } as Operation<messages.WhoAmIRequest, messages.WhoAmIResponse>,
+  /** Lists the roles. */
+  RoleList: {
+    name: 'RoleList',
+    path: '/kvstore.v1.KVStore/RoleList',
+    routes: [{"method":"GET","path":"/api/v1/admin/roles","body":"","answer":""}],
+    request: RoleListRequest,
+    reply: RoleListResponse,
+  } as Operation<messages.RoleListRequest, messages.RoleListResponse>,
+  /** Makes a role, or replaces its permissions. */
+  RoleSet: {
+    name: 'RoleSet',
+    path: '/kvstore.v1.KVStore/RoleSet',
+    routes: [{"method":"PUT","path":"/api/v1/admin/roles/{role}","body":"*","answer":""}],
+    request: RoleSetRequest,
+    reply: RoleSetResponse,
+  } as Operation<messages.RoleSetRequest, messages.RoleSetResponse>,
+  /** Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it. */
+  RoleDelete: {
+    name: 'RoleDelete',
+    path: '/kvstore.v1.KVStore/RoleDelete',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/roles/{role}","body":"","answer":""}],
+    request: RoleDeleteRequest,
+    reply: RoleDeleteResponse,
+  } as Operation<messages.RoleDeleteRequest, messages.RoleDeleteResponse>,
+  /** Lists the users, without their passwords. */
+  UserList: {
+    name: 'UserList',
+    path: '/kvstore.v1.KVStore/UserList',
+    routes: [{"method":"GET","path":"/api/v1/admin/users","body":"","answer":""}],
+    request: UserListRequest,
+    reply: UserListResponse,
+  } as Operation<messages.UserListRequest, messages.UserListResponse>,
+  /** Removes a user. It succeeds also when there is no such user. What the user has open ends. The last administrator stays, unless the request has the token of the store. */
+  UserDelete: {
+    name: 'UserDelete',
+    path: '/kvstore.v1.KVStore/UserDelete',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/users/{username}","body":"","answer":""}],
+    request: UserDeleteRequest,
+    reply: UserDeleteResponse,
+  } as Operation<messages.UserDeleteRequest, messages.UserDeleteResponse>,
+  /** Lists the namespaces whose use is limited. */
+  LimitList: {
+    name: 'LimitList',
+    path: '/kvstore.v1.KVStore/LimitList',
+    routes: [{"method":"GET","path":"/api/v1/admin/limits","body":"","answer":""}],
+    request: LimitListRequest,
+    reply: LimitListResponse,
+  } as Operation<messages.LimitListRequest, messages.LimitListResponse>,
+  /** Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit. */
+  LimitSet: {
+    name: 'LimitSet',
+    path: '/kvstore.v1.KVStore/LimitSet',
+    routes: [{"method":"PUT","path":"/api/v1/admin/limits/{namespace}","body":"*","answer":""}],
+    request: LimitSetRequest,
+    reply: LimitSetResponse,
+  } as Operation<messages.LimitSetRequest, messages.LimitSetResponse>,
+  /**
+   * Makes a user, or replaces all that is known of it. Without a password it keeps the one that it has. From the first user on,
+   * every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+   */
+  UserSet: {
+    name: 'UserSet',
+    path: '/kvstore.v1.KVStore/UserSet',
+    routes: [{"method":"PUT","path":"/api/v1/admin/users/{username}","body":"*","answer":""}],
+    request: UserSetRequest,
+    reply: UserSetResponse,
+  } as Operation<messages.UserSetRequest, messages.UserSetResponse>,
 } as const;
 
 /** Methods that answer a stream. */

@@ -19,12 +19,45 @@ interface Member {
   readonly head: string;
   readonly isBytes: boolean;
   readonly write: Write;
+  /** Of a list: writes one item. */
+  readonly writeItem: Write | undefined;
 }
 
 const writers = new WeakMap<MessageSchema, Write>();
 
 export function encodeJson<M>(schema: MessageSchema<M>, message: Draft<M>): string {
   return writerOf(schema)(message, 'utf8');
+}
+
+/**
+ * The same text in parts, so that the caller can pause between them: an answer may have a thousand entries. Each item of a
+ * list is a part. A message with bytes of its own is one part.
+ */
+export function* jsonParts<M>(schema: MessageSchema<M>, message: Draft<M>): Generator<string> {
+  if (schema.fields.some(({ type }) => type === 'bytes')) {
+    yield encodeJson(schema, message);
+    return;
+  }
+  let before = '{';
+  for (const [name, field] of Object.entries(message)) {
+    if (field === undefined) continue;
+    const member = schema.byName.get(name);
+    assert(member !== undefined, `${schema.name} has no field ${name}`);
+    const { head, write, writeItem } = memberOf(member);
+    yield before + head;
+    before = ',';
+    if (writeItem === undefined || field === null) {
+      yield field === null ? 'null' : write(field, 'utf8');
+      continue;
+    }
+    let beforeItem = '[';
+    for (const item of field as readonly unknown[]) {
+      yield beforeItem + writeItem(item, 'utf8');
+      beforeItem = ',';
+    }
+    yield beforeItem === '[' ? '[]' : ']';
+  }
+  yield before === '{' ? '{}' : '}';
 }
 
 function writerOf(schema: MessageSchema): Write {
@@ -70,10 +103,12 @@ function encodingOfAll(names: readonly string[], message: Fields): Encoding {
 
 function memberOf({ name, type, rule }: FieldSchema): Member {
   const write = rule === 'map' ? (value: unknown) => JSON.stringify(value) : writerOfType(type);
+  const isList = rule === 'list';
   return {
     head: `"${name}":`,
     isBytes: type === 'bytes',
-    write: rule === 'list' ? listWriter(write) : write,
+    write: isList ? listWriter(write) : write,
+    writeItem: isList ? write : undefined,
   };
 }
 

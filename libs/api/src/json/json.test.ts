@@ -1,7 +1,7 @@
 import { operations } from '../gen/operations.ts';
 import type { MessageSchema } from '../schema.ts';
 import { decodeJson } from './decode-json.ts';
-import { encodeJson } from './encode-json.ts';
+import { encodeJson, jsonParts } from './encode-json.ts';
 import { parseJson } from './parse-json.ts';
 
 const { Put, Get, MemberPriority } = operations;
@@ -95,4 +95,23 @@ test('an answer has what its handler gave, in that order', () => {
   expect(encodeJson(Get.reply, { value: Uint8Array.of(0xff) })).toBe(
     '{"value":"/w==","encoding":"base64"}',
   );
+});
+
+test.each([
+  ['nothing', operations.List.reply, {}],
+  ['an empty list', operations.List.reply, { entries: [], revision: 7 }],
+  [
+    'lists',
+    operations.List.reply,
+    {
+      entries: [{ key: 'a', value: Buffer.from('é') }, { key: 'b' }],
+      next_cursor: undefined,
+      revision: 7,
+      prefixes: ['x', 'y"'],
+    },
+  ],
+  ['bytes of its own', operations.Get.reply, { key: 'a', value: Buffer.from([0xff]) }],
+])('the parts of an answer with %s are its JSON', (_what, schema, message) => {
+  const whole = schema as MessageSchema;
+  expect([...jsonParts(whole, message)].join('')).toBe(encodeJson(whole, message));
 });

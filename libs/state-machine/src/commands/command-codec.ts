@@ -3,12 +3,12 @@
  *
  *   u8 feature level · u8 kind · fields
  *   from level 2 on: u8 level · u8 kind · header · fields
- *   header: u8 flags · [1: u64 revision of the roles that allowed it] · [2: trace context: 16 bytes trace
+ *   header: u8 flags · [1: u64 revision of the access rules that allowed it] · [2: trace context: 16 bytes trace
  *           · 8 bytes span · u8 flags]
  *   fields of a write: u8+principal · u8+namespace · those of its kind
  *
  * A command carries the lowest feature level that can express it, so that older builds can read as
- * much as possible. Apply ignores the header.
+ * much as possible. Apply ignores the trace context.
  *
  * Decoding never throws on malformed bytes: they become a `malformed` command, the same on every
  * replica. A command above this build's feature level throws `FeatureLevelError`, and the replica
@@ -27,6 +27,7 @@ const KEEP_ALIVE = 4;
 const RAISE_LEVEL = 8;
 const SET_RETENTION = 13;
 const UPLOAD_DISCARD = 17;
+const ADVANCE_REVISION = 18;
 /** The highest kind that a build of each feature level knows. Later levels have no bound here. */
 const KINDS_OF_LEVEL: readonly (number | undefined)[] = [
   0,
@@ -35,17 +36,18 @@ const KINDS_OF_LEVEL: readonly (number | undefined)[] = [
   SET_RETENTION,
   SET_RETENTION,
   UPLOAD_DISCARD,
+  ADVANCE_REVISION,
 ];
 
-const HeaderFlag = { roles: 1, trace: 2 } as const;
+const HeaderFlag = { access: 1, trace: 2 } as const;
 const HEADER_FLAGS = 3;
 const TRACE_BYTES = 25;
 const HEADER_BYTES_MAX = 1 + 8 + TRACE_BYTES;
 
-/** Comes with a command, but does not change its effect. */
+/** Comes with a command. */
 export interface CommandHeader {
-  /** Revision of the roles that allowed the command. */
-  readonly rolesRevision?: number;
+  /** Revision of the access rules that allowed the command. */
+  readonly allowedBy?: number;
   /** Trace id, span id and flags of W3C Trace Context: 25 bytes. */
   readonly trace?: Uint8Array;
 }
@@ -95,10 +97,10 @@ export function encodeCommand(
   }
 }
 
-function encodeHeader(writer: ByteWriter, { rolesRevision, trace }: CommandHeader = {}): void {
-  const roles = rolesRevision === undefined ? 0 : HeaderFlag.roles;
-  writer.u8(roles | (trace === undefined ? 0 : HeaderFlag.trace));
-  if (rolesRevision !== undefined) writer.u64(rolesRevision);
+function encodeHeader(writer: ByteWriter, { allowedBy, trace }: CommandHeader = {}): void {
+  const access = allowedBy === undefined ? 0 : HeaderFlag.access;
+  writer.u8(access | (trace === undefined ? 0 : HeaderFlag.trace));
+  if (allowedBy !== undefined) writer.u64(allowedBy);
   if (trace === undefined) return;
   assert(trace.length === TRACE_BYTES, 'a trace context has 25 bytes');
   writer.raw(trace);
@@ -133,7 +135,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 
 function decodeFields(reader: ByteReader, level: number): Command {
   const kind = reader.u8();
-  if (level > 1) skipHeader(reader);
+  const allowedBy = level > 1 ? readHeader(reader) : undefined;
   if (kind === REGISTER_SESSION) return decodeRegistration(reader, level);
   if (kind === KEEP_ALIVE) return { kind: 'keep-alive' };
   const isKnown = kind <= (KINDS_OF_LEVEL[level] ?? Infinity);
@@ -142,12 +144,16 @@ function decodeFields(reader: ByteReader, level: number): Command {
   if (type === undefined) throw new DecodeError(`unknown command kind ${kind}`);
   const principal = shared(reader.bytes8());
   const namespace = shared(reader.bytes8());
-  return type.decode(reader, { principal, namespace }, level);
+  const command = type.decode(reader, { principal, namespace }, level);
+  // Why not as a field of all commands: most stores have no access rules.
+  return allowedBy === undefined ? command : { ...command, allowedBy };
 }
 
-function skipHeader(reader: ByteReader): void {
+/** Returns the revision of the access rules, if there is one. */
+function readHeader(reader: ByteReader): number | undefined {
   const flags = reader.u8();
   if (flags > HEADER_FLAGS) throw new DecodeError('unknown flags of a command');
-  if ((flags & HeaderFlag.roles) !== 0) reader.u64();
+  const allowedBy = (flags & HeaderFlag.access) === 0 ? undefined : reader.u64();
   if ((flags & HeaderFlag.trace) !== 0) reader.raw(TRACE_BYTES);
+  return allowedBy;
 }

@@ -13,6 +13,7 @@ import type { LeaseRevokeCommand } from './lease-revoke.ts';
 import type { PutCommand } from './put.ts';
 import type { RaiseLevelCommand } from './raise-level.ts';
 import type { KeepAliveCommand, RegisterSessionCommand } from './session.ts';
+import type { SetAccessCommand } from './set-access.ts';
 import type { SetRetentionCommand } from './set-retention.ts';
 import type { SetTtlCommand } from './set-ttl.ts';
 import type { PutUploadCommand } from './put-upload.ts';
@@ -42,7 +43,8 @@ export type WriteCommand =
   | UploadChunkCommand
   | PutUploadCommand
   | UploadDiscardCommand
-  | AdvanceRevisionCommand;
+  | AdvanceRevisionCommand
+  | SetAccessCommand;
 
 export type Command =
   WriteCommand | RegisterSessionCommand | KeepAliveCommand | RaiseLevelCommand | MalformedCommand;

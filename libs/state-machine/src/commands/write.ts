@@ -29,6 +29,8 @@ export interface Write {
   readonly idempotencyKey: string | undefined;
   /** 53-bit digest of the request. It is compared when the idempotency key is used again. */
   readonly digest: number;
+  /** Revision of the access rules that allowed it. Absent: there were none. */
+  readonly allowedBy?: number;
 }
 
 /** A write of one key. */

@@ -11,6 +11,7 @@ import { leaseKeepAlive } from './lease-keep-alive.ts';
 import { leaseRevoke } from './lease-revoke.ts';
 import { put } from './put.ts';
 import { putUpload } from './put-upload.ts';
+import { setAccess } from './set-access.ts';
 import { setRetention } from './set-retention.ts';
 import { setTtl } from './set-ttl.ts';
 import { transaction } from './transaction.ts';
@@ -37,6 +38,7 @@ const writes: {
   'put-upload': putUpload,
   'upload-discard': uploadDiscard,
   'advance-revision': advanceRevision,
+  'set-access': setAccess,
 };
 
 /** The returned type must only be used for commands of this kind. */

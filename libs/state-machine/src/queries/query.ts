@@ -3,11 +3,12 @@
  * the store, so each record is copied only once.
  *
  *   query:  u8 kind · fields of that kind
- *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk.
+ *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import type { Revision } from '@kvstore/std';
+import { readStoredRules, type StoredRules, writeStoredRules } from '../access-rules.ts';
 import { readRetained, type Retained, writeRetained } from '../retention.ts';
 import {
   type ChangesQuery,
@@ -66,6 +67,11 @@ export interface RetentionQuery {
   readonly kind: 'retention';
 }
 
+/** Asks for the access rules. */
+export interface AccessQuery {
+  readonly kind: 'access';
+}
+
 export type Query =
   | RangeQuery
   | HistoryQuery
@@ -73,7 +79,8 @@ export type Query =
   | ChangesQuery
   | LeaseQuery
   | RetentionQuery
-  | ChunkQuery;
+  | ChunkQuery
+  | AccessQuery;
 
 interface Results {
   readonly range: RangeResult;
@@ -83,6 +90,7 @@ interface Results {
   readonly changes: ChangesResult;
   readonly retention: Retained;
   readonly chunk: ChunkResult;
+  readonly access: StoredRules;
 }
 
 /** The result type of a query type. */
@@ -96,6 +104,7 @@ const QueryKind = {
   lease: 7,
   retention: 8,
   chunk: 9,
+  access: 10,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 const RESULT_BYTES = 16 * 1024;
@@ -109,6 +118,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
       return query.at && ((query.at.revision - 1) as Revision);
     case 'retention':
     case 'chunk':
+    case 'access':
       return undefined;
     default:
       return query.at?.revision;
@@ -134,6 +144,7 @@ export function encodeQuery(query: Query): Uint8Array {
       writeChangesQuery(writer, query);
       break;
     case 'retention':
+    case 'access':
       break;
     case 'chunk':
       writeChunkQuery(writer, query);
@@ -168,6 +179,8 @@ function readQuery(reader: ByteReader): Query {
       return { kind: 'retention' };
     case QueryKind.chunk:
       return readChunkQuery(reader);
+    case QueryKind.access:
+      return { kind: 'access' };
     default:
       throw new DecodeError('unknown query');
   }
@@ -184,6 +197,10 @@ export function runQuery(source: Source, query: Query, isTimeUp: () => boolean):
   }
   if (query.kind === 'retention') {
     writeRetained(writer, source.retention.retained);
+    return writer.finish();
+  }
+  if (query.kind === 'access') {
+    writeStoredRules(writer, source.access.stored);
     return writer.finish();
   }
   if (query.kind === 'changes') {
@@ -242,6 +259,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return readRetained(reader);
     case 'chunk':
       return readChunkResult(reader);
+    case 'access':
+      return readStoredRules(reader);
     default:
       return assertNever(asked);
   }

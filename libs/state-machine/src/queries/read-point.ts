@@ -5,6 +5,7 @@
  *   u8 flag: 0 the present · 1 then: u64 revision · u64 log time (0: none)
  */
 import { type ByteReader, type ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import type { AccessRules } from '../access-rules.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
 import type { LeaseTable } from '../lease-table.ts';
 import type { OrderedStore } from '../ordered-store.ts';
@@ -20,6 +21,7 @@ export interface Source {
   readonly leases: LeaseTable;
   readonly retention: Retention;
   readonly uploads: UploadTable;
+  readonly access: AccessRules;
 }
 
 export interface ReadPoint {

@@ -1,0 +1,114 @@
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { type Clock, logIndex } from '@kvstore/std';
+import { type GivenLease, LeaseBoard } from './lease-board.ts';
+
+class Clocks implements Clock {
+  monotonic = 5_000;
+  wall = 1_700_000_000_000;
+
+  monotonicMs(): number {
+    return this.monotonic;
+  }
+
+  wallMs(): number {
+    return this.wall;
+  }
+
+  pass(ms: number): void {
+    this.monotonic += ms;
+    this.wall += ms;
+  }
+}
+
+describe('a lease board', () => {
+  let clocks: Clocks;
+  let written: LeaseBoard;
+  /** As another thread has it. */
+  let read: LeaseBoard;
+
+  beforeEach(() => {
+    clocks = new Clocks();
+    written = new LeaseBoard(clocks);
+    read = new LeaseBoard(clocks, written.memory);
+  });
+
+  function give(more: Partial<GivenLease> = {}): void {
+    written.give({ sentAt: written.now(), durationMs: 178.2, commitIndex: logIndex(7), ...more });
+  }
+
+  test('has no lease before one is given, nor after it is withdrawn', () => {
+    expect(read.read()).toBeUndefined();
+    give();
+    expect(read.read()).toBe(7);
+    written.withdraw();
+    expect(read.read()).toBeUndefined();
+  });
+
+  test('shows the newest commit index', () => {
+    give();
+    give({ commitIndex: logIndex(2 ** 40) });
+    expect(read.read()).toBe(2 ** 40);
+  });
+
+  test('shows a lease until its end, counted from when the heartbeats left', () => {
+    const sentAt = written.now();
+    clocks.pass(100);
+    give({ sentAt });
+    clocks.pass(78);
+    expect(read.read()).toBe(7);
+    clocks.pass(1);
+    expect(read.read()).toBeUndefined();
+  });
+
+  test('refuses a lease when the machine was suspended, though the monotonic clock stood still', () => {
+    const sentAt = written.now();
+    clocks.wall += 60_000;
+    // The answers of before arrive after it.
+    give({ sentAt });
+    expect(read.read()).toBeUndefined();
+    give();
+    expect(read.read()).toBe(7);
+    clocks.wall += 179;
+    expect(read.read()).toBeUndefined();
+  });
+
+  test('refuses a lease when the wall clock was set back', () => {
+    give();
+    clocks.wall -= 1;
+    expect(read.read()).toBeUndefined();
+  });
+
+  test('shows nothing of a lease that is being written, also when its writer has ended meanwhile', () => {
+    give();
+    const words = new BigInt64Array(written.memory);
+    Atomics.add(words, 0, 1n);
+    expect(read.read()).toBeUndefined();
+    give({ commitIndex: logIndex(8) });
+    expect(read.read()).toBe(8);
+  });
+});
+
+test('a thread reads one lease as a whole while another one writes', async () => {
+  const clocks = new Clocks();
+  const board = new LeaseBoard(clocks);
+  const writer = new Worker(join(import.meta.dirname, 'lease-writer.test-support.ts'), {
+    workerData: { memory: board.memory, valid: board.now() },
+    execArgv: ['--conditions=kvstore-source', '--disable-warning=ExperimentalWarning'],
+  });
+  const failed = new Promise<never>((_resolve, reject) => void writer.on('error', reject));
+  try {
+    const seen = new Map<number, number>();
+    while ((seen.get(1) ?? 0) < 20_000) {
+      for (let times = 0; times < 1_000; times++) {
+        const index = board.read();
+        if (index !== undefined) seen.set(index, (seen.get(index) ?? 0) + 1);
+      }
+      await Promise.race([failed, new Promise(setImmediate)]);
+    }
+    // Leases with the index 2 are over, by either clock.
+    expect([...seen.keys()]).toEqual([1]);
+  } finally {
+    await writer.terminate();
+  }
+});

@@ -1,0 +1,96 @@
+/**
+ * Who may do what: one document, which only gateways understand. They check it before they send a
+ * command, and the command names the revision of the rules that allowed it. Apply refuses commands
+ * under older rules, so rules are in force as soon as the command that sets them is applied.
+ *
+ * Invariants
+ *   1. The revision grows by one with each document. 0: there has never been one.
+ *   2. It is not a revision of the store: changed rules are no change of a key, and no watch sees them.
+ *
+ *   stored: u64 revision · u64 log time · u8+principal · u32+document
+ */
+import {
+  ByteReader,
+  ByteWriter,
+  decodeUtf8,
+  encodeUtf8,
+  logTimeMs,
+  type LogTimeMs,
+} from '@kvstore/std';
+import { ACCESS_RULES_KEY } from './ordered-keys.ts';
+import type { OrderedStore } from './ordered-store.ts';
+import type { SystemState } from './system-state.ts';
+
+/** So that a command and an answer with the document fit a frame. */
+export const ACCESS_DOCUMENT_BYTES_MAX = 256 * 1024;
+
+export interface StoredRules {
+  /** 0: there are no rules, and the document is empty. */
+  readonly revision: number;
+  readonly changedAt: LogTimeMs;
+  readonly changedBy: string;
+  readonly document: Uint8Array;
+}
+
+const NONE: StoredRules = {
+  revision: 0,
+  changedAt: logTimeMs(0),
+  changedBy: '',
+  document: new Uint8Array(0),
+};
+
+export class AccessRules {
+  readonly #store: OrderedStore;
+  readonly #state: SystemState;
+  #revision: number;
+
+  /** Throws `DecodeError`. */
+  constructor(store: OrderedStore, state: SystemState) {
+    this.#store = store;
+    this.#state = state;
+    this.#revision = this.stored.revision;
+  }
+
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get stored(): StoredRules {
+    const bytes = this.#store.get(ACCESS_RULES_KEY);
+    return bytes === undefined ? NONE : readRules(bytes);
+  }
+
+  /** Returns the new revision. */
+  replace(document: Uint8Array, principal: string): number {
+    this.#revision += 1;
+    const { logTime: changedAt } = this.#state;
+    const writer = new ByteWriter(document.length + 300);
+    writeStoredRules(writer, {
+      ...{ revision: this.#revision, changedAt },
+      ...{ changedBy: principal, document },
+    });
+    this.#store.put(ACCESS_RULES_KEY, writer.finish());
+    return this.#revision;
+  }
+}
+
+function readRules(bytes: Uint8Array): StoredRules {
+  const reader = new ByteReader(bytes);
+  const rules = readStoredRules(reader);
+  reader.end();
+  return rules;
+}
+
+export function writeStoredRules(writer: ByteWriter, rules: StoredRules): void {
+  writer.u64(rules.revision).u64(rules.changedAt).bytes8(encodeUtf8(rules.changedBy));
+  writer.bytes32(rules.document);
+}
+
+export function readStoredRules(reader: ByteReader): StoredRules {
+  return {
+    revision: reader.u64(),
+    changedAt: logTimeMs(reader.u64()),
+    changedBy: decodeUtf8(reader.bytes8()),
+    document: reader.bytes32(),
+  };
+}

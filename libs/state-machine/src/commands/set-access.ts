@@ -1,0 +1,52 @@
+/**
+ * Replaces the document of the access rules (`access-rules.ts`), if it is still the one that its
+ * author has seen. As with `compact`, the namespace only names the log.
+ *
+ *   u64 revision of the rules that it replaces (0: there are none) · u32+document
+ */
+import type { Revision } from '@kvstore/std';
+import { ACCESS_DOCUMENT_BYTES_MAX } from '../access-rules.ts';
+import { utf8Length } from '../fixed-fields.ts';
+import { rejected, RejectCode } from '../outcome.ts';
+import { onKeyBytesMax } from './wire-fields.ts';
+import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
+
+export interface SetAccessCommand extends Write {
+  readonly kind: 'set-access';
+  readonly replaces: number;
+  readonly document: Uint8Array;
+}
+
+const PRINCIPAL_BYTES_MAX = 255;
+const NOTHING = new Uint8Array(0);
+
+export const setAccess: WriteType<SetAccessCommand> = {
+  number: 19,
+  level: () => 7,
+  bytesMax: ({ document }) => onKeyBytesMax(NOTHING, []) + document.length,
+  encode: (writer, { replaces, document }) => void writer.u64(replaces).bytes32(document),
+  decode: (reader, origin) => ({
+    kind: 'set-access',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    replaces: reader.u64(),
+    document: reader.bytes32(),
+  }),
+  invalidReason({ document, principal }) {
+    if (utf8Length(principal) > PRINCIPAL_BYTES_MAX) return 'a principal has at most 255 bytes';
+    return document.length > ACCESS_DOCUMENT_BYTES_MAX
+      ? `access rules have at most ${ACCESS_DOCUMENT_BYTES_MAX} bytes`
+      : undefined;
+  },
+  apply({ access, revision }, { replaces, document, principal }) {
+    const { revision: present } = access;
+    if (replaces !== present) {
+      const detail = `the access rules have revision ${present}, not ${replaces}`;
+      const actual = { modRevision: 0 as Revision, version: present };
+      return rejected(RejectCode.conditionFailed, revision, detail, actual);
+    }
+    return { kind: 'access-set', access: access.replace(document, principal) };
+  },
+};
