@@ -9,8 +9,8 @@
  * 1. Build a `RaftNode` from what is durable on disk: the hard state, the base of the log, the position of
  *    the last entry, the term spans, and the configurations in the log. The base of a new log is LOG_START
  *    with the founding configuration, or with NO_CONFIGURATION if the replica waits to be admitted.
- * 2. Call `tick()` every `tickMs` with the time of a monotonic clock. Two ticks are never closer together
- *    than `tickMs`: the lease of another replica depends on it. Do not make up for missed ticks.
+ * 2. Call `tick()` regularly with the time of a monotonic clock. Two ticks are never closer together than
+ *    `tickMs`: the lease of another replica depends on it. Do not make up for missed ticks.
  *    Pass every message to `step()`, however late, duplicated or out of order. Drain the inbox before a tick.
  *    While a leader `isQuiescent`, its next tick may be delayed, if its followers know for how long and delay
  *    their own ticks for longer.
@@ -29,6 +29,8 @@
  *       and call `loaded`. If the log no longer reaches back to that position, do nothing.
  *    h. Connect to new members of `configuration`.
  *    Many calls may share one `ready()`: the proposals of one turn become one append per follower.
+ *    Readers that go by `lease` are told of a change of it before any of this: a message may name a new commit
+ *    index, or ask another replica to lead.
  * 4. On every replica, report with `storageDurable` what the storages of the members hold. Whichever replica
  *    leads needs this for the cut point (`status().cutPoint`), for changes of voters, and for promotions
  *    (`changePoint`).
@@ -125,5 +127,6 @@ export type {
   RaftStatus,
   TransferStarted,
 } from './raft-status.ts';
+export type { HeldLease } from './read-index/lease.ts';
 export { Role } from './ready.ts';
 export type { HardState, LoadRequest, ReadGrant, Ready, SoftState } from './ready.ts';

@@ -24,7 +24,7 @@ import { Preference } from './membership/preference.ts';
 import { Steering } from './membership/steering.ts';
 import type { AppendResponse, HeartbeatResponse } from './message.ts';
 import type { ChangeProposed, MemberStatus, Proposed, TransferStarted } from './raft-status.ts';
-import { Lease } from './read-index/lease.ts';
+import { type HeldLease, Lease } from './read-index/lease.ts';
 import { ReadRounds } from './read-index/read-rounds.ts';
 import { addressTo, type ReplicaState } from './replica-state.ts';
 import type { Progress } from './tracker/progress.ts';
@@ -169,10 +169,10 @@ export class Leader {
     return this.#reads.add(context);
   }
 
-  /** The commit index, if no other leader can have been elected by `nowMs`; else undefined. */
-  leaseIndex(nowMs: number): LogIndex | undefined {
+  get lease(): HeldLease | undefined {
     if (this.#transfer !== undefined || !this.#steering.hasCommitted) return undefined;
-    return this.#lease.isValidAt(nowMs) ? this.#state.log.commitIndex : undefined;
+    const { time } = this.#lease;
+    return time && { ...time, index: this.#state.log.commitIndex };
   }
 
   /** Contexts of all reads that still wait, on stepping down. */

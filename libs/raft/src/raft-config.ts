@@ -26,7 +26,7 @@ export interface RaftConfig {
   readonly electionTicks: number;
   /** Heartbeat interval in ticks, below `electionTicks`. */
   readonly heartbeatTicks: number;
-  /** Length of a tick on the caller's monotonic clock. Only the duration of leases depends on it. */
+  /** The shortest time between two ticks, on the caller's monotonic clock. Leases depend on it, and nothing else. */
   readonly tickMs: number;
   /**
    * How long a voter of higher priority has to keep up with this leader before leadership moves to it. 0: never.

@@ -28,6 +28,7 @@ import {
   type RestoredState,
 } from './raft-config.ts';
 import type { ChangeProposed, Proposed, RaftStatus, TransferStarted } from './raft-status.ts';
+import type { HeldLease } from './read-index/lease.ts';
 import type { HardState, Ready, SoftState } from './ready.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { Roles } from './roles.ts';
@@ -115,11 +116,12 @@ export class RaftNode {
   }
 
   /**
-   * The index that a linearizable read has to wait for, without a round to the followers. Undefined unless
-   * this replica leads and its lease is certainly valid at `nowMs`, on the clock of `tick`.
+   * Until its end no other replica can lead, so linearizable reads need no round: they wait for its index. Undefined
+   * while this replica has none. The caller checks the time, and forgets what it took from here before it sends any of
+   * the next `Ready`.
    */
-  leaseRead(nowMs: number): LogIndex | undefined {
-    return this.#roles.leading?.leaseIndex(nowMs);
+  get lease(): HeldLease | undefined {
+    return this.#roles.leading?.lease;
   }
 
   /**

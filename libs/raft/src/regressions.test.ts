@@ -325,7 +325,7 @@ describe('reads', () => {
     node.tick();
     for (const n of [2, 3]) node.heartbeatAnswer(n, 1);
     expect(node.readies.flatMap((ready) => [...ready.reads])).toEqual([]);
-    expect(node.node.leaseRead(node.nowMs)).toBeUndefined();
+    expect(node.node.lease).toBeUndefined();
   });
 
   test('d-engine#381, xraft#40: nothing is read before a majority answered', () => {

@@ -132,8 +132,9 @@ export class Script {
         return true;
       }
       case 'lease': {
-        const index = this.#node(id).leaseRead(this.#nowMs);
-        this.#say(`${id} ${index === undefined ? 'has no lease' : `lease read at ${index}`}`);
+        const { lease } = this.#node(id);
+        const isValid = lease !== undefined && this.#nowMs < lease.sentAtMs + lease.durationMs;
+        this.#say(`${id} ${isValid ? `lease read at ${lease.index}` : 'has no lease'}`);
         return true;
       }
       case 'change': {

@@ -11,6 +11,7 @@ import {
 import type { EntryHeaders } from './entry-headers.ts';
 import type { RecoveredLog } from './log-store.ts';
 import type { SequencerConfig, SequencerOptions } from './sequencer-options.ts';
+import { TICK_EARLY_MS } from './ticker.ts';
 
 /** The last one in the log, committed or not. */
 export function lastConfigurationOf(
@@ -32,7 +33,7 @@ export function createCore(
       id: node,
       electionTicks: config.electionTicks,
       heartbeatTicks: config.heartbeatTicks,
-      tickMs: config.tickMs,
+      tickMs: config.tickMs - TICK_EARLY_MS,
       yieldTicks: config.yieldTicks,
       random,
       openingBody: () => {

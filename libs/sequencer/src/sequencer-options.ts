@@ -1,5 +1,11 @@
 /** The parts that a sequencer is built from, and its limits. */
-import { type FrameSecret, type Lanes, Limits } from '@kvstore/contract';
+import {
+  type FrameSecret,
+  type Lanes,
+  type LeaseBoard,
+  Limits,
+  type StorageLanes,
+} from '@kvstore/contract';
 import type { Clock, NodeId, Random, Timers } from '@kvstore/std';
 import type { HardStateStore, LogStore } from './log-store.ts';
 import type { SequencerNotice } from './sequencer-report.ts';
@@ -19,6 +25,10 @@ export interface SequencerOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly config?: Partial<SequencerConfig>;
+  /** Where gateways in this process read what the lease of this node, while it leads, allows them. */
+  readonly leaseBoard?: LeaseBoard;
+  /** Of a process that has a storage, too. Absent: the data lane leads to all storages. */
+  readonly storageLanes?: StorageLanes;
   /** The disk failed or an invariant broke. Nothing more is acknowledged, and the process must stop. */
   readonly onFatal: (error: unknown) => void;
   /** Events for an operator, once per cause. */

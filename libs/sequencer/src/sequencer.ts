@@ -6,7 +6,8 @@
  * pull what they missed. All frames go through `wire.ts`.
  *
  * Invariants
- *   1. Nothing is published, answered or served above this replica's commit index.
+ *   1. Nothing is published, answered or served above this replica's commit index. Before, that index is on the lease
+ *      board of this process, if there is one (`lease-keeper.ts`).
  *   2. An error of the log or the hard state that does not pass by waiting stops the process.
  */
 import {
@@ -42,6 +43,7 @@ import { EntryHeaders } from './entry-headers.ts';
 import { FullDisk } from './full-disk.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { decodeBaseNote } from './log-base-codec.ts';
+import { LeaseKeeper } from './lease-keeper.ts';
 import { LogCutter } from './log-cutter.ts';
 import { LogError, type LogStore } from './log-store.ts';
 import { LogWriter } from './log-writer.ts';
@@ -103,6 +105,8 @@ export class Sequencer {
   readonly #silenceWatch: SilenceWatch;
   readonly #succession: SuccessionWatch;
   readonly #markPace = new MarkPace();
+  /** Undefined: no gateway in this process reads by the lease. */
+  readonly #leases: LeaseKeeper | undefined;
   /** Id of the cluster that this member belongs to; known from `start` on. */
   #clusterId: string | undefined;
   readonly #foreign = new Set<string>();
@@ -129,6 +133,9 @@ export class Sequencer {
     this.archive = this.#archiveSource();
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
+    const { leaseBoard } = options;
+    this.#leases =
+      leaseBoard && new LeaseKeeper(leaseBoard, this.#raft, this.#config.electionTicks);
     this.#members = new Members(this.#raft.status().configuration);
     this.#watch = new LeaderWatch(
       options,
@@ -213,6 +220,7 @@ export class Sequencer {
   /** Stops taking part, finishes pending writes and closes the stores. */
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#leases?.withdraw();
     this.#ticker.stop();
     this.#wire.stop();
     this.#proposer.stop();
@@ -254,11 +262,6 @@ export class Sequencer {
       return Promise.resolve({ kind: 'not-leader', leader: undefined });
     }
     return this.#memberRequests.answer(question);
-  }
-
-  /** The index that a linearizable read has to wait for. Undefined unless this node leads with a valid lease. */
-  leaseRead(): LogIndex | undefined {
-    return this.#raft.leaseRead(this.#options.clock.monotonicMs());
   }
 
   /** The configuration in force here. It may not be committed yet. */
@@ -381,7 +384,9 @@ export class Sequencer {
     if (this.#soft.leader === undefined) this.#probeLanes();
     // Why: without a connection for entries it could still win votes, and would lead without committing anything.
     if (this.#soft.role === Role.leader || !this.#watch.isCutOff) {
-      this.#raft.tick(this.#options.clock.monotonicMs());
+      const nowMs = this.#options.clock.monotonicMs();
+      this.#leases?.ticks(nowMs);
+      this.#raft.tick(nowMs);
     }
     if (this.#soft.role === Role.leader) {
       this.#fullDisk.tell();
@@ -424,6 +429,8 @@ export class Sequencer {
     if (this.#advancing || this.#stopped) return;
     this.#advancing = true;
     while (this.#raft.hasReady()) this.#carryOut(this.#raft.ready());
+    // Why again: answers to heartbeats make the lease longer and leave nothing else to do.
+    this.#leases?.tell();
     this.#advancing = false;
     this.#watchRepair();
     this.#memberRequests.wake();
@@ -436,7 +443,9 @@ export class Sequencer {
   }
 
   #carryOut(ready: Ready): void {
-    // Why first: these entries may overwrite proposals of an earlier leadership that are still pending, which must not
+    // Before anything leaves that tells of what is committed now, or that asks another member to lead.
+    this.#leases?.tell();
+    // Why before the entries: they may overwrite proposals of an earlier leadership that are still pending, which must not
     // be answered as committed.
     if (ready.softState !== undefined) this.#become(ready.softState);
     if (ready.append.length > 0 || ready.softState !== undefined) this.#ticker.wake();

@@ -52,6 +52,16 @@ test('time in which this process stood still does not count', () => {
   expect(told).toEqual([]);
 });
 
+test('a member that is added is missed only from then on', () => {
+  members = { all: [n1] };
+  pass(0, 30_000, 'storage node-1');
+  members = { all: [n1, n2] };
+  pass(31_000, 33_000, 'storage node-1');
+  expect(told).toEqual([]);
+  pass(34_000, 50_000, 'storage node-1');
+  expect(told).toEqual(['silent consensus node-2', 'silent storage node-2']);
+});
+
 test('a member that was removed is not missed', () => {
   pass(0, 20_000, 'storage node-1');
   expect(told).toEqual(['silent consensus node-2', 'silent storage node-2']);

@@ -40,6 +40,8 @@ export class SilenceWatch {
   /** Silence before it does not count: leadership began, or this process went on. */
   #sinceMs = 0;
   #tickedAtMs = Number.NEGATIVE_INFINITY;
+  /** When each member was first seen here: a new one has not been silent before. */
+  #memberSinceMs: ReadonlyMap<NodeId, number> = new Map();
   /** By part and node. */
   #silent: ReadonlyMap<string, Silence> = new Map();
 
@@ -62,8 +64,11 @@ export class SilenceWatch {
   tick(nowMs: number): void {
     if (nowMs - this.#tickedAtMs > TICK_MS_MAX) this.#sinceMs = nowMs;
     this.#tickedAtMs = nowMs;
+    const { all } = this.#of.members;
+    const before = this.#memberSinceMs;
+    this.#memberSinceMs = new Map(all.map((node) => [node, before.get(node) ?? nowMs]));
     const silent = new Map<string, Silence>();
-    for (const node of this.#of.members.all) {
+    for (const node of all) {
       for (const part of ['consensus', 'storage'] as const) {
         if (part === 'consensus' && node === this.#of.node) continue;
         const name = `${part} ${node}`;
@@ -80,7 +85,8 @@ export class SilenceWatch {
     if (told !== undefined) {
       this.#of.onNotice({ kind: 'heard-again', ...each, silentMs: nowMs - told.sinceMs });
     }
-    const sinceMs = Math.max(heardAtMs, this.#sinceMs);
+    const memberSinceMs = this.#memberSinceMs.get(each.node) ?? nowMs;
+    const sinceMs = Math.max(heardAtMs, this.#sinceMs, memberSinceMs);
     const silentMs = nowMs - sinceMs;
     if (silentMs <= PATIENCE[each.part]) return undefined;
     this.#of.onNotice({ kind: 'silent', ...each, silentMs });

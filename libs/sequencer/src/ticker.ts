@@ -6,13 +6,15 @@
  * answer from the leader wakes the followers, so that they replace a dead leader as fast as a busy one (ADR 18).
  *
  * Invariants
- *   1. Two ticks are never closer together than `tickMs`: leases depend on it.
+ *   1. Two ticks are never closer together than `tickMs` less `TICK_EARLY_MS`: leases depend on it.
  *   2. A follower's ticks wait for no longer than its leader said, and two ticks.
  */
 import { Alarm, type Clock, type Random, type Timers } from '@kvstore/std';
 
 /** Time between the heartbeats of a leader that rests. */
 export const REST_MS = 1_000;
+/** By which a timer may be early (`Alarm`). */
+export const TICK_EARLY_MS = 1;
 /** Ticks with nothing under way before a leader rests, so that occasional writes find it awake. */
 const CALM_TICKS = 5;
 

@@ -40,6 +40,7 @@ import {
 import type { Message } from '@kvstore/raft';
 import { isNodeId, type NodeId, type Term } from '@kvstore/std';
 import { FormerStarts } from './former-starts.ts';
+import { LiveLane } from './live-lane.ts';
 import { decodeMessage, encodeMessage, type Envelope } from './raft-codec.ts';
 import type { SequencerOptions } from './sequencer-options.ts';
 
@@ -70,7 +71,15 @@ const DISK_FULL = 1;
 
 type WireOptions = Pick<
   SequencerOptions,
-  'node' | 'cluster' | 'group' | 'incarnation' | 'secret' | 'lanes' | 'clock'
+  | 'node'
+  | 'cluster'
+  | 'group'
+  | 'incarnation'
+  | 'secret'
+  | 'lanes'
+  | 'storageLanes'
+  | 'clock'
+  | 'timers'
 >;
 
 export class Wire {
@@ -79,6 +88,7 @@ export class Wire {
   readonly #term: () => Term;
   readonly #subjects: Subjects;
   readonly #formerStarts = new FormerStarts();
+  readonly #liveLane: LiveLane | undefined;
   readonly #subscriptions: BusSubscription[] = [];
   #clusterTag = 0;
 
@@ -92,6 +102,9 @@ export class Wire {
       sender: { role: SenderRole.consensus, name: options.node, incarnation: options.incarnation },
     });
     this.#subjects = new Subjects(options.cluster, options.group);
+    const { node, storageLanes: lanes, clock, timers } = options;
+    const { live: subject } = this.#subjects;
+    this.#liveLane = lanes && new LiveLane({ node, lanes, subject, clock, timers });
   }
 
   /** Begins to send and receive as a member of the cluster that was founded under this id. */
@@ -112,6 +125,7 @@ export class Wire {
 
   stop(): void {
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
+    this.#liveLane?.flush();
   }
 
   /**
@@ -142,7 +156,11 @@ export class Wire {
   /** Sends a committed entry to all storages. */
   live(live: Omit<Live, 'clusterTag'>): void {
     const body = encodeLive({ clusterTag: this.#clusterTag, ...live });
-    this.#publish('data', this.#subjects.live, FrameKind.live, body);
+    if (this.#liveLane === undefined) {
+      this.#publish('data', this.#subjects.live, FrameKind.live, body);
+    } else {
+      this.#liveLane.publish(this.#seal(FrameKind.live, body), live.routes);
+    }
   }
 
   mark(mark: Omit<Mark, 'clusterTag'>): void {
@@ -172,7 +190,9 @@ export class Wire {
   }
 
   #onReadIndex(message: BusMessage, listener: WireListener): void {
-    if (this.frames.open(message.payload, FrameKind.readIndex) === undefined) return;
+    const frame = this.frames.open(message.payload, FrameKind.readIndex);
+    if (frame === undefined) return;
+    this.#liveLane?.asked(frame.sender.name);
     listener.readIndex((reply) => {
       message.respond(this.#seal(FrameKind.readIndexReply, encodeReadIndexReply(reply)));
     });

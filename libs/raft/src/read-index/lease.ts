@@ -10,6 +10,8 @@
  *   2. It is given up before the leader asks another replica to take over. It stays so for the rest of this leadership,
  *      because that message may still be under way.
  */
+import type { LogIndex } from '@kvstore/std';
+
 const LEASE_SHARE = 0.9;
 /** Rounds whose time of sending is kept. Dropping the oldest only shortens the lease. */
 const ROUNDS_MAX = 256;
@@ -19,10 +21,22 @@ interface SentRound {
   readonly atMs: number;
 }
 
+/** From when to when a lease lasts, on the clock of `RaftNode.tick`. */
+export interface LeaseTime {
+  /** When the heartbeats left that a majority has answered, or earlier. */
+  readonly sentAtMs: number;
+  readonly durationMs: number;
+}
+
+export interface HeldLease extends LeaseTime {
+  /** The commit index. It grows while the lease lasts. */
+  readonly index: LogIndex;
+}
+
 export class Lease {
   readonly #durationMs: number;
   #sent: SentRound[] = [];
-  #untilMs = Number.NEGATIVE_INFINITY;
+  #time: LeaseTime | undefined;
   #isGivenUp = false;
 
   /**
@@ -46,7 +60,7 @@ export class Lease {
     }
     const newest = this.#sent[confirmed - 1];
     if (newest === undefined) return;
-    this.#untilMs = newest.atMs + this.#durationMs;
+    this.#time = { sentAtMs: newest.atMs, durationMs: this.#durationMs };
     this.#sent.splice(0, confirmed);
   }
 
@@ -54,7 +68,8 @@ export class Lease {
     this.#isGivenUp = true;
   }
 
-  isValidAt(nowMs: number): boolean {
-    return !this.#isGivenUp && nowMs < this.#untilMs;
+  /** Undefined before the first answers of a majority, and when it was given up. It may be over. */
+  get time(): LeaseTime | undefined {
+    return this.#isGivenUp ? undefined : this.#time;
   }
 }

@@ -1,0 +1,59 @@
+/**
+ * Keeps the `LeaseBoard` of this process, by which a gateway beside this consensus reads without asking it.
+ *
+ * Invariant: `tell` is called before any effect of the core leaves. So a commit index is on the board before any storage,
+ * gateway or member can hear of it, and a lease that the core has given up is gone before another member is asked to lead.
+ */
+import type { LeaseBoard, Moment } from '@kvstore/contract';
+import type { HeldLease, RaftNode } from '@kvstore/raft';
+
+interface Tick extends Moment {
+  /** What the core was told as the time of this tick. */
+  readonly tickedAtMs: number;
+}
+
+export class LeaseKeeper {
+  readonly #board: LeaseBoard;
+  readonly #raft: Pick<RaftNode, 'lease'>;
+  readonly #ticksMax: number;
+  /** The newest ones. A lease from an earlier one is over. */
+  readonly #ticks: Tick[] = [];
+  #given: HeldLease | undefined;
+
+  /** A lease is shorter than `electionTicks`. */
+  constructor(board: LeaseBoard, raft: Pick<RaftNode, 'lease'>, electionTicks: number) {
+    this.#board = board;
+    this.#raft = raft;
+    this.#ticksMax = electionTicks + 1;
+    // Of an earlier consensus in this process.
+    board.withdraw();
+  }
+
+  /**
+   * The core is about to tick. All heartbeats until the next tick leave later than now. Why noted here: the wall clock shows
+   * whether the machine was suspended between the heartbeats and their answers.
+   */
+  ticks(tickedAtMs: number): void {
+    this.#ticks.push({ tickedAtMs, ...this.#board.now() });
+    if (this.#ticks.length > this.#ticksMax) this.#ticks.shift();
+  }
+
+  tell(): void {
+    const { lease } = this.#raft;
+    const given = this.#given;
+    if (given?.index === lease?.index && given?.sentAtMs === lease?.sentAtMs) return;
+    const sentAt = this.#ticks.find(({ tickedAtMs }) => tickedAtMs === lease?.sentAtMs);
+    if (lease === undefined || sentAt === undefined) {
+      this.withdraw();
+      return;
+    }
+    this.#given = lease;
+    this.#board.give({ sentAt, durationMs: lease.durationMs, commitIndex: lease.index });
+  }
+
+  withdraw(): void {
+    if (this.#given === undefined) return;
+    this.#given = undefined;
+    this.#board.withdraw();
+  }
+}
