@@ -6,6 +6,7 @@ import {
   encodeQueryRequest,
   type FrameCodec,
   FrameKind,
+  openAnswer,
   type QueryReply,
   ReadStatus,
   StorageOperation,
@@ -13,6 +14,7 @@ import {
 } from '@kvstore/contract';
 import { type ChangePosition, type ChangesQuery, decodeResult } from '@kvstore/state-machine';
 import { DecodeError, logIndex, type NodeId } from '@kvstore/std';
+import type { AccessView } from './access-view.ts';
 import type { Routing } from './routing.ts';
 import type { NextChanges } from './watch/change-source.ts';
 
@@ -21,6 +23,7 @@ export interface ChangeRequestsOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly routing: Routing;
+  readonly access: AccessView;
 }
 
 const NOTHING = new Uint8Array(0);
@@ -47,7 +50,7 @@ export class ChangeRequests {
 
   /** Undefined when it did not answer. */
   async #ask(home: NodeId, at: ChangePosition, waitMs: number): Promise<NextChanges | undefined> {
-    const { bus, frames, subjects, routing } = this.#options;
+    const { bus, frames, subjects, routing, access } = this.#options;
     const query: ChangesQuery = {
       kind: 'changes',
       namespace: '',
@@ -66,7 +69,11 @@ export class ChangeRequests {
     const subject = subjects.storage(home, StorageOperation.read);
     try {
       const answer = await bus.request(subject, frame, waitMs + REPLY_MS);
-      const opened = frames.open(answer, FrameKind.queryReply);
+      const opened = openAnswer(frames, FrameKind.queryReply, answer);
+      // Also without changes: watches end that are not allowed any more.
+      if (opened !== undefined && opened.access > access.revision) {
+        await access.reach(opened.access);
+      }
       return opened && nextOf(decodeQueryReply(opened.body));
     } catch (error) {
       if (error instanceof BusError || error instanceof DecodeError) return undefined;

@@ -22,11 +22,14 @@ import {
 import {
   levelOf,
   type Query,
+  RejectCode,
   type RetainedOutcome,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import type { Clock, NodeId, Random, Revision, Timers } from '@kvstore/std';
+import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore/std';
+import { type AccessView, TrustedAccess } from './access-view.ts';
 import { advanceRevision } from './advance-revision.ts';
+import { BackupClient } from './backup-client.ts';
 import type {
   GetRequest,
   GetResult,
@@ -58,8 +61,15 @@ export interface ClusterClientOptions {
   readonly home: NodeId;
   /** Name of the backup service. */
   readonly backup?: string;
+  /** Undefined: nothing here has to know what the access rules say. */
+  readonly access?: AccessView;
   /** No other process works on this cluster's state. */
   readonly isAlone?: boolean;
+  /**
+   * For a gateway in the process of a consensus: `LeaseBoard.read`. Reads of the consistency `lease` wait for this index
+   * instead of asking the leader. Undefined, or the result is: they are linearizable ones.
+   */
+  readonly lease?: () => LogIndex | undefined;
   readonly lanes: Lanes;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -83,11 +93,13 @@ const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
   retention: 3,
   lease: 3,
   chunk: 5,
+  access: 7,
 };
 const RAISE_TIMEOUT_MS = 2_000;
 const BACKUP = 'backup-1';
 
 export class ClusterClient implements KvClient {
+  onDecided?: NonNullable<KvClient['onDecided']>;
   readonly #options: ClusterClientOptions;
   readonly #frames: FrameCodec;
   readonly #subjects: Subjects;
@@ -95,8 +107,10 @@ export class ClusterClient implements KvClient {
   readonly #writer: Writer;
   readonly #reader: Reader;
   readonly #members: MemberClient;
+  readonly #backups: BackupClient;
   readonly #features: Features;
   readonly #hub: WatchHub;
+  readonly #access: AccessView;
 
   constructor(options: ClusterClientOptions) {
     this.#options = options;
@@ -130,7 +144,9 @@ export class ClusterClient implements KvClient {
       timers,
       onFatal,
     });
+    this.#access = options.access ?? new TrustedAccess();
     const shared = {
+      access: this.#access,
       bus: lanes.data,
       clock,
       timers,
@@ -154,6 +170,7 @@ export class ClusterClient implements KvClient {
     });
     this.#reader = new Reader({
       ...shared,
+      lease: options.lease,
       waitingReadsMax: WAITING_READS_MAX,
       waitingQueriesMax: WAITING_QUERIES_MAX,
     });
@@ -169,6 +186,8 @@ export class ClusterClient implements KvClient {
       onFatal,
     });
     this.#members = new MemberClient({ ...shared, bus: lanes.control });
+    const { backup = BACKUP, isAlone = false } = options;
+    this.#backups = new BackupClient({ ...shared, bus: lanes.control, backup, isAlone });
   }
 
   get frames(): FrameCodec {
@@ -235,11 +254,24 @@ export class ClusterClient implements KvClient {
     return this.#writer.refusal ?? 'the session is not registered yet';
   }
 
-  async write(request: WriteRequest, timeoutMs: number): Promise<WriteResult> {
-    const result = await this.#atLevel(levelOf(request), timeoutMs, (leftMs) =>
-      this.#writer.write(request, leftMs),
-    );
-    return result.kind === 'failure' ? result : { kind: 'decided', outcome: result };
+  async write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult> {
+    const { clock } = this.#options;
+    const sentMs = clock.monotonicMs();
+    const deadlineMs = sentMs + timeoutMs;
+    for (let leftMs = timeoutMs; ;) {
+      const revision = allowedBy ?? this.#access.revision;
+      const result = await this.#atLevel(levelOf(request), leftMs, (ms) =>
+        this.#writer.write(request, ms, revision),
+      );
+      if (result.kind === 'failure') return result;
+      if (result.kind !== 'rejected' || result.code !== RejectCode.accessChanged) {
+        this.onDecided?.(request, sentMs, clock.monotonicMs());
+        return { kind: 'decided', outcome: result };
+      }
+      await this.#access.reach(result.actualVersion);
+      leftMs = deadlineMs - clock.monotonicMs();
+      if (allowedBy !== undefined || leftMs <= 0) return { kind: 'decided', outcome: result };
+    }
   }
 
   /**
@@ -282,17 +314,8 @@ export class ClusterClient implements KvClient {
     return this.#members.request(request, timeoutMs);
   }
 
-  async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
-    const { lanes, backup = BACKUP } = this.#options;
-    const subject = this.#subjects.control(SenderRole.backup, backup, ControlOperation.backup);
-    const bus = lanes.control;
-    return (
-      (await askControl<BackupReport>(bus, this.#frames, subject, request, timeoutMs)) ??
-      failure(
-        'UNAVAILABLE',
-        `No backup service answers as ${backup}. It runs where backup_folder or backup_bucket is set.`,
-      )
-    );
+  backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
+    return this.#backups.request(request, timeoutMs);
   }
 
   /** What this gateway tells the other processes about itself. */

@@ -2,11 +2,13 @@
  * cluster-client: how a gateway talks to its cluster. `KvClient` is the port that protocol edges
  * use; `ClusterClient` implements it over the `Bus` with sessions, retries and ReadIndex rounds.
  */
+export type { AccessView } from './access-view.ts';
 export { ClusterClient } from './cluster-client.ts';
 export type { ClusterClientOptions } from './cluster-client.ts';
 export type { ChangeSource, NextChanges } from './watch/change-source.ts';
 export { WatchHub } from './watch/watch-hub.ts';
 export type { WatchHubOptions } from './watch/watch-hub.ts';
+export { boundsOf } from './watch/watch-range.ts';
 export type { WatchRange } from './watch/watch-range.ts';
 export type { WatchedRevision } from './watch/watched-revision.ts';
 export type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';

@@ -31,7 +31,10 @@ export type WriteResult = { readonly kind: 'decided'; readonly outcome: Outcome 
 
 export type Consistency =
   | { readonly kind: 'linearizable' }
-  /** Served as linearizable until leases exist. */
+  /**
+   * As new as `linearizable`, if clocks run as evenly as leases need. Where the leader is in the same process and has a
+   * valid lease, it is not asked. Everywhere else this is `linearizable`.
+   */
   | { readonly kind: 'lease' }
   | { readonly kind: 'session'; readonly minRevision: Revision }
   | { readonly kind: 'eventual' };
@@ -94,8 +97,14 @@ export interface NodeStatus {
 }
 
 export interface KvClient {
-  /** Bytes in the request are the client's until it answers. */
-  write(request: WriteRequest, timeoutMs: number): Promise<WriteResult>;
+  /** Called after each write that was decided, with its times by the client's monotonic clock. */
+  onDecided?: (request: WriteRequest, sentMs: number, answeredMs: number) => void;
+  /**
+   * Bytes in the request are the client's until it answers. `allowedBy`: revision of the access rules
+   * by which the caller has judged it; if others are in force, it is rejected. Without it, it is a
+   * write of the cluster's own services, which rules do not concern.
+   */
+  write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult>;
   get(request: GetRequest, timeoutMs: number): Promise<GetResult>;
   /** One page of a range, of a history, of the count of namespaces: its result says where the next one begins. */
   query<Asked extends Query>(
@@ -106,7 +115,7 @@ export interface KvClient {
   /** Tells `sink` every change of a range, in order, from `request.after` on. */
   watch(request: WatchRequest, sink: WatchSink): Watch;
   /** The status of each known node. A process that does not answer in time is undefined. */
-  status(timeoutMs: number): Promise<readonly NodeStatus[]>;
+  status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure>;
   /** Brings about the requested state, and answers with the members as they are then. */
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure>;
   /** Asks the backup service, which begins long work and answers at once. */

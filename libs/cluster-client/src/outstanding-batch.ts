@@ -9,6 +9,8 @@ import type { Failure } from '@kvstore/contract';
 /** One write on its way. */
 export interface PendingWrite {
   readonly command: Encodable;
+  /** Revision of the access rules that allowed it. 0: there were none. */
+  readonly allowedBy: number;
   /** Upper bound of its encoded size. */
   readonly bytesMax: number;
   readonly deadlineMs: number;

@@ -4,9 +4,11 @@
  *
  * A linearizable read joins the waiting list. A round that starts afterwards gives it an index, and the home storage answers it
  * at or above that index. While a round is open, new reads wait for the next one. Session and eventual reads skip the round.
+ * So do `lease` reads while the leader's lease can be read in this process.
  *
  * Invariants
- *   1. A round answers only reads that arrived before it started.
+ *   1. A round answers only reads that arrived before it started. The index of a lease is taken after they arrived, too. That
+ *      is enough: it was right at a moment between their arrival and their answer, so the lease may end meanwhile.
  *   2. A round that is abandoned (time-out, refusal, newer term) answers no read. Its reads join a fresh one.
  */
 import {
@@ -29,6 +31,8 @@ export interface ReadRoundsOptions {
   readonly subjects: Subjects;
   readonly routing: Routing;
   readonly timers: Timers;
+  /** See `ClusterClientOptions.lease`. */
+  readonly lease?: (() => LogIndex | undefined) | undefined;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -43,6 +47,8 @@ export class ReadRounds {
   #linearizable: WaitingRead[] = [];
   /** Reads that need no round and are about to be sent. */
   #direct: WaitingRead[] = [];
+  /** Reads that need none if there is a lease when they are about to be sent. */
+  #leased: WaitingRead[] = [];
   /** The open round. Answers to any other round are ignored: it was abandoned. */
   #round: { readonly reads: readonly WaitingRead[] } | undefined;
   readonly #gathering: Gathering;
@@ -57,7 +63,7 @@ export class ReadRounds {
     this.#onReadable = onReadable;
     this.#gathering = new Gathering(
       options.timers,
-      () => this.#linearizable.length + this.#direct.length,
+      () => this.#linearizable.length + this.#direct.length + this.#leased.length,
       () => this.#sendWaiting(),
     );
   }
@@ -89,8 +95,9 @@ export class ReadRounds {
   }
 
   #put(read: WaitingRead): void {
-    if (read.isLinearizable) this.#linearizable.push(read);
-    else this.#direct.push(read);
+    if (!read.isLinearizable) this.#direct.push(read);
+    else if (read.mayUseLease && this.#options.lease !== undefined) this.#leased.push(read);
+    else this.#linearizable.push(read);
   }
 
   #sendWaiting(): void {
@@ -98,7 +105,16 @@ export class ReadRounds {
     const direct = this.#direct;
     this.#direct = [];
     this.#onReadable(direct, NO_INDEX);
+    if (this.#leased.length > 0) this.#sendLeased();
     this.#startRound();
+  }
+
+  #sendLeased(): void {
+    const reads = this.#leased;
+    this.#leased = [];
+    const index = this.#options.lease?.();
+    if (index === undefined) this.#linearizable.push(...reads);
+    else this.#onReadable(reads, index);
   }
 
   #startRound(): void {

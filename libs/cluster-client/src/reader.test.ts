@@ -17,6 +17,7 @@ import {
   decodeUtf8,
   encodeUtf8,
   logIndex,
+  type LogIndex,
   type NodeId,
   nodeId,
   revision,
@@ -32,11 +33,11 @@ const [leader, other] = nodes as [NodeId, NodeId, NodeId];
 const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
 const NOTHING = new Uint8Array(0);
 
-const get = (key: string): GetRequest => ({
+const get = (key: string, kind: 'linearizable' | 'lease' = 'linearizable'): GetRequest => ({
   namespace: 'default',
   key: encodeUtf8(key),
   atRevision: undefined,
-  consistency: { kind: 'linearizable' },
+  consistency: { kind },
   minRevision: undefined,
 });
 
@@ -45,13 +46,20 @@ class ScriptedCluster {
   readonly bus = new MemoryBus();
   /** Storages that hear everything and say nothing but that they are well. */
   readonly silent = new Set<NodeId>();
+  /** How often the leader was asked for an index. */
+  rounds = 0;
+  /** The index that the last read of a key had to wait for. */
+  readonly awaited = new Map<string, LogIndex>();
   /** Keys that each storage was asked for. */
   readonly asked = new Map(nodes.map((node) => [node, [] as string[]]));
+  /** How many reads of a request each storage has time for. */
+  readonly answersMax = new Map<NodeId, number>();
   readonly #subjects = new Subjects('test', 'g0');
   readonly #heartbeat: NodeJS.Timeout;
 
   constructor() {
     this.bus.subscribe(this.#subjects.consensus(leader, 'read-index'), ({ respond }) => {
+      this.rounds += 1;
       const granted = encodeReadIndexReply({ kind: 'granted', index: logIndex(1) });
       respond(frames('consensus', leader).seal(FrameKind.readIndexReply, term(1), granted));
     });
@@ -67,10 +75,12 @@ class ScriptedCluster {
   #listen(node: NodeId): void {
     const codec = frames('storage', node);
     this.bus.subscribe(this.#subjects.storage(node, 'read'), ({ payload, respond }) => {
-      const { reads } = codec.receive(payload, FrameKind.read, decodeRead)!.body;
+      const { reads, minIndex } = codec.receive(payload, FrameKind.read, decodeRead)!.body;
+      for (const { key } of reads) this.awaited.set(decodeUtf8(key), minIndex);
       this.asked.get(node)!.push(...reads.map(({ key }) => decodeUtf8(key)));
       if (this.silent.has(node)) return;
-      const answers = reads.map(() => ({ kind: AnswerKind.notFound, bytes: NOTHING }));
+      const answered = reads.slice(0, this.answersMax.get(node));
+      const answers = answered.map(() => ({ kind: AnswerKind.notFound, bytes: NOTHING }));
       const reply = { status: ReadStatus.served, revision: revision(1), answers };
       respond(codec.seal(FrameKind.readReply, term(0), encodeReadReply(reply)));
     });
@@ -114,8 +124,11 @@ describe('a reader', () => {
   let cluster: ScriptedCluster;
   let client: ClusterClient;
   const failures: unknown[] = [];
+  /** What the lease of a leader in this process allows. */
+  let leased: LogIndex | undefined;
 
   beforeEach(async () => {
+    leased = undefined;
     cluster = new ScriptedCluster();
     client = new ClusterClient({
       ...identity,
@@ -127,6 +140,7 @@ describe('a reader', () => {
       clock: realClock,
       timers: realTimers,
       random: new SeededRandom(1),
+      lease: () => leased,
       onFatal: (error) => failures.push(error),
     });
     client.start();
@@ -167,6 +181,54 @@ describe('a reader', () => {
     await eventually('all have been asked', () => timesAsked() === nodes.length);
     cluster.silent.delete(other);
     expect((await answer).kind).toBe('not-found');
+  });
+
+  test('takes the index of a lease, and asks no leader, for all reads of a turn that may', async () => {
+    leased = logIndex(1);
+    const before = cluster.rounds;
+    const keys = ['a', 'b', 'c'];
+    const answers = await Promise.all(keys.map((key) => client.get(get(key, 'lease'), 5_000)));
+    expect(answers.map(({ kind }) => kind)).toEqual(keys.map(() => 'not-found'));
+    expect(cluster.rounds).toBe(before);
+    leased = logIndex(12);
+    await client.get(get('later', 'lease'), 5_000);
+    expect([...keys, 'later'].map((key) => cluster.awaited.get(key))).toEqual([1, 1, 1, 12]);
+  });
+
+  test('asks the leader when there is no lease, and for linearizable reads always', async () => {
+    const before = cluster.rounds;
+    expect((await client.get(get('a', 'lease'), 5_000)).kind).toBe('not-found');
+    expect(cluster.rounds).toBe(before + 1);
+    leased = logIndex(12);
+    expect((await client.get(get('b'), 5_000)).kind).toBe('not-found');
+    expect(cluster.rounds).toBe(before + 2);
+    expect(['a', 'b'].map((key) => cluster.awaited.get(key))).toEqual([1, 1]);
+  });
+
+  test('takes a new index for a read that a storage did not answer', async () => {
+    cluster.silent.add(leader);
+    leased = logIndex(3);
+    const answer = client.get(get('a', 'lease'), 5_000);
+    await eventually('it waits there', () => cluster.asked.get(leader)!.includes('a'));
+    leased = logIndex(4);
+    expect((await answer).kind).toBe('not-found');
+    expect(cluster.awaited.get('a')).toBe(4);
+  });
+
+  test('asks for the rest of an answer that ended early, in order and each read once more', async () => {
+    cluster.answersMax.set(leader, 1);
+    const keys = ['a', 'b', 'c', 'd'];
+    const answers = await Promise.all(keys.map((key) => client.get(get(key), 5_000)));
+    expect(answers.map(({ kind }) => kind)).toEqual(keys.map(() => 'not-found'));
+    const asked = cluster.asked.get(leader)!.filter((key) => keys.includes(key));
+    expect(asked.join('')).toBe('abcdbcdcdd');
+  });
+
+  test('takes no answer without any for one that ended early, and asks elsewhere', async () => {
+    cluster.answersMax.set(leader, 0);
+    expect((await client.get(get('nothing'), 5_000)).kind).toBe('not-found');
+    const timesAsked = cluster.asked.get(leader)!.filter((key) => key === 'nothing').length;
+    expect(timesAsked).toBe(1);
   });
 
   test('refuses at once what comes while as many wait as may, and takes reads again afterwards', async () => {

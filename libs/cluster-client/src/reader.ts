@@ -7,6 +7,7 @@ import { type Failure, failure } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
 import type { Query } from '@kvstore/state-machine';
 import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-client.ts';
+import type { AccessView } from './access-view.ts';
 import { overloaded, RETRY_AFTER_MS } from './read-results.ts';
 import { ReadRounds, type ReadRoundsOptions } from './read-rounds.ts';
 import { StorageReads } from './storage-reads.ts';
@@ -15,6 +16,7 @@ import { fail, waitingGet, waitingQuery, type WaitingRead } from './waiting-read
 
 export interface ReaderOptions extends ReadRoundsOptions {
   readonly clock: Clock;
+  readonly access: AccessView;
   readonly waitingReadsMax: number;
   /** How many of them may be queries, whose answers may each fill a frame. */
   readonly waitingQueriesMax: number;

@@ -12,6 +12,7 @@ import {
   type FrameCodec,
   FrameKind,
   Limits,
+  openAnswer,
   type ReadReply,
   ReadStatus,
   StorageOperation,
@@ -25,6 +26,7 @@ import {
   revision,
   type Revision,
 } from '@kvstore/std';
+import type { AccessView } from './access-view.ts';
 import { getResultOf, overloaded, queryAnswerOf } from './read-results.ts';
 import type { Routing } from './routing.ts';
 import {
@@ -43,6 +45,7 @@ export interface StorageReadsOptions {
   readonly subjects: Subjects;
   readonly routing: Routing;
   readonly clock: Clock;
+  readonly access: AccessView;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -61,7 +64,9 @@ interface Reply {
 /** How one kind of read travels. */
 interface Exchange<Answer extends Reply> {
   readonly asks: FrameKind;
-  readonly answers: FrameKind;
+  readonly answers: typeof FrameKind.readReply | typeof FrameKind.queryReply;
+  /** It asks for the access rules, so its answer cannot wait for them. */
+  readonly isAboutRules?: boolean;
   encode(awaited: Awaited): Uint8Array;
   /** Throws `DecodeError`. */
   decode(body: Uint8Array): Answer;
@@ -112,11 +117,12 @@ export class StorageReads {
       asks: FrameKind.read,
       answers: FrameKind.readReply,
       encode: (awaited) => encodeRead({ ...awaited, reads: gets.map(({ request }) => request) }),
-      decode: decodeReadReply,
+      decode: decodeAnswers,
       tell: (reply) => this.#tellGets(gets, reply, minIndex),
     });
   }
 
+  /** A storage answers the first of them, as many as its time and a frame allow. It is asked again for the rest. */
   #tellGets(gets: readonly WaitingGet[], reply: ReadReply, minIndex: LogIndex): void {
     for (const [place, answer] of reply.answers.entries()) {
       const get = gets[place];
@@ -130,6 +136,7 @@ export class StorageReads {
     this.#exchange([read], minIndex, {
       asks: FrameKind.query,
       answers: FrameKind.queryReply,
+      isAboutRules: query.kind === 'access',
       encode: (awaited) => encodeQueryRequest({ ...awaited, query }),
       decode: (body) => {
         const reply = decodeQueryReply(body);
@@ -187,18 +194,28 @@ export class StorageReads {
     awaited: Awaited,
     exchange: Exchange<Answer>,
   ): Promise<Answer | undefined> {
-    const { bus, frames, subjects, routing } = this.#options;
+    const { bus, frames, subjects, routing, access } = this.#options;
     const frame = frames.seal(exchange.asks, routing.term, exchange.encode(awaited));
     try {
       const subject = subjects.storage(storage, StorageOperation.read);
-      const answer = frames.open(
-        await bus.request(subject, frame, awaited.waitMs + REPLY_MS),
-        exchange.answers,
-      );
-      return answer === undefined ? undefined : exchange.decode(answer.body);
+      const bytes = await bus.request(subject, frame, awaited.waitMs + REPLY_MS);
+      const answer = openAnswer(frames, exchange.answers, bytes);
+      if (answer === undefined) return undefined;
+      const isNew = answer.access > access.revision && exchange.isAboutRules !== true;
+      if (isNew) await access.reach(answer.access);
+      return exchange.decode(answer.body);
     } catch (error) {
       if (error instanceof BusError || error instanceof DecodeError) return undefined;
       throw error;
     }
   }
+}
+
+/** A storage that serves answers at least one read. Otherwise it would be asked for the rest for ever. */
+function decodeAnswers(body: Uint8Array): ReadReply {
+  const reply = decodeReadReply(body);
+  if (reply.status === ReadStatus.served && reply.answers.length === 0) {
+    throw new DecodeError('a reply without answers');
+  }
+  return reply;
 }

@@ -5,8 +5,10 @@ import { type Query, revisionNeededBy } from '@kvstore/state-machine';
 import type { Consistency, GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-client.ts';
 
 interface Waiting {
-  /** Needs a ReadIndex round. */
+  /** Needs an index: of a ReadIndex round, or of a lease. */
   readonly isLinearizable: boolean;
+  /** The index of a lease will do. */
+  readonly mayUseLease: boolean;
   readonly minRevision: Revision;
   readonly deadlineMs: number;
   /** Storages that did not serve it. Emptied when all have been tried. */
@@ -43,6 +45,7 @@ export function waitingGet(
     kind: 'get',
     request,
     isLinearizable: isLinearizable(consistency),
+    mayUseLease: consistency.kind === 'lease',
     minRevision: minRevisionOf(consistency, minRevision, atRevision),
     deadlineMs,
     tell,
@@ -61,6 +64,7 @@ export function waitingQuery(
     kind: 'query',
     query,
     isLinearizable: isLinearizable(consistency),
+    mayUseLease: consistency.kind === 'lease',
     minRevision: minRevisionOf(consistency, minRevision, revisionNeededBy(query)),
     deadlineMs,
     tell,

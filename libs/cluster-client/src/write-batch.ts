@@ -36,8 +36,10 @@ export function encodeBatch(
     doneBelow: session.doneBelow,
     commands: requests.length,
   });
-  for (const { command } of requests) {
-    appendCommand(writer, (into) => encodeCommand(into, command));
+  for (const { command, allowedBy } of requests) {
+    // Why not always: without it, also old processes can read what needs no new feature.
+    const header = allowedBy === 0 ? undefined : { allowedBy };
+    appendCommand(writer, (into) => encodeCommand(into, command, header));
   }
   return writer.finish();
 }

@@ -157,7 +157,11 @@ export class Writer {
     }
   }
 
-  write(request: WriteRequest | RaiseLevelCommand, timeoutMs: number): Promise<Outcome | Failure> {
+  write(
+    request: WriteRequest | RaiseLevelCommand,
+    timeoutMs: number,
+    allowedBy = 0,
+  ): Promise<Outcome | Failure> {
     const bytesMax = commandBytesMax(request);
     if (
       this.#queue.length >= this.#options.queuedRequestsMax ||
@@ -168,7 +172,7 @@ export class Writer {
     if (this.#stopped) return Promise.resolve(failure('UNAVAILABLE', 'the gateway is stopping'));
     return new Promise((settle) => {
       const deadlineMs = this.#options.clock.monotonicMs() + timeoutMs;
-      this.#queue.push({ command: request, bytesMax, deadlineMs, settle });
+      this.#queue.push({ command: request, allowedBy, bytesMax, deadlineMs, settle });
       this.#heldBytes += bytesMax;
       this.#sweeper.wake();
       this.#gathering.begin();
@@ -485,7 +489,8 @@ export class Writer {
     const settle = (): void => undefined;
     this.#heldBytes += KEEP_ALIVE_BYTES;
     const command: Encodable = { kind: 'keep-alive' };
-    this.#send(session, [{ command, bytesMax: KEEP_ALIVE_BYTES, deadlineMs, settle }]);
+    const write = { command, allowedBy: 0, bytesMax: KEEP_ALIVE_BYTES, deadlineMs, settle };
+    this.#send(session, [write]);
   }
 
   // --- deadlines and retries --------------------------------------------------------------------

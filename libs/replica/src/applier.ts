@@ -8,8 +8,8 @@
  *   3. An entry with another chain is not applied: this replica and the log have diverged.
  */
 import { decodeBatch, decodeEntryBody, type LogEntry } from '@kvstore/contract';
-import { type LogPosition, nextChain } from '@kvstore/std';
-import type { AppliedResult, StateMachine } from '@kvstore/state-machine';
+import { type LogPosition, type LogTimeMs, nextChain } from '@kvstore/std';
+import type { AppliedResult, Batch, StateMachine } from '@kvstore/state-machine';
 import type { ReplicaStore } from './replica-store.ts';
 
 /** This replica and the log have different histories. If the entry is right, the replica must be rebuilt. */
@@ -19,9 +19,21 @@ export class DivergedError extends Error {
   readonly retryable = false;
 }
 
+/** What an entry says, decoded. */
+export interface EntryContent {
+  readonly stamp: LogTimeMs;
+  readonly batches: readonly Batch[];
+}
+
+/** Throws `DecodeError`. */
+export function contentOf({ body }: LogEntry): EntryContent {
+  const { stamp, batches } = decodeEntryBody(body);
+  return { stamp, batches: batches.map(decodeBatch) };
+}
+
 export interface Applied {
-  /** Session and number of each batch, in the order of `result`. */
-  readonly batches: readonly { readonly session: number; readonly batchNo: number }[];
+  /** In the order of `result`. */
+  readonly batches: readonly Batch[];
   readonly result: AppliedResult;
 }
 
@@ -38,8 +50,11 @@ export class Applier {
     return this.#store.applied;
   }
 
-  /** Throws `DivergedError`, or `FeatureLevelError` for an entry of a newer build. */
-  apply(entry: LogEntry): Applied {
+  /**
+   * Throws `DivergedError`, or `FeatureLevelError` for an entry of a newer build. `content`: of this very entry, if it was
+   * decoded before.
+   */
+  apply(entry: LogEntry, content?: EntryContent): Applied {
     const before = this.#store.applied;
     const expected = nextChain(before.chain, entry.index, entry.term, entry.kind, entry.body);
     if (entry.index !== before.index + 1 || entry.chain !== expected) {
@@ -48,8 +63,7 @@ export class Applier {
           `${before.index}: rebuild this replica from another one`,
       );
     }
-    const { stamp, batches: encoded } = decodeEntryBody(entry.body);
-    const batches = encoded.map(decodeBatch);
+    const { stamp, batches } = content ?? contentOf(entry);
     const { index, term, chain } = entry;
     const result = this.#stateMachine.apply({
       index,

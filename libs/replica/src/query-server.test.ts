@@ -44,6 +44,7 @@ class Harness {
       stateMachine: () =>
         ({
           revision: revision(5),
+          accessRevision: 0,
           query: () => {
             this.time.nowMs += this.takesMs;
             this.ranIn.push(this.#turn);
@@ -59,6 +60,7 @@ class Harness {
     this.#server.onQuery({
       subject: 'read',
       payload: codec('gateway').seal(FrameKind.query, term(1), body),
+      isRequest: true,
       respond: (answer) => {
         const frame = codec('gateway').open(answer, FrameKind.queryReply)!;
         this.statuses.push(decodeQueryReply(frame.body).status);

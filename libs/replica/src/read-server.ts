@@ -1,6 +1,9 @@
 /**
  * Answers reads and outcome queries once the replica has applied what they wait for. Each is answered from the state between
  * two entries.
+ *
+ * Reads that are not in a cache come from the disk, and the thread waits for it. So an answer ends when its time is up, and
+ * the gateway asks again for the rest. What is asked while a turn has no more time for answers waits for a later one.
  */
 import {
   AnswerKind,
@@ -20,11 +23,14 @@ import {
   type ReadBatch,
   type ReadOperation,
   ReadStatus,
+  sealAnswer,
 } from '@kvstore/contract';
-import { ByteWriter, revision, term } from '@kvstore/std';
+import { ByteWriter, type Clock, revision, term } from '@kvstore/std';
+import { AnswerQueue } from './answer-queue.ts';
+import { AnswerTime } from './answer-time.ts';
 import { QueryServer, type QueryServerOptions } from './query-server.ts';
-import { type Served, whenReached } from './served.ts';
-import type { Waiters } from './waiters.ts';
+import { isReached, type Served, whenReached } from './served.ts';
+import type { Awaited, Waiters } from './waiters.ts';
 
 const OUTCOME_WAIT_MS = 1_000;
 const NOTHING = new Uint8Array(0);
@@ -34,6 +40,8 @@ export class ReadServer {
   readonly #waiters: Waiters;
   readonly #served: Served;
   readonly #queries: QueryServer;
+  readonly #clock: Clock;
+  readonly #queue: AnswerQueue;
   #reads = 0;
 
   constructor(options: QueryServerOptions) {
@@ -41,6 +49,8 @@ export class ReadServer {
     this.#waiters = options.waiters;
     this.#served = options.served;
     this.#queries = new QueryServer(options);
+    this.#clock = options.clock;
+    this.#queue = new AnswerQueue(options.clock, options.timers);
   }
 
   /** Keys read and queries answered. */
@@ -57,13 +67,26 @@ export class ReadServer {
     if (batch === undefined) return;
     const awaited = { index: batch.minIndex, revision: batch.minRevision };
     whenReached(this.#served, this.#waiters, awaited, batch.waitMs, (status) => {
-      if (status === ReadStatus.served) this.#answerRead(message, batch);
-      else this.#refuseRead(message, status);
+      if (status !== ReadStatus.served) this.#refuseRead(message, status);
+      else if (this.#queue.isFree) this.#queue.now((ms) => this.#answerRead(message, batch, ms));
+      else this.#answerLater(message, batch, awaited);
     });
   }
 
-  #answerRead(message: BusMessage, batch: ReadBatch): void {
+  #answerLater(message: BusMessage, batch: ReadBatch, awaited: Awaited): void {
+    // From then on the gateway asks elsewhere.
+    const deadlineMs = this.#clock.monotonicMs() + batch.waitMs;
+    const takes = this.#queue.later((startMs) => {
+      const isWanted = startMs < deadlineMs && isReached(this.#served, awaited);
+      if (isWanted) this.#answerRead(message, batch, startMs);
+      else this.#refuseRead(message, ReadStatus.behind);
+    });
+    if (!takes) this.#refuseRead(message, ReadStatus.overloaded);
+  }
+
+  #answerRead(message: BusMessage, batch: ReadBatch, startMs: number): void {
     const answers: ReadAnswer[] = [];
+    const time = new AnswerTime(this.#clock, startMs);
     let bytes = 0;
     try {
       for (const read of batch.reads) {
@@ -71,6 +94,7 @@ export class ReadServer {
         bytes += answer.bytes.length + 8;
         if (answers.length > 0 && bytes > Limits.entryBytesMax) break;
         answers.push(answer);
+        if (answers.length === batch.reads.length || time.isUp()) break;
       }
     } catch (error) {
       // The store cannot be read. 'behind' makes the gateway ask another storage at once.
@@ -79,9 +103,7 @@ export class ReadServer {
       return;
     }
     this.#reads += answers.length;
-    const { revision: at } = this.#served.stateMachine();
-    const reply = { status: ReadStatus.served, revision: at, answers };
-    message.respond(this.#frames.seal(FrameKind.readReply, term(0), encodeReadReply(reply)));
+    this.#reply(message, ReadStatus.served, answers);
   }
 
   #read(read: ReadOperation): ReadAnswer {
@@ -102,8 +124,13 @@ export class ReadServer {
   }
 
   #refuseRead(message: BusMessage, status: ReadStatus): void {
-    const reply = { status, revision: this.#served.stateMachine().revision, answers: [] };
-    message.respond(this.#frames.seal(FrameKind.readReply, term(0), encodeReadReply(reply)));
+    this.#reply(message, status, []);
+  }
+
+  #reply(message: BusMessage, status: ReadStatus, answers: readonly ReadAnswer[]): void {
+    const { revision: at, accessRevision } = this.#served.stateMachine();
+    const body = encodeReadReply({ status, revision: at, answers });
+    message.respond(sealAnswer(this.#frames, FrameKind.readReply, accessRevision, body));
   }
 
   onOutcomesQuery(message: BusMessage): void {
@@ -114,24 +141,45 @@ export class ReadServer {
     )?.body;
     if (query === undefined) return;
     const awaited = { index: query.minIndex, revision: revision(0) };
+    const answer = (startMs: number): void => {
+      // Why again: it may have waited for its turn.
+      if (isReached(this.#served, awaited)) this.#answerOutcomes(message, query, startMs);
+      else this.#sendOutcomes(message, query, []);
+    };
     whenReached(this.#served, this.#waiters, awaited, OUTCOME_WAIT_MS, (status) => {
-      this.#answerOutcomes(message, query, status === ReadStatus.served);
+      if (status !== ReadStatus.served) this.#sendOutcomes(message, query, []);
+      else if (this.#queue.isFree) this.#queue.now(answer);
+      else if (!this.#queue.later(answer)) this.#sendOutcomes(message, query, []);
     });
   }
 
-  #answerOutcomes(message: BusMessage, query: OutcomesQuery, reached: boolean): void {
-    let batches: readonly BatchOutcomeBytes[];
+  #answerOutcomes(message: BusMessage, query: OutcomesQuery, startMs: number): void {
+    const found: BatchOutcomeBytes[] = [];
+    const time = new AnswerTime(this.#clock, startMs);
     try {
-      batches = query.batches.map((batchNo) =>
-        reached
-          ? this.#storedOutcome(query.session, batchNo)
-          : { batchNo, status: OutcomeStatus.behind, bytes: NOTHING },
-      );
+      for (const batchNo of query.batches) {
+        found.push(this.#storedOutcome(query.session, batchNo));
+        if (found.length === query.batches.length || time.isUp()) break;
+      }
     } catch (error) {
-      this.#answerOutcomes(message, query, false);
+      this.#sendOutcomes(message, query, []);
       this.#served.failed(error);
       return;
     }
+    this.#sendOutcomes(message, query, found);
+  }
+
+  /** Those of the first batches. Of the others it says that it is behind, and is asked again. */
+  #sendOutcomes(
+    message: BusMessage,
+    query: OutcomesQuery,
+    found: readonly BatchOutcomeBytes[],
+  ): void {
+    const others = query.batches.slice(found.length);
+    const batches = [
+      ...found,
+      ...others.map((batchNo) => ({ batchNo, status: OutcomeStatus.behind, bytes: NOTHING })),
+    ];
     const body = encodeOutcomesFrame({ session: query.session, batches });
     message.respond(this.#frames.seal(FrameKind.outcomes, term(0), body));
   }

@@ -44,8 +44,10 @@ import { CatchUp } from './catch-up.ts';
 import { Comparison, type ComparisonCounters, REST_MS } from './comparison.ts';
 import { ConsensusPulls } from './consensus-pulls.ts';
 import { type Arrived, EntryBuffer } from './entry-buffer.ts';
+import { EntryPace } from './entry-pace.ts';
 import type { Fence } from './fence.ts';
 import { homeOutcomes } from './home-outcomes.ts';
+import { PulledOutcomes } from './pulled-outcomes.ts';
 import { ReadServer } from './read-server.ts';
 import { Recovery } from './recovery.ts';
 import type { ReplicaOptions } from './replica-options.ts';
@@ -81,6 +83,8 @@ export class Replica {
   #applier: Applier;
   readonly #waiters: Waiters;
   readonly #ahead: EntryBuffer;
+  readonly #pace: EntryPace;
+  #pulled = new PulledOutcomes();
   readonly #accusers = new Accusers();
   readonly #sessionNames = new SessionNames();
   readonly #pulls: ConsensusPulls;
@@ -109,6 +113,7 @@ export class Replica {
     const { lanes, store, clock, timers, incarnation } = options;
     this.#options = options;
     this.#ahead = new EntryBuffer(options.aheadBytesMax);
+    this.#pace = new EntryPace(clock, timers, () => this.#applyHeld());
     this.#clusterTag = options.clusterTag;
     this.#frames = new FrameCodec({
       cluster: options.cluster,
@@ -314,8 +319,12 @@ export class Replica {
       return;
     }
     const { applied } = this.#options.store;
-    if (live.entry.index <= applied.index) return;
-    if (live.entry.index === applied.index + 1 && !this.#options.store.stalled) {
+    if (live.entry.index <= applied.index) {
+      const pulled = this.#pulled.take(live.entry);
+      if (pulled !== undefined) this.#sendOutcomes(live.routes, pulled);
+      return;
+    }
+    if (live.entry.index === applied.index + 1 && this.#isReadyFor(live.entry)) {
       this.#apply(live);
       this.#applyHeld();
     } else {
@@ -410,21 +419,39 @@ export class Replica {
   /** The entries come from the consensus of `node`, or from the archive if undefined. */
   async #offerPulled(entries: readonly LogEntry[], node: NodeId | undefined): Promise<void> {
     for (const entry of entries) {
-      if (this.#options.store.stalled) await this.#options.store.whenWritable();
-      // Why after the wait: entries held meanwhile may have been applied when it ended.
-      if (!this.#takes) return;
-      if (entry.index !== this.#options.store.applied.index + 1) continue;
-      this.#apply({ entry, routes: [] }, node);
+      while (this.#isNext(entry) && !this.#isReadyFor(entry)) await this.#pause();
+      // Why again: entries held meanwhile may have been applied.
+      if (this.#isNext(entry)) this.#apply({ entry, routes: [] }, node);
     }
     this.#applyHeld();
   }
 
-  /** Applies held entries once their gap is closed, while the store accepts writes. */
+  #isNext({ index }: LogEntry): boolean {
+    return this.#takes && index === this.#options.store.applied.index + 1;
+  }
+
+  /** Whether the next entry may be applied now. */
+  #isReadyFor(entry: LogEntry): boolean {
+    return !this.#options.store.stalled && this.#pace.hasTimeFor(entry, this.#stateMachine);
+  }
+
+  /** Resolves when the store accepts writes, or else in the next turn of the event loop. */
+  async #pause(): Promise<void> {
+    const { store, timers } = this.#options;
+    if (store.stalled) await store.whenWritable();
+    else await new Promise<void>((resolve) => timers.endOfTurn(resolve));
+  }
+
+  /** Applies held entries once their gap is closed, while the store accepts writes and this turn has time. */
   #applyHeld(): void {
     const { store } = this.#options;
     while (this.#takes && !store.stalled) {
       const next = this.#ahead.takeAfter(store.applied.index);
       if (next === undefined) return;
+      if (!this.#pace.hasTimeFor(next.entry, this.#stateMachine)) {
+        this.#ahead.hold(next);
+        return;
+      }
       this.#apply(next);
     }
     // Why not while `#takes` is false: `Recovery` resumes then, not the store.
@@ -444,7 +471,7 @@ export class Replica {
     const { featureLevel } = this.#stateMachine;
     let applied: Applied;
     try {
-      applied = this.#applier.apply(entry);
+      applied = this.#pace.apply(entry, (content) => this.#applier.apply(entry, content));
     } catch (error) {
       if (error instanceof DivergedError) this.#refuse(entry.index, error, node);
       else this.failed(error);
@@ -454,6 +481,7 @@ export class Replica {
     this.counters.batchesApplied += applied.batches.length;
     if (featureLevel < FEATURE_LEVEL) this.#heedLevel(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
+    else this.#pulled.keep(entry, applied);
     this.#waiters.reached(this.#reached());
     if (this.#stateMachine.isBehind) this.#beacons.behind();
     this.#whenCaughtUp();
@@ -517,6 +545,7 @@ export class Replica {
       renew: () => {
         this.#stateMachine = new StateMachine(store);
         this.#applier = new Applier(store, this.#stateMachine);
+        this.#pulled = new PulledOutcomes();
       },
       changed: () => this.#beacons.publish(),
       resume: () => {

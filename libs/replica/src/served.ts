@@ -14,6 +14,14 @@ export interface Served {
   failed(error: unknown): void;
 }
 
+/** Whether this storage can answer what waits for `awaited`. The store may have been replaced since it once could. */
+export function isReached(served: Served, awaited: Awaited): boolean {
+  // Why `serves`, even if `awaited` is reached: the data may be of another cluster, with keys and sessions of the same names.
+  if (!served.serves()) return false;
+  const now = served.reached();
+  return awaited.index <= now.index && awaited.revision <= now.revision;
+}
+
 /** Calls `done` once: with `served` when `awaited` is reached, otherwise with the reason why not. */
 export function whenReached(
   served: Served,
@@ -22,14 +30,12 @@ export function whenReached(
   waitMs: number,
   done: (status: ReadStatus) => void,
 ): void {
-  if (!served.serves()) {
-    // Why even if `awaited` is reached: the data may be of another cluster, with keys and sessions of the same names.
-    done(ReadStatus.behind);
+  if (isReached(served, awaited)) {
+    done(ReadStatus.served);
     return;
   }
-  const now = served.reached();
-  if (awaited.index <= now.index && awaited.revision <= now.revision) {
-    done(ReadStatus.served);
+  if (!served.serves()) {
+    done(ReadStatus.behind);
     return;
   }
   const waits = waiters.add(awaited, waitMs, (reached) => {

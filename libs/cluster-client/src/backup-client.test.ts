@@ -1,0 +1,95 @@
+import { MemoryBus } from '@kvstore/bus';
+import {
+  type BackupReport,
+  encodeControl,
+  type Failure,
+  FrameCodec,
+  FrameKind,
+  Subjects,
+} from '@kvstore/contract';
+import { nodeId, SeededRandom, term } from '@kvstore/std';
+import { VirtualTime } from '@kvstore/testing';
+import { ClusterClient } from './cluster-client.ts';
+
+const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
+const HOUR = 3_600_000;
+
+let bus: MemoryBus;
+let time: VirtualTime;
+
+beforeEach(() => {
+  bus = new MemoryBus();
+  time = new VirtualTime();
+});
+afterEach(() => bus.close());
+
+function start(isAlone = false): ClusterClient {
+  return new ClusterClient({
+    ...{ ...identity, gateway: 'gateway-1', incarnation: 1, backup: 'backup-1', isAlone },
+    ...{ nodes: [nodeId('node-1')], home: nodeId('node-1'), lanes: { data: bus, control: bus } },
+    ...{ clock: time, timers: time, random: new SeededRandom(1) },
+    onFatal: (error) => {
+      throw error;
+    },
+  });
+}
+
+/** Begins to answer; returns what ends it. */
+function serve(): () => void {
+  const sender = { role: 'backup', name: 'backup-1', incarnation: 1 } as const;
+  const frames = new FrameCodec({ ...identity, sender });
+  const subject = new Subjects('test', 'g0').control('backup', 'backup-1', 'backup');
+  const { unsubscribe } = bus.subscribe(subject, ({ respond }) =>
+    respond(frames.seal(FrameKind.controlReply, term(0), encodeControl({ kind: 'backups' }))),
+  );
+  return unsubscribe;
+}
+
+/** The answer, and how long it took. */
+async function ask(client: ClusterClient): Promise<{ ms: number; answer: BackupReport | Failure }> {
+  const beganMs = time.nowMs;
+  let answer: BackupReport | Failure | undefined;
+  void client.backups({ kind: 'list' }, 5_000).then((given) => (answer = given));
+  for (;;) {
+    await new Promise(setImmediate);
+    if (answer !== undefined) return { ms: time.nowMs - beganMs, answer };
+    time.goTo(time.nowMs + 10);
+  }
+}
+
+test('one node without backups says at once that repeating is useless', async () => {
+  const client = start(true);
+  const { ms, answer } = await ask(client);
+  expect(answer).toMatchObject({ code: 'UNAVAILABLE', retryable: false });
+  expect(ms).toBe(0);
+});
+
+test('a cluster without a backup service says so within a second', async () => {
+  const client = start();
+  time.goTo(HOUR);
+  const { ms, answer } = await ask(client);
+  expect(answer).toMatchObject({ code: 'UNAVAILABLE', retryable: false });
+  expect(ms).toBeLessThan(1_000);
+});
+
+test('a request is worth repeating while the service may just be starting', async () => {
+  const client = start();
+  expect((await ask(client)).answer).not.toHaveProperty('retryable');
+  time.goTo(HOUR);
+  time.after(500, serve);
+  expect((await ask(client)).answer).not.toHaveProperty('retryable');
+  expect((await ask(client)).answer).toEqual({ kind: 'backups' });
+});
+
+test('a request is worth repeating after the service has answered once, or without a bus', async () => {
+  const client = start();
+  time.goTo(HOUR);
+  const stop = serve();
+  expect((await ask(client)).answer).toEqual({ kind: 'backups' });
+  stop();
+  expect((await ask(client)).answer).not.toHaveProperty('retryable');
+  const cutOff = start();
+  time.goTo(2 * HOUR);
+  await bus.close();
+  expect((await ask(cutOff)).answer).not.toHaveProperty('retryable');
+});

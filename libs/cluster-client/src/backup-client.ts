@@ -1,0 +1,86 @@
+/**
+ * Asks the backup service, and finds out whether there is one at all. Without it, clients are told at once
+ * that repeating their request is useless.
+ *
+ * Invariant: that is never said of a service that only starts, or whose answer got lost.
+ */
+import {
+  type BackupReport,
+  type BackupRequest,
+  type Bus,
+  ControlOperation,
+  failure,
+  type Failure,
+  type FrameCodec,
+  requestControl,
+  SenderRole,
+  type Subjects,
+} from '@kvstore/contract';
+import type { Clock, Timers } from '@kvstore/std';
+
+export interface BackupClientOptions {
+  readonly bus: Bus;
+  readonly frames: FrameCodec;
+  readonly subjects: Subjects;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Name of the service. */
+  readonly backup: string;
+  /** A process that is a whole store has its backup service from the start, or never. */
+  readonly isAlone: boolean;
+}
+
+/** Services that were started together with this one serve by then. */
+const START_MS = 30_000;
+/** How long a service that was just started takes until it can be asked. */
+const TRIES = 8;
+const PAUSE_MS = 100;
+
+export class BackupClient {
+  readonly #options: BackupClientOptions;
+  readonly #subject: string;
+  readonly #bornMs: number;
+  /** It has answered once, so it will come back. */
+  #hasAnswered = false;
+
+  constructor(options: BackupClientOptions) {
+    const { subjects, backup, clock } = options;
+    this.#options = options;
+    this.#subject = subjects.control(SenderRole.backup, backup, ControlOperation.backup);
+    this.#bornMs = clock.monotonicMs();
+  }
+
+  async request(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
+    const { bus, frames, clock, timers, backup, isAlone } = this.#options;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    const missing = failure(
+      'UNAVAILABLE',
+      `No backup service answers as ${backup}. It runs where backup_folder or backup_bucket is set.`,
+    );
+    for (let tries = 1; ; tries++) {
+      const leftMs = deadlineMs - clock.monotonicMs();
+      if (leftMs <= 0) return missing;
+      const answer = await requestControl<BackupReport>(
+        bus,
+        frames,
+        this.#subject,
+        request,
+        leftMs,
+      );
+      if (typeof answer !== 'string') {
+        this.#hasAnswered = true;
+        return answer;
+      }
+      // Nothing listens for it, and nothing was done.
+      const isAbsent = answer === 'not-sent' && bus.status === 'connected' && !this.#mayCome;
+      if (!isAbsent) return missing;
+      if (isAlone || tries === TRIES) return { ...missing, retryable: false };
+      await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
+    }
+  }
+
+  get #mayCome(): boolean {
+    const { clock, isAlone } = this.#options;
+    return this.#hasAnswered || (!isAlone && clock.monotonicMs() - this.#bornMs < START_MS);
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * Answers that may take long, one after another. Entries and other requests need the same thread, so a turn of the event
+ * loop begins answers only for a short time. The others wait for later turns, in order.
+ */
+import type { Clock, Timers } from '@kvstore/std';
+import { TurnTime } from './turn-time.ts';
+
+/** Gives one answer, which is told when it began. */
+type Answer = (startMs: number) => void;
+
+/**
+ * Turns without answers after one that used up its time. Other requests take several turns each, and would otherwise wait in
+ * every one. When there are no other requests, the turns pass at once.
+ */
+const RESTING_TURNS = 8;
+const WAITING_MAX = 1024;
+
+export class AnswerQueue {
+  readonly #waiting: Answer[] = [];
+  readonly #time: TurnTime;
+
+  constructor(clock: Clock, timers: Timers) {
+    const onRenewed = (): void => this.#giveSome();
+    this.#time = new TurnTime({ clock, timers, restingTurns: RESTING_TURNS, onRenewed });
+  }
+
+  /** Whether an answer may be given now: no other waits, and this turn has time. */
+  get isFree(): boolean {
+    return this.#waiting.length === 0 && !this.#time.isUp;
+  }
+
+  /** Only while `isFree`. */
+  now(answer: Answer): void {
+    this.#time.spend(answer);
+  }
+
+  /** At the end of this turn, or in a later one. False: too many wait. */
+  later(answer: Answer): boolean {
+    if (this.#waiting.length >= WAITING_MAX) return false;
+    this.#waiting.push(answer);
+    this.#time.renew();
+    return true;
+  }
+
+  #giveSome(): void {
+    while (!this.#time.isUp) {
+      const next = this.#waiting.shift();
+      if (next === undefined) return;
+      this.#time.spend(next);
+    }
+  }
+}

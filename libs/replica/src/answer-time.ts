@@ -1,0 +1,36 @@
+/**
+ * Says when an answer with several reads has to end. A read from a cache takes little more than a look at the clock, so only
+ * every few reads are followed by one. After a slow read, each one is.
+ */
+import type { Clock } from '@kvstore/std';
+import { SLICE_MS } from './turn-time.ts';
+
+const READS_PER_LOOK_MAX = 4;
+/** So many reads from a cache take less. One from a disk takes more. */
+const FAST_MS = 0.1;
+
+export class AnswerTime {
+  readonly #clock: Clock;
+  readonly #startMs: number;
+  #lookedMs: number;
+  #readsPerLook = 1;
+  #readsToLook = 1;
+
+  constructor(clock: Clock, startMs: number) {
+    this.#clock = clock;
+    this.#startMs = startMs;
+    this.#lookedMs = startMs;
+  }
+
+  /** Called after each read but the last one. */
+  isUp(): boolean {
+    this.#readsToLook -= 1;
+    if (this.#readsToLook > 0) return false;
+    const nowMs = this.#clock.monotonicMs();
+    const isFast = nowMs - this.#lookedMs < FAST_MS;
+    this.#readsPerLook = isFast ? Math.min(this.#readsPerLook * 2, READS_PER_LOOK_MAX) : 1;
+    this.#readsToLook = this.#readsPerLook;
+    this.#lookedMs = nowMs;
+    return nowMs - this.#startMs >= SLICE_MS;
+  }
+}

@@ -1,0 +1,239 @@
+/** How many entries a replica applies in one turn of the event loop, when each takes its time. */
+import { MemoryBus } from '@kvstore/bus';
+import {
+  appendCommand,
+  beginBatch,
+  decodePull,
+  encodeEntryBody,
+  encodeLive,
+  encodeMark,
+  encodePullReply,
+  FrameCodec,
+  FrameKind,
+  type LogEntry,
+  Subjects,
+} from '@kvstore/contract';
+import {
+  ByteWriter,
+  encodeUtf8,
+  LOG_START,
+  logIndex,
+  logTimeMs,
+  nextChain,
+  nodeId,
+  term,
+} from '@kvstore/std';
+import { type Encodable, encodeCommand } from '@kvstore/state-machine';
+import { SlowReplicaStore, VirtualTime } from '@kvstore/testing';
+import { Replica } from './replica.ts';
+
+const node = nodeId('node-1');
+const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
+const subjects = new Subjects('test', 'g0');
+const consensus = new FrameCodec({
+  ...identity,
+  sender: { role: 'consensus', name: node, incarnation: 1 },
+});
+const CLUSTER_TAG = 1;
+const COUNT = 20;
+
+/** Entries that continue one another, each with these batches. */
+function logOf(entries: readonly (readonly Uint8Array[])[]): readonly LogEntry[] {
+  let at = LOG_START.chain;
+  return entries.map((batches, i) => {
+    const body = encodeEntryBody({ stamp: logTimeMs(i + 1), epoch: 0 }, batches);
+    const [index, atTerm, kind] = [logIndex(i + 1), term(1), 1 as const];
+    at = nextChain(at, index, atTerm, kind, body);
+    return { index, term: atTerm, kind, chain: at, body };
+  });
+}
+
+const log = logOf(Array.from({ length: COUNT }, () => []));
+
+function batchOf(session: number, batchNo: number, commands: readonly Encodable[]): Uint8Array {
+  const writer = new ByteWriter();
+  beginBatch(writer, { session, batchNo, doneBelow: 1, commands: commands.length });
+  for (const each of commands) appendCommand(writer, (into) => encodeCommand(into, each));
+  return writer.finish();
+}
+
+const putOf = (key: string): Encodable => ({
+  kind: 'put',
+  namespace: 'default',
+  key: encodeUtf8(key),
+  value: encodeUtf8('value'),
+  contentType: 'text/plain',
+  tags: [],
+  ttlMs: undefined,
+  conditions: [],
+  principal: 'alice',
+  idempotencyKey: undefined,
+});
+
+let time: VirtualTime;
+let bus: MemoryBus;
+let replica: Replica;
+let store: SlowReplicaStore;
+/** What the log of consensus has. */
+let committed: readonly LogEntry[];
+const failures: unknown[] = [];
+
+beforeEach(() => {
+  time = new VirtualTime();
+  committed = log;
+  bus = new MemoryBus();
+  bus.subscribe(subjects.consensus(node, 'pull'), (message) => {
+    const { from } = consensus.receive(message.payload, FrameKind.pull, decodePull)!.body;
+    const body = encodePullReply({
+      clusterTag: CLUSTER_TAG,
+      commitIndex: logIndex(committed.length),
+      firstIndex: logIndex(1),
+      entries: committed.slice(from - 1),
+    });
+    message.respond(consensus.seal(FrameKind.pullReply, term(1), body));
+  });
+  store = new SlowReplicaStore(time);
+  store.entryMs = 1;
+  replica = new Replica({
+    ...identity,
+    node,
+    incarnation: 1,
+    clusterTag: CLUSTER_TAG,
+    consensusNodes: [node],
+    lanes: { data: bus, control: bus },
+    store,
+    clock: time,
+    timers: time,
+    onFatal: (error) => failures.push(error),
+  });
+  replica.start();
+});
+afterEach(async () => {
+  await replica.stop();
+  await bus.close();
+  expect(failures).toEqual([]);
+});
+
+function publish(entries: readonly LogEntry[]): void {
+  for (const entry of entries) {
+    const body = encodeLive({ clusterTag: CLUSTER_TAG, entry, routes: [] });
+    bus.publish(subjects.live, consensus.seal(FrameKind.live, term(1), body));
+  }
+}
+
+/** Passes turns until all is applied. Returns how many entries each turn has applied that applied any. */
+async function appliedPerTurn(): Promise<Set<number>> {
+  const counts = new Set<number>();
+  let before = store.applied.index;
+  time.inbox = () => {
+    if (store.applied.index > before) counts.add(store.applied.index - before);
+    before = store.applied.index;
+  };
+  for (let turns = 0; turns < 100; turns++) {
+    await new Promise(setImmediate);
+    time.after(1, () => undefined);
+    time.goTo(time.nowMs + 1);
+  }
+  return counts;
+}
+
+test('live entries that come together are applied in order, as many in a turn as fit its time', async () => {
+  publish(log);
+  expect(await appliedPerTurn()).toEqual(new Set([2]));
+  expect(store.applied).toMatchObject({ index: COUNT, chain: log.at(-1)!.chain });
+  expect(replica.counters).toMatchObject({ entriesApplied: COUNT, entriesRefused: 0 });
+  expect(replica.pulls).toBe(0);
+});
+
+test('so are entries that were pulled together', async () => {
+  const body = encodeMark({
+    clusterTag: CLUSTER_TAG,
+    commitIndex: logIndex(COUNT),
+    chain: log.at(-1)!.chain,
+    cutPoint: logIndex(0),
+    flushTo: logIndex(0),
+    epoch: 0,
+    archiveFrom: logIndex(0),
+    restMs: 0,
+    members: [node],
+  });
+  bus.publish(subjects.mark, consensus.seal(FrameKind.mark, term(1), body));
+  expect(await appliedPerTurn()).toEqual(new Set([2]));
+  expect(store.applied).toMatchObject({ index: COUNT, chain: log.at(-1)!.chain });
+  expect(replica.counters).toMatchObject({ entriesApplied: COUNT, entriesRefused: 0 });
+  expect(replica.pulls).toBe(1);
+});
+
+test('an entry that takes longer than a turn may is applied whole, and alone', async () => {
+  store.entryMs = 10;
+  publish(log);
+  expect(await appliedPerTurn()).toEqual(new Set([1]));
+  expect(store.applied).toMatchObject({ index: COUNT, chain: log.at(-1)!.chain });
+});
+
+test('an entry with many keys from the disk is applied once they were read over several turns', async () => {
+  const session = 1_024;
+  const puts = Array.from({ length: 200 }, (_, i) => putOf(`key-${i}`));
+  committed = logOf([
+    [batchOf(0, 1, [{ kind: 'register-session', ttlMs: 10_000 }])],
+    [batchOf(session, 1, puts)],
+  ]);
+  store.entryMs = 0;
+  store.readMs = 1;
+  store.cache = new Set();
+  publish(committed);
+  const readsPerTurn = new Set<number>();
+  let before = 0;
+  time.inbox = () => {
+    readsPerTurn.add(store.slowReads - before);
+    before = store.slowReads;
+  };
+  for (let turns = 0; turns < 150; turns++) {
+    await new Promise(setImmediate);
+    time.after(1, () => undefined);
+    time.goTo(time.nowMs + 1);
+  }
+  expect(readsPerTurn).toEqual(new Set([0, 2]));
+  expect({ applied: store.applied.index, reads: store.slowReads }).toEqual({
+    applied: 2,
+    reads: 200,
+  });
+  expect(replica.status()).toMatchObject({ revision: 200, keys: 200 });
+});
+
+test('when the keys of an entry come from the disk, those of the next one are read over several turns', async () => {
+  const keysOf = (entry: number): Encodable[] =>
+    Array.from({ length: 50 }, (_, i) => putOf(`key-${entry}-${i}`));
+  // The session that the first command of the first entry registers.
+  const session = 1_024;
+  committed = logOf([
+    [batchOf(0, 1, [{ kind: 'register-session', ttlMs: 10_000 }])],
+    ...[1, 2, 3].map((n) => [batchOf(session, n, keysOf(n))]),
+  ]);
+  store.entryMs = 0;
+  store.readMs = 1;
+  store.cache = new Set();
+  publish(committed);
+  await new Promise(setImmediate);
+  expect({ applied: store.applied.index, reads: store.slowReads }).toEqual({
+    applied: 2,
+    reads: 50,
+  });
+  const readsPerTurn = new Set<number>();
+  let before = store.slowReads;
+  time.inbox = () => {
+    readsPerTurn.add(store.slowReads - before);
+    before = store.slowReads;
+  };
+  for (let turns = 0; turns < 100; turns++) {
+    time.after(1, () => undefined);
+    time.goTo(time.nowMs + 1);
+    await new Promise(setImmediate);
+  }
+  expect(readsPerTurn).toEqual(new Set([0, 2]));
+  expect({ applied: store.applied.index, reads: store.slowReads }).toEqual({
+    applied: 4,
+    reads: 150,
+  });
+  expect(replica.status()).toMatchObject({ revision: 150, keys: 150 });
+});

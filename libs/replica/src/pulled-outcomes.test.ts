@@ -1,0 +1,94 @@
+/** Who learns what an entry has done that was pulled before it came on _live_. */
+import { MemoryBus } from '@kvstore/bus';
+import {
+  appendCommand,
+  beginBatch,
+  decodeOutcomesFrame,
+  encodeEntryBody,
+  encodeLive,
+  encodeMark,
+  encodePullReply,
+  FrameCodec,
+  FrameKind,
+  Subjects,
+} from '@kvstore/contract';
+import { ByteWriter, LOG_START, logIndex, logTimeMs, nextChain, nodeId, term } from '@kvstore/std';
+import { decodeOutcomes, encodeCommand } from '@kvstore/state-machine';
+import { eventually, MemoryReplicaStore, realClock, realTimers } from '@kvstore/testing';
+import { Replica } from './replica.ts';
+
+const node = nodeId('node-1');
+const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
+const subjects = new Subjects('test', 'g0');
+const consensus = new FrameCodec({
+  ...identity,
+  sender: { role: 'consensus', name: node, incarnation: 1 },
+});
+const gateway = new FrameCodec({
+  ...identity,
+  sender: { role: 'gateway', name: 'gateway-1', incarnation: 1 },
+});
+const clusterTag = 1;
+
+/** The first entry: the registration of a session. */
+function registration() {
+  const batch = new ByteWriter();
+  beginBatch(batch, { session: 0, batchNo: 7, doneBelow: 0, commands: 1 });
+  const command = { kind: 'register-session', ttlMs: 10_000 } as const;
+  appendCommand(batch, (into) => encodeCommand(into, command));
+  const body = encodeEntryBody({ stamp: logTimeMs(1), epoch: 0 }, [batch.finish()]);
+  const [index, atTerm, kind] = [logIndex(1), term(1), 1 as const];
+  const chain = nextChain(LOG_START.chain, index, atTerm, kind, body);
+  return { index, term: atTerm, kind, chain, body };
+}
+
+test('the gateway that waits for it, once, when the live message comes', async () => {
+  const bus = new MemoryBus();
+  const entry = registration();
+  const commitIndex = entry.index;
+  const failures: unknown[] = [];
+  const replica = new Replica({
+    ...identity,
+    ...{ node, incarnation: 1, clusterTag, consensusNodes: [node] },
+    lanes: { data: bus, control: bus },
+    store: new MemoryReplicaStore(),
+    clock: realClock,
+    timers: realTimers,
+    onFatal: (error) => failures.push(error),
+  });
+  const told: string[] = [];
+  bus.subscribe(subjects.gatewayOutcomes('gateway-1'), ({ payload }) => {
+    const { session, batches } = decodeOutcomesFrame(
+      gateway.open(payload, FrameKind.outcomes)!.body,
+    );
+    for (const { batchNo, bytes } of batches) {
+      told.push(`${session} ${batchNo} ${decodeOutcomes(bytes).kind}`);
+    }
+  });
+  bus.subscribe(subjects.consensus(node, 'pull'), (message) => {
+    const body = encodePullReply({
+      clusterTag,
+      commitIndex,
+      firstIndex: logIndex(1),
+      entries: [entry],
+    });
+    message.respond(consensus.seal(FrameKind.pullReply, term(1), body));
+  });
+  replica.start();
+  const mark = encodeMark({
+    ...{ clusterTag, commitIndex, chain: entry.chain, cutPoint: logIndex(0), flushTo: logIndex(0) },
+    ...{ epoch: 0, archiveFrom: logIndex(0), restMs: 0, members: [node] },
+  });
+  bus.publish(subjects.mark, consensus.seal(FrameKind.mark, term(1), mark));
+  await eventually('it is pulled and applied', () => replica.status().appliedIndex === 1);
+  expect(told).toEqual([]);
+  const live = encodeLive({ clusterTag, entry, routes: [{ home: node, gateway: 'gateway-1' }] });
+  for (let times = 0; times < 2; times++) {
+    bus.publish(subjects.live, consensus.seal(FrameKind.live, term(1), live));
+  }
+  await eventually('the gateway is told', () => told.length > 0);
+  await replica.stop();
+  await bus.close();
+  expect(told).toEqual(['0 7 applied']);
+  expect(failures).toEqual([]);
+});

@@ -1,0 +1,257 @@
+/** How long a turn of the event loop answers reads, over a store that is as slow as a disk. */
+import {
+  AnswerKind,
+  decodeOutcomesFrame,
+  decodeReadReply,
+  encodeOutcomesQuery,
+  encodeRead,
+  FrameCodec,
+  FrameKind,
+  OutcomeStatus,
+  ReadStatus,
+} from '@kvstore/contract';
+import {
+  decodeUtf8,
+  encodeUtf8,
+  logIndex,
+  logTimeMs,
+  type Revision,
+  revision,
+  term,
+} from '@kvstore/std';
+import { type Command, decodeRecord, StateMachine } from '@kvstore/state-machine';
+import { SlowReplicaStore, VirtualTime } from '@kvstore/testing';
+import { ReadServer } from './read-server.ts';
+import { Waiters } from './waiters.ts';
+
+const codec = (role: 'gateway' | 'storage'): FrameCodec =>
+  new FrameCodec({
+    cluster: 'test',
+    group: 'g0',
+    secret: new Uint8Array(32),
+    sender: { role, name: 'node-1', incarnation: 1 },
+  });
+
+/** The one that the first command of the first entry registers. */
+const SESSION = 1_024;
+const KEYS = Array.from({ length: 64 }, (_, i) => `key-${i}`);
+
+/** Whose looks at the clock are counted. */
+class WatchedTime extends VirtualTime {
+  looks = 0;
+
+  override monotonicMs(): number {
+    this.looks += 1;
+    return super.monotonicMs();
+  }
+}
+
+/** A machine in which every key has its own name as its value. */
+function filledMachine(store: SlowReplicaStore): StateMachine {
+  const machine = new StateMachine(store);
+  const puts = KEYS.map((key): Command => ({
+    kind: 'put',
+    namespace: 'default',
+    key: encodeUtf8(key),
+    value: encodeUtf8(key),
+    contentType: 'text/plain',
+    tags: [],
+    ttlMs: undefined,
+    conditions: [],
+    principal: 'alice',
+    idempotencyKey: undefined,
+    digest: 0,
+  }));
+  const entry = { term: term(1), opening: false, stamp: logTimeMs(1) };
+  const register: Command = { kind: 'register-session', ttlMs: 10_000 };
+  const registration = { session: 0, batchNo: 1, doneBelow: 1, commands: [register] };
+  const { outcomes } = machine.apply({ ...entry, index: logIndex(1), batches: [registration] });
+  const [first] = outcomes;
+  const registered = first?.kind === 'applied' ? first.outcomes[0] : undefined;
+  if (registered?.kind !== 'session-registered') throw new Error('no session was registered');
+  const { session } = registered;
+  const batch = { session, batchNo: 1, doneBelow: 1, commands: puts };
+  machine.apply({ ...entry, index: logIndex(2), batches: [batch] });
+  return machine;
+}
+
+class Harness {
+  readonly time = new WatchedTime();
+  readonly store = new SlowReplicaStore(this.time);
+  readonly machine = filledMachine(this.store);
+  readonly failures: unknown[] = [];
+  reachedRevision: Revision = this.machine.revision;
+  /** What was answered, in order, with the turn of the event loop. */
+  readonly answers: { turn: number; by: string; status: ReadStatus; values: string[] }[] = [];
+  #turn = 0;
+  /** Requests that arrive in the next turn. */
+  readonly #arriving: (() => void)[] = [];
+  readonly #server = new ReadServer({
+    frames: codec('storage'),
+    waiters: new Waiters(this.time, this.time),
+    clock: this.time,
+    timers: this.time,
+    served: {
+      serves: () => true,
+      reached: () => ({ index: this.machine.appliedIndex, revision: this.reachedRevision }),
+      need: () => undefined,
+      failed: (error) => this.failures.push(error),
+      stateMachine: () => this.machine,
+    },
+  });
+
+  constructor() {
+    this.time.inbox = () => {
+      for (const arrive of this.#arriving.splice(0)) arrive();
+    };
+  }
+
+  /** Asks as a gateway does: again for the rest, until all keys are answered. */
+  ask(by: string, keys: readonly string[], waitMs = 250): void {
+    const reads = keys.map((key) => ({
+      namespace: 'default',
+      key: encodeUtf8(key),
+      atRevision: undefined,
+    }));
+    const awaited = { minIndex: logIndex(2), minRevision: revision(1), waitMs };
+    this.#server.onRead({
+      subject: 'read',
+      payload: codec('gateway').seal(FrameKind.read, term(1), encodeRead({ ...awaited, reads })),
+      isRequest: true,
+      respond: (answer) => {
+        const frame = codec('gateway').open(answer, FrameKind.readReply)!;
+        const reply = decodeReadReply(frame.body);
+        const values = reply.answers.map(({ kind, bytes }) => {
+          const record = decodeRecord(bytes);
+          expect(kind).toBe(AnswerKind.found);
+          return record.kind === 'value' ? decodeUtf8(record.value) : record.kind;
+        });
+        this.answers.push({ turn: this.#turn, by, status: reply.status, values });
+        const rest = keys.slice(values.length);
+        if (values.length > 0 && rest.length > 0) this.#arriving.push(() => this.ask(by, rest));
+      },
+    });
+  }
+
+  /** Asks for the outcomes of these batches. Each time, tells `heard` which of them were known. */
+  askOutcomes(batches: readonly number[], heard: (known: number[], turn: number) => void): void {
+    const query = encodeOutcomesQuery({ session: SESSION, minIndex: logIndex(2), batches });
+    this.#server.onOutcomesQuery({
+      subject: 'outcomes',
+      payload: codec('gateway').seal(FrameKind.outcomesQuery, term(1), query),
+      isRequest: true,
+      respond: (answer) => {
+        const frame = codec('gateway').open(answer, FrameKind.outcomes)!;
+        const outcomes = decodeOutcomesFrame(frame.body).batches;
+        expect(outcomes.map(({ batchNo }) => batchNo)).toEqual(batches);
+        const known = outcomes.filter(({ status }) => status !== OutcomeStatus.behind);
+        heard(
+          known.map(({ batchNo }) => batchNo),
+          this.#turn,
+        );
+      },
+    });
+  }
+
+  turns(count: number): void {
+    for (let turn = 0; turn < count; turn++) {
+      this.#turn += 1;
+      this.time.after(0, () => undefined);
+      this.time.goTo(this.time.nowMs);
+    }
+  }
+
+  valuesOf(by: string): string[] {
+    return this.answers.filter((answer) => answer.by === by).flatMap(({ values }) => values);
+  }
+}
+
+test('reads from the cache are answered at once, with a look at the clock for every few', () => {
+  const harness = new Harness();
+  harness.time.looks = 0;
+  harness.ask('a', KEYS);
+  expect(harness.answers).toEqual([{ turn: 0, by: 'a', status: ReadStatus.served, values: KEYS }]);
+  expect(harness.time.looks).toBeLessThanOrEqual(KEYS.length / 3);
+  harness.time.looks = 0;
+  harness.ask('b', ['key-1']);
+  expect(harness.time.looks).toBe(2);
+});
+
+test('an answer ends when its time is up, and the rest is answered in order, each once', () => {
+  const harness = new Harness();
+  harness.store.readMs = 0.75;
+  harness.ask('a', KEYS);
+  harness.turns(400);
+  expect(harness.valuesOf('a')).toEqual(KEYS);
+  for (const { values } of harness.answers) expect(values.length).toBeLessThanOrEqual(3);
+  expect(harness.answers).toHaveLength(Math.ceil(KEYS.length / 3));
+});
+
+test('a read that takes longer than a turn may is answered alone', () => {
+  const harness = new Harness();
+  harness.store.readMs = 3;
+  harness.ask('a', KEYS.slice(0, 5));
+  expect(harness.valuesOf('a')).toEqual(['key-0']);
+  harness.turns(100);
+  expect(harness.answers.map(({ values }) => values.length)).toEqual([1, 1, 1, 1, 1]);
+  expect(harness.valuesOf('a')).toEqual(KEYS.slice(0, 5));
+});
+
+test('reads that wait take turns, and no turn begins more than fit its time', () => {
+  const harness = new Harness();
+  harness.store.readMs = 1;
+  for (const by of ['a', 'b', 'c']) harness.ask(by, KEYS.slice(0, 6));
+  harness.turns(200);
+  const readIn = new Map<number, number>();
+  for (const { turn, values } of harness.answers) {
+    readIn.set(turn, (readIn.get(turn) ?? 0) + values.length);
+  }
+  expect(Math.max(...readIn.values())).toBe(2);
+  expect(harness.answers.map(({ by }) => by).join('')).toBe('abcabcabc');
+  for (const by of ['a', 'b', 'c']) expect(harness.valuesOf(by)).toEqual(KEYS.slice(0, 6));
+});
+
+test('what waits too long, or for a state that was replaced meanwhile, is asked elsewhere', () => {
+  const harness = new Harness();
+  harness.store.readMs = 20;
+  harness.ask('first', ['key-0']);
+  harness.ask('second', ['key-1']);
+  harness.ask('short', ['key-2'], 10);
+  harness.ask('replaced', ['key-3']);
+  harness.turns(9);
+  harness.reachedRevision = revision(0);
+  harness.turns(50);
+  const statuses = Object.fromEntries(harness.answers.map(({ by, status }) => [by, status]));
+  expect(statuses).toEqual({
+    first: ReadStatus.served,
+    second: ReadStatus.served,
+    short: ReadStatus.behind,
+    replaced: ReadStatus.behind,
+  });
+});
+
+test('a storage that has too many reads waiting says so', () => {
+  const harness = new Harness();
+  harness.store.readMs = 2;
+  for (let asked = 0; asked < 1_026; asked++) harness.ask('a', ['key-0']);
+  expect(harness.answers.map(({ status }) => status)).toEqual([
+    ReadStatus.served,
+    ReadStatus.overloaded,
+  ]);
+});
+
+test('outcomes that are asked for take turns with reads, and an answer has those of its time', () => {
+  const harness = new Harness();
+  harness.store.getMs = 1;
+  const told: { readonly known: number[]; readonly turn: number }[] = [];
+  for (let asked = 0; asked < 3; asked++) {
+    harness.askOutcomes([1, 2, 3, 4], (known, turn) => told.push({ known, turn }));
+  }
+  harness.turns(50);
+  expect(told.map(({ known }) => known)).toEqual([
+    [1, 2],
+    [1, 2],
+    [1, 2],
+  ]);
+  expect(new Set(told.map(({ turn }) => turn)).size).toBe(3);
+});

@@ -1,0 +1,68 @@
+/**
+ * The time that one kind of work may take in a turn of the event loop. Everything else on the thread waits until the turn
+ * ends, so work that may be long is done in pieces: an answer, an entry.
+ *
+ * Invariant: no piece begins in a turn in which the earlier ones have taken `SLICE_MS`.
+ *
+ * Short turns are not told apart: their times add up until half of a slice is used, and only then the end of a turn is
+ * awaited. So a little work costs two looks at the clock, and no callback.
+ */
+import type { Clock, Timers } from '@kvstore/std';
+
+export const SLICE_MS = 2;
+
+export interface TurnTimeOptions {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** How many turns pass after one whose time is up, before this work goes on. At least 1. */
+  readonly restingTurns: number;
+  /** There is time again. */
+  readonly onRenewed: () => void;
+}
+
+export class TurnTime {
+  readonly #options: TurnTimeOptions;
+  #usedMs = 0;
+  #isEnding = false;
+
+  constructor(options: TurnTimeOptions) {
+    this.#options = options;
+  }
+
+  /** No piece may begin. `onRenewed` will be called. */
+  get isUp(): boolean {
+    return this.#usedMs >= SLICE_MS;
+  }
+
+  /** Does a piece of the work, which is told when it began. */
+  spend<Result>(piece: (startMs: number) => Result): Result {
+    const { clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    try {
+      return piece(startMs);
+    } finally {
+      this.#usedMs += clock.monotonicMs() - startMs;
+      if (this.#usedMs >= SLICE_MS / 2) this.renew();
+    }
+  }
+
+  /** Calls `onRenewed` at the end of this turn, or later if its time is up. */
+  renew(): void {
+    if (this.#isEnding) return;
+    this.#isEnding = true;
+    this.#pass(1);
+  }
+
+  #pass(turns: number): void {
+    const { timers, restingTurns, onRenewed } = this.#options;
+    timers.endOfTurn(() => {
+      if (this.isUp && turns < restingTurns) {
+        this.#pass(turns + 1);
+        return;
+      }
+      this.#isEnding = false;
+      this.#usedMs = 0;
+      onRenewed();
+    });
+  }
+}
