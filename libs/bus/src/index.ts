@@ -1,10 +1,26 @@
 /**
- * bus: implementations of the `Bus` port. `MemoryBus` works within one process, `NatsBus` between
- * processes.
+ * bus: implementations of the `Bus` port. `MemoryBus` works within one thread, `PortBus` between the threads of a
+ * process, and `NatsBus` between processes. `JoinedBus` makes one of two, and `LinkedBus` puts direct links in front of
+ * another one.
  */
+export { JoinedBus } from './joined-bus.ts';
+export type { LinkPlace } from './links/dial-link.ts';
+export type { LinkIdentity } from './links/handshake.ts';
+export type { LinkFault } from './links/link-error.ts';
+export { LinkListener } from './links/link-listener.ts';
+export type { LinkRefusal } from './links/link-listener.ts';
+export { LinkedBus } from './links/linked-bus.ts';
+export type { LinkEvent, Located } from './links/peer-link.ts';
 export { MemoryBus } from './memory-bus.ts';
 export type { Delivery } from './memory-bus.ts';
+export { MeshBus } from './mesh/mesh-bus.ts';
+export { MeshPeers } from './mesh/mesh-peers.ts';
 export { NatsBus } from './nats-bus.ts';
 export type { BusCounters, BusEvent, NatsBusOptions } from './nats-bus.ts';
 export { BusConnectError } from './nats-connect.ts';
 export type { BusConnectErrorCode, NatsServerInfo } from './nats-connect.ts';
+export { PortBus } from './port-bus.ts';
+export { openPort } from './port-channel.ts';
+export type { PortEnd } from './port-channel.ts';
+export { PortServer } from './port-server.ts';
+export type { NatsTls, ReadTls, TlsFaultCode } from './nats-tls.ts';

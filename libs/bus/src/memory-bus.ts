@@ -1,21 +1,18 @@
 /**
- * The bus within one process. It needs no server, and promises the same as NATS core.
+ * The bus within one thread. It needs no server, and promises the same as NATS core.
  *
  * Payloads are copied when they are published, so that two services never share a mutable buffer.
- * Handlers never run within `publish`: messages are queued, and delivered in order after the
- * current job. One run delivers a limited number, and the rest follows after a turn of the event
- * loop. A handler that throws has a bug, and ends the process.
  */
 import {
   type Bus,
-  BusError,
-  type BusErrorCode,
   type BusMessage,
   type BusStatus,
   type BusSubscription,
   Limits,
 } from '@kvstore/contract';
 import { assert } from '@kvstore/std';
+import { MemoryExchange } from './memory-exchange.ts';
+import { PendingRequests } from './pending-requests.ts';
 
 /**
  * For tests that lose, delay, duplicate or reorder messages. Decides when and how often a message
@@ -23,69 +20,58 @@ import { assert } from '@kvstore/std';
  */
 export type Delivery = (subject: string, deliver: () => void) => void;
 
-interface Queued {
-  readonly subject: string;
-  readonly payload: Uint8Array;
-  readonly respond: (payload: Uint8Array) => void;
-  readonly noResponders: () => void;
-}
-
-type Handler = (message: BusMessage) => void;
-
-const MESSAGES_PER_RUN_MAX = 1024;
-const QUEUE_MAX = 65_536;
-
 export class MemoryBus implements Bus {
-  readonly #handlers = new Map<string, Set<Handler>>();
   readonly #delivery: Delivery | undefined;
-  readonly #requests = new Set<(code: BusErrorCode, why: string) => void>();
-  #queue: Queued[] = [];
-  #scheduled = false;
-  #closed = false;
+  readonly #exchange: MemoryExchange;
+  readonly #hearsItself: boolean;
+  readonly #requests = new PendingRequests();
+  readonly #listening = new Set<() => void>();
+  #isClosed = false;
 
-  constructor(delivery?: Delivery) {
+  constructor(delivery?: Delivery, exchange = new MemoryExchange(), hearsItself = true) {
     this.#delivery = delivery;
+    this.#exchange = exchange;
+    this.#hearsItself = hearsItself;
+  }
+
+  /** Another handle on the same messages, which does not get what is published on it. */
+  quietSide(): MemoryBus {
+    return new MemoryBus(this.#delivery, this.#exchange, false);
   }
 
   get status(): BusStatus {
-    return this.#closed ? 'closed' : 'connected';
+    return this.#isClosed ? 'closed' : 'connected';
+  }
+
+  /** Whether something here would get a message that is published now. */
+  hears(subject: string): boolean {
+    return this.#exchange.hears(subject, this);
   }
 
   publish(subject: string, payload: Uint8Array): boolean {
-    return this.#enqueue(subject, payload, ignore, ignore);
+    return this.#post(subject, payload, undefined, ignore);
   }
 
   request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
-    return new Promise((resolve, reject) => {
-      const settle = (): void => {
-        clearTimeout(timer);
-        this.#requests.delete(fail);
-      };
-      const fail = (code: BusErrorCode, why: string): void => {
-        settle();
-        reject(new BusError(code, `${subject}: ${why}`));
-      };
-      const timer = setTimeout(() => fail('TIMEOUT', `no answer in ${timeoutMs} ms`), timeoutMs);
-      this.#requests.add(fail);
-      const respond = (answer: Uint8Array): void => {
-        settle();
-        resolve(answer);
-      };
-      const noResponders = (): void => fail('NO_RESPONDERS', 'nobody listens');
-      if (!this.#enqueue(subject, payload, respond, noResponders)) {
-        fail('NOT_SENT', 'the bus took no message');
-      }
-    });
+    return this.#requests.open(subject, timeoutMs, (id) =>
+      this.#post(
+        subject,
+        payload,
+        (answer) => this.#requests.answered(id, answer),
+        () => this.#requests.failed(id, 'NO_RESPONDERS', 'nobody listens'),
+      ),
+    );
   }
 
-  subscribe(subject: string, handler: Handler): BusSubscription {
-    const handlers = this.#handlers.get(subject) ?? new Set();
-    handlers.add(handler);
-    this.#handlers.set(subject, handlers);
+  subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
+    if (this.#isClosed) return { unsubscribe: ignore };
+    const listener = { owner: this, hearsItself: this.#hearsItself, handler };
+    const end = this.#exchange.listen(subject, listener);
+    this.#listening.add(end);
     return {
       unsubscribe: () => {
-        handlers.delete(handler);
-        if (handlers.size === 0) this.#handlers.delete(subject);
+        this.#listening.delete(end);
+        end();
       },
     };
   }
@@ -97,63 +83,44 @@ export class MemoryBus implements Bus {
 
   /** Requests under way end as TIMEOUT, because they may have been handled. */
   async close(): Promise<void> {
-    this.#closed = true;
-    for (const fail of [...this.#requests]) fail('TIMEOUT', 'the bus was closed');
-    this.#handlers.clear();
-    this.#queue = [];
+    this.#isClosed = true;
+    this.#requests.giveUp('the bus was closed');
+    for (const end of this.#listening) end();
+    this.#listening.clear();
   }
 
-  #enqueue(
+  /** `answered` is undefined when no answer is awaited. */
+  #post(
     subject: string,
     payload: Uint8Array,
-    respond: (payload: Uint8Array) => void,
+    answered: ((answer: Uint8Array) => void) | undefined,
     noResponders: () => void,
   ): boolean {
     assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
-    if (this.#closed || this.#queue.length >= QUEUE_MAX) return false;
-    const queued = { subject, payload: copyOf(payload), respond, noResponders };
-    if (this.#delivery === undefined) this.#push(queued);
-    else this.#delivery(subject, () => this.#push(queued));
+    if (this.#isClosed || this.#exchange.isFull) return false;
+    const posted = {
+      subject,
+      payload: copyOf(payload),
+      isRequest: answered !== undefined,
+      respond: (answer: Uint8Array) => this.#respond(subject, answer, answered),
+      from: this,
+      noResponders,
+    };
+    if (this.#delivery === undefined) this.#exchange.post(posted);
+    else this.#delivery(subject, () => this.#exchange.post(posted));
     return true;
   }
 
-  #push(queued: Queued): void {
-    this.#queue.push(queued);
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    queueMicrotask(() => this.#run());
-  }
-
-  #run(): void {
-    let delivered = 0;
-    for (; delivered < this.#queue.length && delivered < MESSAGES_PER_RUN_MAX; delivered++) {
-      this.#deliver(this.#queue[delivered] as Queued);
-    }
-    this.#queue = delivered === this.#queue.length ? [] : this.#queue.slice(delivered);
-    this.#scheduled = this.#queue.length > 0;
-    if (this.#scheduled) setImmediate(() => this.#run());
-  }
-
-  #deliver(queued: Queued): void {
-    const handlers = this.#handlers.get(queued.subject);
-    if (handlers === undefined) {
-      queued.noResponders();
-      return;
-    }
-    const message: BusMessage = {
-      subject: queued.subject,
-      payload: queued.payload,
-      respond: (payload) => this.#respond(queued, payload),
-    };
-    // Why a copy: a handler that subscribes meanwhile gets only later messages, as on NATS.
-    for (const handler of [...handlers]) if (handlers.has(handler)) handler(message);
-  }
-
-  #respond(queued: Queued, payload: Uint8Array): void {
-    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
-    const copy = copyOf(payload);
-    if (this.#delivery === undefined) queued.respond(copy);
-    else this.#delivery(`${queued.subject} (answer)`, () => queued.respond(copy));
+  #respond(
+    subject: string,
+    answer: Uint8Array,
+    answered: ((answer: Uint8Array) => void) | undefined,
+  ): void {
+    assert(answer.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    if (answered === undefined) return;
+    const copy = copyOf(answer);
+    if (this.#delivery === undefined) answered(copy);
+    else this.#delivery(`${subject} (answer)`, () => answered(copy));
   }
 }
 

@@ -38,16 +38,24 @@ import {
   type NatsServerInfo,
   serverInfoOf,
   socketOf,
+  tlsFaultOf,
   unfitness,
 } from './nats-connect.ts';
 import { Liveness } from './nats-liveness.ts';
 import { NatsPublisher } from './nats-publisher.ts';
 import { NatsRequests } from './nats-requests.ts';
+import type { TlsFault } from './nats-tls.ts';
 
 export type BusEvent =
   | { readonly kind: 'disconnected'; readonly server: string }
   /** There is still no connection. Reported every 10 s at most. */
-  | { readonly kind: 'reconnecting'; readonly attempts: number; readonly forMs: number }
+  | {
+      readonly kind: 'reconnecting';
+      readonly attempts: number;
+      readonly forMs: number;
+      /** Undefined: TLS is not known to be the cause. */
+      readonly fault?: TlsFault | undefined;
+    }
   | { readonly kind: 'connected'; readonly server: string; readonly afterMs: number }
   /** The server refuses our credentials. Reported once while the same refusal repeats. */
   | { readonly kind: 'unauthorized'; readonly message: string }
@@ -108,6 +116,7 @@ export class NatsBus implements Bus {
     reconnects: 0,
     permissionErrors: 0,
   };
+  readonly #options: NatsBusOptions;
   readonly #onEvent: (event: BusEvent) => void;
   readonly #requests: NatsRequests;
   readonly #publisher: NatsPublisher;
@@ -126,6 +135,7 @@ export class NatsBus implements Bus {
 
   private constructor(connection: NatsConnection, options: NatsBusOptions) {
     this.connection = connection;
+    this.#options = options;
     this.#onEvent = options.onEvent ?? ignore;
     this.#server = serverInfoOf(connection);
     this.#requests = new NatsRequests(createInbox(options.inboxPrefix));
@@ -252,10 +262,12 @@ export class NatsBus implements Bus {
     if (this.#closing !== undefined) return;
     this.#counters.delivered += 1;
     const reply = message.reply ?? '';
-    const respond =
-      reply === '' ? ignore : (answer: Uint8Array): void => void this.#send(reply, '', answer);
+    const isRequest = reply !== '';
+    const respond = isRequest
+      ? (answer: Uint8Array): void => void this.#send(reply, '', answer)
+      : ignore;
     try {
-      handler({ subject, payload: message.data, respond });
+      handler({ subject, payload: message.data, isRequest, respond });
     } catch (error) {
       // Why thrown later: the library would log the error and stop reading from this connection.
       queueMicrotask(() => {
@@ -297,8 +309,14 @@ export class NatsBus implements Bus {
     const now = performance.now();
     if (now - outage.reportedMs < RECONNECTING_EVENT_MS) return;
     outage.reportedMs = now;
-    const forMs = now - outage.sinceMs;
-    this.#onEvent({ kind: 'reconnecting', attempts: outage.attempts, forMs });
+    void this.#tellOutage(outage.attempts, now - outage.sinceMs);
+  }
+
+  async #tellOutage(attempts: number, forMs: number): Promise<void> {
+    const isSecure = this.#options.tls !== undefined;
+    const fault = isSecure ? await tlsFaultOf(this.#options) : undefined;
+    if (this.#socket !== undefined || this.#closing !== undefined) return;
+    this.#onEvent({ kind: 'reconnecting', attempts, forMs, fault });
   }
 
   #found(): void {

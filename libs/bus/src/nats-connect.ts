@@ -19,9 +19,17 @@ import {
   type ServerInfo,
   type Transport,
 } from 'nats';
+import {
+  type ReadTls,
+  type TlsFault,
+  tlsErrorCode,
+  tlsFault,
+  type TlsFaultCode,
+  tlsOptions,
+} from './nats-tls.ts';
 
 export type BusConnectErrorCode =
-  'AUTHORIZATION' | 'UNREACHABLE' | 'SERVER_TOO_OLD' | 'PAYLOAD_LIMIT';
+  'AUTHORIZATION' | 'UNREACHABLE' | 'SERVER_TOO_OLD' | 'PAYLOAD_LIMIT' | TlsFaultCode;
 
 /** Why a process has no bus. The message is one line for an operator. */
 export class BusConnectError extends Error {
@@ -41,10 +49,17 @@ export interface NatsConnectOptions {
   readonly servers: readonly string[];
   readonly user?: string | undefined;
   readonly password?: string | undefined;
+  /**
+   * With it, no server is spoken to without TLS. Without it, only one whose authority Node.js knows can be used with
+   * TLS.
+   */
+  readonly tls?: ReadTls | undefined;
   /** Name in the server's monitoring. */
   readonly name: string;
   /** A subject prefix that only this process uses. Answers to its requests arrive below it. */
   readonly inboxPrefix: string;
+  /** Whether subscriptions get what this connection itself publishes. Default true. */
+  readonly hearsItself?: boolean;
   /** How long `connect` tries while no server answers. Default 10 s. */
   readonly connectTimeoutMs?: number;
 }
@@ -61,6 +76,8 @@ export interface NatsServerInfo {
 
 const CONNECT_TIMEOUT_MS_DEFAULT = 10_000;
 const DIAL_TIMEOUT_MS = 2_000;
+/** Handshakes take longer while all processes of a machine start. */
+const TLS_DIAL_TIMEOUT_MS = 5_000;
 const RECONNECT_WAIT_MS_MIN = 50;
 const RECONNECT_WAIT_MS_MAX = 250;
 /** The longest delay that a timer accepts. */
@@ -138,33 +155,58 @@ function protocolOf(connection: NatsConnection): NatsConnectionImpl['protocol'] 
   return (connection as NatsConnectionImpl).protocol;
 }
 
+/** Why TLS keeps this process from its servers; undefined if it does not. */
+export async function tlsFaultOf({
+  servers,
+  tls,
+}: NatsConnectOptions): Promise<TlsFault | undefined> {
+  const faults = servers.map((server) => tlsFault(server, tls, TLS_DIAL_TIMEOUT_MS));
+  return (await Promise.all(faults)).find((fault) => fault !== undefined);
+}
+
 /**
  * A refusal counts only if the next dial is refused, too. When members come or go, the server gets
  * another list of users, and refuses connections that are just authenticating.
  */
 async function dialUntil(options: NatsConnectOptions, deadline: number): Promise<NatsConnection> {
   let cause: unknown;
+  let refusal: BusConnectError | undefined;
   for (;;) {
     const round = connect(connectionOptions(options));
+    // Why at least 1: on a busy machine the pause before may have ended after the deadline.
+    const leftMs = Math.max(1, deadline - performance.now());
     try {
-      return await within(round, deadline - performance.now());
+      return await within(round, leftMs);
     } catch (error) {
-      const isBelieved = isRefusal(error) && isRefusal(cause);
+      const wasRefused = refusal !== undefined;
       cause = error;
-      if (isBelieved) break;
+      refusal = await refusalOf(error, options);
+      if (refusal !== undefined && wasRefused) break;
     }
     const wait = reconnectWait();
     if (performance.now() + wait >= deadline) break;
     await new Promise((resolve) => setTimeout(resolve, wait));
   }
-  const servers = options.servers.join(', ');
-  if (isRefusal(cause)) {
-    const who = options.user === undefined ? 'a connection without a user' : `user ${options.user}`;
-    const message = `the nats-server at ${servers} refuses ${who}`;
-    throw new BusConnectError('AUTHORIZATION', message, cause);
-  }
+  if (refusal !== undefined) throw refusal;
   const why = cause instanceof Error ? ` (${cause.message})` : '';
+  const servers = options.servers.join(', ');
   throw new BusConnectError('UNREACHABLE', `no nats-server answers at ${servers}${why}`, cause);
+}
+
+/** Undefined: no server has answered, as far as is known. */
+async function refusalOf(
+  error: unknown,
+  options: NatsConnectOptions,
+): Promise<BusConnectError | undefined> {
+  const { servers, user, tls } = options;
+  if (isRefusal(error)) {
+    const who = user === undefined ? 'a connection without a user' : `user ${user}`;
+    const message = `the nats-server at ${servers.join(', ')} refuses ${who}`;
+    return new BusConnectError('AUTHORIZATION', message, error);
+  }
+  if (tls === undefined && tlsErrorCode(error) === undefined) return undefined;
+  const fault = await tlsFaultOf(options);
+  return fault && new BusConnectError(fault.code, fault.message, error);
 }
 
 /** Rejects after the time-out. A later connection is closed. */
@@ -179,14 +221,16 @@ function within(round: Promise<NatsConnection>, timeoutMs: number): Promise<Nats
 }
 
 function connectionOptions(options: NatsConnectOptions): ConnectionOptions {
-  const { user, password } = options;
+  const { servers, user, password, tls } = options;
   return {
-    servers: [...options.servers],
+    servers: [...servers],
     name: options.name,
     inboxPrefix: options.inboxPrefix,
+    noEcho: options.hearsItself === false,
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { pass: password }),
-    timeout: DIAL_TIMEOUT_MS,
+    ...(tls === undefined ? {} : { tls: tlsOptions(servers, tls) }),
+    timeout: tls === undefined ? DIAL_TIMEOUT_MS : TLS_DIAL_TIMEOUT_MS,
     maxReconnectAttempts: -1,
     reconnectDelayHandler: reconnectWait,
     reconnectToServer: longestAgo,

@@ -16,7 +16,16 @@ export interface BusPair {
 const X = Buffer.from('x');
 const TIMEOUT_MS = 10_000;
 
-export function busConformance(name: string, make: () => Promise<BusPair> | BusPair): void {
+interface BusTraits {
+  /** Publishes and requests take different ways, so they can overtake each other. */
+  readonly hasTwoWays?: boolean;
+}
+
+export function busConformance(
+  name: string,
+  make: () => Promise<BusPair> | BusPair,
+  { hasTwoWays = false }: BusTraits = {},
+): void {
   describe(`${name} keeps the promises of Bus`, () => {
     let pair: BusPair;
     let a: Bus;
@@ -161,7 +170,12 @@ export function busConformance(name: string, make: () => Promise<BusPair> | BusP
         else a.publish('x', Buffer.from(text));
       }
       await Promise.all(answers);
-      expect(seen).toEqual(texts);
+      await eventually('all arrived', () => seen.length === texts.length);
+      const isOther = (text: string): boolean => hasTwoWays && texts.indexOf(text) % 2 === 1;
+      for (const way of [false, true]) {
+        const takesIt = (text: string): boolean => isOther(text) === way;
+        expect(seen.filter(takesIt)).toEqual(texts.filter(takesIt));
+      }
     });
 
     test('a payload beyond the largest frame is a bug of its sender', async () => {
@@ -255,7 +269,7 @@ export function busConformance(name: string, make: () => Promise<BusPair> | BusP
       });
       await pair.settle();
       await expect(a.request('silent', X, 50)).rejects.toMatchObject({ code: 'TIMEOUT' });
-      expect(arrived).toBe(1);
+      await eventually('the request arrived', () => arrived === 1);
       await pair.settle();
       await expect(a.request('silent', X, TIMEOUT_MS)).rejects.toMatchObject({
         code: 'NO_RESPONDERS',

@@ -32,6 +32,7 @@ export type { StoreLifecycle } from './ordered-store-conformance.ts';
 export { MemoryOrderedStore } from './ordered-store-memory.ts';
 export { changes, history, lease, range } from './queries.ts';
 export { MemoryReplicaStore } from './replica-store-memory.ts';
+export { SlowReplicaStore } from './slow-replica-store.ts';
 export { MemoryManifest, MemorySegmentStore } from './segment-store-memory.ts';
 export type { SegmentHook } from './segment-store-memory.ts';
 export {

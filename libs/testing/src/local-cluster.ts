@@ -10,6 +10,7 @@ import {
   type ControlOperation,
   type Hello,
   type Lanes,
+  LeaseBoard,
   type MemberQuestion,
   SenderRole,
   type StatusRequest,
@@ -70,12 +71,15 @@ export interface LocalClusterOptions {
   readonly delivery?: Delivery;
   /** Between two comparisons of what the storages hold. */
   readonly comparisonRestMs?: number;
+  /** What the consensus of a member speaks over. Default: the memory bus, which is given. */
+  readonly lanesOf?: (node: NodeId, lanes: Lanes) => Promise<Lanes>;
   /** The clock of a member's machine. Default: the real one. */
   readonly clockOf?: (node: NodeId) => Clock;
   readonly onNotice?: (node: NodeId, notice: SequencerNotice) => void;
 }
 
 interface Member {
+  readonly leaseBoard: LeaseBoard;
   readonly sequencer: Sequencer;
   readonly replica: Replica;
   readonly control: readonly BusSubscription[];
@@ -131,8 +135,11 @@ export class LocalCluster {
       },
     };
     const random = new SeededRandom(this.#incarnation);
+    const leaseBoard = new LeaseBoard(shared.clock);
     const sequencer = new Sequencer({
       ...shared,
+      leaseBoard,
+      lanes: (await this.#options.lanesOf?.(node, this.#lanes)) ?? this.#lanes,
       voters: this.nodes.includes(node) ? this.nodes : [],
       log,
       hardStates,
@@ -150,7 +157,7 @@ export class LocalCluster {
       store,
     });
     const control = this.#serveControl(node, sequencer, replica);
-    this.#members.set(node, { sequencer, replica, control });
+    this.#members.set(node, { leaseBoard, sequencer, replica, control });
     replica.start();
     await sequencer.start(CLUSTER_ID);
   }
@@ -209,7 +216,8 @@ export class LocalCluster {
     )?.[0];
   }
 
-  client(home: NodeId = this.nodes[0] as NodeId): ClusterClient {
+  /** `isBeside`: it is in the process of its home, and reads by the lease of that node. */
+  client(home: NodeId = this.nodes[0] as NodeId, isBeside = false): ClusterClient {
     const client = new ClusterClient({
       ...this.identity,
       gateway: `gateway-${this.#clients.length + 1}`,
@@ -220,6 +228,7 @@ export class LocalCluster {
       clock: realClock,
       timers: realTimers,
       random: new SeededRandom(this.#incarnation),
+      ...(isBeside && { lease: () => this.#members.get(home)?.leaseBoard.read() }),
       onFatal: (error) => this.failures.push(error),
     });
     this.#clients.push(client);

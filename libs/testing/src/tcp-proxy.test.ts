@@ -77,6 +77,22 @@ test.each(['both', 'to-server', 'to-client'] as const)(
   },
 );
 
+test('a black hole for some connections is told by their first bytes, and passes all others', async () => {
+  const old = await dial();
+  old.write('a');
+  await once(old, 'data');
+  proxy.blackHole('to-server', ([first]) => first === 'a'.charCodeAt(0));
+  const [held, other] = [await dial(), await dial()];
+  const back = [old, held].map((socket) => answer(socket, 2));
+  for (const socket of [old, held]) socket.write('a2');
+  const passed = answer(other, 1);
+  other.write('b');
+  expect(await passed).toBe('b');
+  expect([old, held].map((socket) => socket.bytesRead)).toEqual([1, 0]);
+  proxy.heal();
+  expect(await Promise.all(back)).toEqual(['a2', 'a2']);
+});
+
 test('delayed bytes arrive late, in order, also those before an end', async () => {
   const socket = await dial();
   proxy.delay(40);

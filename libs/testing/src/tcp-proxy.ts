@@ -11,15 +11,19 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 
 export type ProxyDirection = 'both' | 'to-server' | 'to-client';
 
+/** By the first bytes that the client of a connection has sent; none yet: an empty array. */
+type IsHeld = (greeting: Uint8Array) => boolean;
+
 const QUEUED_BYTES_MAX = 1024 * 1024;
 
 export class TcpProxy {
   static readonly #open = new Set<TcpProxy>();
 
   readonly #listener: Server;
-  readonly #targetPort: number;
+  #targetPort: number;
   readonly #connections = new Set<Connection>();
   #held: ProxyDirection | undefined;
+  #isHeld: IsHeld = () => true;
   #delayMs = 0;
   #refusing = false;
 
@@ -28,10 +32,13 @@ export class TcpProxy {
     this.#listener = createServer({ allowHalfOpen: true }, (client) => this.#accept(client));
   }
 
-  /** Starts a proxy on a free port of 127.0.0.1 to `targetPort` of 127.0.0.1. */
-  static async start(targetPort: number): Promise<TcpProxy> {
+  /** Starts a proxy to `targetPort` of 127.0.0.1, by default on a free port of the same address. */
+  static async start(
+    targetPort: number,
+    { host = '127.0.0.1', port = 0 }: { readonly host?: string; readonly port?: number } = {},
+  ): Promise<TcpProxy> {
     const proxy = new TcpProxy(targetPort);
-    proxy.#listener.listen(0, '127.0.0.1');
+    proxy.#listener.listen(port, host);
     await once(proxy.#listener, 'listening');
     TcpProxy.#open.add(proxy);
     return proxy;
@@ -39,6 +46,11 @@ export class TcpProxy {
 
   static async closeAll(): Promise<void> {
     await Promise.all([...TcpProxy.#open].map((proxy) => proxy.close()));
+  }
+
+  /** For new connections: a server that is started again has another port. */
+  redirect(targetPort: number): void {
+    this.#targetPort = targetPort;
   }
 
   get port(): number {
@@ -59,9 +71,10 @@ export class TcpProxy {
     return performance.now() - newest;
   }
 
-  /** Holds all data in `direction`. Connections stay open, and new ones are accepted. */
-  blackHole(direction: ProxyDirection = 'both'): void {
+  /** Holds all data in `direction`, or that of some connections. They stay open, and new ones are accepted. */
+  blackHole(direction: ProxyDirection = 'both', isHeld: IsHeld = () => true): void {
     this.#held = direction;
+    this.#isHeld = isHeld;
     this.#applyAll();
   }
 
@@ -103,7 +116,10 @@ export class TcpProxy {
       return;
     }
     const server = connect({ port: this.#targetPort, host: '127.0.0.1', allowHalfOpen: true });
-    const connection = new Connection(client, server, () => this.#connections.delete(connection));
+    const connection = new Connection(client, server, {
+      onGreeting: () => this.#apply(connection),
+      onClosed: () => this.#connections.delete(connection),
+    });
     this.#connections.add(connection);
     this.#apply(connection);
   }
@@ -112,19 +128,31 @@ export class TcpProxy {
     for (const connection of this.#connections) this.#apply(connection);
   }
 
-  #apply({ toServer, toClient }: Connection): void {
-    toServer.set(this.#held === 'both' || this.#held === 'to-server', this.#delayMs);
-    toClient.set(this.#held === 'both' || this.#held === 'to-client', this.#delayMs);
+  #apply({ greeting, toServer, toClient }: Connection): void {
+    const held = this.#held !== undefined && this.#isHeld(greeting) ? this.#held : undefined;
+    toServer.set(held === 'both' || held === 'to-server', this.#delayMs);
+    toClient.set(held === 'both' || held === 'to-client', this.#delayMs);
   }
 }
 
+interface ConnectionEvents {
+  readonly onGreeting: () => void;
+  readonly onClosed: () => void;
+}
+
 class Connection {
+  greeting: Uint8Array = new Uint8Array(0);
   readonly toServer: Pipe;
   readonly toClient: Pipe;
   readonly #sockets: readonly [Socket, Socket];
 
-  constructor(client: Socket, server: Socket, onClosed: () => void) {
+  constructor(client: Socket, server: Socket, { onGreeting, onClosed }: ConnectionEvents) {
     this.#sockets = [client, server];
+    // Why before the pipe, which takes the same bytes: these may be the first that are held.
+    client.once('data', (chunk: Uint8Array) => {
+      this.greeting = chunk;
+      onGreeting();
+    });
     this.toServer = new Pipe(client, server);
     this.toClient = new Pipe(server, client);
     for (const [socket, other] of [this.#sockets, [server, client] as const]) {

@@ -1,0 +1,58 @@
+/** Opens a link to one peer: connection, TLS if the cluster has it, and the handshake. */
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { connect as secure, TLSSocket } from 'node:tls';
+import { greet, HANDSHAKE_MS, type LinkIdentity } from './handshake.ts';
+import { LinkError } from './link-error.ts';
+import { checkDialled, linkTlsOptions } from './link-tls.ts';
+
+/** Where a process listens for links. */
+export interface LinkPlace {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface LinkTarget {
+  readonly lane: string;
+  readonly to: string;
+  readonly place: LinkPlace;
+}
+
+/** Resolves with a connection that is proved on both sides. Rejects with `LinkError`; `signal` ends it early. */
+export async function dialLink(
+  identity: LinkIdentity,
+  { lane, to, place: { host, port } }: LinkTarget,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const tls = identity.tls?.();
+  const socket =
+    tls === undefined ? connect({ host, port }) : secure({ host, port, ...linkTlsOptions(tls) });
+  // `close` comes after each error.
+  socket.on('error', () => undefined);
+  const end = (): void => void socket.destroy();
+  signal.addEventListener('abort', end, { once: true });
+  try {
+    await connected(socket, signal);
+    if (tls !== undefined && socket instanceof TLSSocket) checkDialled(socket, tls);
+    socket.setNoDelay(true);
+    await greet(socket, identity, { lane, to });
+    if (socket.destroyed) throw new LinkError('hung-up');
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', end);
+  }
+}
+
+async function connected(socket: Socket, signal: AbortSignal): Promise<void> {
+  const event = socket instanceof TLSSocket ? 'secureConnect' : 'connect';
+  try {
+    await once(socket, event, {
+      signal: AbortSignal.any([signal, AbortSignal.timeout(HANDSHAKE_MS)]),
+    });
+  } catch (error) {
+    throw new LinkError('unreachable', error);
+  }
+}

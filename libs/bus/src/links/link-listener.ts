@@ -1,0 +1,154 @@
+/**
+ * Takes the links of other processes, for all lanes of this one.
+ *
+ * Invariants
+ *   1. Nothing is taken from a connection before its other end has proved itself (`handshake.ts`).
+ *   2. At most `CONNECTIONS_MAX` are open. Of most lanes a peer has one: a new one replaces the former.
+ */
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { createServer as createSecureServer, type TLSSocket } from 'node:tls';
+import { HANDSHAKE_MS, type LinkIdentity, welcome } from './handshake.ts';
+import { LinkError, type LinkFault } from './link-error.ts';
+import { linkTlsOptions } from './link-tls.ts';
+import type { LinkMessage } from './link-wire.ts';
+import { ReceivingLink, type Taken } from './receiving-link.ts';
+import type { NatsTls } from '../nats-tls.ts';
+
+export interface LinkRefusal {
+  readonly why: LinkFault;
+  readonly address: string | undefined;
+}
+
+export interface LinkListenerOptions {
+  readonly identity: LinkIdentity;
+  readonly host: string;
+  readonly port: number;
+  /** A connection was closed for what it has shown or sent. */
+  readonly onRefused?: (refusal: LinkRefusal) => void;
+}
+
+/** `from`: the process that has sent it, and its address. */
+type Take = (message: LinkMessage, from: string, address: string) => Taken;
+
+interface Lane {
+  readonly take: Take;
+  /** Whether a new link replaces the former one of the same name. Otherwise `take` judges between them. */
+  readonly isSingle: boolean;
+}
+
+/** Twice what the largest cluster needs. */
+const CONNECTIONS_MAX = 128;
+
+export class LinkListener {
+  readonly identity: LinkIdentity;
+  readonly #onRefused: (refusal: LinkRefusal) => void;
+  readonly #server: Server;
+  readonly #lanes = new Map<string, Lane>();
+  /** By lane and name of the peer. */
+  readonly #links = new Map<string, Socket>();
+  readonly #sockets = new Set<Socket>();
+  #shown: NatsTls | undefined;
+
+  private constructor({ identity, onRefused = () => undefined }: LinkListenerOptions) {
+    this.identity = identity;
+    this.#onRefused = onRefused;
+    this.#server = identity.tls === undefined ? createServer() : this.#secureServer(identity.tls);
+    this.#server.maxConnections = CONNECTIONS_MAX;
+    this.#server.on('connection', (socket: Socket) => this.#accept(socket));
+  }
+
+  /** Rejects with the error of the system if it cannot listen there. Port 0 takes a free one. */
+  static async open(options: LinkListenerOptions): Promise<LinkListener> {
+    const listener = new LinkListener(options);
+    listener.#server.listen(options.port, options.host);
+    await once(listener.#server, 'listening');
+    return listener;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Links of other processes that are open. */
+  get links(): number {
+    return this.#links.size;
+  }
+
+  /** Takes the messages of a lane from now on. */
+  serve(lane: string, take: Take, isSingle = true): void {
+    this.#lanes.set(lane, { take, isSingle });
+  }
+
+  async close(): Promise<void> {
+    if (!this.#server.listening) return;
+    const closed = once(this.#server, 'close');
+    this.#server.close();
+    for (const socket of this.#sockets) socket.destroy();
+    await closed;
+  }
+
+  #secureServer(read: () => NatsTls): Server {
+    this.#shown = read();
+    const server = createSecureServer({
+      ...linkTlsOptions(this.#shown),
+      requestCert: true,
+      handshakeTimeout: HANDSHAKE_MS,
+    });
+    // Why first: the handshake begins with the next listener.
+    server.prependListener('connection', () => {
+      const next = read();
+      if (next !== this.#shown) server.setSecureContext(linkTlsOptions(next));
+      this.#shown = next;
+    });
+    server.on('secureConnection', (socket: TLSSocket) => {
+      if (socket.authorized) void this.#welcome(socket);
+      else this.#refuse(socket, 'certificate');
+    });
+    server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) =>
+      this.#refuse(socket, error.code === 'ECONNRESET' ? 'hung-up' : 'certificate'),
+    );
+    return server;
+  }
+
+  #accept(socket: Socket): void {
+    this.#sockets.add(socket);
+    socket.on('close', () => this.#sockets.delete(socket));
+    socket.on('error', () => undefined);
+    // A peer whose machine is gone: the kernel finds out, without waking this process.
+    socket.setKeepAlive(true, 60_000);
+    if (this.identity.tls === undefined) void this.#welcome(socket);
+  }
+
+  async #welcome(socket: Socket): Promise<void> {
+    socket.on('error', () => undefined);
+    socket.setNoDelay(true);
+    try {
+      const { lane, from } = await welcome(socket, this.identity, (each) => this.#lanes.has(each));
+      const { remoteAddress: address = '' } = socket;
+      if (this.#lanes.get(lane)?.isSingle === true) this.#keep(`${lane} ${from}`, socket);
+      const link = new ReceivingLink(socket, {
+        take: (message) => this.#lanes.get(lane)?.take(message, from, address) ?? false,
+        onRefused: ({ code }) => this.#refuse(socket, code),
+      });
+      link.listen();
+    } catch (error) {
+      if (!(error instanceof LinkError)) throw error;
+      this.#refuse(socket, error.code);
+    }
+  }
+
+  #keep(name: string, socket: Socket): void {
+    this.#links.get(name)?.destroy();
+    this.#links.set(name, socket);
+    socket.once('close', () => {
+      if (this.#links.get(name) === socket) this.#links.delete(name);
+    });
+  }
+
+  #refuse(socket: Socket, why: LinkFault): void {
+    const address = socket.remoteAddress;
+    socket.destroy();
+    this.#onRefused({ why, address });
+  }
+}

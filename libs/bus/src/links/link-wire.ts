@@ -1,0 +1,152 @@
+/**
+ * What travels on a link, in pieces of `u32 length · bytes`:
+ *
+ *   from the side that dials   greeting · proof · messages
+ *   from the other side        challenge · proof · receipts
+ *
+ *   greeting    u8 version · 32 bytes nonce · u8+cluster · u8+group · u8+lane · u8+from · u8+to
+ *   challenge   32 bytes nonce
+ *   proof       32 bytes MAC (`handshake.ts`)
+ *   message     u8+subject · payload
+ *   receipt     u32: so many bytes of messages more have arrived, their lengths included; all ones: another process has
+ *               the name of the sender, and the link ends
+ */
+import { Limits } from '@kvstore/contract';
+import { assert, ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
+
+export const NONCE_BYTES = 32;
+/** Of one piece, before the other side has proved itself. */
+export const HANDSHAKE_BYTES_MAX = 512;
+export const MESSAGE_BYTES_MAX = 1 + 0xff + Limits.frameBytesMax;
+export const RECEIPT_BYTES = 4;
+/** More than can be under way. */
+export const NAME_TAKEN = 0xffff_ffff;
+const LENGTH_BYTES = 4;
+const VERSION = 1;
+/** Payloads up to this size are copied behind their subject. That is cheaper than two writes. */
+const JOINED_BYTES_MAX = 1_024;
+
+export interface Greeting {
+  readonly nonce: Uint8Array;
+  readonly cluster: string;
+  readonly group: string;
+  readonly lane: string;
+  readonly from: string;
+  readonly to: string;
+}
+
+export interface LinkMessage {
+  readonly subject: string;
+  readonly payload: Uint8Array;
+}
+
+export function encodeGreeting({ nonce, cluster, group, lane, from, to }: Greeting): Uint8Array {
+  const writer = new ByteWriter().u8(VERSION).raw(nonce);
+  for (const name of [cluster, group, lane, from, to]) writer.bytes8(encodeUtf8(name));
+  return writer.finish();
+}
+
+/** Throws `DecodeError`. */
+export function decodeGreeting(bytes: Uint8Array): Greeting {
+  const reader = new ByteReader(bytes);
+  if (reader.u8() !== VERSION) throw new DecodeError('another version of links');
+  const name = (): string => decodeUtf8(reader.bytes8());
+  const greeting = {
+    nonce: reader.raw(NONCE_BYTES),
+    cluster: name(),
+    group: name(),
+    lane: name(),
+    from: name(),
+    to: name(),
+  };
+  reader.end();
+  return greeting;
+}
+
+export function encodePiece(bytes: Uint8Array): Uint8Array {
+  return new ByteWriter(LENGTH_BYTES + bytes.length).bytes32(bytes).finish();
+}
+
+/** The whole piece, in one part or two. */
+export function encodeMessage({ subject, payload }: LinkMessage): readonly Uint8Array[] {
+  assert(subject.length <= 0xff, 'the subject of a link has at most 255 characters');
+  const headBytes = LENGTH_BYTES + 1 + subject.length;
+  const isJoined = payload.length <= JOINED_BYTES_MAX;
+  const head = Buffer.allocUnsafe(headBytes + (isJoined ? payload.length : 0));
+  head.writeUInt32BE(headBytes - LENGTH_BYTES + payload.length, 0);
+  head.writeUInt8(subject.length, LENGTH_BYTES);
+  // Tokens of subjects are ASCII.
+  head.write(subject, LENGTH_BYTES + 1, 'latin1');
+  if (!isJoined) return [head, payload];
+  head.set(payload, headBytes);
+  return [head];
+}
+
+/** The bytes that a receipt counts for a message. */
+export function messageBytes({ subject, payload }: LinkMessage): number {
+  return LENGTH_BYTES + 1 + subject.length + payload.length;
+}
+
+/** Of the bytes of its piece; the payload is a view into them. Throws `DecodeError`. */
+export function decodeMessage(bytes: Uint8Array): LinkMessage {
+  const reader = new ByteReader(bytes);
+  return { subject: reader.name8(), payload: reader.raw(reader.remaining) };
+}
+
+export function encodeReceipt(bytes: number): Uint8Array {
+  return new ByteWriter(LENGTH_BYTES + RECEIPT_BYTES).u32(RECEIPT_BYTES).u32(bytes).finish();
+}
+
+/** Throws `DecodeError`. */
+export function decodeReceipt(piece: Uint8Array): number {
+  const reader = new ByteReader(piece);
+  const bytes = reader.u32();
+  reader.end();
+  return bytes;
+}
+
+/**
+ * Cuts what arrives into pieces. It holds no more than one piece and one chunk, and believes no length above
+ * `bytesMax`.
+ */
+export class PieceReader {
+  readonly #bytesMax: number;
+  /** What has come of the next piece. */
+  #parts: Uint8Array[] = [];
+  #partsBytes = 0;
+  /** Nothing can be cut before so many bytes are there. */
+  #neededBytes = LENGTH_BYTES;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /** Whether nothing of a next piece has come. */
+  get isEmpty(): boolean {
+    return this.#partsBytes === 0;
+  }
+
+  /** The bytes of the pieces that are whole now: views into the chunk where that is possible. Throws `DecodeError`. */
+  take(chunk: Uint8Array): readonly Uint8Array[] {
+    this.#parts.push(chunk);
+    this.#partsBytes += chunk.length;
+    if (this.#partsBytes < this.#neededBytes) return [];
+    const bytes = this.#parts.length === 1 ? chunk : Buffer.concat(this.#parts, this.#partsBytes);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const pieces: Uint8Array[] = [];
+    let at = 0;
+    this.#neededBytes = LENGTH_BYTES;
+    while (bytes.length - at >= LENGTH_BYTES) {
+      const length = view.getUint32(at);
+      if (length > this.#bytesMax) throw new DecodeError('a piece that is too long');
+      this.#neededBytes = LENGTH_BYTES + length;
+      if (bytes.length - at < this.#neededBytes) break;
+      pieces.push(bytes.subarray(at + LENGTH_BYTES, at + this.#neededBytes));
+      at += this.#neededBytes;
+      this.#neededBytes = LENGTH_BYTES;
+    }
+    this.#parts = at === bytes.length ? [] : [bytes.subarray(at)];
+    this.#partsBytes = bytes.length - at;
+    return pieces;
+  }
+}

@@ -1,0 +1,201 @@
+/**
+ * A bus with direct links to peers, for subjects that one peer alone hears. Everything else, and what finds no link, goes
+ * over the bus behind it.
+ *
+ * Invariants
+ *   1. A link carries a message only while its other end confirms what came before. What may be lost with a link is
+ *      published on the bus behind, so it can arrive twice.
+ *   2. Links come and go without notice to the users: `status` is that of the bus behind, which has everything else.
+ *   3. A lane that is at rest leaves its links alone (`hasBeats`).
+ *
+ * Messages of one subject keep their order as long as they take the same way. A change of the way can reorder them, and a
+ * request always takes the bus behind.
+ */
+import {
+  type Bus,
+  type BusMessage,
+  type BusStatus,
+  type BusSubscription,
+  Limits,
+} from '@kvstore/contract';
+import { assert } from '@kvstore/std';
+import type { LinkListener } from './link-listener.ts';
+import type { LinkMessage } from './link-wire.ts';
+import { type LinkEvent, type Located, PeerLink, type PeerLinkOptions } from './peer-link.ts';
+
+export interface LinkedBusOptions {
+  readonly behind: Bus;
+  /** Takes what the links of others bring. Not closed by this bus. */
+  readonly listener: LinkListener;
+  /** Both ends of a link call it so. */
+  readonly lane: string;
+  /** The peer that alone hears this subject; undefined: it has none. */
+  readonly peerOf: (subject: string) => string | undefined;
+  /** What this process takes over links. */
+  readonly isOwn: (subject: string) => boolean;
+  readonly locate: (peer: string) => Promise<Located>;
+  /**
+   * Whether this lane has regular messages even when the process is idle. After a pause these take the bus behind: a link
+   * costs two more wake-ups for each, and one that has died meanwhile would swallow the first.
+   */
+  readonly hasBeats?: boolean;
+  /** How long a message may wait to be confirmed before the link is in doubt. */
+  readonly patienceMs?: number;
+  readonly onEvent?: (event: LinkEvent) => void;
+}
+
+/** Counted since the bus was created, for subjects that have a peer. */
+export interface LinkCounters {
+  /** Sent over links. */
+  readonly direct: number;
+  /** Sent over the bus behind. */
+  readonly behind: number;
+  /** Received over links. */
+  readonly received: number;
+  /** Links that were opened. */
+  readonly opened: number;
+}
+
+type Handler = (message: BusMessage) => void;
+
+/** Shorter than the pauses of a leader that rests, longer than those of one that does not. */
+const REST_MS = 500;
+/** A follower stands for election after 200 to 300 ms without a heartbeat, and there is one every 100 ms. */
+const BEATS_PATIENCE_MS = 75;
+/** Bulk waits longer for a process that is busy, and the bus behind would only bring it more. */
+const PATIENCE_MS = 150;
+
+export class LinkedBus implements Bus {
+  readonly #options: LinkedBusOptions;
+  readonly #behind: Bus;
+  readonly #peers = new Map<string, PeerLink>();
+  readonly #peerOptions: PeerLinkOptions;
+  readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
+  readonly #counters = { direct: 0, behind: 0, received: 0, opened: 0 };
+  #isClosed = false;
+
+  constructor(options: LinkedBusOptions) {
+    const { behind, listener, lane, locate, hasBeats = false, onEvent } = options;
+    this.#options = options;
+    this.#behind = behind;
+    this.#peerOptions = {
+      ...{ identity: listener.identity, lane, locate },
+      patienceMs: options.patienceMs ?? (hasBeats ? BEATS_PATIENCE_MS : PATIENCE_MS),
+      onDoubt: (messages) => this.#sendAgain(messages),
+      onEvent: (event) => {
+        if (event.kind === 'opened') this.#counters.opened += 1;
+        onEvent?.(event);
+      },
+    };
+    listener.serve(lane, (message) => this.#deliver(message));
+  }
+
+  get status(): BusStatus {
+    return this.#isClosed ? 'closed' : this.#behind.status;
+  }
+
+  get counters(): LinkCounters {
+    return this.#counters;
+  }
+
+  /** Links of this process that are open. */
+  get links(): number {
+    return [...this.#peers.values()].filter(({ open }) => open !== undefined).length;
+  }
+
+  publish(subject: string, payload: Uint8Array): boolean {
+    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    if (this.#isClosed) return false;
+    const peer = this.#options.peerOf(subject);
+    if (peer === undefined) return this.#behind.publish(subject, payload);
+    return this.#send(this.#linkTo(peer), { subject, payload });
+  }
+
+  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    return this.#behind.request(subject, payload, timeoutMs);
+  }
+
+  subscribe(subject: string, handler: Handler): BusSubscription {
+    const behind = this.#behind.subscribe(subject, handler);
+    if (!this.#options.isOwn(subject)) return behind;
+    const handlers = this.#handlers.get(subject) ?? new Set();
+    const subscribed = { handler };
+    handlers.add(subscribed);
+    this.#handlers.set(subject, handlers);
+    return {
+      unsubscribe: () => {
+        behind.unsubscribe();
+        handlers.delete(subscribed);
+      },
+    };
+  }
+
+  reconnect(): void {
+    for (const peer of this.#peers.values()) peer.reset();
+    this.#behind.reconnect();
+  }
+
+  probe(): void {
+    this.#behind.probe();
+  }
+
+  /** Closes the bus behind, too. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#handlers.clear();
+    for (const peer of this.#peers.values()) peer.close();
+    await this.#behind.close();
+  }
+
+  #linkTo(peer: string): PeerLink {
+    const known = this.#peers.get(peer);
+    if (known !== undefined) return known;
+    const link = new PeerLink(peer, this.#peerOptions);
+    this.#peers.set(peer, link);
+    return link;
+  }
+
+  #send(peer: PeerLink, message: LinkMessage): boolean {
+    const nowMs = performance.now();
+    const isAtRest = this.#options.hasBeats === true && nowMs - peer.usedAtMs > REST_MS;
+    peer.usedAtMs = nowMs;
+    const link = peer.open;
+    // Why false without room: the bus behind would bring it before all that waits.
+    if (link?.isTrusted === true && !isAtRest) return this.#count(link.send(message, nowMs));
+    if (link === undefined && !isAtRest) peer.dial(nowMs);
+    if (this.#sendBehind(message)) return true;
+    return link !== undefined && this.#count(link.send(message, nowMs));
+  }
+
+  #count(isSent: boolean): boolean {
+    if (isSent) this.#counters.direct += 1;
+    return isSent;
+  }
+
+  #sendBehind({ subject, payload }: LinkMessage): boolean {
+    const isSent = this.#behind.publish(subject, payload);
+    if (isSent) this.#counters.behind += 1;
+    return isSent;
+  }
+
+  #sendAgain(messages: readonly LinkMessage[]): void {
+    if (this.#isClosed) return;
+    for (const message of messages) this.#sendBehind(message);
+  }
+
+  #deliver({ subject, payload }: LinkMessage): boolean {
+    if (!this.#options.isOwn(subject)) return false;
+    if (this.#isClosed) return true;
+    this.#counters.received += 1;
+    const handlers = this.#handlers.get(subject) ?? [];
+    const message: BusMessage = {
+      ...{ subject, payload, isRequest: false },
+      respond: () => undefined,
+    };
+    // Why a copy: a handler that subscribes meanwhile gets only later messages.
+    for (const each of [...handlers]) {
+      if (this.#handlers.get(subject)?.has(each) === true) each.handler(message);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,71 @@
+import { join } from 'node:path';
+import { Authority } from '@kvstore/authority';
+import { eventually } from '@kvstore/testing';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import type { NatsTls } from '../nats-tls.ts';
+import { LinkedProcesses, subjectOf, untilLinked } from './links.test-support.ts';
+
+const folder = temporaryDirectory();
+const own = Authority.open(join(folder.path, 'own'), 'own');
+const foreign = Authority.open(join(folder.path, 'foreign'), 'foreign');
+let processes: LinkedProcesses;
+beforeEach(() => {
+  processes = new LinkedProcesses();
+});
+afterEach(() => processes.close());
+afterAll(() => folder.remove());
+
+/** As a cluster gives them to a consensus process: for clients, without a host name. */
+const shownBy = (authority: Authority, trusted = authority): NatsTls => ({
+  ca: trusted.cert,
+  own: authority.issue({ name: 'consensus-1', hosts: [] }),
+});
+
+test('with the certificates of the cluster links speak TLS', async () => {
+  const [shownByA, shownByB] = [shownBy(own), shownBy(own)];
+  const a = await processes.start('a', { tls: () => shownByA });
+  const b = await processes.start('b', { tls: () => shownByB });
+  await untilLinked(a.bus, 'b');
+  a.bus.publish(subjectOf('b'), Buffer.alloc(100_000, 'a'));
+  await eventually('it arrives', () => b.texts.at(-1)?.length === 100_000);
+  expect(b.bus.counters.received).toBe(1);
+});
+
+test('certificates that are replaced hold for the next link', async () => {
+  let shown = shownBy(foreign, own);
+  const [b, trusting] = [await processes.start('b', { tls: () => shown }), shownBy(own)];
+  const a = await processes.start('a', { tls: () => trusting });
+  a.bus.publish(subjectOf('b'), Buffer.from('over the bus'));
+  await eventually('it is refused', () => a.events.length > 0);
+  expect(a.events).toMatchObject([{ kind: 'failed', why: 'certificate' }]);
+  shown = shownBy(own);
+  await untilLinked(a.bus, 'b');
+  expect(b.texts[0]).toBe('over the bus');
+});
+
+test('a process with the secret and a certificate of another authority, or none, gets no link', async () => {
+  const shown = shownBy(own);
+  const b = await processes.start('b', { tls: () => shown });
+  const stranger = shownBy(foreign, own);
+  const others = [
+    await processes.start('c', { tls: () => stranger }),
+    await processes.start('d', { tls: () => ({ ca: own.cert, own: undefined }) }),
+    await processes.start('e'),
+  ];
+  for (const { bus, events } of others) {
+    bus.publish(subjectOf('b'), Buffer.from('over the bus'));
+    await eventually('it is told', () => events.length > 0);
+    expect(events).toMatchObject([{ kind: 'failed' }]);
+  }
+  expect(b.refusals.map(({ why }) => why)).toEqual(['certificate', 'certificate', 'certificate']);
+  expect(b.listener.links).toBe(0);
+});
+
+test('a process without TLS is no peer of one with it', async () => {
+  await processes.start('b');
+  const shown = shownBy(own);
+  const a = await processes.start('a', { tls: () => shown });
+  a.bus.publish(subjectOf('b'), Buffer.from('over the bus'));
+  await eventually('it is told', () => a.events.length > 0);
+  expect(a.events).toMatchObject([{ kind: 'failed', why: 'unreachable' }]);
+});

@@ -1,0 +1,86 @@
+/** Processes with links to each other, over one memory bus behind them. */
+import { eventually } from '@kvstore/testing';
+import { MemoryBus } from '../memory-bus.ts';
+import type { LinkPlace } from './dial-link.ts';
+import type { LinkIdentity } from './handshake.ts';
+import { LinkListener, type LinkRefusal } from './link-listener.ts';
+import { LinkedBus, type LinkedBusOptions } from './linked-bus.ts';
+import type { LinkEvent } from './peer-link.ts';
+
+export const HOST = '127.0.0.1';
+export const LANE = 'data';
+/** No busy machine puts a link with it in doubt. */
+export const PATIENT_MS = 60_000;
+
+export function identityOf(name: string, other: Partial<LinkIdentity> = {}): LinkIdentity {
+  const secret = new Uint8Array(32).fill(1);
+  return { cluster: 'dev', group: 'g0', name, secret, tls: undefined, ...other };
+}
+
+/** The subject that this process alone hears. */
+export const subjectOf = (name: string): string => `raft.${name}`;
+
+export interface LinkedProcess {
+  readonly bus: LinkedBus;
+  readonly listener: LinkListener;
+  readonly events: LinkEvent[];
+  readonly refusals: LinkRefusal[];
+  /** What came at its own subject, as text. */
+  readonly texts: string[];
+}
+
+export class LinkedProcesses {
+  /** What the bus behind has carried. */
+  readonly behind: string[] = [];
+  /** Where each is dialled. A test may put a proxy there. */
+  readonly places = new Map<string, LinkPlace>();
+  readonly #bus = new MemoryBus((subject, deliver) => {
+    this.behind.push(subject);
+    deliver();
+  });
+  readonly #open: LinkedProcess[] = [];
+
+  async start(
+    name: string,
+    identity: Partial<LinkIdentity> = {},
+    options: Partial<LinkedBusOptions> = {},
+  ): Promise<LinkedProcess> {
+    const refusals: LinkRefusal[] = [];
+    const listener = await LinkListener.open({
+      identity: identityOf(name, identity),
+      ...{ host: HOST, port: 0 },
+      onRefused: (refusal) => refusals.push(refusal),
+    });
+    this.places.set(name, { host: HOST, port: listener.port });
+    const events: LinkEvent[] = [];
+    const bus = new LinkedBus({
+      ...{ behind: this.#bus, listener, lane: LANE, patienceMs: PATIENT_MS },
+      peerOf: (subject) => /^raft\.(.+)$/.exec(subject)?.[1],
+      isOwn: (subject) => subject === subjectOf(name),
+      locate: async (peer) => this.places.get(peer),
+      onEvent: (event) => events.push(event),
+      ...options,
+    });
+    const texts: string[] = [];
+    bus.subscribe(subjectOf(name), ({ payload }) => texts.push(Buffer.from(payload).toString()));
+    const process = { bus, listener, events, refusals, texts };
+    this.#open.push(process);
+    return process;
+  }
+
+  async close(): Promise<void> {
+    for (const { bus, listener } of this.#open) {
+      await listener.close();
+      await bus.close();
+    }
+  }
+}
+
+/** A link is dialled when there is something to send. */
+export async function untilLinked(bus: LinkedBus, to: string): Promise<void> {
+  await eventually(`a link to ${to}`, () => {
+    if (bus.links > 0) return true;
+    bus.publish(subjectOf(to), Buffer.from('is there a link?'));
+    return false;
+  });
+}

@@ -1,0 +1,99 @@
+/**
+ * The other end of a link: takes messages and confirms them.
+ *
+ * Invariants
+ *   1. The first message after a pause is confirmed at once, and all others within `RECEIPT_MS`, many by one receipt: under
+ *      load a receipt for each would cost as much as the messages.
+ *   2. A peer that reads no receipts is disconnected before they fill the memory.
+ */
+import type { Socket } from 'node:net';
+import { DecodeError } from '@kvstore/std';
+import { LinkError } from './link-error.ts';
+import {
+  decodeMessage,
+  encodeReceipt,
+  type LinkMessage,
+  MESSAGE_BYTES_MAX,
+  messageBytes,
+  NAME_TAKEN,
+  PieceReader,
+} from './link-wire.ts';
+
+/** False: this process takes nothing on that subject. 'name-taken': another process has the name of the sender. */
+export type Taken = boolean | 'name-taken';
+
+export interface ReceivingOptions {
+  readonly take: (message: LinkMessage) => Taken;
+  /** The connection is closed for it. */
+  readonly onRefused: (error: LinkError) => void;
+}
+
+const RECEIPT_MS = 25;
+const UNREAD_BYTES_MAX = 64 * 1024;
+
+export class ReceivingLink {
+  readonly #socket: Socket;
+  readonly #options: ReceivingOptions;
+  readonly #pieces = new PieceReader(MESSAGE_BYTES_MAX);
+  #owedBytes = 0;
+  #confirmedAtMs = Number.NEGATIVE_INFINITY;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(socket: Socket, options: ReceivingOptions) {
+    this.#socket = socket;
+    this.#options = options;
+  }
+
+  /** Takes messages from now on. */
+  listen(): void {
+    this.#socket.on('data', (chunk: Buffer) => this.#hear(chunk));
+    this.#socket.on('close', () => clearTimeout(this.#timer));
+  }
+
+  #hear(chunk: Uint8Array): void {
+    for (const message of this.#messagesOf(chunk)) {
+      // What came before may have ended it.
+      if (!this.#socket.writable) return;
+      const taken = this.#options.take(message);
+      if (taken !== true) {
+        if (taken === 'name-taken') this.#socket.end(encodeReceipt(NAME_TAKEN));
+        else this.#refuse(new LinkError('malformed'));
+        return;
+      }
+      this.#owedBytes += messageBytes(message);
+    }
+    if (this.#owedBytes > 0) this.#owe();
+  }
+
+  /** Why apart from those that take them: what these throw is a bug, and ends the process. */
+  #messagesOf(chunk: Uint8Array): readonly LinkMessage[] {
+    try {
+      return this.#pieces.take(chunk).map(decodeMessage);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#refuse(new LinkError('malformed', error));
+      return [];
+    }
+  }
+
+  #owe(): void {
+    const waitMs = this.#confirmedAtMs + RECEIPT_MS - performance.now();
+    if (waitMs <= 0) this.#confirm();
+    else this.#timer ??= setTimeout(() => this.#confirm(), waitMs).unref();
+  }
+
+  #confirm(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (!this.#socket.writable) return;
+    this.#confirmedAtMs = performance.now();
+    this.#socket.write(encodeReceipt(this.#owedBytes));
+    this.#owedBytes = 0;
+    if (this.#socket.writableLength > UNREAD_BYTES_MAX) this.#refuse(new LinkError('silent'));
+  }
+
+  #refuse(error: LinkError): void {
+    this.#socket.destroy();
+    this.#options.onRefused(error);
+  }
+}

@@ -1,0 +1,172 @@
+/**
+ * An open link, on which this process sends and the other one confirms.
+ *
+ * Invariants
+ *   1. At most `ROOM_BYTES` are sent and not confirmed. Beyond that `send` returns false.
+ *   2. What is not confirmed within `patienceMs` puts the link in doubt until the other side confirms again, and after
+ *      `DEAD_MS` ends it. The messages that may be lost are given back, up to `KEPT_BYTES` of them.
+ *   3. A link on which nothing waits has no timer: it never wakes an idle process.
+ */
+import type { Socket } from 'node:net';
+import { DecodeError } from '@kvstore/std';
+import type { LinkFault } from './link-error.ts';
+import {
+  decodeReceipt,
+  encodeMessage,
+  type LinkMessage,
+  messageBytes,
+  NAME_TAKEN,
+  PieceReader,
+  RECEIPT_BYTES,
+} from './link-wire.ts';
+
+export interface SendingOptions {
+  readonly patienceMs: number;
+  /** These messages may not have arrived. */
+  readonly onDoubt: (messages: readonly LinkMessage[]) => void;
+  readonly onClosed: (why: LinkFault) => void;
+}
+
+interface Kept {
+  readonly message: LinkMessage;
+  /** All bytes sent when it had been written. */
+  readonly end: number;
+}
+
+/** More than Raft has under way to a follower. */
+const ROOM_BYTES = 16 * 1024 * 1024;
+const KEPT_BYTES = 64 * 1024;
+const DEAD_MS = 2_000;
+/** For what was sent before the end. */
+const FAREWELL_MS = 500;
+
+export class SendingLink {
+  readonly #socket: Socket;
+  readonly #options: SendingOptions;
+  readonly #receipts = new PieceReader(RECEIPT_BYTES);
+  #sentBytes = 0;
+  #confirmedBytes = 0;
+  /** The first ones that are not confirmed. */
+  #kept: Kept[] = [];
+  #keptBytes = 0;
+  /** When the oldest message that waits was sent, or another one was confirmed. */
+  #waitsSinceMs = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #isInDoubt = false;
+  #isCorked = false;
+  #isFinished = false;
+  #why: LinkFault = 'hung-up';
+
+  constructor(socket: Socket, options: SendingOptions) {
+    this.#socket = socket;
+    this.#options = options;
+    socket.on('data', (chunk: Buffer) => this.#hear(chunk));
+    socket.on('close', () => this.#closed());
+  }
+
+  /** Whether the other end confirms in time, as far as is known. */
+  get isTrusted(): boolean {
+    return !this.#isInDoubt && this.#socket.writable;
+  }
+
+  /** False: it has no room. */
+  send(message: LinkMessage, nowMs: number): boolean {
+    const bytes = messageBytes(message);
+    const waitingBytes = this.#sentBytes - this.#confirmedBytes;
+    if (waitingBytes + bytes > ROOM_BYTES || !this.#socket.writable) return false;
+    if (waitingBytes === 0) this.#waitsSinceMs = nowMs;
+    this.#sentBytes += bytes;
+    if (this.#keptBytes + bytes <= KEPT_BYTES) {
+      this.#kept.push({ message, end: this.#sentBytes });
+      this.#keptBytes += bytes;
+    }
+    this.#cork();
+    for (const part of encodeMessage(message)) this.#socket.write(part);
+    if (this.#timer === undefined) this.#lookIn(this.#options.patienceMs);
+    return true;
+  }
+
+  /** Gives the connection up at once. */
+  end(why: LinkFault): void {
+    if (!this.#socket.destroyed) this.#why = why;
+    this.#socket.destroy();
+  }
+
+  /** Closes it when what was sent has left, and gives nothing back. */
+  finish(): void {
+    this.#isFinished = true;
+    this.#socket.end();
+    const late = setTimeout(() => this.#socket.destroy(), FAREWELL_MS);
+    this.#socket.once('close', () => clearTimeout(late));
+  }
+
+  /** What is sent in one turn of the event loop leaves in one write. */
+  #cork(): void {
+    if (this.#isCorked) return;
+    this.#isCorked = true;
+    this.#socket.cork();
+    process.nextTick(() => {
+      this.#isCorked = false;
+      this.#socket.uncork();
+    });
+  }
+
+  #hear(chunk: Uint8Array): void {
+    try {
+      for (const piece of this.#receipts.take(chunk)) this.#confirmed(decodeReceipt(piece));
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.end('malformed');
+    }
+  }
+
+  #confirmed(bytes: number): void {
+    if (bytes === NAME_TAKEN) {
+      this.end('taken');
+      return;
+    }
+    this.#confirmedBytes += bytes;
+    if (this.#confirmedBytes > this.#sentBytes) throw new DecodeError('more than was sent');
+    this.#waitsSinceMs = performance.now();
+    this.#isInDoubt = false;
+    const isConfirmed = ({ end }: Kept): boolean => end <= this.#confirmedBytes;
+    while (this.#kept[0] !== undefined && isConfirmed(this.#kept[0])) {
+      this.#keptBytes -= messageBytes(this.#kept[0].message);
+      this.#kept.shift();
+    }
+  }
+
+  /** Why after the input: when this process has stood still, what confirms is waiting to be read. */
+  #lookIn(ms: number): void {
+    this.#timer = setTimeout(() => setImmediate(() => this.#look()), ms).unref();
+  }
+
+  #look(): void {
+    this.#timer = undefined;
+    if (this.#socket.destroyed || this.#sentBytes === this.#confirmedBytes) return;
+    const { patienceMs } = this.#options;
+    const waitsMs = performance.now() - this.#waitsSinceMs;
+    if (waitsMs >= DEAD_MS) {
+      this.end('silent');
+      return;
+    }
+    if (waitsMs >= patienceMs && !this.#isInDoubt) {
+      this.#isInDoubt = true;
+      this.#giveBack();
+    }
+    this.#lookIn((this.#isInDoubt ? DEAD_MS : patienceMs) - waitsMs);
+  }
+
+  #closed(): void {
+    clearTimeout(this.#timer);
+    if (!this.#isFinished) this.#giveBack();
+    this.#options.onClosed(this.#why);
+  }
+
+  #giveBack(): void {
+    const messages = this.#kept.map(({ message }) => message);
+    this.#kept = [];
+    this.#keptBytes = 0;
+    if (messages.length > 0) this.#options.onDoubt(messages);
+  }
+}

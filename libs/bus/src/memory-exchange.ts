@@ -1,0 +1,86 @@
+/**
+ * Hands messages to the listeners of one thread. Handlers never run within `post`: messages are queued, and
+ * delivered in order after the current job. One run delivers a limited number, and the rest follows after a turn
+ * of the event loop. A handler that throws has a bug, and ends the process.
+ */
+import type { BusMessage } from '@kvstore/contract';
+
+export interface Listener {
+  /** The bus that it listens on. */
+  readonly owner: object;
+  /** Whether it gets what its own bus publishes. */
+  readonly hearsItself: boolean;
+  readonly handler: (message: BusMessage) => void;
+}
+
+export interface Posted extends BusMessage {
+  readonly from: object;
+  readonly noResponders: () => void;
+}
+
+const MESSAGES_PER_RUN_MAX = 1024;
+const QUEUE_MAX = 65_536;
+
+export class MemoryExchange {
+  readonly #listeners = new Map<string, Set<Listener>>();
+  #queue: Posted[] = [];
+  #isScheduled = false;
+
+  get isFull(): boolean {
+    return this.#queue.length >= QUEUE_MAX;
+  }
+
+  /** Whether something would get a message of this bus. */
+  hears(subject: string, from: object): boolean {
+    const listeners = this.#listeners.get(subject);
+    if (listeners === undefined) return false;
+    for (const each of listeners) if (isMeant(each, from)) return true;
+    return false;
+  }
+
+  post(posted: Posted): void {
+    this.#queue.push(posted);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    queueMicrotask(() => this.#run());
+  }
+
+  /** Returns what ends it. */
+  listen(subject: string, listener: Listener): () => void {
+    const listeners = this.#listeners.get(subject) ?? new Set();
+    listeners.add(listener);
+    this.#listeners.set(subject, listeners);
+    return () => {
+      listeners.delete(listener);
+      if (listeners.size === 0 && this.#listeners.get(subject) === listeners) {
+        this.#listeners.delete(subject);
+      }
+    };
+  }
+
+  #run(): void {
+    let delivered = 0;
+    for (; delivered < this.#queue.length && delivered < MESSAGES_PER_RUN_MAX; delivered++) {
+      this.#deliver(this.#queue[delivered] as Posted);
+    }
+    this.#queue = delivered === this.#queue.length ? [] : this.#queue.slice(delivered);
+    this.#isScheduled = this.#queue.length > 0;
+    if (this.#isScheduled) setImmediate(() => this.#run());
+  }
+
+  #deliver(posted: Posted): void {
+    const listeners = this.#listeners.get(posted.subject);
+    let isHeard = false;
+    // Why a copy: a handler that subscribes meanwhile gets only later messages, as on NATS.
+    for (const each of listeners === undefined ? [] : [...listeners]) {
+      if (!isMeant(each, posted.from) || listeners?.has(each) !== true) continue;
+      isHeard = true;
+      each.handler(posted);
+    }
+    if (!isHeard) posted.noResponders();
+  }
+}
+
+function isMeant({ owner, hearsItself }: Listener, from: object): boolean {
+  return hearsItself || owner !== from;
+}

@@ -1,0 +1,208 @@
+import { type Bus, BusError } from '@kvstore/contract';
+import { busConformance, eventually } from '@kvstore/testing';
+import { JoinedBus } from '../joined-bus.ts';
+import type { LinkPlace } from '../links/dial-link.ts';
+import { HOST, identityOf, LANE } from '../links/links.test-support.ts';
+import { LinkListener } from '../links/link-listener.ts';
+import type { LinkEvent } from '../links/peer-link.ts';
+import { MemoryBus } from '../memory-bus.ts';
+import { MeshBus } from './mesh-bus.ts';
+import { MeshPeers } from './mesh-peers.ts';
+
+const X = Buffer.from('x');
+
+interface Process {
+  readonly name: string;
+  readonly bus: MeshBus;
+  readonly peers: MeshPeers;
+  readonly listener: LinkListener;
+  readonly place: LinkPlace;
+}
+
+let open: Process[] = [];
+afterEach(async () => {
+  for (const { bus, listener } of open) {
+    await bus.close();
+    await listener.close();
+  }
+  open = [];
+});
+
+/** `knows`: the processes whose addresses it has at its start. */
+async function start(
+  name: string,
+  knows: readonly Process[] = [],
+  port = 0,
+  onEvent: (event: LinkEvent) => void = () => undefined,
+): Promise<Process> {
+  const listener = await LinkListener.open({ identity: identityOf(name), host: HOST, port });
+  const place = { host: HOST, port: listener.port };
+  const peers = new MeshPeers(name, new Map(knows.map((each) => [each.name, each.place])));
+  const process = {
+    name,
+    bus: new MeshBus({ listener, lane: LANE, peers, place, onEvent }),
+    peers,
+    listener,
+    place,
+  };
+  open.push(process);
+  return process;
+}
+
+async function stop(process: Process): Promise<void> {
+  await process.bus.close();
+  await process.listener.close();
+  open = open.filter((each) => each !== process);
+}
+
+let settled = 0;
+/** Resolves when what both have subscribed is in effect: one list after another travels on a link. */
+async function settle(a: Bus, b: Bus): Promise<void> {
+  const subject = `settled.${++settled}`;
+  for (const [asks, answers] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    const subscription = answers.subscribe(subject, ({ respond }) => respond(X));
+    await eventually('the other one hears of it', async () => {
+      const answer = await asks.request(subject, X, 10_000).catch((error: unknown) => error);
+      return !(answer instanceof BusError);
+    });
+    subscription.unsubscribe();
+  }
+}
+
+function joined({ bus }: Process): Bus {
+  return new JoinedBus(new MemoryBus(), bus, () => true);
+}
+
+busConformance('MeshBus, beside the parts of each process', async () => {
+  const first = await start('node-1');
+  const second = await start('node-2', [first]);
+  const [a, b] = [joined(first), joined(second)];
+  return { a, b, settle: () => settle(first.bus, second.bus) };
+});
+
+test('a process that knows one gets to know all, and all hear it', async () => {
+  const first = await start('node-1');
+  const second = await start('node-2', [first]);
+  await eventually('both are joined', () => first.bus.links === 1 && second.bus.links === 1);
+  const third = await start('node-3', [second]);
+  await eventually('all are joined', () => open.every(({ bus }) => bus.links === 2));
+  const heard: string[] = [];
+  for (const { name, bus } of [first, second]) bus.subscribe('news', () => heard.push(name));
+  await settle(third.bus, first.bus);
+  await settle(third.bus, second.bus);
+  expect(third.bus.publish('news', X)).toBe(true);
+  await eventually('both heard it', () => heard.length === 2);
+  expect(heard.toSorted()).toEqual(['node-1', 'node-2']);
+});
+
+test('it is connected while more than half of all can be reached', async () => {
+  const first = await start('node-1');
+  expect(first.bus.status).toBe('connected');
+  const second = await start('node-2', [first]);
+  const third = await start('node-3', [first, second]);
+  await eventually('all are joined', () => open.every(({ bus }) => bus.links === 2));
+  await stop(third);
+  await eventually('the third is missed', () => first.bus.links === 1);
+  expect(first.bus.status).toBe('connected');
+  await stop(second);
+  await eventually('alone of three', () => first.bus.status === 'disconnected');
+  await start('node-2', [], second.place.port);
+  await eventually('the second is back', () => first.bus.status === 'connected');
+});
+
+test('a process that comes back elsewhere is found there, and what it heard it hears again', async () => {
+  const first = await start('node-1');
+  const second = await start('node-2', [first]);
+  await eventually('both are joined', () => first.bus.links === 1 && second.bus.links === 1);
+  await stop(second);
+  await eventually('it is gone', () => first.bus.links === 0);
+  await expect(first.bus.request('echo', X, 10_000)).rejects.toMatchObject({
+    code: 'NO_RESPONDERS',
+  });
+  const again = await start('node-2', [first]);
+  again.bus.subscribe('echo', ({ respond }) => respond(Buffer.from('here')));
+  await settle(first.bus, again.bus);
+  expect(Buffer.from(await first.bus.request('echo', X, 10_000)).toString()).toBe('here');
+  expect(first.peers.places.get('node-2')).toEqual(again.place);
+});
+
+test('one that has left for good is dialled no more, whatever others tell', async () => {
+  const first = await start('node-1');
+  const second = await start('node-2', [first]);
+  const third = await start('node-3', [first, second]);
+  await eventually('all are joined', () => open.every(({ bus }) => bus.links === 2));
+  first.peers.leave('node-3');
+  await settle(first.bus, second.bus);
+  second.bus.subscribe('news', () => undefined);
+  await settle(first.bus, second.bus);
+  expect([...first.peers.places.keys()]).toEqual(['node-2']);
+  expect(first.bus.links).toBe(1);
+  expect(third.bus.status).toBe('connected');
+});
+
+test('a process that is no member does not count', async () => {
+  const first = await start('node-1');
+  const guest = await start('node-2', [first]);
+  await eventually('both are joined', () => first.bus.links === 1 && guest.bus.links === 1);
+  first.peers.count(['node-1']);
+  await stop(guest);
+  await eventually('the guest has gone', () => first.bus.links === 0);
+  expect(first.bus.status).toBe('connected');
+  first.peers.count(['node-1', 'node-2']);
+  expect(first.bus.status).toBe('disconnected');
+});
+
+test('the second process of one name is refused while the first is there, and takes its place afterwards', async () => {
+  const first = await start('node-1');
+  const second = await start('node-2', [first]);
+  await eventually('both are joined', () => first.bus.links === 1 && second.bus.links === 1);
+  second.bus.subscribe('echo', ({ respond }) => respond(Buffer.from('the first')));
+  await settle(first.bus, second.bus);
+  const why: string[] = [];
+  const copy = await start('node-2', [first], 0, (event) => {
+    if (event.kind === 'lost') why.push(event.why);
+  });
+  copy.bus.subscribe('echo', ({ respond }) => respond(Buffer.from('the copy')));
+  await eventually('it is refused', () => why.length > 1);
+  expect(new Set(why)).toEqual(new Set(['taken']));
+  expect(Buffer.from(await first.bus.request('echo', X, 10_000)).toString()).toBe('the first');
+  await stop(second);
+  await eventually('the copy has its place', async () => {
+    const answer = await first.bus.request('echo', X, 10_000).catch(() => X);
+    return Buffer.from(answer).toString() === 'the copy';
+  });
+});
+
+test('two that have moved find each other by a third that stayed', async () => {
+  const first = await start('node-1');
+  const second = await start('node-2', [first]);
+  const third = await start('node-3', [first, second]);
+  await eventually('all are joined', () => open.every(({ bus }) => bus.links === 2));
+  for (const each of [second, third]) await stop(each);
+  const moved = await start('node-2', [first, third]);
+  const other = await start('node-3', [first, second]);
+  await eventually('all are joined again', () => open.every(({ bus }) => bus.links === 2));
+  expect(moved.peers.places.get('node-3')).toEqual(other.place);
+});
+
+test('a process that starts again at its place has its name, whichever side dials first', async () => {
+  const first = await start('node-1');
+  let second = await start('node-2', [first]);
+  const why: string[] = [];
+  for (let round = 0; round < 5; round++) {
+    await eventually('both are joined', () => first.bus.links === 1 && second.bus.links === 1);
+    await settle(first.bus, second.bus);
+    await stop(second);
+    await eventually('it is missed', () => first.bus.links === 0);
+    // Without addresses it waits to be dialled; with them it dials at once.
+    const knows = round % 2 === 0 ? [] : [first];
+    second = await start('node-2', knows, second.place.port, (event) => {
+      if (event.kind === 'lost') why.push(event.why);
+    });
+  }
+  await settle(first.bus, second.bus);
+  expect(why.filter((each) => each === 'taken')).toEqual([]);
+});

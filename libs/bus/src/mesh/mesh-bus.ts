@@ -1,0 +1,308 @@
+/**
+ * The bus between processes that are joined directly, each with each, without a server between them.
+ *
+ * Every process tells the others what it listens to, and gets nothing else. It sends over links that it has dialled, and
+ * receives over those of the others, so two processes have two connections for each lane.
+ *
+ * Invariants
+ *   1. What a process publishes does not come back to it.
+ *   2. A request goes to one process, once. NO_RESPONDERS means that none has seen it.
+ *   3. Of two processes of one name, the first one keeps it for as long as it confirms what it is sent.
+ *   4. `status` is 'connected' while more than half of the members can be reached, this process included.
+ */
+import {
+  type Bus,
+  type BusMessage,
+  type BusStatus,
+  type BusSubscription,
+  Limits,
+} from '@kvstore/contract';
+import { assert, DecodeError } from '@kvstore/std';
+import type { LinkPlace } from '../links/dial-link.ts';
+import type { LinkListener } from '../links/link-listener.ts';
+import type { LinkMessage } from '../links/link-wire.ts';
+import type { Taken } from '../links/receiving-link.ts';
+import { type LinkEvent, PeerLink } from '../links/peer-link.ts';
+import { PendingRequests } from '../pending-requests.ts';
+import type { MeshPeers } from './mesh-peers.ts';
+import { decodeInterest, encodeInterest, meshName, MeshKind, readMeshName } from './mesh-wire.ts';
+
+export interface MeshBusOptions {
+  /** Takes the links of the others. Not closed by this bus. */
+  readonly listener: LinkListener;
+  /** Both ends of a link call it so. */
+  readonly lane: string;
+  readonly peers: MeshPeers;
+  /** Where others reach `listener`. Without a host: at the address from which this process dials them. */
+  readonly place: LinkPlace;
+  readonly onEvent?: (event: LinkEvent) => void;
+  /** `status` may have changed. */
+  readonly onStatus?: () => void;
+}
+
+type Handler = (message: BusMessage) => void;
+
+const NOTHING = new Uint8Array(0);
+/** What is not confirmed for so long gives the link up after two seconds: see `SendingLink`. */
+const PATIENCE_MS = 1_000;
+const DIAL_AGAIN_MS = 250;
+
+export class MeshBus implements Bus {
+  readonly #options: MeshBusOptions;
+  readonly #links = new Map<string, PeerLink>();
+  /** What each process listens to, as it has told last. */
+  readonly #interests = new Map<string, ReadonlySet<string>>();
+  /** Of each name, the process that has it. */
+  readonly #processes = new Map<string, string>();
+  readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
+  readonly #requests = new PendingRequests();
+  #dialling: NodeJS.Timeout | undefined;
+  #isTelling = false;
+  #isClosed = false;
+
+  constructor(options: MeshBusOptions) {
+    this.#options = options;
+    const { listener, lane, peers } = options;
+    listener.serve(lane, (message, from, address) => this.#hear(message, from, address), false);
+    peers.onChange(() => this.#follow());
+    this.#follow();
+  }
+
+  get status(): BusStatus {
+    if (this.#isClosed) return 'closed';
+    const { counted } = this.#options.peers;
+    const reached = counted.filter((name) => this.reaches(name)).length;
+    return 2 * (reached + 1) > counted.length + 1 ? 'connected' : 'disconnected';
+  }
+
+  /** Processes that this one can send to. */
+  get links(): number {
+    return [...this.#links.keys()].filter((peer) => this.reaches(peer)).length;
+  }
+
+  reaches(peer: string): boolean {
+    return this.#links.get(peer)?.open !== undefined;
+  }
+
+  publish(subject: string, payload: Uint8Array): boolean {
+    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    if (this.#isClosed) return false;
+    const name = meshName(MeshKind.publish, 0, subject);
+    let isLost = false;
+    let isSent = false;
+    for (const [peer, subjects] of this.#interests) {
+      if (!subjects.has(subject)) continue;
+      if (this.#send(peer, name, payload)) isSent = true;
+      else isLost = true;
+    }
+    return isSent || !isLost;
+  }
+
+  request(subject: string, payload: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    return this.#requests.open(subject, timeoutMs, (id) => {
+      assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+      if (this.#isClosed) return false;
+      const peer = this.#listenerOf(subject);
+      if (peer !== undefined) {
+        return this.#send(peer, meshName(MeshKind.request, id, subject), payload);
+      }
+      queueMicrotask(() => this.#requests.failed(id, 'NO_RESPONDERS', 'nobody listens'));
+      return true;
+    });
+  }
+
+  subscribe(subject: string, handler: Handler): BusSubscription {
+    if (this.#isClosed) return { unsubscribe: () => undefined };
+    const handlers = this.#handlers.get(subject) ?? new Set();
+    const subscribed = { handler };
+    handlers.add(subscribed);
+    this.#handlers.set(subject, handlers);
+    this.#tellInterest();
+    return {
+      unsubscribe: () => {
+        if (!handlers.delete(subscribed) || handlers.size > 0) return;
+        if (this.#handlers.get(subject) === handlers) this.#handlers.delete(subject);
+        this.#tellInterest();
+      },
+    };
+  }
+
+  reconnect(): void {
+    for (const link of this.#links.values()) link.reset();
+  }
+
+  /** A link that is dead does not confirm what is sent now, and ends. */
+  probe(): void {
+    this.#tellInterest();
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    clearTimeout(this.#dialling);
+    this.#handlers.clear();
+    this.#requests.giveUp('the bus was closed');
+    for (const link of this.#links.values()) link.close();
+  }
+
+  /** The first that listens and can be reached. */
+  #listenerOf(subject: string): string | undefined {
+    for (const [peer, subjects] of this.#interests) {
+      if (subjects.has(subject) && this.reaches(peer)) return peer;
+    }
+    return undefined;
+  }
+
+  #send(peer: string, subject: string, payload: Uint8Array): boolean {
+    const link = this.#links.get(peer)?.open;
+    return link !== undefined && link.send({ subject, payload }, performance.now());
+  }
+
+  // --- links ------------------------------------------------------------------------------------
+
+  /** Has a link for each process that is known, and none for those that have left. */
+  #follow(): void {
+    if (this.#isClosed) return;
+    const { places } = this.#options.peers;
+    for (const [name, link] of this.#links) {
+      if (places.has(name)) continue;
+      link.close();
+      this.#links.delete(name);
+      this.#interests.delete(name);
+      this.#processes.delete(name);
+    }
+    for (const name of places.keys()) {
+      if (!this.#links.has(name)) this.#links.set(name, this.#linkTo(name));
+    }
+    this.#dial();
+    this.#tellInterest();
+    this.#options.onStatus?.();
+  }
+
+  #linkTo(peer: string): PeerLink {
+    const { listener, lane, peers, onEvent, onStatus } = this.#options;
+    return new PeerLink(peer, {
+      ...{ identity: listener.identity, lane, patienceMs: PATIENCE_MS },
+      locate: async () => peers.whereToLook(peer),
+      // Messages may be lost on a bus.
+      onDoubt: () => undefined,
+      onEvent: (event) => {
+        if (event.kind === 'opened') {
+          peers.learn(peer, event.place);
+          this.#send(peer, meshName(MeshKind.interest), this.#interest);
+        } else {
+          // The next link may lead to its next process.
+          this.#processes.delete(peer);
+          this.#dial();
+        }
+        onEvent?.(event);
+        onStatus?.();
+      },
+    });
+  }
+
+  /** Dials all that cannot be reached, until there are none. Each link has pauses of its own. */
+  #dial(): void {
+    if (this.#isClosed || this.#dialling !== undefined) return;
+    const missing = [...this.#links.values()].filter(({ open }) => open === undefined);
+    for (const link of missing) link.dial(performance.now());
+    if (missing.length === 0) return;
+    this.#dialling = setTimeout(() => {
+      this.#dialling = undefined;
+      this.#dial();
+    }, DIAL_AGAIN_MS).unref();
+  }
+
+  /** To all, once for all changes of this turn. */
+  #tellInterest(): void {
+    if (this.#isTelling || this.#isClosed) return;
+    this.#isTelling = true;
+    queueMicrotask(() => {
+      this.#isTelling = false;
+      const interest = this.#interest;
+      let isMissed = false;
+      for (const peer of this.#links.keys()) {
+        const isSent = this.#send(peer, meshName(MeshKind.interest), interest);
+        if (!isSent && this.reaches(peer)) isMissed = true;
+      }
+      // There was no room.
+      if (isMissed) setTimeout(() => this.#tellInterest(), DIAL_AGAIN_MS).unref();
+    });
+  }
+
+  get #interest(): Uint8Array {
+    const { place, peers } = this.#options;
+    const { process, places } = peers;
+    return encodeInterest({ process, place, peers: places, subjects: [...this.#handlers.keys()] });
+  }
+
+  // --- what others send -------------------------------------------------------------------------
+
+  /** False: no process of a mesh sends this. */
+  #hear({ subject: name, payload }: LinkMessage, from: string, address: string): Taken {
+    if (this.#isClosed) return true;
+    try {
+      const { kind, id, subject } = readMeshName(name);
+      if (kind === MeshKind.publish) this.#deliver(subject, payload, undefined);
+      else if (kind === MeshKind.request) this.#answer(from, id, subject, payload);
+      else if (kind === MeshKind.answer) this.#requests.answered(id, payload);
+      else if (kind === MeshKind.none) {
+        this.#requests.failed(id, 'NO_RESPONDERS', 'nobody listens');
+      } else return this.#learn(from, address, payload);
+      return true;
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      return false;
+    }
+  }
+
+  #learn(from: string, address: string, payload: Uint8Array): Taken {
+    const { process, place, peers: told, subjects } = decodeInterest(payload);
+    const { peers } = this.#options;
+    const known = this.#processes.get(from);
+    if (known !== undefined && known !== process && this.reaches(from)) {
+      // If the first one has died, its link does not confirm this, and ends. The second one asks again.
+      this.#send(from, meshName(MeshKind.interest), this.#interest);
+      return 'name-taken';
+    }
+    this.#processes.set(from, process);
+    this.#interests.set(from, new Set(subjects));
+    peers.learn(from, { ...place, host: place.host || address });
+    for (const [name, where] of told) peers.hear(name, where);
+    // It is there: the pause after failed attempts ends.
+    if (!this.reaches(from)) this.#links.get(from)?.dialNow(performance.now());
+    return true;
+  }
+
+  #answer(from: string, id: number, subject: string, payload: Uint8Array): void {
+    let isOpen = true;
+    const respond = (answer: Uint8Array): void => {
+      checkAnswer(answer);
+      if (isOpen && !this.#isClosed) this.#send(from, meshName(MeshKind.answer, id), answer);
+      isOpen = false;
+    };
+    if (this.#deliver(subject, payload, respond)) return;
+    this.#send(from, meshName(MeshKind.none, id), NOTHING);
+  }
+
+  /** Returns whether something listens. */
+  #deliver(
+    subject: string,
+    payload: Uint8Array,
+    respond: ((answer: Uint8Array) => void) | undefined,
+  ): boolean {
+    const handlers = this.#handlers.get(subject);
+    if (handlers === undefined) return false;
+    const message: BusMessage = {
+      ...{ subject, payload, isRequest: respond !== undefined },
+      respond: respond ?? checkAnswer,
+    };
+    // Why a copy: a handler that subscribes meanwhile gets only later messages.
+    for (const each of [...handlers]) if (handlers.has(each)) each.handler(message);
+    return true;
+  }
+}
+
+function checkAnswer(answer: Uint8Array): void {
+  assert(answer.length <= Limits.frameBytesMax, 'a payload fits one frame');
+}

@@ -1,0 +1,83 @@
+/**
+ * What the processes of a mesh send each other, as messages of links. The name of a link message says what it is:
+ *
+ *   p:SUBJECT      a published message
+ *   r<id>:SUBJECT  a request; `id` is a number in base 36 that its sender has chosen
+ *   a<id>:         the answer
+ *   n<id>:         nothing listens there
+ *   i:             the interest of the sender: all that it listens to, where it takes links, and which processes it knows
+ *
+ *   interest: u8+process · place · u8 peers × (u8+name · place) · u16 subjects × u8+subject
+ *   place:    u8+host · u16 port
+ */
+import { ByteReader, ByteWriter, DecodeError, encodeUtf8 } from '@kvstore/std';
+import type { LinkPlace } from '../links/dial-link.ts';
+
+export const MeshKind = {
+  publish: 'p',
+  request: 'r',
+  answer: 'a',
+  none: 'n',
+  interest: 'i',
+} as const;
+export type MeshKind = (typeof MeshKind)[keyof typeof MeshKind];
+
+export interface MeshHeader {
+  readonly kind: MeshKind;
+  readonly id: number;
+  readonly subject: string;
+}
+
+export interface Interest {
+  /** Tells two processes of one name apart. */
+  readonly process: string;
+  readonly place: LinkPlace;
+  readonly peers: ReadonlyMap<string, LinkPlace>;
+  readonly subjects: readonly string[];
+}
+
+const HEADER = /^([prani])([0-9a-z]{0,7}):(.*)$/;
+const PEERS_MAX = 255;
+
+export function meshName(kind: MeshKind, id = 0, subject = ''): string {
+  return `${kind}${id === 0 ? '' : id.toString(36)}:${subject}`;
+}
+
+/** Throws `DecodeError`. */
+export function readMeshName(name: string): MeshHeader {
+  const [, kind, id = '', subject = ''] = HEADER.exec(name) ?? [];
+  if (kind === undefined) throw new DecodeError('not a message of a mesh');
+  return { kind: kind as MeshKind, id: id === '' ? 0 : parseInt(id, 36), subject };
+}
+
+export function encodeInterest({ process, place, peers, subjects }: Interest): Uint8Array {
+  const told = [...peers].slice(0, PEERS_MAX);
+  const writer = writePlace(new ByteWriter(1_024).bytes8(encodeUtf8(process)), place).u8(
+    told.length,
+  );
+  for (const [name, where] of told) writePlace(writer.bytes8(encodeUtf8(name)), where);
+  writer.u16(subjects.length);
+  for (const subject of subjects) writer.bytes8(encodeUtf8(subject));
+  return writer.finish();
+}
+
+/** Throws `DecodeError`. */
+export function decodeInterest(bytes: Uint8Array): Interest {
+  const reader = new ByteReader(bytes);
+  const process = reader.name8();
+  const place = readPlace(reader);
+  const told = reader.list(reader.u8(), (each) => [each.name8(), readPlace(each)] as const);
+  const peers = new Map(told);
+  if (peers.size < told.length) throw new DecodeError('a process in two places');
+  const subjects = reader.list(reader.u16(), (each) => each.name8());
+  reader.end();
+  return { process, place, peers, subjects };
+}
+
+function writePlace(writer: ByteWriter, { host, port }: LinkPlace): ByteWriter {
+  return writer.bytes8(encodeUtf8(host)).u16(port);
+}
+
+function readPlace(reader: ByteReader): LinkPlace {
+  return { host: reader.name8(), port: reader.u16() };
+}

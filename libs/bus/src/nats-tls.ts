@@ -1,0 +1,171 @@
+/**
+ * TLS 1.3 with nats-servers, and why it fails. The library tells only some of the causes: a server that refuses the
+ * certificate of this process looks like one that does not answer. So the server is asked once more.
+ */
+import { once } from 'node:events';
+import { connect as dial, type Socket } from 'node:net';
+import {
+  checkServerIdentity,
+  connect as secure,
+  type ConnectionOptions,
+  type PeerCertificate,
+} from 'node:tls';
+import { hostPort } from '@kvstore/std';
+import type { TlsOptions } from 'nats';
+
+/** All in PEM. */
+export interface NatsTls {
+  /** Authorities whose nats-servers are trusted. */
+  readonly ca: string;
+  /** What this process shows, if the server asks for it. */
+  readonly own: { readonly cert: string; readonly key: string } | undefined;
+}
+
+export type TlsFaultCode =
+  /** This process is to speak TLS, and the server does not. */
+  | 'NO_TLS'
+  /** The server speaks nothing else, and this process knows no authority. */
+  | 'TLS_REQUIRED'
+  | 'SERVER_NOT_TRUSTED'
+  /** The certificate is that of another server. */
+  | 'OTHER_SERVER'
+  | 'CERTIFICATE_REQUIRED'
+  | 'CERTIFICATE_REFUSED';
+
+export interface TlsFault {
+  readonly code: TlsFaultCode;
+  /** One line for an operator, which names the server. */
+  readonly message: string;
+}
+
+/** Asked at each dial, so that files can be replaced. */
+export type ReadTls = () => NatsTls;
+
+interface Greeting {
+  readonly tls_required?: boolean;
+  readonly tls_available?: boolean;
+}
+
+/** Of `connect` of the library. */
+export function tlsOptions(servers: readonly string[], read: ReadTls): TlsOptions {
+  const options = {
+    get ca() {
+      return read().ca;
+    },
+    get cert() {
+      return read().own?.cert;
+    },
+    get key() {
+      return read().own?.key;
+    },
+    ...settingsFor(servers),
+  };
+  // The library takes all options of `node:tls`, and its type has some of them.
+  return options as TlsOptions;
+}
+
+/** Undefined: TLS is not what keeps this process from the server, or that does not answer. */
+export async function tlsFault(
+  server: string,
+  read: ReadTls | undefined,
+  timeoutMs: number,
+): Promise<TlsFault | undefined> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const { host, port } = addressOf(server);
+  const socket = dial({ host, port });
+  // What comes after the answer.
+  socket.on('error', () => undefined);
+  const at = `the nats-server at ${hostPort(host, port)}`;
+  try {
+    const { tls_required: isRequired, tls_available: isOffered } = await greeting(socket, signal);
+    if (read === undefined) {
+      if (isRequired !== true) return undefined;
+      const message = `${at} speaks TLS alone, and this process has no authority to know it by`;
+      return { code: 'TLS_REQUIRED', message };
+    }
+    if (isRequired !== true && isOffered !== true) {
+      return { code: 'NO_TLS', message: `${at} does not speak TLS` };
+    }
+    return await handshakeFault(socket, { at, server, tls: read(), signal });
+  } catch {
+    return undefined;
+  } finally {
+    socket.destroy();
+  }
+}
+
+interface Handshake {
+  readonly at: string;
+  readonly server: string;
+  readonly tls: NatsTls;
+  readonly signal: AbortSignal;
+}
+
+async function handshakeFault(
+  socket: Socket,
+  { at, server, tls, signal }: Handshake,
+): Promise<TlsFault | undefined> {
+  const { ca, own } = tls;
+  const shown = own && { cert: own.cert, key: own.key };
+  const encrypted = secure({ socket, ca, ...shown, ...settingsFor([server]) });
+  try {
+    await once(encrypted, 'secureConnect', { signal });
+  } catch (error) {
+    const code = tlsErrorCode(error);
+    if (code === undefined) return undefined;
+    return code === 'ERR_TLS_CERT_ALTNAME_INVALID'
+      ? { code: 'OTHER_SERVER', message: `${at} has a certificate for other names` }
+      : { code: 'SERVER_NOT_TRUSTED', message: `the certificate of ${at} is refused (${code})` };
+  }
+  try {
+    // It looks at the certificate of a client after that one's handshake, and answers anything but a refused one.
+    encrypted.write('PING\r\n');
+    await once(encrypted, 'data', { signal });
+    return undefined;
+  } catch (error) {
+    if (signal.aborted) return undefined;
+    if (own === undefined) {
+      return { code: 'CERTIFICATE_REQUIRED', message: `${at} asks for a certificate` };
+    }
+    const message = `${at} refuses the certificate of this process (${tlsErrorCode(error) ?? 'it hangs up'})`;
+    return { code: 'CERTIFICATE_REFUSED', message };
+  } finally {
+    encrypted.destroy();
+  }
+}
+
+/** Undefined: the error is one of the network. */
+export function tlsErrorCode(error: unknown): string | undefined {
+  const { code, syscall } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
+  return syscall === undefined && code !== 'ABORT_ERR' ? code : undefined;
+}
+
+function settingsFor(servers: readonly string[]): ConnectionOptions {
+  const hosts = servers.map((server) => addressOf(server).host);
+  return {
+    minVersion: 'TLSv1.3',
+    // Why not the name that it is given: for a server that is dialled by its address, that is `localhost`.
+    checkServerIdentity: (_, certificate) => identityFault(hosts, certificate),
+  };
+}
+
+/** Each of the servers may be any of them: they are one bus. */
+function identityFault(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
+  const faults = hosts.map((host) => checkServerIdentity(host, certificate));
+  return faults.includes(undefined) ? undefined : faults[0];
+}
+
+/** The first line that a nats-server sends. */
+async function greeting(socket: Socket, signal: AbortSignal): Promise<Greeting> {
+  let text = '';
+  while (!text.includes('\n')) {
+    await once(socket, 'readable', { signal });
+    text += (socket.read() as Buffer | null)?.toString('latin1') ?? '';
+  }
+  return JSON.parse(text.slice('INFO '.length)) as Greeting;
+}
+
+function addressOf(server: string): { readonly host: string; readonly port: number } {
+  const { hostname, port } = new URL(server);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 4222) };
+}

@@ -1,0 +1,132 @@
+/**
+ * Two threads of one process, joined by a MessagePort. Each end sends operations with bytes, and they arrive in order.
+ *
+ * What is sent in one turn of the event loop travels in one message. Its buffer changes threads without a copy.
+ *
+ *   u8 kind · u32 id · u32 detail · u16+subject · u32+payload
+ *
+ * Invariant: at most `WAITING_BYTES_MAX` wait for the other thread. A MessagePort itself takes everything, outside all
+ * limits of the heap.
+ */
+import type { BusStatus } from '@kvstore/contract';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
+
+/** Can be given to a new thread, with `port` in its transfer list. */
+export interface PortEnd {
+  readonly port: MessagePort;
+  readonly shared: SharedArrayBuffer;
+  /** 0 or 1. */
+  readonly side: number;
+}
+
+export interface Operation {
+  readonly kind: number;
+  readonly id: number;
+  readonly detail: number;
+  readonly subject: string;
+  readonly payload: Uint8Array;
+}
+
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+const HEADER_BYTES = 15;
+/** Places in the shared memory: for each side the bytes that it has taken, then the status of the bus. */
+const STATUS = 2;
+const STATUSES: readonly BusStatus[] = ['connected', 'disconnected', 'closed'];
+
+export function openPort(): readonly [PortEnd, PortEnd] {
+  const { port1, port2 } = new MessageChannel();
+  const shared = new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT);
+  return [
+    { port: port1, shared, side: 0 },
+    { port: port2, shared, side: 1 },
+  ];
+}
+
+export class PortChannel {
+  readonly #port: MessagePort;
+  readonly #shared: Int32Array;
+  readonly #side: number;
+  readonly #onOperation: (operation: Operation) => void;
+  #queue: Operation[] = [];
+  #queueBytes = 0;
+  /** All since the start, and like the count of what was taken it begins again after 32 bits. */
+  #sentBytes = 0;
+  #isClosed = false;
+
+  constructor({ port, shared, side }: PortEnd, onOperation: (operation: Operation) => void) {
+    this.#port = port;
+    this.#shared = new Int32Array(shared);
+    this.#side = side;
+    this.#onOperation = onOperation;
+    port.on('message', (bytes: ArrayBuffer) => this.#take(Buffer.from(bytes)));
+  }
+
+  /** Of the bus behind the port, as that side last told it. */
+  get status(): BusStatus {
+    return STATUSES[Atomics.load(this.#shared, STATUS)] as BusStatus;
+  }
+
+  tellStatus(status: BusStatus): void {
+    Atomics.store(this.#shared, STATUS, STATUSES.indexOf(status));
+  }
+
+  /** Bytes that the other thread has not taken. */
+  get waitingBytes(): number {
+    return ((this.#sentBytes - Atomics.load(this.#shared, 1 - this.#side)) | 0) + this.#queueBytes;
+  }
+
+  /** The payload must not change afterwards. False when it was certainly not sent. */
+  send(kind: number, id: number, detail: number, subject: string, payload: Uint8Array): boolean {
+    const bytes = HEADER_BYTES + subject.length + payload.length;
+    if (this.#isClosed || this.waitingBytes + bytes > WAITING_BYTES_MAX) return false;
+    this.#queue.push({ kind, id, detail, subject, payload });
+    this.#queueBytes += bytes;
+    if (this.#queue.length === 1) process.nextTick(() => this.#flush());
+    return true;
+  }
+
+  /** What was sent before arrives. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#flush();
+    this.#isClosed = true;
+    this.#port.close();
+  }
+
+  #flush(): void {
+    if (this.#queue.length === 0 || this.#isClosed) return;
+    // Why slow: a buffer from the pool would take the whole pool with it.
+    const bytes = Buffer.allocUnsafeSlow(this.#queueBytes);
+    let at = 0;
+    for (const { kind, id, detail, subject, payload } of this.#queue) {
+      at = bytes.writeUInt8(kind, at);
+      at = bytes.writeUInt32LE(id, at);
+      at = bytes.writeUInt32LE(detail, at);
+      at = bytes.writeUInt16LE(subject.length, at);
+      at += bytes.write(subject, at, 'latin1');
+      at = bytes.writeUInt32LE(payload.length, at);
+      bytes.set(payload, at);
+      at += payload.length;
+    }
+    this.#sentBytes = (this.#sentBytes + this.#queueBytes) | 0;
+    this.#queue = [];
+    this.#queueBytes = 0;
+    this.#port.postMessage(bytes.buffer, [bytes.buffer]);
+  }
+
+  #take(bytes: Buffer): void {
+    Atomics.add(this.#shared, this.#side, bytes.length);
+    let at = 0;
+    while (at < bytes.length) {
+      const kind = bytes.readUInt8(at);
+      const id = bytes.readUInt32LE(at + 1);
+      const detail = bytes.readUInt32LE(at + 5);
+      const subjectEnd = at + 11 + bytes.readUInt16LE(at + 9);
+      const subject = bytes.toString('latin1', at + 11, subjectEnd);
+      const end = subjectEnd + 4 + bytes.readUInt32LE(subjectEnd);
+      const payload = bytes.subarray(subjectEnd + 4, end);
+      at = end;
+      this.#onOperation({ kind, id, detail, subject, payload });
+    }
+  }
+}

@@ -1,0 +1,23 @@
+/** What the two sides of a `PortBus` tell each other. */
+import type { BusErrorCode } from '@kvstore/contract';
+
+export const PortOperation = {
+  publish: 1,
+  /** `id` names it in `answer` or `failure`; `detail` is its time in milliseconds. */
+  request: 2,
+  /** `id` names it in `message`. */
+  subscribe: 3,
+  unsubscribe: 4,
+  /** To the `message` with `id` as its token. */
+  respond: 5,
+  reconnect: 6,
+  probe: 7,
+  /** `id` is the subscription, `detail` the token, or 0. */
+  message: 8,
+  answer: 9,
+  /** `detail` is the place of the code in `FAILURES`. */
+  failure: 10,
+} as const;
+export type PortOperation = (typeof PortOperation)[keyof typeof PortOperation];
+
+export const FAILURES: readonly BusErrorCode[] = ['NO_RESPONDERS', 'NOT_SENT', 'TIMEOUT'];

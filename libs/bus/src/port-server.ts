@@ -1,0 +1,98 @@
+/** Serves a bus of this thread to another one, which has a `PortBus`. */
+import { type Bus, BusError, type BusMessage, type BusSubscription } from '@kvstore/contract';
+import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
+import { FAILURES, PortOperation } from './port-operation.ts';
+
+const NOTHING = new Uint8Array(0);
+/** Requests to the other side that it has not answered. The oldest are forgotten: they have timed out long ago. */
+const OPEN_REQUESTS_MAX = 65_536;
+
+export class PortServer {
+  readonly #bus: Bus;
+  readonly #channel: PortChannel;
+  readonly #subscriptions = new Map<number, BusSubscription>();
+  readonly #open = new Map<number, BusMessage>();
+  #lastToken = 0;
+
+  /** What the other side publishes must not come back on `bus`. */
+  constructor(end: PortEnd, bus: Bus) {
+    this.#bus = bus;
+    this.#channel = new PortChannel(end, (operation) => this.#serve(operation));
+    end.port.once('close', () => this.close());
+    this.tellStatus();
+  }
+
+  /** To be called when the status of the bus may have changed. */
+  tellStatus(): void {
+    this.#channel.tellStatus(this.#bus.status);
+  }
+
+  close(): void {
+    for (const each of this.#subscriptions.values()) each.unsubscribe();
+    this.#subscriptions.clear();
+    this.#open.clear();
+    this.#channel.tellStatus('closed');
+    this.#channel.close();
+  }
+
+  #serve({ kind, id, detail, subject, payload }: Operation): void {
+    switch (kind) {
+      case PortOperation.publish:
+        this.#bus.publish(subject, payload);
+        return;
+      case PortOperation.request:
+        void this.#request(id, detail, subject, payload);
+        return;
+      case PortOperation.subscribe:
+        this.#subscriptions.set(
+          id,
+          this.#bus.subscribe(subject, (message) => this.#pass(id, message)),
+        );
+        return;
+      case PortOperation.unsubscribe:
+        this.#subscriptions.get(id)?.unsubscribe();
+        this.#subscriptions.delete(id);
+        return;
+      case PortOperation.respond:
+        this.#open.get(id)?.respond(payload);
+        this.#open.delete(id);
+        return;
+      case PortOperation.reconnect:
+        this.#bus.reconnect();
+        return;
+      default:
+        this.#bus.probe();
+    }
+  }
+
+  async #request(
+    id: number,
+    timeoutMs: number,
+    subject: string,
+    payload: Uint8Array,
+  ): Promise<void> {
+    try {
+      const answer = await this.#bus.request(subject, payload, timeoutMs);
+      this.#channel.send(PortOperation.answer, id, 0, '', answer);
+    } catch (error) {
+      if (!(error instanceof BusError)) throw error;
+      const code = FAILURES.indexOf(error.code);
+      this.#channel.send(PortOperation.failure, id, code, '', NOTHING);
+    }
+  }
+
+  /** What the other thread has no room for is lost, as on any bus. */
+  #pass(subscription: number, message: BusMessage): void {
+    const token = message.isRequest ? this.#keep(message) : 0;
+    this.#channel.send(PortOperation.message, subscription, token, '', message.payload);
+  }
+
+  #keep(message: BusMessage): number {
+    this.#lastToken = (this.#lastToken % 0xffff_ffff) + 1;
+    this.#open.set(this.#lastToken, message);
+    if (this.#open.size > OPEN_REQUESTS_MAX) {
+      this.#open.delete(this.#open.keys().next().value as number);
+    }
+    return this.#lastToken;
+  }
+}
