@@ -1,0 +1,11 @@
+import { GuardedChecks } from './guarded-checks.ts';
+
+test('wrong passwords of others do not keep out one that was right', async () => {
+  const checks = new GuardedChecks({ atOnce: 1 });
+  const ask = (password: string, wasRight?: boolean) =>
+    checks.check('ann', [password], async () => password === 'right', wasRight);
+  for (let n = 0; n < 5; n++) expect(await ask(`guess ${n}`)).toBe(false);
+  expect(await ask('right')).toMatchObject({ code: 'RATE_LIMITED' });
+  expect(await ask('right', true)).toBe(true);
+  expect(await ask('right')).toMatchObject({ code: 'RATE_LIMITED' });
+});

@@ -1,0 +1,116 @@
+/**
+ * Checks of passwords, whatever makes them. They are costly, and an attacker asks for many.
+ *
+ * Invariants: a few run at once, and a bounded number waits. A username has at most five wrong answers a minute:
+ * those under way count as wrong until they are right.
+ */
+import { type Failure, failure } from '@kvstore/contract';
+import { systemClock } from '@kvstore/lifecycle';
+import type { Clock } from '@kvstore/std';
+
+export interface GuardedChecksOptions {
+  readonly atOnce: number;
+  readonly clock?: Clock | undefined;
+}
+
+type Answer = boolean | Failure;
+
+const WAITING_MAX = 64;
+const WRONG_MAX = 5;
+const WRONG_WITHIN_MS = 60_000;
+const NAMES_MAX = 10_000;
+const NAME_LENGTH_MAX = 255;
+
+export class GuardedChecks {
+  readonly #atOnce: number;
+  readonly #clock: Clock;
+  readonly #waiting: (() => void)[] = [];
+  #running = 0;
+  readonly #underWay = new Map<string, Promise<Answer>>();
+  /** When the checks of a username began that were wrong or are under way. The name that was asked for last is the last. */
+  readonly #wrong = new Map<string, readonly number[]>();
+
+  constructor({ atOnce, clock = systemClock }: GuardedChecksOptions) {
+    this.#atOnce = atOnce;
+    this.#clock = clock;
+  }
+
+  /**
+   * `credentials` tell checks apart: equal ones share an answer while it is under way, as when a client opens many
+   * connections at once. `wasRight`: the caller has kept that they are, and asks again. Then the wrong ones of others do not
+   * count.
+   */
+  check(
+    username: string,
+    credentials: readonly (string | undefined)[],
+    ask: () => Promise<Answer>,
+    wasRight = false,
+  ): Promise<Answer> {
+    const key = JSON.stringify([username, ...credentials, wasRight]);
+    const same = this.#underWay.get(key);
+    if (same !== undefined) return same;
+    const name = username.slice(0, NAME_LENGTH_MAX);
+    const answer = this.#check(name, ask, wasRight).finally(() => this.#underWay.delete(key));
+    this.#underWay.set(key, answer);
+    return answer;
+  }
+
+  async #check(name: string, ask: () => Promise<Answer>, wasRight: boolean): Promise<Answer> {
+    const nowMs = this.#clock.monotonicMs();
+    const wrong = this.#wrongOf(name, nowMs);
+    if (wrong.length >= WRONG_MAX && !wasRight) {
+      const retryAfterMs = Math.ceil((wrong[0] ?? nowMs) + WRONG_WITHIN_MS - nowMs);
+      return failure('RATE_LIMITED', 'too many wrong passwords for this username', {
+        retryAfterMs,
+      });
+    }
+    if (this.#running === this.#atOnce && this.#waiting.length >= WAITING_MAX) {
+      return failure('OVERLOADED', 'too many passwords wait to be checked', {
+        retryAfterMs: 1_000,
+      });
+    }
+    this.#remember(name, [...wrong, nowMs], nowMs);
+    let isWrong = false;
+    try {
+      const answer = await this.#inTurn(ask);
+      isWrong = answer === false;
+      return answer;
+    } finally {
+      if (!isWrong) this.#forget(name, nowMs);
+    }
+  }
+
+  async #inTurn(ask: () => Promise<Answer>): Promise<Answer> {
+    if (this.#running < this.#atOnce) this.#running += 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      return await ask();
+    } finally {
+      // The next one takes over the place.
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#running -= 1;
+      else next();
+    }
+  }
+
+  #wrongOf(name: string, nowMs: number): readonly number[] {
+    return (this.#wrong.get(name) ?? []).filter((atMs) => nowMs - atMs < WRONG_WITHIN_MS);
+  }
+
+  /** Drops a name in exchange, if its time is over or there are too many. */
+  #remember(name: string, wrong: readonly number[], nowMs: number): void {
+    this.#wrong.delete(name);
+    this.#wrong.set(name, wrong);
+    const [oldest = name] = this.#wrong.keys();
+    const isOver = this.#wrongOf(oldest, nowMs).length === 0;
+    if (isOver || this.#wrong.size > NAMES_MAX) this.#wrong.delete(oldest);
+  }
+
+  #forget(name: string, atMs: number): void {
+    const wrong = [...(this.#wrong.get(name) ?? [])];
+    const at = wrong.indexOf(atMs);
+    if (at >= 0) wrong.splice(at, 1);
+    if (wrong.length === 0) this.#wrong.delete(name);
+    else this.#wrong.set(name, wrong);
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * Resolves names for connections and judges what they stand for. The connection goes to the address that was judged,
+ * so a name that changes in between leads nowhere else.
+ */
+import type { LookupAddress } from 'node:dns';
+import { lookup } from 'node:dns/promises';
+import type { LookupFunction } from 'node:net';
+import { callbackify } from 'node:util';
+import { isLoopback } from '@kvstore/std';
+import { refusedResolved } from './refused-address.ts';
+
+export interface JudgedLookup {
+  /** The connection is not encrypted and must not leave this machine. */
+  readonly isLocal: boolean;
+  /** For tests. */
+  readonly resolve?: (name: string) => Promise<LookupAddress[]>;
+}
+
+/** Its message is for operators: it has an address of their network. */
+export class AddressRefused extends Error {
+  override readonly name = 'AddressRefused';
+}
+
+/** At least one. Rejects if the name cannot be resolved, and with `AddressRefused` if any of its addresses is refused. */
+export async function judgedAddresses(
+  name: string,
+  { isLocal, resolve = (name) => lookup(name, { all: true }) }: JudgedLookup,
+): Promise<readonly [LookupAddress, ...LookupAddress[]]> {
+  const [first, ...others] = await resolve(name);
+  if (first === undefined) throw new Error(`${name} has no address`);
+  for (const { address } of [first, ...others]) {
+    const refused = refusedResolved(address);
+    if (refused !== undefined)
+      throw new AddressRefused(`${name} stands for ${address}, which ${refused}`);
+    if (isLocal && !isLoopback(address)) {
+      throw new AddressRefused(
+        `${name} stands for ${address}, and what is not encrypted may not leave this machine`,
+      );
+    }
+  }
+  return [first, ...others];
+}
+
+/** For the option `lookup` of `node:net`, `node:tls`, `node:http` and `node:https`. They do not ask it for IP addresses. */
+export function judgedLookup(options: JudgedLookup): LookupFunction {
+  return (name, { all }, callback) => {
+    callbackify(judgedAddresses)(name, options, (error, found) => {
+      if (error) callback(error, '');
+      else if (all === true) callback(null, [...found]);
+      else callback(null, found[0].address, found[0].family);
+    });
+  };
+}

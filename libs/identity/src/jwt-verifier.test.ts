@@ -1,0 +1,235 @@
+import { generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { Shutdown } from '@kvstore/lifecycle';
+import { KvLogger } from '@kvstore/logs';
+import { followFiles } from '@kvstore/process';
+import { eventually, VirtualTime } from '@kvstore/testing';
+import { SignJWT, UnsecuredJWT } from 'jose';
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { type JwtOptions, type JwtParts, JwtVerifier } from './jwt-verifier.ts';
+
+const folder = temporaryDirectory();
+const logged: string[] = [];
+const log = new KvLogger('info', { write: (line) => logged.push(line) });
+const shutdown = new Shutdown({ log, exit: () => undefined });
+afterAll(async () => {
+  await shutdown.run('test', 0);
+  folder.remove();
+});
+
+interface Key {
+  readonly kid: string;
+  readonly publicKey: KeyObject;
+  readonly privateKey: KeyObject;
+}
+
+const keyOf = (kid: string, pair: Omit<Key, 'kid'>): Key => ({ kid, ...pair });
+const ec = (kid: string, namedCurve = 'P-256'): Key =>
+  keyOf(kid, generateKeyPairSync('ec', { namedCurve }));
+const rsa = keyOf('rsa', generateKeyPairSync('rsa', { modulusLength: 2_048 }));
+const weak = keyOf('weak', generateKeyPairSync('rsa', { modulusLength: 1_024 }));
+const ed = keyOf('ed', generateKeyPairSync('ed25519'));
+const [p256, p384, p521] = [ec('p256'), ec('p384', 'P-384'), ec('p521', 'P-521')];
+const foreign = ec('foreign');
+
+const jwksOf = (...keys: readonly Key[]): string =>
+  JSON.stringify({
+    keys: keys.map(({ kid, publicKey }) => ({ kid, ...publicKey.export({ format: 'jwk' }) })),
+  });
+
+function saved(name: string, content: string | Uint8Array): string {
+  const path = join(folder.path, name);
+  writeFileSync(path, content);
+  return path;
+}
+
+type Claims = Readonly<Record<string, unknown>>;
+
+const NOW_S = Date.parse('2030-01-01T00:00:00Z') / 1_000;
+const CLAIMS = { iss: 'https://login.test', aud: 'kvstore', sub: 'ann', exp: NOW_S + 600 };
+const keys = saved('keys.json', jwksOf(rsa, ed, p256, p384, p521));
+
+const open = (more: Partial<JwtOptions> = {}, parts: Partial<JwtParts> = {}) =>
+  JwtVerifier.open(
+    {
+      ...{ issuer: CLAIMS.iss, audience: 'kvstore', userClaim: 'sub', keys },
+      clock: () => NOW_S * 1_000,
+      ...more,
+    },
+    { log, shutdown, follow: followFiles, lookMs: 5, ...parts },
+  );
+
+const signed = (
+  { kid, privateKey }: Key,
+  alg = 'ES256',
+  claims: Claims = {},
+  header: object = { kid },
+): Promise<string> =>
+  new SignJWT({ ...CLAIMS, ...claims }).setProtectedHeader({ alg, ...header }).sign(privateKey);
+
+const ANN = { username: 'ann', validUntilMs: (NOW_S + 660) * 1_000 };
+const refused = (detail: string): object => ({
+  kind: 'failure',
+  code: 'UNAUTHENTICATED',
+  detail: expect.stringContaining(detail),
+});
+
+test.each([
+  ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'].map((alg) => [alg, rsa] as const),
+  ...([
+    ['ES256', p256],
+    ['ES384', p384],
+    ['ES512', p521],
+    ['EdDSA', ed],
+  ] as const),
+])('a token that is signed with %s proves its user', async (alg, key) => {
+  const verifier = await open();
+  expect(await verifier.verify(await signed(key, alg))).toEqual(ANN);
+  expect(await verifier.verify(await signed(key, alg, {}, {}))).toEqual(ANN);
+});
+
+test('what is wrong with a token is said, and nothing of it repeated', async () => {
+  const verifier = await open();
+  const secret = new TextEncoder().encode(jwksOf(rsa));
+  const [head, body = '', signature] = (await signed(p256)).split('.');
+  const forged = Buffer.from(JSON.stringify({ ...CLAIMS, sub: 'eve' })).toString('base64url');
+  const ec256 = (claims: Claims) => signed(p256, 'ES256', claims);
+  const cases: readonly (readonly [string, string])[] = [
+    [new UnsecuredJWT(CLAIMS).encode(), 'an algorithm that is accepted: RS256'],
+    [
+      await new SignJWT(CLAIMS).setProtectedHeader({ alg: 'HS256', kid: 'rsa' }).sign(secret),
+      'an algorithm that is accepted: RS256',
+    ],
+    [await signed(foreign), 'a key that the provider does not have'],
+    [await signed({ ...foreign, kid: 'p256' }), 'the signature of the token is wrong'],
+    [await signed(foreign, 'ES256', {}, {}), 'the signature of the token is wrong'],
+    [[head, forged, signature].join('.'), 'the signature of the token is wrong'],
+    [await signed(p256, 'ES256', {}, { kid: 'rsa' }), 'a key that the provider does not have'],
+    [await ec256({ iss: 'https://other.test' }), 'of another issuer'],
+    [await ec256({ iss: undefined }), 'of another issuer'],
+    [await ec256({ aud: 'other' }), 'for another audience'],
+    [await ec256({ aud: undefined }), 'for another audience'],
+    [await ec256({ exp: undefined }), 'does not say when it expires'],
+    [await ec256({ exp: NOW_S - 60 }), 'has expired'],
+    [await ec256({ nbf: NOW_S + 61 }), 'not valid yet'],
+    [await ec256({ iat: NOW_S + 61 }), 'issued in the future'],
+    [await ec256({ sub: undefined }), 'no claim sub'],
+    [await ec256({ sub: '' }), 'not a username'],
+    [await ec256({ sub: 'ann\n' }), 'not a username'],
+    [await ec256({ sub: '\u00e9'.repeat(128) }), 'not a username'],
+    [await ec256({ sub: 7 }), 'not a username'],
+    ['', 'not a signed JWT'],
+    ['a.b.c', 'not a signed JWT'],
+    [body, 'not a signed JWT'],
+    ['a'.repeat(100_000), 'not a signed JWT'],
+  ];
+  for (const [i, [token, detail]] of cases.entries()) {
+    const answer = await verifier.verify(token);
+    expect([i, answer]).toEqual([i, refused(detail)]);
+    for (const part of token.split('.').filter((part) => part.length > 1)) {
+      expect(JSON.stringify(answer)).not.toContain(part);
+    }
+  }
+});
+
+test('clocks may be a minute apart, and an audience one of several', async () => {
+  const verifier = await open({ userClaim: 'email' });
+  const claims = { iat: NOW_S + 60, nbf: NOW_S + 60, exp: NOW_S - 59, aud: ['other', 'kvstore'] };
+  const token = await signed(p256, 'ES256', { ...claims, email: 'ann@example.org' });
+  expect(await verifier.verify(token)).toEqual({
+    username: 'ann@example.org',
+    validUntilMs: (NOW_S + 1) * 1_000,
+  });
+});
+
+test('a file with keys is read as editors save it', async () => {
+  const text = jwksOf(p256);
+  const variants = [
+    `\uFEFF${text}`,
+    Buffer.from(`\uFEFF${text}`, 'utf16le'),
+    JSON.stringify({ keys: [{ kty: 'new' }, 7, ...(JSON.parse(text) as { keys: object[] }).keys] }),
+  ];
+  const token = await signed(p256);
+  for (const [i, content] of variants.entries()) {
+    const verifier = await open({ keys: saved(`variant-${i}.json`, content) });
+    expect([i, await verifier.verify(token)]).toEqual([i, ANN]);
+  }
+});
+
+test('options that cannot be right end the start, with the cause and a remedy', async () => {
+  const pem = rsa.publicKey.export({ type: 'spki', format: 'pem' });
+  const cases: readonly (readonly [Partial<JwtOptions>, string])[] = [
+    [{ issuer: '' }, 'the issuer of tokens is empty'],
+    [{ audience: '' }, 'the audience of tokens is empty'],
+    [{ keys: join(folder.path, 'none') }, 'none is not there'],
+    [{ keys: folder.path }, 'cannot be read (EISDIR)'],
+    [{ keys: saved('key.pem', pem) }, 'in PEM, and no JWKS'],
+    [{ keys: saved('text', 'keys') }, 'it is not JSON'],
+    [{ keys: saved('list', '[]') }, 'it has no list "keys"'],
+    [{ keys: saved('discovery', '{"jwks_uri":""}') }, 'at its jwks_uri'],
+    [{ keys: saved('empty', '{"keys":[]}') }, 'no public key that can check signatures'],
+    [{ keys: saved('weak', jwksOf(weak)) }, 'no public key that can check signatures'],
+    [{ keys: saved('secret', '{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}') }, 'no public key'],
+    [{ keys: 'http://login.example.org/keys' }, 'is not encrypted and leaves this machine'],
+    [{ keys: 'https://ann:secret@login.example.org' }, 'has a user name or a password in it'],
+  ];
+  for (const [options, message] of cases) {
+    const error = await open(options).catch((thrown: unknown) => thrown);
+    expect(error).toMatchObject({
+      code: 'CONFIGURATION',
+      message: expect.stringContaining(message),
+    });
+    expect(error).toHaveProperty('remedy', expect.stringMatching(/\.$/));
+    expect(String(error)).not.toContain('secret@');
+  }
+});
+
+test('keys of a file are followed, and those of one that cannot be used stay', async () => {
+  const path = saved('followed.json', jwksOf(p256));
+  const onKeysChanged = jest.fn();
+  const verifier = await open({ keys: path }, { onKeysChanged });
+  const [before, after] = [await signed(p256), await signed(ed, 'EdDSA')];
+  expect(await verifier.verify(after)).toEqual(refused('does not have'));
+  writeFileSync(path, 'half a fi');
+  await eventually('the file is reported', () => logged.some((line) => line.includes('not JSON')));
+  expect(await verifier.verify(before)).toEqual(ANN);
+  writeFileSync(path, jwksOf(ed));
+  await eventually('the keys are others', () => onKeysChanged.mock.calls.length > 0);
+  expect(await verifier.verify(after)).toEqual(ANN);
+  expect(await verifier.verify(before)).toEqual(refused('does not have'));
+});
+
+test('keys of an address are fetched again for an unknown one, and stay when it does not answer', async () => {
+  let answer: string | undefined;
+  let requests = 0;
+  const server = createServer((_request, response) => {
+    requests += 1;
+    response.writeHead(answer === undefined ? 503 : 200).end(answer);
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  const time = new VirtualTime();
+  const verifier = await open({ keys: `http://127.0.0.1:${port}/keys` }, { time });
+  const [first, second] = [await signed(p256), await signed(ed, 'EdDSA')];
+
+  expect(await verifier.verify(first)).toMatchObject({ code: 'UNAVAILABLE', retryAfterMs: 5_000 });
+  answer = jwksOf(p256);
+  time.goTo(30_000);
+  expect(await verifier.verify(first)).toEqual(ANN);
+
+  answer = jwksOf(p256, ed);
+  expect(await verifier.verify(second)).toEqual(refused('does not have'));
+  expect(requests).toBe(2);
+  time.goTo(60_000);
+  const both = await Promise.all([verifier.verify(second), verifier.verify(second)]);
+  expect(both).toEqual([ANN, ANN]);
+  expect(requests).toBe(3);
+
+  await new Promise((resolve) => server.close(resolve));
+  time.goTo(90_000);
+  expect(await verifier.verify(await signed(foreign))).toEqual(refused('does not have'));
+  expect(await verifier.verify(second)).toEqual(ANN);
+});

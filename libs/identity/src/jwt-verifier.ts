@@ -1,0 +1,207 @@
+/**
+ * Finds out whose a token is, which an identity provider has signed (JWT, RFC 7519).
+ *
+ * Invariant: a username is told only if a key of the provider has signed it, for this audience, and the token has
+ * not expired. Whatever cannot be checked is a `Failure`.
+ */
+import { type Failure, failure } from '@kvstore/contract';
+import { type Shutdown, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
+import type { EventLog } from '@kvstore/logs';
+import { type Clock, isUsername, type Timers, USERNAME_FORM } from '@kvstore/std';
+import type * as Jose from 'jose';
+import type { JWTPayload, JWTVerifyGetKey } from 'jose';
+import { fetchBytes } from './fetch-bytes.ts';
+import { type FollowKeyFile, readKeySet } from './key-file.ts';
+import { isSameKeySet, type KeySet, keySetIn } from './key-set.ts';
+import { ProviderKeys } from './provider-keys.ts';
+import { refusedAddress } from './refused-address.ts';
+import { ALGORITHMS, refusalOf, refusedToken } from './refused-token.ts';
+
+/** Whose credentials a request has. */
+export interface Proven {
+  readonly username: string;
+  /** Wall clock. Undefined: until something changes. */
+  readonly validUntilMs: number | undefined;
+}
+
+export interface JwtOptions {
+  readonly issuer: string;
+  readonly audience: string;
+  /** The path of a JWKS file, or an https address. `http` may name this machine only. */
+  readonly keys: string;
+  /** The claim that has the username. */
+  readonly userClaim: string;
+  /** Wall clock. */
+  readonly clock?: () => number;
+  /** Authorities of the server at the address, in place of the public ones. In PEM. */
+  readonly ca?: string | undefined;
+}
+
+export interface JwtParts {
+  readonly log: EventLog;
+  readonly shutdown: Shutdown;
+  readonly follow: FollowKeyFile;
+  readonly lookMs?: number;
+  /** The provider has other keys now: what tokens have proven before is to be proven again. */
+  readonly onKeysChanged?: () => void;
+  /** For tests. */
+  readonly time?: Clock & Timers;
+}
+
+const CLOCKS_APART_S = 60;
+const KEYS_BYTES_MAX = 1 << 20;
+const KEYS_TIMEOUT_MS = 5_000;
+
+export class JwtVerifier {
+  readonly #options: JwtOptions;
+  readonly #parts: JwtParts;
+  /** Undefined: the keys are in a file. */
+  #provider: ProviderKeys | undefined;
+  /** Undefined: the provider has not answered yet. */
+  #keys: KeySet | undefined;
+  /** Finds the key of a token in `#keys`. Made when the first token comes. */
+  #keyOf: JWTVerifyGetKey | undefined;
+
+  private constructor(options: JwtOptions, parts: JwtParts) {
+    this.#options = options;
+    this.#parts = parts;
+  }
+
+  /**
+   * Rejects with a `StartError` if the options cannot be right. A provider that does not answer is none: its keys
+   * are fetched when it does.
+   */
+  static async open(options: JwtOptions, parts: JwtParts): Promise<JwtVerifier> {
+    for (const name of ['issuer', 'audience', 'userClaim'] as const) {
+      // Why: jose takes an empty one for none, and would accept the tokens of all.
+      if (options[name] === '') throw wrong(`the ${name} of tokens is empty`, 'Name it.');
+    }
+    const verifier = new JwtVerifier(options, parts);
+    if (/^[a-z][a-z\d+.-]*:\/\//i.test(options.keys)) verifier.#askProvider();
+    else await verifier.#followFile();
+    return verifier;
+  }
+
+  /** Never rejects. */
+  async verify(token: string): Promise<Proven | Failure> {
+    if (this.#keys === undefined) await this.#provider?.renew();
+    if (this.#keys === undefined) {
+      const detail = 'tokens cannot be checked: the identity provider has not sent its keys yet';
+      return failure('UNAVAILABLE', detail, { retryAfterMs: KEYS_TIMEOUT_MS });
+    }
+    try {
+      return this.#proven(await this.#payloadOf(token));
+    } catch (error) {
+      return refusalOf(error);
+    }
+  }
+
+  #askProvider(): void {
+    const { keys, ca } = this.#options;
+    const refused = refusedAddress(keys, ['https', 'http']);
+    if (refused !== undefined) {
+      const remedy = 'Name the jwks_uri of the identity provider, which begins with https://.';
+      throw wrong(`the address of the keys for tokens ${refused}`, remedy);
+    }
+    const limits = { bytesMax: KEYS_BYTES_MAX, timeoutMs: KEYS_TIMEOUT_MS };
+    this.#provider = new ProviderKeys({
+      fetch: async () => keySetIn(await fetchBytes({ url: keys, ca, ...limits })),
+      onChange: (keys) => this.#take(keys),
+      log: this.#parts.log,
+      shutdown: this.#parts.shutdown,
+      time: this.#parts.time ?? { ...systemClock, ...systemTimers },
+    });
+  }
+
+  async #followFile(): Promise<void> {
+    const { keys: path } = this.#options;
+    const { follow, log, shutdown, lookMs } = this.#parts;
+    const first = await readKeySet(path);
+    this.#take(first);
+    follow({
+      paths: [path],
+      first,
+      read: () => readKeySet(path),
+      isSame: isSameKeySet,
+      onChange: (keys) => this.#take(keys),
+      unusable: 'the file with the keys for tokens cannot be used: they stay as they were',
+      ...{ log, shutdown, lookMs },
+    });
+  }
+
+  #take(keys: KeySet): void {
+    const isFirst = this.#keys === undefined;
+    this.#keys = keys;
+    this.#keyOf = undefined;
+    if (isFirst) return;
+    this.#parts.log.event('info', 'the keys for tokens have changed', { keys: keys.keys.length });
+    this.#parts.onKeysChanged?.();
+  }
+
+  /** Rejects with an error of jose. */
+  async #payloadOf(token: string): Promise<JWTPayload> {
+    // Why so late: loading it would take a tenth of a second of every start.
+    const jose = await import('jose');
+    const keys = this.#keys;
+    try {
+      return await this.#checked(jose, token);
+    } catch (error) {
+      // Why the signature, too: not every provider gives a new key a new name.
+      const { JWKSNoMatchingKey, JWSSignatureVerificationFailed } = jose.errors;
+      const mayBeNew =
+        error instanceof JWKSNoMatchingKey || error instanceof JWSSignatureVerificationFailed;
+      if (!mayBeNew) throw error;
+      await this.#provider?.renew();
+      if (this.#keys === keys) throw error;
+      return await this.#checked(jose, token);
+    }
+  }
+
+  async #checked(jose: typeof Jose, token: string): Promise<JWTPayload> {
+    const { issuer, audience } = this.#options;
+    const options = {
+      ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ['exp'] },
+      clockTolerance: CLOCKS_APART_S,
+      currentDate: new Date(this.#nowMs()),
+    };
+    this.#keyOf ??= jose.createLocalJWKSet({ keys: [...(this.#keys?.keys ?? [])] });
+    try {
+      return (await jose.jwtVerify(token, this.#keyOf, options)).payload;
+    } catch (error) {
+      if (!(error instanceof jose.errors.JWKSMultipleMatchingKeys)) throw error;
+      // The token does not name its key, and several are of its kind.
+      for await (const key of error) {
+        try {
+          return (await jose.jwtVerify(token, key, options)).payload;
+        } catch (error) {
+          if (!(error instanceof jose.errors.JWSSignatureVerificationFailed)) throw error;
+        }
+      }
+      throw new jose.errors.JWSSignatureVerificationFailed();
+    }
+  }
+
+  #proven(payload: JWTPayload): Proven | Failure {
+    const { iat = 0, exp = 0 } = payload;
+    if (iat > this.#nowMs() / 1_000 + CLOCKS_APART_S) {
+      return refusedToken('the token was issued in the future: see whether the clocks are right');
+    }
+    const { userClaim } = this.#options;
+    const username = payload[userClaim];
+    if (username === undefined) return refusedToken(`the token has no claim ${userClaim}`);
+    if (!isUsername(username)) {
+      return refusedToken(
+        `the claim ${userClaim} of the token is not a username: ${USERNAME_FORM}`,
+      );
+    }
+    return { username, validUntilMs: (exp + CLOCKS_APART_S) * 1_000 };
+  }
+
+  #nowMs(): number {
+    return (this.#options.clock ?? Date.now)();
+  }
+}
+
+function wrong(message: string, remedy: string): StartError {
+  return new StartError('CONFIGURATION', message, remedy);
+}

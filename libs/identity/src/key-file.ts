@@ -1,0 +1,48 @@
+/** A file with the keys of an identity provider. */
+import { readFile } from 'node:fs/promises';
+import { errorCode, type Shutdown, StartError } from '@kvstore/lifecycle';
+import type { EventLog } from '@kvstore/logs';
+import { DecodeError } from '@kvstore/std';
+import { type KeySet, keySetIn } from './key-set.ts';
+
+/** `followFiles` of `@kvstore/process`, which is a layer above. */
+export type FollowKeyFile = (options: {
+  readonly paths: readonly string[];
+  readonly first: KeySet;
+  readonly read: () => Promise<KeySet>;
+  readonly isSame: (one: KeySet, other: KeySet) => boolean;
+  readonly onChange: (keys: KeySet) => void;
+  readonly unusable: string;
+  readonly log: EventLog;
+  readonly shutdown: Shutdown;
+  readonly lookMs?: number | undefined;
+}) => void;
+
+/** Rejects with a `StartError`. */
+export async function readKeySet(path: string): Promise<KeySet> {
+  const what = `the file with the keys for tokens ${path}`;
+  const bytes = await readFile(path).catch((error: unknown) => {
+    throw unreadable(what, error);
+  });
+  try {
+    return keySetIn(bytes);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    const remedy = 'Save what the jwks_uri of the identity provider sends.';
+    const message = `${what} cannot be used: ${error.message}`;
+    throw new StartError('CONFIGURATION', message, remedy, error);
+  }
+}
+
+/** `what` begins the sentence and has the path. */
+function unreadable(what: string, error: unknown): StartError {
+  const code = errorCode(error) ?? 'unknown error';
+  return code === 'ENOENT'
+    ? new StartError('CONFIGURATION', `${what} is not there`, 'Correct the path.', error)
+    : new StartError(
+        'CONFIGURATION',
+        `${what} cannot be read (${code})`,
+        'Let the user of this process read it.',
+        error,
+      );
+}

@@ -1,0 +1,61 @@
+/** The public keys of an identity provider, a JWKS (RFC 7517), as people save it and servers send it. */
+import { createPublicKey } from 'node:crypto';
+import { DecodeError, decodeText } from '@kvstore/std';
+import type { JWK } from 'jose';
+
+export interface KeySet {
+  /** At least one. */
+  readonly keys: readonly JWK[];
+}
+
+const RSA_BITS_MIN = 2_048;
+
+/** Throws `DecodeError`, which says what the bytes are instead. */
+export function keySetIn(bytes: Uint8Array): KeySet {
+  const text = decodeText(bytes);
+  if (/^\s*-----BEGIN /.test(text)) {
+    throw new DecodeError('it is a key or a certificate in PEM, and no JWKS');
+  }
+  const set = parse(text);
+  if (isRecord(set) && 'jwks_uri' in set) {
+    throw new DecodeError('it describes a provider, whose keys are at its jwks_uri');
+  }
+  if (!isRecord(set) || !Array.isArray(set['keys'])) {
+    throw new DecodeError('it is no JWKS: it has no list "keys"');
+  }
+  const keys = set['keys'].flatMap(usableKey);
+  if (keys.length === 0) throw new DecodeError('it has no public key that can check signatures');
+  return { keys };
+}
+
+export function isSameKeySet(one: KeySet, other: KeySet): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // Why not the error of the parser: it shows a part of the text.
+    throw new DecodeError('it is not JSON');
+  }
+}
+
+/** Its public part. Keys for other purposes and of kinds yet to come are left out, as RFC 7517 has it. */
+function usableKey(jwk: unknown): readonly JWK[] {
+  if (!isRecord(jwk) || (jwk['use'] ?? 'sig') !== 'sig') return [];
+  try {
+    const key = createPublicKey({ key: jwk, format: 'jwk' });
+    const { modulusLength = RSA_BITS_MIN } = key.asymmetricKeyDetails ?? {};
+    if (modulusLength < RSA_BITS_MIN) return [];
+    const about = ['kid', 'alg', 'key_ops'].filter((name) => name in jwk);
+    const described = Object.fromEntries(about.map((name) => [name, jwk[name]]));
+    return [{ ...described, ...(key.export({ format: 'jwk' }) as JWK) }];
+  } catch {
+    return [];
+  }
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null;
+}

@@ -1,0 +1,80 @@
+/**
+ * Passwords as a store keeps them: `scrypt$N$r$p$salt$hash`, with the last two in base64url. The parameters are in
+ * the text, so that later ones may cost more while earlier ones go on fitting.
+ */
+import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
+
+/** Of the choices that OWASP recommends, one that takes little memory: 16 MiB for each hash under way. */
+const COST = { N: 16_384, r: 8, p: 5 } as const;
+const SALT_BYTES = 16;
+const HASH_BYTES = 32;
+/** A hash that is named by others must not stop a process: 64 MiB, and three times the time of ours. */
+const N_MAX = 65_536;
+const WORK_MAX = 3 * COST.N * COST.p;
+const MEMORY_MAX = 128 << 20;
+
+const BYTES_MIN = 8;
+const BYTES_MAX = 1_024;
+
+interface Parsed {
+  readonly N: number;
+  readonly p: number;
+  readonly salt: Buffer;
+  readonly hash: Buffer;
+}
+
+const FORM = /^scrypt\$([1-9]\d{0,4})\$8\$([1-9]\d?)\$([\w-]{22})\$([\w-]{43})$/;
+
+/** Why `password` may not be set, as the rest of a sentence that begins with it. Undefined: it may. */
+export function invalidPassword(password: string): string | undefined {
+  const bytes = Buffer.byteLength(password);
+  if (bytes < BYTES_MIN) return `has ${bytes} bytes, and needs at least ${BYTES_MIN}`;
+  if (bytes > BYTES_MAX) return `has ${bytes} bytes, and may have at most ${BYTES_MAX}`;
+  return undefined;
+}
+
+export async function hashPassword(password: string): Promise<string> {
+  const salt = randomBytes(SALT_BYTES);
+  const hash = await derive(password, { ...COST, salt });
+  return textOf(salt, hash);
+}
+
+export function isPasswordHash(text: string): boolean {
+  return parse(text) !== undefined;
+}
+
+/** False if `hash` is none. */
+export async function passwordFits(password: string, hash: string): Promise<boolean> {
+  const parsed = parse(hash);
+  return parsed !== undefined && timingSafeEqual(await derive(password, parsed), parsed.hash);
+}
+
+/** Costs as much as the hash of a password, and is that of none. */
+export const NO_PASSWORD = textOf(Buffer.alloc(SALT_BYTES), Buffer.alloc(HASH_BYTES));
+
+function textOf(salt: Buffer, hash: Buffer): string {
+  const { N, r, p } = COST;
+  return ['scrypt', N, r, p, salt.toString('base64url'), hash.toString('base64url')].join('$');
+}
+
+function parse(text: string): Parsed | undefined {
+  const [, cost, rounds, salt = '', hash = ''] = FORM.exec(text) ?? [];
+  const [N, p] = [Number(cost), Number(rounds)];
+  const isPowerOfTwo = N > 1 && (N & (N - 1)) === 0;
+  if (!isPowerOfTwo || N > N_MAX || N * p > WORK_MAX) return undefined;
+  return { N, p, salt: Buffer.from(salt, 'base64url'), hash: Buffer.from(hash, 'base64url') };
+}
+
+function derive(
+  password: string,
+  { N, p, salt }: Pick<Parsed, 'N' | 'p' | 'salt'>,
+): Promise<Buffer> {
+  const options = { N, r: COST.r, p, maxmem: MEMORY_MAX };
+  // Why: systems write the same accented letter in two ways.
+  const bytes = Buffer.from(password.normalize('NFC'));
+  return new Promise((resolve, reject) => {
+    scrypt(bytes, salt, HASH_BYTES, options, (error, hash) =>
+      error ? reject(error) : resolve(hash),
+    );
+  });
+}

@@ -1,0 +1,87 @@
+/**
+ * When the keys at an address are fetched: at once, every hour, and when a token names a key that is not known. Such
+ * tokens may be made up, so they cause one request in 30 s at most.
+ *
+ * Invariant: a provider that does not answer changes nothing about the keys that are known.
+ */
+import type { Shutdown } from '@kvstore/lifecycle';
+import { type EventLog, rarely } from '@kvstore/logs';
+import type { Clock, Timer, Timers } from '@kvstore/std';
+import { isSameKeySet, type KeySet } from './key-set.ts';
+
+export interface ProviderKeysOptions {
+  /** Rejects with an `Error` whose message is the cause. */
+  readonly fetch: () => Promise<KeySet>;
+  readonly onChange: (keys: KeySet) => void;
+  readonly log: EventLog;
+  readonly shutdown: Shutdown;
+  readonly time: Clock & Timers;
+}
+
+const EVERY_MS = 3_600_000;
+const APART_MS = 30_000;
+/** As long as there are no keys, because every token is refused until then. */
+const FIRST_APART_MS = 5_000;
+
+export class ProviderKeys {
+  readonly #options: ProviderKeysOptions;
+  readonly #tell: () => void;
+  #keys: KeySet | undefined;
+  /** Of the last request. */
+  #fault = '';
+  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #asking: Promise<void> | undefined;
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(options: ProviderKeysOptions) {
+    this.#options = options;
+    const { log, shutdown } = options;
+    this.#tell = rarely(() =>
+      log.event('warn', 'the keys of the identity provider cannot be fetched', {
+        cause: this.#fault,
+        consequence: this.#keys ? 'the known ones stay valid' : 'every token is refused',
+        remedy: 'See whether the address is right, and the provider can be reached from here.',
+      }),
+    );
+    shutdown.add('keys of the identity provider', async () => {
+      this.#isClosed = true;
+      this.#timer?.cancel();
+    });
+    void this.renew();
+  }
+
+  /** Resolves when the provider has answered or failed, and at once if it was asked a short while ago. Never rejects. */
+  renew(): Promise<void> {
+    const isDue = this.#options.time.monotonicMs() - this.#askedAtMs >= APART_MS;
+    if (this.#asking === undefined && isDue) this.#ask();
+    return this.#asking ?? Promise.resolve();
+  }
+
+  #ask(): void {
+    const { time } = this.#options;
+    this.#askedAtMs = time.monotonicMs();
+    this.#timer?.cancel();
+    this.#asking = this.#fetch().then((isAnswered) => {
+      this.#asking = undefined;
+      if (this.#isClosed) return;
+      const nextMs = isAnswered ? EVERY_MS : this.#keys ? APART_MS : FIRST_APART_MS;
+      this.#timer = time.after(nextMs, () => this.#ask());
+    });
+  }
+
+  async #fetch(): Promise<boolean> {
+    try {
+      const keys = await this.#options.fetch();
+      if (this.#keys === undefined || !isSameKeySet(this.#keys, keys)) {
+        this.#keys = keys;
+        this.#options.onChange(keys);
+      }
+      return true;
+    } catch (error) {
+      this.#fault = error instanceof Error ? error.message : String(error);
+      this.#tell();
+      return false;
+    }
+  }
+}

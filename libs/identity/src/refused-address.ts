@@ -1,0 +1,103 @@
+/**
+ * Judges addresses that operators name before anything connects to them. This process may reach more than
+ * those who configure it: without the judgement, an option could make it ask the metadata server of a cloud for
+ * the credentials of the machine. Private networks are allowed, because identity providers stand there.
+ */
+import { BlockList, isIP, isIPv6 } from 'node:net';
+import { isLoopback, withoutBrackets } from '@kvstore/std';
+
+export type AddressKind = 'https' | 'http' | 'ldap' | 'ldaps';
+
+export interface Target {
+  readonly scheme: string;
+  /** A name, or an IP address in its usual form and without brackets. */
+  readonly host: string;
+  /** Empty: the usual one. */
+  readonly port: string;
+  readonly hasCredentials: boolean;
+}
+
+/** Undefined if `text` is not a URL with a host. */
+export function targetOf(text: string): Target | undefined {
+  const url = URL.parse(text);
+  if (url === null) return undefined;
+  // Why: `URL` brings forms like 0x7f.1 to 127.0.0.1 for the web only, and the system does for every connection.
+  const web = URL.parse(`http://${url.hostname}`);
+  if (web === null || url.hostname === '') return undefined;
+  return {
+    scheme: url.protocol.slice(0, -1),
+    host: ipv4Within(withoutBrackets(web.hostname)),
+    port: url.port,
+    hasCredentials: url.username !== '' || url.password !== '',
+  };
+}
+
+/**
+ * Why `url` may not be named, as the rest of a sentence that begins with what it is. Undefined: it may.
+ * Without `mayBePlain`, what is not encrypted may stay within this machine only.
+ */
+export function refusedAddress(
+  url: string,
+  kinds: readonly AddressKind[],
+  mayBePlain = false,
+): string | undefined {
+  const target = targetOf(url);
+  if (target === undefined) return 'is not a URL with a host';
+  if (target.hasCredentials) return 'has a user name or a password in it';
+  const kind = kinds.find((one) => one === target.scheme);
+  if (kind === undefined) return `does not begin with ${kinds.join(':// or ')}://`;
+  const refused = isIP(target.host) === 0 ? undefined : refusedResolved(target.host);
+  if (refused !== undefined) return refused;
+  if (isEncrypted(kind) || mayBePlain || isLoopback(target.host)) return undefined;
+  return `is not encrypted and leaves this machine: use ${kind}s://`;
+}
+
+/** The same for an IP address that a name stands for. */
+export function refusedResolved(ip: string): string | undefined {
+  const [address = ''] = ip.split('%');
+  if (isIP(address) === 0) return 'is not an IP address';
+  const plain = ipv4Within(address);
+  const family = isIPv6(plain) ? 'ipv6' : 'ipv4';
+  return REFUSED.find(({ ranges }) => ranges.check(plain, family))?.why;
+}
+
+export function isEncrypted(kind: string): boolean {
+  return kind === 'https' || kind === 'ldaps';
+}
+
+const REFUSED = [
+  {
+    why: 'is a link-local or metadata address, where clouds keep the credentials of machines',
+    ranges: rangesOf(
+      ['169.254.0.0', 16],
+      ['fe80::', 10],
+      // Amazon, Google and Alibaba.
+      ['fd00:ec2::254', 128],
+      ['fd20:ce::254', 128],
+      ['100.100.100.200', 32],
+    ),
+  },
+  { why: 'stands for no particular machine', ranges: rangesOf(['0.0.0.0', 8], ['::', 128]) },
+  {
+    why: 'stands for many machines (multicast or broadcast)',
+    ranges: rangesOf(['224.0.0.0', 4], ['255.255.255.255', 32], ['ff00::', 8]),
+  },
+] as const;
+
+function rangesOf(...ranges: readonly (readonly [string, number])[]): BlockList {
+  const list = new BlockList();
+  for (const [start, bits] of ranges) list.addSubnet(start, bits, isIPv6(start) ? 'ipv6' : 'ipv4');
+  return list;
+}
+
+/** Mapped (`::ffff:`), by NAT64 (`64:ff9b::`), and the old compatible form, as `URL` writes them. */
+const IPV4_WITHIN = /^(?:::ffff:|64:ff9b::|::)([\da-f]{1,4}):([\da-f]{1,4})$/;
+
+/** The IPv4 address that an IPv6 address leads to. Others, and names, stay. */
+function ipv4Within(host: string): string {
+  if (!isIPv6(host)) return host;
+  const normal = withoutBrackets(new URL(`http://[${host}]`).hostname);
+  const [, high, low] = IPV4_WITHIN.exec(normal) ?? [];
+  if (high === undefined || low === undefined) return normal;
+  return new URL(`http://${parseInt(high, 16) * 0x1_0000 + parseInt(low, 16)}`).hostname;
+}
