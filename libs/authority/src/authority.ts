@@ -1,0 +1,135 @@
+/**
+ * An authority in a folder: `ca.crt` and `ca.key`, made once. It signs certificates, and keeps those that are to stay.
+ * All files are readable by their owner alone.
+ */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { errorCode, StartError } from '@kvstore/lifecycle';
+import { DAY_MS, type KeyPair, newAuthority, newCertificate, type Subject } from './certificate.ts';
+
+export interface CertificateFiles {
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+/** A certificate that ends sooner is made anew. */
+const RENEWED_MS = 30 * DAY_MS;
+
+export class Authority {
+  readonly #folder: string;
+  readonly #nowMs: number;
+  readonly #own: KeyPair;
+
+  private constructor(folder: string, nowMs: number, own: KeyPair) {
+    this.#folder = folder;
+    this.#nowMs = nowMs;
+    this.#own = own;
+  }
+
+  /**
+   * Makes it if there is none. `name`: what certificates and browsers call it. Throws `StartError` if its files cannot be
+   * used, and errors of the system if the folder cannot be written to.
+   */
+  static open(folder: string, name: string, nowMs = Date.now()): Authority {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    const { certFile, keyFile } = filesIn(folder, 'ca');
+    const [cert, key] = [contentOf(certFile), contentOf(keyFile)];
+    if (cert === undefined && key === undefined) {
+      const own = newAuthority(name, nowMs);
+      save(folder, 'ca', own);
+      return new Authority(folder, nowMs, own);
+    }
+    if (cert === undefined || key === undefined) {
+      const missing = cert === undefined ? certFile : keyFile;
+      throw unusable(`${missing} is missing`, folder);
+    }
+    const certificate = certificateIn({ cert, key });
+    if (certificate === undefined) {
+      throw unusable(`${certFile} and ${keyFile} are damaged, or do not belong together`, folder);
+    }
+    if (Date.parse(certificate.validTo) <= nowMs) {
+      throw unusable(`the authority in ${certFile} has ended on ${certificate.validTo}`, folder);
+    }
+    return new Authority(folder, nowMs, { cert, key });
+  }
+
+  /** In PEM. */
+  get cert(): string {
+    return this.#own.cert;
+  }
+
+  get caFile(): string {
+    return filesIn(this.#folder, 'ca').certFile;
+  }
+
+  issue(subject: Subject): KeyPair {
+    return newCertificate(this.#own, subject, this.#nowMs);
+  }
+
+  /**
+   * The same in files of the folder. They stay as long as they are good for the subject and another 30 days.
+   * `file` is their name without its ending.
+   */
+  keep(file: string, subject: Subject): CertificateFiles {
+    const files = filesIn(this.#folder, file);
+    const [cert, key] = [contentOf(files.certFile), contentOf(files.keyFile)];
+    const isKept = cert !== undefined && key !== undefined && this.#isGood({ cert, key }, subject);
+    if (!isKept) save(this.#folder, file, this.issue(subject));
+    return files;
+  }
+
+  #isGood(pair: KeyPair, { name, hosts }: Subject): boolean {
+    const certificate = certificateIn(pair);
+    if (certificate === undefined || certificate.subject !== `CN=${name}`) return false;
+    const isNamed = (host: string): boolean =>
+      (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+    return (
+      Date.parse(certificate.validTo) - this.#nowMs >= RENEWED_MS &&
+      certificate.verify(new X509Certificate(this.#own.cert).publicKey) &&
+      hosts.every(isNamed)
+    );
+  }
+}
+
+/** Undefined: one of them cannot be read, or the key is that of another certificate. */
+function certificateIn({ cert, key }: KeyPair): X509Certificate | undefined {
+  try {
+    const certificate = new X509Certificate(cert);
+    return certificate.checkPrivateKey(createPrivateKey(key)) ? certificate : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function filesIn(folder: string, file: string): CertificateFiles {
+  return { certFile: join(folder, `${file}.crt`), keyFile: join(folder, `${file}.key`) };
+}
+
+function contentOf(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+function save(folder: string, file: string, { cert, key }: KeyPair): void {
+  const { certFile, keyFile } = filesIn(folder, file);
+  for (const [path, content] of [
+    [keyFile, key],
+    [certFile, cert],
+  ] as const) {
+    writeFileSync(`${path}.new`, content, { mode: 0o600, flush: true });
+    // Why: it may be there since a start that was cut off.
+    chmodSync(`${path}.new`, 0o600);
+    renameSync(`${path}.new`, path);
+  }
+}
+
+function unusable(what: string, folder: string): StartError {
+  const remedy = `Restore it, or remove ${folder} for a new authority, which all clients have to be given.`;
+  return new StartError('CONFIGURATION', what, remedy);
+}
