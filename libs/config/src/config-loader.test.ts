@@ -36,6 +36,7 @@ test('defaults apply when nothing is given', async () => {
     backupSchedule: '0 2 * * *',
     backupTimeZone: 'UTC',
     authTokenFile: undefined,
+    jwtUserClaim: 'sub',
     tlsEnabled: undefined,
     tlsCertFile: undefined,
     tlsKeyFile: undefined,
@@ -72,6 +73,9 @@ test('defaults apply when nothing is given', async () => {
     natsUrl: ['nats://127.0.0.1:4222'],
     natsUser: undefined,
     natsPassword: undefined,
+    natsTlsCaFile: undefined,
+    natsTlsCertFile: undefined,
+    natsTlsKeyFile: undefined,
     host: '127.0.0.1',
     httpPort: 8080,
     grpcPort: 9090,
@@ -93,6 +97,27 @@ test('defaults apply when nothing is given', async () => {
     valueLogFileSize: 1024 ** 3,
     syncWrites: true,
   });
+});
+
+const SPECIFIED = `
+roles:
+  - name: "admin"
+    permissions:
+      - "kvstore:*"
+      - "cluster:*"
+users:
+  - username: "admin"
+    roles: ["admin"]
+    auth_method: "certificate"
+`;
+
+test('roles and users are lists, in a file or as JSON', async () => {
+  const roles = [{ name: 'admin', permissions: ['kvstore:*', 'cluster:*'] }];
+  const users = [{ username: 'admin', roles: ['admin'], auth_method: 'certificate' }];
+  expect(await load({ files: { 'kvstore.yaml': SPECIFIED } })).toMatchObject({ roles, users });
+  const env = { KVSTORE_ROLES: JSON.stringify(roles), KVSTORE_USERS: JSON.stringify(users) };
+  expect(await load({ env })).toMatchObject({ roles, users });
+  await expect(load({ env: { KVSTORE_ROLES: 'admin' } })).rejects.toThrow('a list of mappings');
 });
 
 test('a flag wins over the environment, which wins over the file, which wins over the default', async () => {
@@ -249,6 +274,7 @@ test.each<[string, Inputs, RegExp]>([
   ['the end of a flag', { argv: ['--port', '1'] }, /"--port".*nearest is --http-port/],
   ['the end of a variable', { env: { KVSTORE_PORT: '1' } }, /nearest is KVSTORE_HTTP_PORT/],
   ['the end of a key', { files: { 'kvstore.yaml': 'port: 1' } }, /nearest is http_port/],
+  ['the end of two flags', { argv: ['--cert-file', 'a'] }, /nearest is --tls-cert-file/],
   [
     'a mistyped key',
     { files: { 'kvstore.yaml': 'log_levle: info' } },

@@ -244,8 +244,10 @@ function readIfPresent(path: string): Uint8Array | undefined {
 function unknownName(what: string, given: string, known: Iterable<string>): StartError {
   const names = [...known];
   const end = given.replace(/^(--|KVSTORE_)/, '');
-  const whole = names.find((name) => ['.', '-', '_'].some((mark) => name.endsWith(mark + end)));
-  const nearest = whole ?? nearestName(given, names);
+  const whole = names.filter((name) => ['.', '-', '_'].some((mark) => name.endsWith(mark + end)));
+  // Why the shortest: `cert_file` is more likely that of `tls` than that of `nats_tls`.
+  const [likely] = whole.toSorted((a, b) => a.length - b.length);
+  const nearest = likely ?? nearestName(given, names);
   const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
   return configurationError(`unknown ${what} "${given}"${hint}`);
 }

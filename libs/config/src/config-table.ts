@@ -8,11 +8,14 @@ import {
   byteSize,
   CIPHER_SUITES,
   cipherSuites,
+  documents,
   host,
   integer,
   name,
   names,
+  gatewayUrl,
   natsUrls,
+  peers,
   oneOf,
   origins,
   path,
@@ -83,10 +86,40 @@ export const configTable = {
     'nats_url',
     natsUrls,
     'nats://127.0.0.1:4222',
-    'Addresses of the nats-servers, comma-separated; one node alone needs none.',
+    'Addresses of the nats-servers, comma-separated; one node alone needs none, nor do nodes with `peers`.',
+  ),
+  join: optionalRow(
+    'join',
+    gatewayUrl,
+    'A node that runs, or a gateway of its cluster: this node becomes a further member. It holds for the first start; later ones need it no more. Only for `kvstore start`.',
+  ),
+  peers: optionalRow(
+    'peers',
+    peers,
+    'Where each node takes direct links, as `node-1=10.0.0.1:4300`, comma-separated, the same on each. With it the nodes of a cluster need no nats-server. Only for `kvstore node`.',
   ),
   natsUser: optionalRow('nats_user', text('user'), 'User at the nats-server; unset: none.'),
   natsPassword: secretRow('nats_password', 'Password of nats_user.'),
+  natsTlsCaFile: {
+    ...optionalRow(
+      'nats_tls_ca_file',
+      path,
+      'Certificates of the authorities that sign those of the nats-servers. With it, this process speaks TLS 1.3 with them. The files of `nats_tls` are read again when they change.',
+    ),
+    ...within('nats_tls', 'ca_file'),
+  },
+  natsTlsCertFile: {
+    ...optionalRow(
+      'nats_tls_cert_file',
+      path,
+      'The certificate that this process shows to the nats-servers.',
+    ),
+    ...within('nats_tls', 'cert_file'),
+  },
+  natsTlsKeyFile: {
+    ...optionalRow('nats_tls_key_file', path, 'The private key of that certificate.'),
+    ...within('nats_tls', 'key_file'),
+  },
   host: row(
     'host',
     host,
@@ -102,8 +135,78 @@ export const configTable = {
   authTokenFile: optionalRow(
     'auth_token_file',
     path,
-    'File with the token that every request to the gateway has to send, at least 16 characters; with two, one a line, both are accepted. It is read again when it changes. Unset: whoever reaches a port may do everything.',
+    'File with the token that every request to the gateway has to send, at least 16 characters; with two, one a line, both are accepted. It is read again when it changes. Unset and without users, every process that reaches a port may do everything.',
   ),
+  roles: optionalRow(
+    'roles',
+    documents,
+    'Roles that the store begins with, as a list. Afterwards `kvstore role` changes them.',
+  ),
+  users: optionalRow(
+    'users',
+    documents,
+    'Users that the store begins with, as a list. Afterwards `kvstore user` changes them.',
+  ),
+  jwtIssuer: {
+    ...optionalRow(
+      'jwt_issuer',
+      text('issuer'),
+      'Issuer (`iss`) of the tokens by which users with `auth_method: jwt` are known; unset: no JWT is accepted.',
+    ),
+    ...within('jwt', 'issuer'),
+  },
+  jwtAudience: {
+    ...optionalRow(
+      'jwt_audience',
+      text('audience'),
+      'Audience (`aud`) that these tokens must name.',
+    ),
+    ...within('jwt', 'audience'),
+  },
+  jwtKeys: {
+    ...optionalRow(
+      'jwt_keys',
+      text('file|url'),
+      'Public keys of the issuer (JWKS): a file, which is read again when it changes, or an https address.',
+    ),
+    ...within('jwt', 'keys'),
+  },
+  jwtUserClaim: {
+    ...row('jwt_user_claim', text('claim'), 'sub', 'Claim of these tokens that has the username.'),
+    ...within('jwt', 'user_claim'),
+  },
+  jwtCaFile: {
+    ...optionalRow(
+      'jwt_ca_file',
+      path,
+      'Authority of the server that has the keys; unset: those that Node.js knows.',
+    ),
+    ...within('jwt', 'ca_file'),
+  },
+  ldapUrl: {
+    ...optionalRow(
+      'ldap_url',
+      text('url'),
+      'Directory that checks the passwords of users with `auth_method: ldap`, such as ldaps://ldap.example.org.',
+    ),
+    ...within('ldap', 'url'),
+  },
+  ldapUserDn: {
+    ...optionalRow(
+      'ldap_user_dn',
+      text('dn'),
+      'Entry of a user there, such as `uid={username},ou=people,dc=example,dc=org`.',
+    ),
+    ...within('ldap', 'user_dn'),
+  },
+  ldapCaFile: {
+    ...optionalRow(
+      'ldap_ca_file',
+      path,
+      'Authority of the directory; unset: those that Node.js knows.',
+    ),
+    ...within('ldap', 'ca_file'),
+  },
   tlsEnabled: {
     ...optionalRow(
       'tls_enabled',
@@ -155,6 +258,17 @@ export const configTable = {
     ...within('tls', 'cipher_suites'),
   },
   grpcPort: row('grpc_port', port, '9090', 'Port of the gRPC API; 0 takes a free one.'),
+  linkPort: optionalRow(
+    'link_port',
+    port,
+    'Port at which a consensus process takes direct links of the others, for the messages of Raft; 0 takes a free one. Unset: these go over NATS, too.',
+  ),
+  linkHost: optionalRow('link_host', host, 'Address that this port is bound to; unset: `host`.'),
+  linkAddress: optionalRow(
+    'link_address',
+    host,
+    'Address or name by which the other consensus processes reach that port; unset: the one that it is bound to, or the name of this machine if that is all addresses.',
+  ),
   metricsPort: row('metrics_port', port, '2112', 'Port of /metrics; 0 takes a free one.'),
   logLevel: row(
     'log_level',
@@ -387,10 +501,27 @@ export type Config = {
 type OptionalField =
   | 'clusterSecret'
   | 'clusterSecretAlso'
+  | 'join'
+  | 'peers'
   | 'natsUser'
   | 'natsPassword'
+  | 'natsTlsCaFile'
+  | 'natsTlsCertFile'
+  | 'natsTlsKeyFile'
+  | 'linkPort'
+  | 'linkHost'
+  | 'linkAddress'
   | 'corsOrigins'
   | 'authTokenFile'
+  | 'roles'
+  | 'users'
+  | 'jwtIssuer'
+  | 'jwtAudience'
+  | 'jwtKeys'
+  | 'jwtCaFile'
+  | 'ldapUrl'
+  | 'ldapUserDn'
+  | 'ldapCaFile'
   | 'tlsEnabled'
   | 'tlsCertFile'
   | 'tlsKeyFile'
@@ -414,6 +545,9 @@ export const variablesKnownElsewhere = [
   'KVSTORE_ENDPOINTS',
   'KVSTORE_NAMESPACE',
   'KVSTORE_TOKEN_FILE',
+  'KVSTORE_USER',
+  'KVSTORE_PASSWORD',
+  'KVSTORE_PASSWORD_FILE',
   'KVSTORE_CA_FILE',
   'KVSTORE_CERT_FILE',
   'KVSTORE_KEY_FILE',

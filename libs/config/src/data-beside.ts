@@ -1,9 +1,10 @@
 /**
- * A data directory has room for one node alone (`npm start`) and for the members of a cluster, each in a folder
+ * A data directory has room for one node alone and for the members of a cluster, each in a folder
  * of its own, and neither serves what the other has written: the start of one tells of the other.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { programLine } from '@kvstore/std';
 
 /** Folder of one node alone; those of members have the names of their nodes. */
 export const STANDALONE = 'standalone';
@@ -16,14 +17,14 @@ export function dataBeside(dataDir: string, folder: string): string | undefined 
     if (!existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;
     return (
       `${join(dataDir, STANDALONE)} has the data of one node alone, which is not in this cluster: ` +
-      '`npm start` serves it, `npm run cluster -- adopt` makes a cluster of it'
+      `\`${programLine(process.env, 'start')}\` serves it, \`${programLine(process.env, 'cluster', 'adopt')}\` makes a cluster of it`
     );
   }
   const members = memberFolders(dataDir);
   if (members.length === 0) return undefined;
   return (
     `${dataDir} also has the data of a cluster (${members.join(', ')}), which one node alone does not serve: ` +
-    '`npm run cluster` does'
+    `\`${programLine(process.env, 'cluster')}\` does`
   );
 }
 

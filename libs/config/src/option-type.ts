@@ -3,7 +3,7 @@
  * and how the reference describes it. YAML may give numbers where text is expected.
  */
 import { z } from 'zod';
-import { isNodeId } from '@kvstore/std';
+import { isNodeId, parseHostPort } from '@kvstore/std';
 import { parseByteSize } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
 
@@ -53,6 +53,23 @@ function listType(
 
 export function text(label: string): OptionType<string> {
   return optionType(label, 'some text', (value) => (value.trim() === '' ? undefined : value));
+}
+
+/** A list of mappings in YAML, or the same as JSON. */
+export const documents: OptionType<readonly Readonly<Record<string, unknown>>[]> = {
+  label: 'list',
+  schema: z.preprocess(
+    (value) => (typeof value === 'string' ? parsedJson(value) : value),
+    z.array(z.record(z.string(), z.unknown()), { error: 'expected a list of mappings' }),
+  ),
+};
+
+function parsedJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
 }
 
 /** The loader puts the home folder in place of `~`. */
@@ -109,6 +126,31 @@ export const names = listType(
   (list) => {
     const valid = list.every(isNodeId) && list.length <= NAMES_MAX;
     return valid && new Set(list).size === list.length ? list : undefined;
+  },
+);
+
+/** `node-1=10.0.0.1:4300`, each name once. */
+export const peers = listType(
+  'name=host:port,…',
+  'nodes as node-1=10.0.0.1:4300, comma-separated, each once',
+  (list) => {
+    const parts = list.map((each) => each.split('='));
+    const valid = parts.every(
+      ([name = '', place = '', ...more]) =>
+        isNodeId(name) && parseHostPort(place) !== undefined && more.length === 0,
+    );
+    const isDistinct = new Set(parts.map(([name]) => name)).size === list.length;
+    return valid && isDistinct && list.length <= NAMES_MAX ? list : undefined;
+  },
+);
+
+/** Of a gateway. */
+export const gatewayUrl = optionType(
+  'url',
+  'the address of a gateway, as http://10.0.0.1:8080',
+  (value) => {
+    if (!/^https?:\/\/[^/?#@\\]+\/?$/i.test(value) || !URL.canParse(value)) return undefined;
+    return new URL(value).origin;
   },
 );
 

@@ -51,7 +51,7 @@ const IDLE_MARGIN_MS = 1_000;
 const NOTHING = Buffer.alloc(0);
 
 export class Http1Connection implements AnswerSink {
-  readonly #socket: Socket;
+  readonly socket: Socket;
   readonly #owner: ConnectionOwner;
   #state: State = 'open';
   /** The oldest and the newest of the requests that have no answer written. */
@@ -80,7 +80,7 @@ export class Http1Connection implements AnswerSink {
   #onTaken: (() => void) | undefined;
 
   constructor(socket: Socket, owner: ConnectionOwner, nowMs: number) {
-    this.#socket = socket;
+    this.socket = socket;
     this.#owner = owner;
     this.#readMs = nowMs;
     this.#quietMs = nowMs;
@@ -95,7 +95,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   destroy(): void {
-    this.#socket.destroy();
+    this.socket.destroy();
   }
 
   /** Writes what the turn has made. */
@@ -104,10 +104,10 @@ export class Http1Connection implements AnswerSink {
     if (this.#state === 'gone') return;
     this.#quietMs = nowMs;
     if (this.#output !== '') {
-      this.#socket.write(this.#output, 'latin1');
+      this.socket.write(this.#output, 'latin1');
       this.#output = '';
     }
-    if (this.#state === 'ending') this.#socket.destroySoon();
+    if (this.#state === 'ending') this.socket.destroySoon();
     else this.#proceed();
   }
 
@@ -116,7 +116,7 @@ export class Http1Connection implements AnswerSink {
     const quietMs = nowMs - this.#quietMs;
     if (this.#writesParts && quietMs > idleMsMax) this.destroy();
     if (this.#unanswered > 0 || this.#scheduled) return;
-    if (this.#socket.writableLength > 0) this.#tickStalled(nowMs, quietMs > idleMsMax);
+    if (this.socket.writableLength > 0) this.#tickStalled(nowMs, quietMs > idleMsMax);
     else if (this.#state === 'ending') {
       if (quietMs > LINGER_MS) this.destroy();
     } else if (this.#partBytes > 0) {
@@ -206,17 +206,17 @@ export class Http1Connection implements AnswerSink {
   get #busy(): boolean {
     const { pipelineMax, outputBytesMax } = this.#owner.limits;
     if (this.#unanswered >= pipelineMax) return true;
-    return this.#output.length + this.#socket.writableLength > outputBytesMax;
+    return this.#output.length + this.socket.writableLength > outputBytesMax;
   }
 
   /** From the start of a request on, bytes go back: the end of the peer's half stays behind them. */
   #hold(unread: Buffer): void {
-    this.#socket.pause();
-    this.#socket.unshift(unread);
+    this.socket.pause();
+    this.socket.unshift(unread);
   }
 
   get #held(): boolean {
-    return this.#socket.isPaused();
+    return this.socket.isPaused();
   }
 
   // --- answers ------------------------------------------------------------------------------------
@@ -261,14 +261,14 @@ export class Http1Connection implements AnswerSink {
 
   async #writeParts(request: Http1Request, { parts, done, failed }: AnswerParts): Promise<void> {
     if (this.#state !== 'gone') {
-      this.#socket.write(this.#output + request.head + this.#owner.ends(false), 'latin1');
+      this.socket.write(this.#output + request.head + this.#owner.ends(false), 'latin1');
       this.#output = '';
     }
     try {
       for await (const part of parts) {
         if (this.#isGone) break;
         this.#quietMs = performance.now();
-        if (!this.#socket.write(part)) await new Promise<void>((taken) => (this.#onTaken = taken));
+        if (!this.socket.write(part)) await new Promise<void>((taken) => (this.#onTaken = taken));
         if (this.#isGone) break;
       }
     } catch (error) {
@@ -305,16 +305,16 @@ export class Http1Connection implements AnswerSink {
 
   #writeApart(text: string, payload: Uint8Array): void {
     this.#output = '';
-    this.#socket.cork();
-    this.#socket.write(text, 'latin1');
-    this.#socket.write(payload);
-    this.#socket.uncork();
+    this.socket.cork();
+    this.socket.write(text, 'latin1');
+    this.socket.write(payload);
+    this.socket.uncork();
   }
 
   /** What waited for answers to be written, or for the peer to take them. */
   #proceed(): void {
     if (this.#state === 'open' && this.#held) {
-      if (!this.#busy) this.#socket.resume();
+      if (!this.#busy) this.socket.resume();
     } else if (this.#unanswered > 0 || this.#output !== '') return;
     else if (this.#state === 'leaving') this.#handOver();
     else if (this.#peerEnded) this.#endWithPeer();
@@ -339,7 +339,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   #handOver(): void {
-    const socket = this.#socket;
+    const socket = this.socket;
     if (socket.destroyed) return;
     this.#state = 'gone';
     socket.off('data', this.#onData).off('drain', this.#onDrain).off('end', this.#onEnd);
@@ -357,17 +357,17 @@ export class Http1Connection implements AnswerSink {
     this.#state = 'ending';
     this.#quietMs = performance.now();
     this.#dropParts();
-    this.#owner.refuse(code, this.#socket);
+    this.#owner.refuse(code, this.socket);
   }
 
   #end(): void {
     this.#state = 'ending';
-    this.#socket.destroySoon();
+    this.socket.destroySoon();
   }
 
   /** The peer does not take its answers, or very slowly. */
   #tickStalled(nowMs: number, tooLong: boolean): void {
-    const { writableLength } = this.#socket;
+    const { writableLength } = this.socket;
     if (writableLength !== this.#stalledBytes) {
       this.#stalledBytes = writableLength;
       this.#quietMs = nowMs;
@@ -396,7 +396,7 @@ export class Http1Connection implements AnswerSink {
   };
 
   readonly #onError = (): void => {
-    this.#socket.destroy();
+    this.socket.destroy();
   };
 
   readonly #onClose = (): void => {

@@ -1,9 +1,11 @@
 /** A whole request and the way of its answer. Its members are the handler's to keep. */
+import type { Socket } from 'node:net';
 import { assert } from '@kvstore/std';
 import { answerText, type AnswerBody } from './answer.ts';
 
 /** Takes the answers of one connection. */
 export interface AnswerSink {
+  readonly socket: Socket;
   /** `request` has its answer; those before it may not have theirs. */
   answered(request: Http1Request): void;
 }
@@ -49,6 +51,11 @@ export class Http1Request {
     this.#fields = fields;
     this.body = body;
     this.arrivedMs = arrivedMs;
+  }
+
+  /** Of its connection. */
+  get socket(): Socket {
+    return this.#sink.socket;
   }
 
   get answered(): boolean {

@@ -3,4 +3,4 @@ export { Shutdown } from './shutdown.ts';
 export { StartError, asStartError, listenError, runMain } from './start-error.ts';
 export type { StartErrorCode } from './start-error.ts';
 export { errorCode } from './system-error.ts';
-export { systemClock, systemTimers } from './system-time.ts';
+export { sharedClock, systemClock, systemTimers } from './system-time.ts';

@@ -22,6 +22,7 @@ export type StartErrorCode =
   | 'NATS_UNREACHABLE'
   | 'NATS_REFUSED'
   | 'NATS_UNSUITABLE'
+  | 'NATS_TLS'
   | 'CANNOT_START';
 
 export class StartError extends Error {

@@ -6,6 +6,14 @@ export const systemClock: Clock = {
   wallMs: () => Date.now(),
 };
 
+/**
+ * Tells all threads of the process the same. `performance.now()` begins anew in each of them.
+ */
+export const sharedClock: Clock = {
+  monotonicMs: () => Number(process.hrtime.bigint()) / 1e6,
+  wallMs: () => Date.now(),
+};
+
 export const systemTimers: Timers = {
   after(delayMs, callback): Timer {
     const timer = setTimeout(callback, Math.max(delayMs, 0)).unref();

@@ -1,9 +1,10 @@
 /** metrics: counters and histograms that cost a request two additions, and the port that serves them. */
 export { observeBuild } from './build-info.ts';
 export { MetricRegistry } from './metric-registry.ts';
-export type { Labels } from './metric-registry.ts';
+export type { Labels, MetricFamily } from './metric-registry.ts';
 export { MetricsServer } from './metrics-server.ts';
+export type { MetricSource } from './metrics-server.ts';
 export { watchOpenFiles } from './open-files.ts';
 export { OperationMetrics } from './request-metrics.ts';
 export type { RequestCode } from './request-metrics.ts';
-export { observeRuntime } from './runtime-metrics.ts';
+export { observeRuntime, observeThread } from './runtime-metrics.ts';

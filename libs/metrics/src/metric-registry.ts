@@ -71,9 +71,18 @@ export interface Observation {
   readonly labels?: Labels;
 }
 
+/** As it was at a scrape. */
+export interface HistogramValue {
+  readonly bounds: readonly number[];
+  /** Per bucket, not cumulative; one more than there are bounds. */
+  readonly counts: readonly number[];
+  readonly sum: number;
+}
+
+/** Plain data: another thread of the process may have measured it. */
 export type Series =
   | { readonly labels: Labels; readonly value: number }
-  | { readonly labels: Labels; readonly histogram: Histogram };
+  | { readonly labels: Labels; readonly histogram: HistogramValue };
 
 export interface MetricFamily {
   readonly name: string;
@@ -138,7 +147,7 @@ export class MetricRegistry {
         series.push(
           metric instanceof Counter
             ? { labels, value: metric.value }
-            : { labels, histogram: metric },
+            : { labels, histogram: valueOf(metric) },
         );
       }
       for (const read of family.observed) {
@@ -179,6 +188,10 @@ export class MetricRegistry {
     this.#families.set(name, family);
     return family;
   }
+}
+
+function valueOf({ bounds, counts, sum }: Histogram): HistogramValue {
+  return { bounds, counts, sum };
 }
 
 function single(value: number | undefined, labels: Labels): Observation[] {

@@ -10,7 +10,7 @@ import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { PrometheusSerializer } from '@opentelemetry/exporter-prometheus';
 import { listenError } from '@kvstore/lifecycle';
-import type { MetricFamily, MetricRegistry, Series } from './metric-registry.ts';
+import type { MetricFamily, Series } from './metric-registry.ts';
 
 const PATHS = ['/metrics', '/livez', '/readyz'];
 
@@ -25,13 +25,18 @@ export interface Health {
 /** Of a process that serves no requests of users: that it answers is all there is to know. */
 const ANSWERS: Health = { notLive: () => undefined, notReady: () => undefined };
 
+/** A registry, or several of the threads of a process. */
+export interface MetricSource {
+  families(): readonly MetricFamily[] | Promise<readonly MetricFamily[]>;
+}
+
 export class MetricsServer {
-  readonly #registry: MetricRegistry;
+  readonly #source: MetricSource;
   readonly #health: Health;
   #server: Server | undefined;
 
-  constructor(registry: MetricRegistry, health = ANSWERS) {
-    this.#registry = registry;
+  constructor(source: MetricSource, health = ANSWERS) {
+    this.#source = source;
     this.#health = health;
   }
 
@@ -46,7 +51,7 @@ export class MetricsServer {
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
       else if (path === '/readyz') answerHealth(response, this.#health.notReady());
-      else answer(response, () => textOf(serializer, this.#registry.families()));
+      else void answer(response, async () => textOf(serializer, await this.#source.families()));
     });
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));
@@ -74,11 +79,11 @@ function answerHealth(response: ServerResponse, why: string | undefined): void {
 }
 
 /** A value that cannot be read is a bug, which must not end the process. */
-function answer(response: ServerResponse, read: () => string): void {
+async function answer(response: ServerResponse, read: () => Promise<string>): Promise<void> {
   let status = 200;
   let text: string;
   try {
-    text = read();
+    text = await read();
   } catch (error) {
     status = 500;
     text = `${String(error)}\n`;

@@ -4,11 +4,17 @@
  * what anything that arrives may have to wait; so nothing wakes an idle process to measure it.
  */
 import { monitorEventLoopDelay, performance as runtime } from 'node:perf_hooks';
-import type { MetricRegistry } from './metric-registry.ts';
+import type { Labels, MetricRegistry } from './metric-registry.ts';
 import { RecentQuantiles } from './recent-quantiles.ts';
 
-/** Returns the function that stops the sampling. */
+/** Of a process and its main thread. Returns the function that stops the sampling. */
 export function observeRuntime(registry: MetricRegistry): () => void {
+  observeProcess(registry);
+  return observeThread(registry);
+}
+
+/** Of the thread that calls it; `labels` tell it from the others of its process. */
+export function observeThread(registry: MetricRegistry, labels: Labels = {}): () => void {
   const delay = monitorEventLoopDelay({ samplePerIteration: true });
   delay.enable();
   const recent = new RecentQuantiles(delay);
@@ -16,14 +22,24 @@ export function observeRuntime(registry: MetricRegistry): () => void {
     'summary',
     'nodejs_eventloop_delay_seconds',
     'How long turns of the event loop took within the last one to two minutes; quantile 1 is the longest.',
-    () => recent.observations(1e-9),
+    () =>
+      recent.observations(1e-9).map((each) => ({ ...each, labels: { ...each.labels, ...labels } })),
   );
   registry.gauge(
     'nodejs_eventloop_utilization_ratio',
     'Share of time that the event loop was busy since the process started.',
     () => runtime.eventLoopUtilization().utilization,
+    labels,
   );
-  observeProcess(registry);
+  registry.observe('gauge', 'nodejs_memory_bytes', 'Memory of the process, by use.', () => {
+    const memory = process.memoryUsage();
+    return [
+      { value: memory.heapUsed, labels: { kind: 'heap_used', ...labels } },
+      { value: memory.heapTotal, labels: { kind: 'heap_total', ...labels } },
+      { value: memory.external, labels: { kind: 'external', ...labels } },
+      { value: memory.arrayBuffers, labels: { kind: 'array_buffers', ...labels } },
+    ];
+  });
   return () => delay.disable();
 }
 
@@ -33,15 +49,6 @@ function observeProcess(registry: MetricRegistry): void {
     return [
       { value: user / 1e6, labels: { mode: 'user' } },
       { value: system / 1e6, labels: { mode: 'system' } },
-    ];
-  });
-  registry.observe('gauge', 'nodejs_memory_bytes', 'Memory of the process, by use.', () => {
-    const memory = process.memoryUsage();
-    return [
-      { value: memory.heapUsed, labels: { kind: 'heap_used' } },
-      { value: memory.heapTotal, labels: { kind: 'heap_total' } },
-      { value: memory.external, labels: { kind: 'external' } },
-      { value: memory.arrayBuffers, labels: { kind: 'array_buffers' } },
     ];
   });
   registry.gauge('process_resident_memory_bytes', 'Resident memory of the process.', () =>

@@ -31,6 +31,7 @@ import {
   DecodeError,
   encodeUtf8,
   type NodeId,
+  programLine,
 } from '@kvstore/std';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
@@ -64,6 +65,8 @@ const FORMAT = 2;
 const IDENTITY = 'identity.json';
 const SECRET = 'cluster-secret';
 const SECRET_BYTES = 32;
+/** As of the option. */
+const SECRET_BYTES_MIN = 16;
 const DISK_BYTES = 12;
 
 const identitySchema = z.object({
@@ -228,7 +231,7 @@ async function configuredOrStored(
 ): Promise<Uint8Array | undefined> {
   if (configured !== undefined) return encodeUtf8(configured);
   const stored = await readFile(disk, SECRET);
-  return stored !== undefined && stored.length >= SECRET_BYTES ? stored : undefined;
+  return stored !== undefined && stored.length >= SECRET_BYTES_MIN ? stored : undefined;
 }
 
 async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | undefined> {
@@ -252,7 +255,7 @@ async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | 
     throw new StartError(
       'DATA_DIR_DAMAGED',
       `${path}/${IDENTITY} cannot be read`,
-      'Restore the file. Without a copy, replace this member by a new one (npm run cluster -- replace NODE); ' +
+      `Restore the file. Without a copy, replace this member by a new one (${programLine(process.env, 'cluster', 'replace NODE')}); ` +
         'a storage, and a node alone, may start empty when the directory is moved away.',
       error,
     );

@@ -1,16 +1,25 @@
 /** process: what every process of a cluster has before its own part begins: memory, data directory, secret, lanes to NATS. */
 export { followFiles } from './follow-files.ts';
 export { STANDALONE } from '@kvstore/config';
-export { DataDirectory, clusterSecret } from './data-directory.ts';
+export { DataDirectory, clusterSecret, clusterSecrets } from './data-directory.ts';
 export type { DirectoryOwner } from './data-directory.ts';
 export { HealthRegistry, reasonIn } from './health-registry.ts';
 export type { CheckResult } from './health-registry.ts';
-export { joinCluster, serveMetrics } from './join-cluster.ts';
-export type { ClusterSeat } from './join-cluster.ts';
+export { joinCluster, observeWhole, serveMetrics, takeSeat } from './join-cluster.ts';
+export type { ClusterSeat, ServiceSeat } from './join-cluster.ts';
+export { takeMeshSeat } from './mesh-seat.ts';
+export type { MeshSeat } from './mesh-seat.ts';
+export { keepPeers, readPeers, writePeers } from './peers-file.ts';
+export type { KnownPeers } from './peers-file.ts';
+export { addressesOf, startBanner } from './start-banner.ts';
+export type { Addresses } from './start-banner.ts';
+export { sealSecret, secretReceiver } from './sealed-secret.ts';
 export type { MemoryBudget } from './memory-budget.ts';
 export type { NatsLanes } from './nats-lanes.ts';
 export type { NodeContext } from './node-context.ts';
 export { initialNodes, nodeIdOf } from './node-names.ts';
+export { openLinks } from './open-links.ts';
+export type { LinkedLanes, LinksOptions } from './open-links.ts';
 export { openMember, systemRandom } from './open-member.ts';
 export { runService, version } from './run-service.ts';
 export type { ServiceStart } from './run-service.ts';

@@ -3,20 +3,30 @@
  * metrics, and the names and frames by which the others know it.
  */
 import { resolve } from 'node:path';
-import { FrameCodec, type FrameSecret, type SenderRole, Subjects } from '@kvstore/contract';
+import {
+  FrameCodec,
+  type FrameSecret,
+  type Lanes,
+  type SenderRole,
+  Subjects,
+} from '@kvstore/contract';
+import type { ReadTls } from '@kvstore/bus';
 import { NodeDisk } from '@kvstore/disk';
 import type { Config } from '@kvstore/config';
 import {
+  type Labels,
   observeBuild,
   MetricRegistry,
+  type MetricSource,
   MetricsServer,
   watchOpenFiles,
   observeRuntime,
 } from '@kvstore/metrics';
 import type { Shutdown } from '@kvstore/lifecycle';
+import type { KvLogger } from '@kvstore/logs';
 import { clusterSecrets } from './data-directory.ts';
 import { type HealthRegistry, reasonIn } from './health-registry.ts';
-import { connectLanes, type NatsLanes, observeLanes } from './nats-lanes.ts';
+import { connectLanes, type LaneOptions, type NatsLanes, observeLanes } from './nats-lanes.ts';
 import { type ServiceStart, version } from './run-service.ts';
 import { watchStalls } from './watch-stalls.ts';
 
@@ -26,28 +36,47 @@ export interface ProcessName {
   readonly name: string;
 }
 
-export interface ClusterSeat {
+type SeatOptions = ProcessName & Pick<LaneOptions, 'hearsItself' | 'inbox' | 'onStatus'>;
+
+/** Whatever joins the processes. */
+export interface ServiceSeat {
   readonly secret: FrameSecret;
-  readonly lanes: NatsLanes;
+  /** `tls`: what this process shows to others, and trusts; undefined: without TLS. */
+  readonly lanes: Lanes & { readonly tls: ReadTls | undefined };
   readonly metrics: MetricRegistry;
   readonly subjects: Subjects;
   /** Frames of this process in this start. */
   frames(incarnation: number): FrameCodec;
 }
 
-/** Throws `StartError`. What it opens is closed by `shutdown`. */
-export async function joinCluster(
-  { config, log, shutdown }: ServiceStart,
-  { group, role, name }: ProcessName,
-): Promise<ClusterSeat> {
-  const disk = new NodeDisk(resolve(config.dataDir));
-  const secret = await clusterSecrets(disk, config);
-  const metrics = new MetricRegistry();
+export interface ClusterSeat extends ServiceSeat {
+  readonly lanes: NatsLanes;
+}
+
+/** For a process of one service. Throws `StartError`. What it opens is closed by `shutdown`. */
+export async function joinCluster(start: ServiceStart, of: ProcessName): Promise<ClusterSeat> {
+  const seat = await takeSeat(start, of);
+  const { role, name } = of;
+  observeWhole(seat.metrics, start.log, { [role === 'gateway' ? 'gateway' : 'node']: name });
+  return seat;
+}
+
+/** What is measured of a process, whatever runs in it. */
+export function observeWhole(metrics: MetricRegistry, log: KvLogger, names: Labels): void {
   observeRuntime(metrics);
   watchOpenFiles({ metrics, log });
   watchStalls(log);
-  observeBuild(metrics, { [role === 'gateway' ? 'gateway' : 'node']: name, version });
-  const lanes = await connectLanes({ config, group, role, name, log, shutdown });
+  observeBuild(metrics, { ...names, version });
+}
+
+/** The same for one of several threads. */
+export async function takeSeat(
+  { config, log, shutdown }: ServiceStart,
+  { group, role, name, ...options }: SeatOptions,
+): Promise<ClusterSeat> {
+  const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
+  const metrics = new MetricRegistry();
+  const lanes = await connectLanes({ config, group, role, name, log, shutdown, ...options });
   observeLanes(metrics, lanes);
   const { cluster } = config;
   return {
@@ -65,7 +94,7 @@ export async function joinCluster(
  * answers. Resolves with the bound port.
  */
 export async function serveMetrics(
-  metrics: MetricRegistry,
+  metrics: MetricSource,
   { host, metricsPort }: Config,
   shutdown: Shutdown,
   health?: HealthRegistry,

@@ -2,7 +2,7 @@
  * What every service of a node is given by its composition root: who it is, and the ports it lives
  * on. One object, so that a module's factory takes one argument and nothing is looked up globally.
  */
-import type { FrameSecret, Lanes } from '@kvstore/contract';
+import type { FrameSecret, Lanes, LeaseBoard, StorageLanes } from '@kvstore/contract';
 import type { Clock, Disk, NodeId, Random, Timers } from '@kvstore/std';
 import type { DataDirectory } from './data-directory.ts';
 
@@ -19,6 +19,10 @@ export interface NodeContext {
   /** The members that found the group; or, when this node is not among them, whom it asks. */
   readonly nodes: readonly NodeId[];
   readonly lanes: Lanes;
+  /** Where gateways in this process read what the lease of a leader allows them. */
+  readonly leaseBoard?: LeaseBoard;
+  /** Of a process that has a storage beside the consensus. */
+  readonly storageLanes?: StorageLanes;
   /** Rooted at the node's data directory. */
   readonly disk: Disk;
   /** The same directory as an absolute path, for libraries that open files themselves. */

@@ -7,6 +7,13 @@ const server = '127.0.0.1:4222';
 test.each<[BusEvent, string]>([
   [{ kind: 'disconnected', server }, `NATS: disconnected from ${server}`],
   [{ kind: 'reconnecting', attempts: 3, forMs: 10_000.4 }, 'NATS: reconnecting'],
+  [
+    {
+      ...{ kind: 'reconnecting', attempts: 3, forMs: 10_000 },
+      fault: { code: 'CERTIFICATE_REFUSED', message: 'it refuses it' },
+    },
+    'NATS: reconnecting',
+  ],
   [{ kind: 'unauthorized', message: 'no' }, 'NATS: unauthorized'],
   [{ kind: 'unfit', message: 'old' }, 'NATS: unfit'],
   [{ kind: 'forbidden', operation: 'publish', subject: 'a' }, 'NATS: forbidden'],

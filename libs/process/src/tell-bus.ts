@@ -3,6 +3,7 @@ import type { BusEvent } from '@kvstore/bus';
 import type { Lanes } from '@kvstore/contract';
 import { assertNever } from '@kvstore/std';
 import type { EventLog } from '@kvstore/logs';
+import { tlsRemedies } from './nats-tls.ts';
 
 export function tellBus(log: EventLog, lane: keyof Lanes, event: BusEvent): void {
   switch (event.kind) {
@@ -18,7 +19,9 @@ export function tellBus(log: EventLog, lane: keyof Lanes, event: BusEvent): void
         lane,
         attempts: event.attempts,
         duration_ms: Math.round(event.forMs),
-        remedy: 'start the nats-server, and look at the network between',
+        ...(event.fault === undefined
+          ? { remedy: 'start the nats-server, and look at the network between' }
+          : { cause: event.fault.message, remedy: tlsRemedies[event.fault.code] }),
       });
       return;
     case 'connected':

@@ -26,7 +26,7 @@ import { Unpacker } from './unpack.ts';
 
 export interface RpcServerOptions {
   /** Why a call is refused before its message is read. Undefined: it is served. */
-  readonly refusalOf?: (metadata: Metadata) => Status | undefined;
+  readonly refusalOf?: (metadata: Metadata, socket: Duplex) => Status | undefined;
   /** Size limit of one message, in both directions. */
   readonly messageBytesMax: number;
   /**
@@ -108,7 +108,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
 
   open(stream: Http2Stream, head: CallHead<Method>): StreamReceiver {
     if (head.kind === 'refused') return refused(stream, head.block);
-    const refusal = this.#refusalOf?.(head.metadata);
+    const refusal = this.#refusalOf?.(head.metadata, stream.socket);
     if (refusal !== undefined) return refused(stream, onlyTrailers(refusal));
     const { kind, handler } = head.method;
     if (kind === 'unary') return new UnaryCall(stream, head, handler, this.#limits);

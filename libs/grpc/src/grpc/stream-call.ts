@@ -11,6 +11,7 @@
  *   3. `onEnd` is called once, unless `end` was called before. Afterwards nothing is called or
  *      sent.
  */
+import type { Duplex } from 'node:stream';
 import { assert } from '@kvstore/std';
 import { ErrorCode } from '../http2/protocol.ts';
 import type { Http2Stream, StreamReceiver } from '../http2/stream.ts';
@@ -99,6 +100,11 @@ export class StreamCall implements StreamReceiver {
 
   get metadata(): Metadata {
     return this.#details.metadata;
+  }
+
+  /** Of its connection. */
+  get socket(): Duplex {
+    return this.#stream.socket;
   }
 
   /** Whether the call was ended by either side. Later messages are dropped. */

@@ -7,6 +7,7 @@
  *   1. The handler is called at most once, when the whole request has arrived.
  *   2. The caller gets one answer: from the handler, or a refusal before the handler was called.
  */
+import type { Duplex } from 'node:stream';
 import { assert } from '@kvstore/std';
 import type { Http2Stream, StreamReceiver } from '../http2/stream.ts';
 import { type CallDetails, type CallLimits, CARDINALITY, UNEXPECTED } from './call.ts';
@@ -66,6 +67,11 @@ export class UnaryCall implements StreamReceiver, MessageSink, PackedCall {
 
   get metadata(): Metadata {
     return this.#details.metadata;
+  }
+
+  /** Of its connection. */
+  get socket(): Duplex {
+    return this.#stream.socket;
   }
 
   /**

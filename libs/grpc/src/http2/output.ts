@@ -20,7 +20,7 @@ const NONE = Buffer.alloc(0);
 export class Output {
   /** The buffer to write to after `reserve`. */
   bytes: Buffer = NONE;
-  readonly #socket: Duplex;
+  readonly socket: Duplex;
   readonly #recycles: boolean;
   readonly #schedule: () => void;
   #length = 0;
@@ -28,7 +28,7 @@ export class Output {
 
   /** `schedule` is called when the first byte is added after a flush. */
   constructor(socket: Duplex, schedule: () => void) {
-    this.#socket = socket;
+    this.socket = socket;
     this.#recycles = socket instanceof Socket;
     this.#schedule = schedule;
   }
@@ -40,7 +40,7 @@ export class Output {
 
   /** Bytes that the kernel has not accepted yet. */
   get waitingBytes(): number {
-    return this.#length + this.#socket.writableLength;
+    return this.#length + this.socket.writableLength;
   }
 
   /** Reserves `count` bytes, which the caller must write. Returns their position in `bytes`. */
@@ -65,7 +65,7 @@ export class Output {
     const { bytes } = this;
     this.#length = 0;
     this.bytes = NONE;
-    const socket = this.#socket;
+    const socket = this.socket;
     if (!socket.writable) return recycle(bytes);
     // Why copied: a short chunk that must wait would keep its whole buffer in use.
     const copied = !this.#recycles || socket.writableLength > 0;

@@ -13,6 +13,7 @@
  *
  * A small response that fits needs no queue: its three frames are written at once.
  */
+import type { Duplex } from 'node:stream';
 import {
   ConnectionError,
   ErrorCode,
@@ -53,6 +54,10 @@ export class Sender implements StreamSender {
     this.#output = output;
     this.#host = host;
     this.#queuedBytesMax = queuedBytesMax;
+  }
+
+  get socket(): Duplex {
+    return this.#output.socket;
   }
 
   /** Whether more bytes wait for windows or the socket than the connection should hold. */

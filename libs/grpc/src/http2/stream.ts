@@ -6,6 +6,7 @@
  * the stream no longer exists. So an answer may come at any time.
  */
 
+import type { Duplex } from 'node:stream';
 import type { ErrorCode } from './protocol.ts';
 import type { SendQueue } from './send-queue.ts';
 
@@ -43,6 +44,7 @@ export interface StreamSender {
   abort(stream: Http2Stream, code: ErrorCode): void;
   /** Whether more bytes wait on the connection than it should hold. */
   readonly overfull: boolean;
+  readonly socket: Duplex;
 }
 
 export class Http2Stream {
@@ -115,6 +117,11 @@ export class Http2Stream {
   /** Resets the stream and drops its queue. The receiver is told as for any other reset. */
   abort(code: ErrorCode): void {
     this.#sender.abort(this, code);
+  }
+
+  /** Of its connection. */
+  get socket(): Duplex {
+    return this.#sender.socket;
   }
 
   get queuedBytes(): number {

@@ -32,6 +32,11 @@ class ThingsController {
     throw new FailureException(failure('OVERLOADED', 'Too much.', { retryAfterMs: 2_500 }));
   }
 
+  @Get('absent')
+  absent(): never {
+    throw new FailureException(failure('UNAVAILABLE', 'There is none.', { retryable: false }));
+  }
+
   @Get('slow')
   async slow(): Promise<object> {
     await new Promise<void>((resolve) => release.push(resolve));
@@ -154,6 +159,12 @@ describe('problems', () => {
     const { response, problem: document } = await problem('/things/busy');
     expect([response.status, document.code, document.retryable]).toEqual([429, 'OVERLOADED', true]);
     expect(response.headers.get('retry-after')).toBe('3');
+  });
+
+  test('a failure can say that repeating is useless, whatever its code', async () => {
+    const { response, problem: document } = await problem('/things/absent');
+    expect([document.code, document.retryable]).toEqual(['UNAVAILABLE', false]);
+    expect(response.headers.has('retry-after')).toBe(false);
   });
 
   test('a body over the limit is VALUE_TOO_LARGE, announced or not', async () => {

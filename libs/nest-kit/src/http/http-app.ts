@@ -39,9 +39,13 @@ export interface HttpAppOptions {
   readonly corsOrigins?: readonly string[];
   /**
    * Why a request is not served at all, whatever its route; undefined: it is. Hot routes and WebSockets are not asked
-   * here, nor are the questions of browsers before a request of another origin.
+   * here, nor are the questions of browsers before a request of another origin. `route`: the path of its route, as it is
+   * declared. Undefined: there is none.
    */
-  readonly refusalOf?: (request: IncomingMessage) => Failure | undefined;
+  readonly refusalOf?: (
+    request: IncomingMessage,
+    route: string | undefined,
+  ) => Failure | undefined | Promise<Failure | undefined>;
   /** Serves the message patterns of the application's controllers. */
   readonly control?: ControlTransport;
 }
@@ -267,9 +271,9 @@ function refuseBefore(
   adapter: FastifyAdapter,
   refusalOf: NonNullable<HttpAppOptions['refusalOf']>,
 ): void {
-  adapter.getInstance().addHook('onRequest', (request, _reply, done) => {
-    const refusal = refusalOf(request.raw);
-    done(refusal && new FailureException(refusal));
+  adapter.getInstance().addHook('onRequest', async (request) => {
+    const refusal = await refusalOf(request.raw, request.routeOptions.url);
+    if (refusal !== undefined) throw new FailureException(refusal);
   });
 }
 

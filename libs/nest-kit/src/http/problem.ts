@@ -32,7 +32,7 @@ export function problemOf(failure: Failure, requestId: string): Problem {
     detail: failure.detail,
     code: failure.code,
     request_id: requestId,
-    retryable: row.retryable,
+    retryable: failure.retryable ?? row.retryable,
   };
 }
 
@@ -90,6 +90,7 @@ const withRetryAfter: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 function retryAfterSeconds(failure: Failure): number | undefined {
+  if (failure.retryable === false) return undefined;
   if (failure.retryAfterMs === undefined && !withRetryAfter.has(failure.code)) return undefined;
   return Math.max(1, Math.ceil((failure.retryAfterMs ?? RETRY_AFTER_DEFAULT_MS) / 1_000));
 }

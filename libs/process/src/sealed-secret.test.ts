@@ -1,0 +1,26 @@
+import { sealSecret, secretReceiver } from './sealed-secret.ts';
+
+const secret = Buffer.from('a secret of the cluster');
+
+test('the one for which it was sealed opens it, and no other one', () => {
+  const [receiver, other] = [secretReceiver(), secretReceiver()];
+  const sealed = sealSecret(receiver.publicKey, secret) ?? '';
+  expect(receiver.open(sealed)).toEqual(secret);
+  expect(other.open(sealed)).toBeUndefined();
+  expect(Buffer.from(sealed, 'base64').includes(secret)).toBe(false);
+});
+
+test('what was changed or cut is not opened, and what is no key is refused', () => {
+  const receiver = secretReceiver();
+  const sealed = Buffer.from(sealSecret(receiver.publicKey, secret) ?? '', 'base64');
+  for (let at = 0; at < sealed.length; at += 7) {
+    const changed = Buffer.from(sealed);
+    changed[at] = (changed[at] as number) ^ 1;
+    expect(receiver.open(changed.toString('base64'))).toBeUndefined();
+  }
+  expect(receiver.open(sealed.subarray(0, 50).toString('base64'))).toBeUndefined();
+  for (const text of ['', 'no key', Buffer.alloc(44).toString('base64')]) {
+    expect(receiver.open(text)).toBeUndefined();
+    expect(sealSecret(text, secret)).toBeUndefined();
+  }
+});

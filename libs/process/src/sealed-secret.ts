@@ -1,0 +1,80 @@
+/**
+ * A secret on its way to one receiver, over a connection that others may read. The receiver makes a key pair for this one
+ * time. AES-256-GCM with a key of X25519 and HKDF; as the key is never used again, its nonce is zero.
+ *
+ *   sealed: public key of the sender (44 bytes, SPKI) · ciphertext · 16 bytes tag, in base64
+ */
+import {
+  createCipheriv,
+  createDecipheriv,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+  hkdfSync,
+  type KeyObject,
+} from 'node:crypto';
+
+const KEY_BYTES = 44;
+const TAG_BYTES = 16;
+const CIPHER = 'aes-256-gcm';
+const NONCE = Buffer.alloc(12);
+
+export interface SecretReceiver {
+  /** In base64. */
+  readonly publicKey: string;
+  /** Undefined: it was sealed for another one, or changed on its way. */
+  open(sealed: string): Uint8Array | undefined;
+}
+
+export function secretReceiver(): SecretReceiver {
+  const { publicKey, privateKey } = generateKeyPairSync('x25519');
+  const own = spkiOf(publicKey);
+  return {
+    publicKey: own.toString('base64'),
+    open(sealed) {
+      const bytes = Buffer.from(sealed, 'base64');
+      const sender = bytes.subarray(0, KEY_BYTES);
+      const key = publicKeyOf(sender);
+      if (key === undefined || bytes.length < KEY_BYTES + TAG_BYTES) return undefined;
+      const decipher = createDecipheriv(CIPHER, keyOf(privateKey, key, own, sender), NONCE);
+      decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
+      try {
+        const text = bytes.subarray(KEY_BYTES, -TAG_BYTES);
+        return Buffer.concat([decipher.update(text), decipher.final()]);
+      } catch {
+        return undefined;
+      }
+    },
+  };
+}
+
+/** Undefined: `publicKey` is none. */
+export function sealSecret(publicKey: string, secret: Uint8Array): string | undefined {
+  const receiver = Buffer.from(publicKey, 'base64');
+  const key = publicKeyOf(receiver);
+  if (key === undefined) return undefined;
+  const pair = generateKeyPairSync('x25519');
+  const own = spkiOf(pair.publicKey);
+  const cipher = createCipheriv(CIPHER, keyOf(pair.privateKey, key, receiver, own), NONCE);
+  const text = Buffer.concat([cipher.update(secret), cipher.final()]);
+  return Buffer.concat([own, text, cipher.getAuthTag()]).toString('base64');
+}
+
+function spkiOf(key: KeyObject): Buffer {
+  return key.export({ type: 'spki', format: 'der' });
+}
+
+function publicKeyOf(spki: Buffer): KeyObject | undefined {
+  try {
+    const key = createPublicKey({ key: spki, type: 'spki', format: 'der' });
+    return key.asymmetricKeyType === 'x25519' ? key : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function keyOf(privateKey: KeyObject, publicKey: KeyObject, receiver: Buffer, sender: Buffer) {
+  const shared = diffieHellman({ privateKey, publicKey });
+  const salt = Buffer.concat([receiver, sender]);
+  return Buffer.from(hkdfSync('sha256', shared, salt, 'kvstore invitation', 32));
+}

@@ -1,0 +1,47 @@
+/** What `npm start` and `kvstore start` print when the node serves. */
+import { resolve } from 'node:path';
+import type { Config } from '@kvstore/config';
+import {
+  certificateOption,
+  hostPort,
+  httpOrigin,
+  reachableHost,
+  shellWord,
+  tokenOption,
+} from '@kvstore/std';
+import { version } from './run-service.ts';
+
+export interface Addresses {
+  readonly rest: string;
+  /** The address from this machine, if the node listens on all addresses. */
+  readonly nearRest: string;
+  readonly grpc: string;
+  readonly metrics: string;
+}
+
+export function addressesOf(
+  { host }: Pick<Config, 'host'>,
+  { httpPort, grpcPort }: { readonly httpPort: number; readonly grpcPort: number },
+  metricsPort: number,
+  isSecure: boolean,
+): Addresses {
+  return {
+    rest: httpOrigin(host, httpPort, isSecure),
+    nearRest: httpOrigin(reachableHost(host), httpPort, isSecure),
+    grpc: hostPort(host, grpcPort),
+    metrics: `${httpOrigin(host, metricsPort)}/metrics`,
+  };
+}
+
+export function startBanner(addresses: Addresses, config: Config): string {
+  const { cluster, nodeId, dataDir, authTokenFile, tlsCertFile } = config;
+  const certFile = addresses.rest.startsWith('https:') ? tlsCertFile : undefined;
+  return [
+    `kvstore ${version} serves: ${nodeId} of cluster ${cluster}, data in ${resolve(dataDir)}`,
+    `  REST     ${addresses.rest}`,
+    `  gRPC     ${addresses.grpc}`,
+    `  metrics  ${addresses.metrics}`,
+    `  try      curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(certFile && resolve(certFile))}${tokenOption(authTokenFile && resolve(authTokenFile))}${shellWord(`${addresses.nearRest}/api/v1/keys/greeting`)}`,
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,112 @@
+/** What happens to the direct links of a consensus process, as log lines. Without a link NATS carries the messages. */
+import type { LinkEvent, LinkFault, LinkRefusal } from '@kvstore/bus';
+import type { Lanes } from '@kvstore/contract';
+import { type EventLog, rarely } from '@kvstore/logs';
+import { assertNever, hostPort } from '@kvstore/std';
+
+interface Explained {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+const REACH = 'let the consensus processes reach each other at link_address and link_port';
+const NONE = 'none if it is back within seconds';
+
+/** By what was found out about the other end. */
+const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
+  unreachable: { cause: 'nothing answers there', remedy: REACH },
+  'hung-up': {
+    cause: 'the other process has ended or closes the connection',
+    remedy: `${NONE}; else see the log of the other process`,
+  },
+  malformed: {
+    cause: 'it sends what no process of this version sends',
+    remedy: `see what else uses that port, or ${REACH}`,
+  },
+  cluster: {
+    cause: 'it is of another cluster',
+    remedy: 'give each process a link_port of its own',
+  },
+  name: {
+    cause: 'another process was meant',
+    remedy: 'give each process a link_address and link_port of its own',
+  },
+  secret: {
+    cause: 'it does not know the secret of this cluster',
+    remedy: 'give every process of the cluster the same cluster_secret',
+  },
+  certificate: {
+    cause: 'no authority of nats_tls.ca_file has signed its certificate',
+    remedy: 'give every process of the cluster nats_tls with certificates of one authority',
+  },
+  taken: {
+    cause: 'another process has the name of this one',
+    remedy: 'give each node a name and a data directory of its own, or stop the other process',
+  },
+  silent: {
+    cause: 'the other process does not confirm what is sent to it',
+    remedy: `${NONE}; else look at its load, and at the network between`,
+  },
+};
+
+export function tellLink(log: EventLog, lane: keyof Lanes, event: LinkEvent): void {
+  const { peer } = event;
+  switch (event.kind) {
+    case 'opened':
+      log.event('info', `direct link to ${peer} at ${placeOf(event)} is open`, { lane });
+      return;
+    case 'lost':
+      log.event('info', `direct link to ${peer} has ended: NATS carries the messages of Raft`, {
+        ...{ lane, code: event.why },
+        ...EXPLAINED[event.why],
+      });
+      return;
+    case 'failed':
+      log.event(
+        'warn',
+        `no direct link to ${peer} at ${placeOf(event)}: NATS carries the messages of Raft`,
+        { ...{ lane, code: event.why }, ...EXPLAINED[event.why] },
+      );
+      return;
+    default:
+      assertNever(event);
+  }
+}
+
+/** The same of nodes that have nothing but links. */
+export function tellMesh(log: EventLog, lane: keyof Lanes, event: LinkEvent): void {
+  const { peer } = event;
+  if (event.kind === 'opened') {
+    log.event('info', `joined with ${peer} at ${placeOf(event)}`, { lane });
+  } else {
+    const where = event.kind === 'failed' ? ` at ${placeOf(event)}` : '';
+    log.event(event.kind === 'failed' ? 'warn' : 'info', `not joined with ${peer}${where}`, {
+      ...{ lane, code: event.why },
+      ...EXPLAINED[event.why],
+      ...(event.kind === 'failed' &&
+        event.why === 'unreachable' && {
+          remedy: `start ${peer}, or let its port ${event.place.port} in`,
+        }),
+    });
+  }
+}
+
+/** Rarely, because anything that reaches the port can cause it. */
+export function tellRefusals(log: EventLog): (refusal: LinkRefusal) => void {
+  let latest: LinkRefusal | undefined;
+  const tell = rarely(() => {
+    if (latest === undefined) return;
+    const { why, address = 'an unknown address' } = latest;
+    log.event('warn', `refused a direct link from ${address}`, { code: why, ...EXPLAINED[why] });
+  });
+  return (refusal) => {
+    // Such a connection may only have looked whether the port is open.
+    if (refusal.why === 'hung-up') return;
+    latest = refusal;
+    tell();
+  };
+}
+
+function placeOf({ place }: Extract<LinkEvent, { readonly place: unknown }>): string {
+  return hostPort(place.host, place.port);
+}
