@@ -3,5 +3,6 @@ export { backupSettings } from './backup-settings.ts';
 export type { BackupSettings } from './backup-settings.ts';
 export { observeBackups } from './backup-metrics.ts';
 export { BackupModule } from './backup.module.ts';
+export { serveBackup } from './start-backup.ts';
 export { openService } from './open-service.ts';
 export type { OpenedService } from './open-service.ts';

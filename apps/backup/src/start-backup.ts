@@ -1,22 +1,28 @@
 /** Starts the backup service of a cluster. Parts are stopped in the reverse order. */
 import { join, resolve } from 'node:path';
 import { ClusterClient } from '@kvstore/cluster-client';
-import { askControl, type ConsensusStatus } from '@kvstore/contract';
+import {
+  askControl,
+  type Bus,
+  type ConsensusStatus,
+  type FrameCodec,
+  type Lanes,
+} from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
 import { StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { claimName, ControlTransport, Self, ServiceApp } from '@kvstore/nest-kit';
 import {
-  type ClusterSeat,
   initialNodes,
   joinCluster,
   serveMetrics,
+  type ServiceSeat,
   type ServiceStart,
   stopOn,
   systemRandom,
   version,
   watchFrames,
 } from '@kvstore/process';
-import type { FrameCodec } from '@kvstore/contract';
+import type { EntryArchive } from '@kvstore/replica';
 import type { NodeId } from '@kvstore/std';
 import { observeBackups } from './backup-metrics.ts';
 import { backupSettings } from './backup-settings.ts';
@@ -29,7 +35,39 @@ const ROLE = 'backup';
 const ASK_MS = 1_000;
 
 export async function startBackup(start: ServiceStart): Promise<void> {
+  const { config, shutdown } = start;
+  const seat = await joinCluster(start, { group: GROUP, role: ROLE, name: config.backupName });
+  const { lanes, metrics } = seat;
+  await serveBackup(start, {
+    seat,
+    outside: lanes.control,
+    archive: (frames) =>
+      new StreamArchive({
+        connection: lanes.data.connection,
+        cluster: config.cluster,
+        group: GROUP,
+        frames,
+      }),
+    opened: () => serveMetrics(metrics, config, shutdown),
+  });
+}
+
+export interface BackupPlace {
+  /** Its frames are those of the backup service. */
+  readonly seat: Omit<ServiceSeat, 'lanes'> & { readonly lanes: Lanes };
+  /** Past this process: whether another one has the same name. */
+  readonly outside: Bus;
+  /** Read if no consensus process has an entry any more. Absent: there is no archive. */
+  readonly archive?: (frames: FrameCodec) => EntryArchive;
+  readonly opened?: () => Promise<unknown>;
+  /** Absent: the folder of its name in the data directory. */
+  readonly dataPath?: string;
+}
+
+/** The same in a process that has more. Throws `StartError`. */
+export async function serveBackup(start: ServiceStart, place: BackupPlace): Promise<void> {
   const { config, log, shutdown } = start;
+  const { seat, outside } = place;
   const settings = backupSettings(config);
   if (settings === undefined) {
     throw new StartError(
@@ -40,7 +78,6 @@ export async function startBackup(start: ServiceStart): Promise<void> {
   }
   const name = config.backupName;
   const nodes = initialNodes(config);
-  const seat = await joinCluster(start, { group: GROUP, role: ROLE, name });
   const { secret, lanes, metrics, subjects } = seat;
   // Why the time: it stores nothing of its own, so it cannot count its starts.
   const incarnation = Date.now();
@@ -53,19 +90,14 @@ export async function startBackup(start: ServiceStart): Promise<void> {
     ...{ ...shared, gateway: name, cluster: config.cluster, group: GROUP, incarnation, secret },
     ...{ nodes, home, lanes },
   });
-  const archive = new StreamArchive({
-    connection: lanes.data.connection,
-    cluster: config.cluster,
-    group: GROUP,
-    frames,
-  });
+  const archive = place.archive?.(frames);
   const open = async (): Promise<OpenedService> =>
     openService(settings, {
       ...{ ...shared, frames, subjects, nodes, archive, client, version, log, shutdown },
       cluster: config.cluster,
       clusterId: await clusterIdFrom(seat, frames, nodes),
       bus: lanes.data,
-      dataPath: join(resolve(config.dataDir), name),
+      dataPath: place.dataPath ?? join(resolve(config.dataDir), name),
     });
   const services = { [ROLE]: { name, frames } };
   const transport = new ControlTransport({ bus: lanes.control, subjects, services, log });
@@ -75,8 +107,8 @@ export async function startBackup(start: ServiceStart): Promise<void> {
   observeBackups(metrics, service);
   const codecs = [frames, client.frames];
   watchFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
-  await serveMetrics(metrics, config, shutdown);
-  await claimName(lanes.control, frames, subjects, self);
+  await place.opened?.();
+  await claimName(outside, frames, subjects, self);
   client.start();
   shutdown.add('client', async () => client.stop());
   service.start();
@@ -88,7 +120,7 @@ export async function startBackup(start: ServiceStart): Promise<void> {
 
 /** Asks the members until one knows it: a cluster has its id when it is founded. */
 async function clusterIdFrom(
-  { lanes, subjects }: ClusterSeat,
+  { lanes, subjects }: Pick<BackupPlace['seat'], 'lanes' | 'subjects'>,
   frames: FrameCodec,
   nodes: readonly NodeId[],
 ): Promise<string> {

@@ -1,7 +1,13 @@
 /** What the command says. */
 import { join } from 'node:path';
 import { STANDALONE } from '@kvstore/config';
-import { type LogPosition, type LogTimeMs, type Revision, shellWord } from '@kvstore/std';
+import {
+  type LogPosition,
+  type LogTimeMs,
+  programLine,
+  type Revision,
+  shellWord,
+} from '@kvstore/std';
 import type { RecoveryNote } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
 import type { Applied } from './rest-of-log.ts';
@@ -66,7 +72,7 @@ function startLines(dataDir: string, { cluster, node }: RecoveryNote): readonly 
   const at = `--data-dir ${shellWord(dataDir)}`;
   return [
     `  start it        ${['kvstore start', at, ...names].join(' ')}`,
-    `  or let it grow  npm run cluster -- adopt ${at}`,
+    `  or let it grow  ${programLine(process.env, 'cluster', 'adopt', at)}`,
   ];
 }
 

@@ -37,11 +37,14 @@ const PULL_BYTES = 1024 * 1024;
 const PAUSE_MS = 100;
 /** Rounds in which all that answer say that their log begins later. One of them may be behind. */
 const GAP_ROUNDS = 3;
+/** After `stop`: more would keep the process from ending. */
+const LAST_PULLS = 8;
 
 export class LogTail {
   readonly #options: LogTailOptions;
   #position: LogPosition;
-  #isStopped = false;
+  /** Set by `stop`: what was committed then is still read. */
+  #last: LogIndex | undefined;
 
   /** `position`: the last entry that is known already. */
   constructor(position: LogPosition, options: LogTailOptions) {
@@ -54,9 +57,9 @@ export class LogTail {
     return this.#position;
   }
 
-  /** The reader gets what is on its way, then an end. */
+  /** The reader gets what is committed by now, as far as that comes at once, then an end. */
   stop(): void {
-    this.#isStopped = true;
+    this.#last ??= this.#options.marked()?.commitIndex ?? logIndex(0);
   }
 
   /**
@@ -65,10 +68,16 @@ export class LogTail {
    */
   async *read(): AsyncGenerator<readonly LogEntry[]> {
     let gaps = 0;
-    while (!this.#isStopped) {
+    let pullsLeft = LAST_PULLS;
+    while (this.#last === undefined || (this.#position.index < this.#last && pullsLeft > 0)) {
       const from = logIndex(this.#position.index + 1);
       const mark = this.#options.marked();
       const found = mark === undefined || mark.commitIndex < from ? [] : await this.#entries(from);
+      const isWaiting = found === 'gone' || found.length === 0;
+      if (this.#last !== undefined) {
+        if (isWaiting) return;
+        pullsLeft -= 1;
+      }
       if (found === 'gone') {
         const archived = await this.#archived(mark?.epoch ?? 0, from);
         if (archived.length > 0) yield this.#checked(archived);

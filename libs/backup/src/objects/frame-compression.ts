@@ -13,11 +13,15 @@ const OVERHEAD_BYTES = 8 << 10;
 export const PACKED_BYTES_MAX = FRAME_BYTES + OVERHEAD_BYTES;
 
 const WINDOW_LOG = 20;
+/** Each piece of output is a trip through the thread pool. So a frame has one, and little ones need little memory. */
+const pieceBytes = (outputMax: number): number =>
+  Math.min(PACKED_BYTES_MAX, Math.max(16 << 10, outputMax));
 const compressed = promisify(zstdCompress);
 const decompressed = promisify(zstdDecompress);
 
 export function compressFrame(bytes: Uint8Array): Promise<Uint8Array> {
   return compressed(bytes, {
+    chunkSize: pieceBytes(bytes.length + OVERHEAD_BYTES),
     params: {
       // Why the lowest: most of a backup is segments, whose blocks are compressed already.
       [constants.ZSTD_c_compressionLevel]: 1,
@@ -29,6 +33,7 @@ export function compressFrame(bytes: Uint8Array): Promise<Uint8Array> {
 /** Rejects if `bytes` are no zstd, or hold more than a frame. */
 export function decompressFrame(bytes: Uint8Array): Promise<Uint8Array> {
   return decompressed(bytes, {
+    chunkSize: pieceBytes(4 * bytes.length),
     maxOutputLength: FRAME_BYTES,
     params: { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG },
   });

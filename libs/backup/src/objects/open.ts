@@ -107,9 +107,9 @@ async function readFrame(
   if (prefix.length < LENGTH_BYTES) throw cut();
   const { bytes: length, isLast } = decodeLength(prefix);
   if (length > PACKED_BYTES_MAX) throw damaged(path, `fails its checksum in frame ${number}`);
-  const rest = await reader.read(length + guard.tagBytes);
-  if (rest.length < length + guard.tagBytes) throw cut();
-  const bytes = guard.open(number, Buffer.concat([prefix, rest]));
+  const sealed = await reader.read(length + guard.tagBytes, prefix);
+  if (sealed.length < LENGTH_BYTES + length + guard.tagBytes) throw cut();
+  const bytes = guard.open(number, sealed);
   if (bytes === undefined) throw damaged(path, `fails its checksum in frame ${number}`);
   return { bytes, isLast };
 }

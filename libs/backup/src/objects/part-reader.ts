@@ -11,9 +11,9 @@ export class PartReader {
     this.#parts = parts[Symbol.asyncIterator]();
   }
 
-  /** Fewer bytes than `length` only at the end. */
-  async read(length: number): Promise<Uint8Array> {
-    const pieces: Uint8Array[] = [];
+  /** The next `length` bytes, or fewer at the end. They follow `before`, if that is given. */
+  async read(length: number, before?: Uint8Array): Promise<Uint8Array> {
+    const pieces: Uint8Array[] = before === undefined ? [] : [before];
     let missing = length;
     while (missing > 0 && (await this.#fill())) {
       const piece = this.#left.subarray(0, missing);

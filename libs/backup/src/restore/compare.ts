@@ -74,7 +74,14 @@ export async function differenceOf(
   if (other === undefined) return 'key';
   const attribute = ATTRIBUTES.find((name) => textOf(ours[name]) !== textOf(other[name]));
   if (attribute !== undefined) return attribute;
-  return (await hashOf(ours.value)) === (await hashOf(other.value)) ? undefined : 'value';
+  return (await areEqual(ours.value, other.value)) ? undefined : 'value';
+}
+
+async function areEqual(ours: KeptValue['value'], other: KeptValue['value']): Promise<boolean> {
+  if (ours instanceof Uint8Array && other instanceof Uint8Array) {
+    return Buffer.compare(ours, other) === 0;
+  }
+  return (await hashOf(ours)) === (await hashOf(other));
 }
 
 function textOf(attribute: KeptValue[(typeof ATTRIBUTES)[number]]): string {

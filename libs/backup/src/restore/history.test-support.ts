@@ -190,6 +190,18 @@ export class TestHistory {
     expect(this.#machine.retained).toMatchObject({ revision: at, oldest: at });
   }
 
+  /** The store has access rules from now on, and takes no writes that name none. */
+  async rule(document: Uint8Array): Promise<void> {
+    const command = {
+      kind: 'set-access',
+      namespace: 'a',
+      ...write,
+      replaces: 0,
+      document,
+    } as const;
+    expect(await this.#apply([command])).toMatchObject([{ kind: 'access-set' }]);
+  }
+
   /** Writes something that is no key. */
   async touch(): Promise<void> {
     await this.#apply([{ kind: 'keep-alive' }]);

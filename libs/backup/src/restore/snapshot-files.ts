@@ -4,31 +4,45 @@
  */
 import type { ReceivedSnapshot } from '@kvstore/lsm';
 import { BackupError } from '../backup-error.ts';
+import { readAhead } from '../objects/read-ahead.ts';
+
+export type Incoming = Pick<ReceivedSnapshot, 'files' | 'write' | 'finish'>;
 
 /** Gives the bytes of the file with this SHA-256, from the offset `from` on. */
 export type ReadFile = (sha256: string, from: number) => AsyncIterable<Uint8Array>;
 
-/** Rejects with `BackupError` DAMAGED if a file differs from the manifest. */
-export async function receiveFiles(snapshot: ReceivedSnapshot, read: ReadFile): Promise<void> {
-  for (const file of snapshot.files.keys()) await receiveFile(snapshot, file, read);
+/**
+ * Rejects with `BackupError` DAMAGED if a file differs from the manifest. While one is made durable and
+ * verified, the next one is read.
+ */
+export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<void> {
+  let finishing: Promise<boolean> = Promise.resolve(true);
+  try {
+    for (const [file, { received }] of snapshot.files.entries()) {
+      await write(snapshot, file, read, received);
+      if (!(await finishing)) await receiveAgain(snapshot, file - 1, read);
+      finishing = snapshot.finish(file);
+      // Why: it may reject before it is awaited.
+      finishing.catch(() => undefined);
+    }
+    if (!(await finishing)) await receiveAgain(snapshot, snapshot.files.length - 1, read);
+  } finally {
+    await finishing.catch(() => undefined);
+  }
 }
 
-async function receiveFile(
-  snapshot: ReceivedSnapshot,
-  file: number,
-  read: ReadFile,
-): Promise<void> {
+/** After a power cut the parts that were received before it may be damaged. */
+async function receiveAgain(snapshot: Incoming, file: number, read: ReadFile): Promise<void> {
   const { sha256, received } = snapshot.files[file] as ReceivedSnapshot['files'][number];
-  // Why a second time from 0: after a power cut the parts that were received before may be damaged.
-  for (const from of received > 0 ? [received, 0] : [0]) {
-    await write(snapshot, file, read, from);
+  if (received > 0) {
+    await write(snapshot, file, read, 0);
     if (await snapshot.finish(file)) return;
   }
   throw damaged(sha256, 'it has other content than its name says');
 }
 
 async function write(
-  snapshot: ReceivedSnapshot,
+  snapshot: Incoming,
   file: number,
   read: ReadFile,
   from: number,
@@ -36,7 +50,7 @@ async function write(
   const { sha256, bytes } = snapshot.files[file] as ReceivedSnapshot['files'][number];
   let at = from;
   if (at === bytes) return;
-  for await (const part of read(sha256, from)) {
+  for await (const part of readAhead(read(sha256, from))) {
     if (at + part.length > bytes) throw damaged(sha256, `it is longer than ${bytes} bytes`);
     await snapshot.write(file, at, part);
     at += part.length;

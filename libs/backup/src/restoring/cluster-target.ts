@@ -71,6 +71,15 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
+  async setAccess(document: Uint8Array): Promise<void> {
+    await this.#patience.until(async () => {
+      const { revision: present } = await ask(this.#client, { kind: 'access' });
+      if (present > 0) return;
+      const rules = { ...ORIGIN, namespace: 'default', replaces: 0, document };
+      await write(this.#client, { kind: 'set-access', ...rules }, 'access-set');
+    });
+  }
+
   put(key: LiveKey): Promise<void> {
     return this.#patience.until(() => this.#put(key));
   }

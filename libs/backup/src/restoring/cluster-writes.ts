@@ -26,6 +26,7 @@ type Decided<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
 const PRINCIPAL = 'restore';
 const TIMEOUT_MS = 10_000;
 const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
+const CHUNKS_AT_ONCE = 4;
 /** A chunked value is uploaded again when its upload has ended meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
 
@@ -82,15 +83,33 @@ export async function uploadValue(
   const origin = { ...ORIGIN, namespace };
   const begin = { kind: 'upload-begin', ...origin, key, conditions: [], bytes } as const;
   const { upload } = await write(client, begin, 'upload');
-  let [n, checksum] = [0, 0];
-  for await (const part of parts) {
-    checksum = crc32c(part, checksum);
-    for (let at = 0; at < part.length; at += CHUNK_BYTES_MAX) {
-      const piece = part.subarray(at, at + CHUNK_BYTES_MAX);
-      const chunk = { kind: 'upload-chunk', ...origin, upload, n, bytes: piece } as const;
-      await write(client, chunk, 'upload');
-      n += 1;
+  /** On their way, in their order. */
+  const sent: Promise<void>[] = [];
+  const send = async (n: number, piece: Uint8Array): Promise<void> => {
+    const chunk = { kind: 'upload-chunk', ...origin, upload, n, bytes: piece } as const;
+    const { chunks } = await write(client, chunk, 'upload');
+    // One before it was late, as when the leader changes. The whole value is sent again.
+    if (chunks <= n) {
+      const why = 'the cluster took the chunks of a value out of their order';
+      throw new BackupError('NO_SOURCE', why, 'Restore again.');
     }
+  };
+  let [n, checksum] = [0, 0];
+  try {
+    for await (const part of parts) {
+      checksum = crc32c(part, checksum);
+      for (let at = 0; at < part.length; at += CHUNK_BYTES_MAX) {
+        if (sent.length === CHUNKS_AT_ONCE) await sent.shift();
+        const done = send(n, part.subarray(at, at + CHUNK_BYTES_MAX));
+        // Why: it may reject before it is awaited.
+        done.catch(() => undefined);
+        sent.push(done);
+        n += 1;
+      }
+    }
+    for (const done of sent) await done;
+  } finally {
+    await Promise.allSettled(sent);
   }
   return { upload, count: n, bytes, checksum };
 }

@@ -2,8 +2,11 @@
 import type { LiveKey } from '../restore/live-keys.ts';
 
 const KEYS_MAX = 256;
-/** Of their values. A single larger one is worked at alone. */
-const BYTES_MAX = 8 * 1024 * 1024;
+/**
+ * Of their values. A single larger one is worked at alone. Why not more: a leader refuses writes above 4 MiB
+ * while its log begins a new file, and each of them would wait before it is sent again.
+ */
+const BYTES_MAX = 3 * 1024 * 1024;
 
 interface Working<Result> {
   readonly bytes: number;

@@ -22,6 +22,7 @@ export class MemoryCluster implements RestoreTarget {
   /** Called before each write. It may throw, like a cluster that fails. */
   onPut: (puts: number) => void = () => {};
   present = 0;
+  access: Uint8Array | undefined;
   puts = 0;
   readonly #random = new SeededRandom(1);
 
@@ -45,6 +46,11 @@ export class MemoryCluster implements RestoreTarget {
     if (this.present >= to) return;
     expect(this.keys.size).toBe(0);
     this.present = to;
+  }
+
+  async setAccess(document: Uint8Array): Promise<void> {
+    expect(this.keys.size).toBe(0);
+    this.access ??= document;
   }
 
   /** Writes that are on their way arrive in any order. */

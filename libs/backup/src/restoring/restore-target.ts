@@ -12,6 +12,8 @@ export interface RestoreTarget {
   remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<void>;
   /** Makes `to` the present revision. The cluster must have no keys. */
   advanceRevision(to: Revision): Promise<void>;
+  /** Gives the cluster these access rules, unless it has its own. */
+  setAccess(document: Uint8Array): Promise<void>;
   /** Writes the key with all that it has. It ends at its `expiresAt`, whenever it is written. */
   put(key: LiveKey): Promise<void>;
   /** The key as it is now. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { RestoreRequest } from '@kvstore/contract';
-import { SeededRandom } from '@kvstore/std';
+import { decodeUtf8, encodeUtf8, SeededRandom } from '@kvstore/std';
 import { realClock, realTimers } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../memory-target.test-support.ts';
@@ -256,4 +256,19 @@ test('a key that a client changes meanwhile is told', async () => {
   };
   await expect(restore({})).rejects.toMatchObject({ code: 'CHANGED' });
   expect(revisionOf(cluster.present)).toBeGreaterThan(0);
+});
+
+test('access rules come back before the first key, and those of a new cluster stay', async () => {
+  const ruled = await TestHistory.begin(12);
+  const from = new MemoryTarget();
+  await ruled.write(20);
+  await ruled.rule(encodeUtf8('{"users":[]}'));
+  await archive(from, OLD, ruled, [await ruled.backup()]);
+  await restore({}, temporaryFolder(), from);
+  expect(decodeUtf8(cluster.access ?? new Uint8Array(0))).toBe('{"users":[]}');
+  cluster = new MemoryCluster();
+  const only = { namespace: 'a', from: OLD.id };
+  await restore(only, temporaryFolder(), from);
+  expect(cluster.access).toBeUndefined();
+  await ruled.close();
 });

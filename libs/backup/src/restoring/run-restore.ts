@@ -48,6 +48,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
     if (isEmptied !== true) await makeRoom(options, range, at);
+    if (request.namespace === undefined) await restoreAccess(options.cluster, scratch);
     await copy(options, scratch, at, range);
     await compare(options, scratch, at, range);
   } finally {
@@ -119,6 +120,12 @@ async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision)
     }
   }
   await progress.save({ isEmptied: true });
+}
+
+/** Before the keys: a store that had users must not be open for a moment. */
+async function restoreAccess(cluster: RestoreTarget, scratch: ScratchStore): Promise<void> {
+  const { revision: rules, document } = scratch.ask({ kind: 'access' });
+  if (rules > 0) await cluster.setAccess(document);
 }
 
 async function copy(

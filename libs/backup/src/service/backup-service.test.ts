@@ -73,6 +73,17 @@ function append(): void {
   entries.push({ index, term: term(1), kind: 1, chain, body });
 }
 
+test('a stop archives what was committed just before', async () => {
+  begin();
+  append();
+  await eventually('the log is archived', () => service.state.archived === 1);
+  append();
+  append();
+  expect(service.state.lag.entries).toBe(2);
+  await service.stop();
+  expect(service.state).toMatchObject({ archived: 3, lag: { entries: 0 } });
+});
+
 test('trouble with the archive is told until the archive goes on', async () => {
   begin();
   append();

@@ -105,8 +105,8 @@ export class BackupService {
   }
 
   /**
-   * Resolves when the log that was read is in the target, or soon if the target does not answer: then it is
-   * archived after the next start. A backup that is being made is given up.
+   * Resolves when everything that was committed is in the target, or soon if that takes long or the target
+   * does not answer: the rest is archived after the next start. A backup that is being made is given up.
    */
   async stop(): Promise<void> {
     this.#ticks?.cancel();
@@ -116,6 +116,7 @@ export class BackupService {
 
   get state(): BackupState {
     const { clock } = this.#options;
+    this.#hearMark();
     return {
       running: this.#jobs.running,
       nextAtMs: this.#nextAtMs,
@@ -164,10 +165,15 @@ export class BackupService {
     return nextMs && Math.max(nextMs, this.#retryAtMs);
   }
 
-  #tick(): void {
+  #hearMark(): void {
     const { marked, clock } = this.#options;
     const mark = marked();
     if (mark !== undefined) this.#lag.hear(mark.commitIndex, clock.monotonicMs());
+  }
+
+  #tick(): void {
+    const { clock } = this.#options;
+    this.#hearMark();
     // Why: until the list was read, it is not known when the last one was made.
     const isDue = this.#last !== undefined && clock.wallMs() >= (this.#nextAtMs ?? Infinity);
     // Why ignored: the job has told it.

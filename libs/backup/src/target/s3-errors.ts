@@ -74,6 +74,12 @@ const UNREACHABLE: Meaning = [
   'the server does not answer as it should',
   'Look whether it runs, and whether this machine reaches it.',
 ];
+/** Swift answers 503 when its disks are full, as it does when it is overloaded. */
+const FAILING: Meaning = [
+  'TARGET_UNREACHABLE',
+  'the server does not answer as it should',
+  'Look into its log: it may be overloaded, or out of space.',
+];
 const ARCHIVED: Meaning = [
   'TARGET_INVALID',
   'the object is in an archive',
@@ -154,6 +160,7 @@ function meaningOf(error: unknown): Meaning {
   if (status === 507) return FULL;
   if (status === 401 || status === 403) return PERMISSION;
   if (status === 501) return REFUSED;
+  if (status === 500 || status === 503) return FAILING;
   if (status === undefined || status >= 500 || status === 408 || status === 429) return UNREACHABLE;
   return hasS3Code(error) ? REFUSED : NOT_S3;
 }

@@ -1,0 +1,20 @@
+/** Reads the next part while its reader works at the present one. So there is one part more in memory. */
+export async function* readAhead(
+  parts: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const source = parts[Symbol.asyncIterator]();
+  let next = source.next();
+  try {
+    for (;;) {
+      const present = await next;
+      if (present.done === true) return;
+      next = source.next();
+      // Why: it may reject before it is awaited.
+      next.catch(() => undefined);
+      yield present.value;
+    }
+  } finally {
+    await next.catch(() => undefined);
+    await source.return?.();
+  }
+}
