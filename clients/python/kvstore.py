@@ -81,6 +81,7 @@ class KvClient:
     """`endpoints` are the addresses of one or more gateways; `timeout` is that of a call, in seconds.
 
     `token` is that of a store which asks for one. A function is asked before each request, so that the token can change.
+    `user` is a username and its password, in place of a token.
     `tls` is for addresses with https, such as `ssl.create_default_context(cafile='ca.crt')`.
     """
 
@@ -92,10 +93,13 @@ class KvClient:
         timeout: float = 10,
         token: Union[str, Callable[[], str], None] = None,
         tls: Optional[ssl.SSLContext] = None,
+        user: Optional[tuple[str, str]] = None,
     ):
         addresses = [endpoints] if isinstance(endpoints, str) else list(endpoints)
         if not addresses:
             raise KvError('INVALID_ARGUMENT', 'at least one gateway is needed')
+        if user is not None:
+            token = 'Basic ' + base64.b64encode(':'.join(user).encode()).decode()
         self._gateways = _Gateways(addresses, token, tls)
         self._namespace = namespace
         self._timeout = timeout
@@ -468,7 +472,9 @@ class _Gateways:
     ) -> http.client.HTTPResponse:
         token = self._token() if callable(self._token) else self._token
         if token is not None:
-            headers = {**headers, 'authorization': f'Bearer {token}'}
+            # A token has no spaces.
+            shown = token if token.startswith('Basic ') else f'Bearer {token}'
+            headers = {**headers, 'authorization': shown}
         connection.request(method, f'/api/v1{path}', body, headers)
         return connection.getresponse()
 

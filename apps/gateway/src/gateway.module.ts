@@ -10,6 +10,8 @@ import type { EventLog } from '@kvstore/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { HealthModule, type Self } from '@kvstore/nest-kit';
 import type { HealthRegistry } from '@kvstore/process';
+import type { Access } from './access/access.ts';
+import { Stores } from './access/stores.ts';
 import type { Gate } from './auth/gate.ts';
 import type { GraphqlServices } from './edges/graphql/exchange.ts';
 import { GraphqlController } from './edges/graphql/graphql.controller.ts';
@@ -35,6 +37,8 @@ export interface GatewayModuleOptions {
   readonly identity: GatewayIdentity;
   /** Every request has to pass it. */
   readonly gate: Gate;
+  /** The `AccessView` of the client. */
+  readonly access: Access;
   readonly self: Self;
   readonly metrics: MetricRegistry;
   readonly health: HealthRegistry;
@@ -66,20 +70,28 @@ export class GatewayModule {
           useFactory: (client: KvClient) => new KvApi(client),
         },
         {
-          provide: Operations,
+          provide: Stores,
           inject: [KV_CLIENT, KvApi],
-          useFactory: (client: KvClient, kv: KvApi) =>
-            new Operations({ client, kv, identity: options.identity }, options.gate, options.log),
+          useFactory(client: KvClient, kv: KvApi) {
+            options.access.readBy(client);
+            return new Stores(client, kv, options.access);
+          },
+        },
+        {
+          provide: Operations,
+          inject: [Stores],
+          useFactory: (stores: Stores) => new Operations({ ...options, stores }),
         },
         {
           provide: Watches,
-          inject: [KV_CLIENT],
-          useFactory: (client: KvClient) => new Watches(client, options.gate, options.metrics),
+          inject: [Stores],
+          useFactory: (stores: Stores) => new Watches(stores, options.gate, options.metrics),
         },
         {
           provide: KeyRoutes,
-          inject: [KvApi],
-          useFactory: (kv: KvApi) => new KeyRoutes(kv, options.gate, options.metrics, options.log),
+          inject: [Stores],
+          useFactory: (stores: Stores) =>
+            new KeyRoutes(stores, options.gate, options.metrics, options.log),
         },
         {
           provide: GRAPHQL_SERVICES,

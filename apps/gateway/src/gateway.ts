@@ -3,15 +3,18 @@
  * else.
  */
 import 'reflect-metadata';
+import type { IncomingMessage } from 'node:http';
 import { failure, faultsOf } from '@kvstore/contract';
 import type { KvLogger } from '@kvstore/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { HealthRegistry } from '@kvstore/process';
 import { type ControlTransport, HttpApp, type HttpLimits, lastAnswer } from '@kvstore/nest-kit';
+import { Stores } from './access/stores.ts';
 import type { Gate } from './auth/gate.ts';
 import { refusalAtDoor } from './auth/http-door.ts';
 import { noticeIfOpen } from './auth/open-notice.ts';
 import { GraphqlController } from './edges/graphql/graphql.controller.ts';
+import { credentialsOf } from './edges/websocket/socket-credentials.ts';
 import { refuseSocket } from './edges/websocket/refused-socket.ts';
 import { WatchSocket } from './edges/websocket/watch-socket.ts';
 import { type Speak, WebSockets } from './edges/websocket/web-sockets.ts';
@@ -28,7 +31,7 @@ import { Watches } from './watch/watches.ts';
 
 export interface GatewayOptions extends Pick<
   GatewayModuleOptions,
-  'client' | 'imports' | 'self' | 'gate'
+  'client' | 'imports' | 'self' | 'gate' | 'access'
 > {
   readonly host: string;
   /** 0 chooses a free port. */
@@ -79,16 +82,22 @@ export class Gateway {
 
   /** Resolves when the gateway serves. Throws `StartError` if a port is not available. */
   static async start(options: GatewayOptions): Promise<Gateway> {
-    const { client, imports = [], identity, gate, self, metrics, health, log } = options;
+    const { client, imports = [], identity, gate, access, self, metrics, health, log } = options;
     const { bodiesBytesMax, tls } = options;
-    const http = await HttpApp.create(
-      GatewayModule.register({ client, imports, identity, gate, self, metrics, health, log }),
+    const http: HttpApp = await HttpApp.create(
+      GatewayModule.register({
+        ...{ client, imports, identity, gate, access, self, metrics, health, log },
+      }),
       {
         log,
         rawBodyMethods: ['PUT', 'DELETE'],
         limits: { ...(bodiesBytesMax && { bodiesBytesMax }), ...options.httpLimits },
         corsOrigins: options.corsOrigins ?? [],
-        refusalOf: (request) => refusalAtDoor(gate, request),
+        refusalOf: (request, route) =>
+          refusalAtDoor(gate, request, (caller) =>
+            // It tells of members, as the status does.
+            route === '/readyz' ? http.get(Stores).of(caller).client.refusalOfStatus : undefined,
+          ),
         control: options.control,
       },
     );
@@ -96,7 +105,9 @@ export class Gateway {
     observeValues(metrics, kv.values, identity.gateway);
     http.serveHot(hotKeyRoutes(http.get(KeyRoutes)));
     const sockets = serveSockets(http, gate, log);
-    if (tls?.provesClients !== true) noticeIfOpen(gate, options.host, log, health);
+    if (tls?.provesClients !== true) {
+      noticeIfOpen({ gate, host: options.host, log, health, known: access.known() });
+    }
     health.addReadiness('cluster', () => kv.notReady);
     health.addNote('upgrade', () => {
       const pending = kv.upgradePending;
@@ -105,7 +116,10 @@ export class Gateway {
     health.addInquiry('members', () => faultyMembers(kv, identity));
     const operations = http.get(Operations);
     const watches = http.get(Watches);
-    const grpc = new GrpcServer({ kv, gate, operations, watches, metrics, log, bodiesBytesMax });
+    const stores = http.get(Stores);
+    const grpc = new GrpcServer({
+      ...{ kv, stores, gate, operations, watches, metrics, log, bodiesBytesMax },
+    });
     if (tls !== undefined) serveBehind(tls, http, grpc);
     try {
       const httpPort = await http.listen(options.host, options.httpPort);
@@ -150,17 +164,23 @@ function serveBehind(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
 
 function serveSockets(http: HttpApp, gate: Gate, log: KvLogger): WebSockets {
   const sockets = new WebSockets();
-  const serve = (target: string, speak: () => Speak | Promise<Speak>): void =>
+  const serve = (
+    target: string,
+    speak: (request: IncomingMessage) => Speak | Promise<Speak>,
+  ): void =>
     http.serveWebSocket(target, (request, socket, head) => {
-      sockets.take(request, socket, head, speak()).catch((error: unknown) => {
+      sockets.take(request, socket, head, speak(request)).catch((error: unknown) => {
         log.event('error', 'a WebSocket could not be opened', { err: error });
       });
     });
   const watches = http.get(Watches);
-  serve('/api/v1/watch', () => (socket) => {
-    const caller = gate.admit(socket.credentials);
-    if (caller.kind === 'failure') return refuseSocket(socket, caller);
-    return new WatchSocket(socket, watches, log);
+  serve('/api/v1/watch', async (request) => {
+    await gate.prove(credentialsOf(request));
+    return (socket) => {
+      const caller = gate.admit(socket.credentials);
+      if (caller.kind === 'failure') return refuseSocket(socket, caller);
+      return new WatchSocket(socket, watches, log);
+    };
   });
   serve('/graphql', () => http.get(GraphqlController).speak());
   return sockets;

@@ -2,7 +2,6 @@
  * Starts a gateway process: bus, client of the cluster, public ports. It has no data, so it can
  * start wherever its name is free. Parts are stopped in the reverse order.
  */
-import { ClusterClient } from '@kvstore/cluster-client';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { claimName, ControlTransport, Self } from '@kvstore/nest-kit';
 import {
@@ -18,9 +17,13 @@ import {
   watchFrames,
 } from '@kvstore/process';
 import type { NodeId } from '@kvstore/std';
+import { ClusterClient } from '@kvstore/cluster-client';
+import { Access } from './access/access.ts';
+import { initialRules } from './access/initial-rules.ts';
 import { gateOf } from './auth/open-gate.ts';
 import { observeClient } from './client-metrics.ts';
 import { Gateway } from './gateway.ts';
+import { leaveOnSignal, publicPorts } from './public-side.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
 
 const GROUP = 'g0';
@@ -37,7 +40,10 @@ export async function startGateway(start: ServiceStart): Promise<void> {
   const incarnation = Date.now();
   const frames = seat.frames(incarnation);
   const self = new Self(ROLE, name);
+  const access = new Access(log, initialRules(config));
+  shutdown.add('access rules', async () => access.stop());
   const client = new ClusterClient({
+    access,
     gateway: name,
     cluster: config.cluster,
     group: GROUP,
@@ -56,11 +62,7 @@ export async function startGateway(start: ServiceStart): Promise<void> {
   });
   const health = new HealthRegistry();
   const gateway = await Gateway.start({
-    host: config.host,
-    httpPort: config.httpPort,
-    corsOrigins: config.corsOrigins,
-    grpcPort: config.grpcPort,
-    bodiesBytesMax: memory.bodyBytes,
+    ...publicPorts(start),
     identity: {
       cluster: config.cluster,
       group: GROUP,
@@ -68,7 +70,8 @@ export async function startGateway(start: ServiceStart): Promise<void> {
       version,
       nats: () => natsStatus(lanes),
     },
-    gate: await gateOf(config, start),
+    gate: await gateOf(config, { log, shutdown, access }),
+    access,
     tls: await GatewayTls.open(config, { metrics, health, log, shutdown }),
     self,
     control: new ControlTransport({
@@ -83,10 +86,7 @@ export async function startGateway(start: ServiceStart): Promise<void> {
     client: { useFactory: () => client },
   });
   shutdown.add(ROLE, () => gateway.close(CLOSE_GRACE_MS));
-  process.on('SIGUSR2', () => {
-    log.event('info', 'about to stop: /readyz answers 503, and requests are still served', {});
-    gateway.leave();
-  });
+  leaveOnSignal(gateway, log);
   await serveMetrics(metrics, config, shutdown, health);
   await claimName(lanes.control, frames, subjects, self);
   client.start();

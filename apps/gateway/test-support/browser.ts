@@ -63,9 +63,12 @@ export class Browser {
     socket.addEventListener('message', ({ data }) => this.#take(JSON.parse(String(data))));
   }
 
-  static async start(): Promise<Browser> {
+  /** `trusts`: hashes of public keys whose certificates it accepts (SHA-256 of the SPKI, in base64). */
+  static async start(trusts: readonly string[] = []): Promise<Browser> {
     const profile = mkdtempSync(join(tmpdir(), 'kvstore-browser-'));
-    const child = spawn(String(browserPath), [...FLAGS, `--user-data-dir=${profile}`], {
+    const trusted = `--ignore-certificate-errors-spki-list=${trusts.join()}`;
+    const flags = trusts.length === 0 ? FLAGS : [...FLAGS, trusted];
+    const child = spawn(String(browserPath), [...flags, `--user-data-dir=${profile}`], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     const socket = new WebSocket(await endpointOf(child));

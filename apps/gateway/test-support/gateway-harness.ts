@@ -2,6 +2,7 @@
  * A gateway over a `MemoryKvClient` on a free port, with helpers that check what every answer must
  * have.
  */
+import { nodeId } from '@kvstore/std';
 import { connect } from 'node:net';
 import { MemoryBus } from '@kvstore/bus';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
@@ -9,6 +10,7 @@ import { KvLogger } from '@kvstore/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { ControlTransport, Self, type HttpLimits, type Problem } from '@kvstore/nest-kit';
 import { HealthRegistry } from '@kvstore/process';
+import { Access } from '../src/access/access.ts';
 import { type Gate, OPEN_GATE } from '../src/auth/gate.ts';
 import { Gateway } from '../src/gateway.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
@@ -27,6 +29,7 @@ export class GatewayHarness {
   readonly health = new HealthRegistry();
   readonly logged: string[] = [];
   readonly log = new KvLogger('warn', { write: (line) => this.logged.push(line) });
+  readonly access = new Access(this.log);
   /** Set it before `start`. */
   tls: GatewayTls | undefined;
   #gateway: Gateway | undefined;
@@ -36,6 +39,7 @@ export class GatewayHarness {
     corsOrigins: readonly string[] = [],
     gate: Gate = OPEN_GATE,
   ): Promise<this> {
+    this.client.access = this.access;
     this.#gateway = await Gateway.start({
       host: '127.0.0.1',
       httpPort: 0,
@@ -47,8 +51,15 @@ export class GatewayHarness {
         gateway: 'gateway-1',
         version: '0.1.0',
         nats: () => null,
+        invite: async () => ({
+          node: nodeId('node-2'),
+          inviter: nodeId('node-1'),
+          peers: ['node-1=127.0.0.1:4300'],
+          secret: new Uint8Array(32),
+        }),
       },
       gate,
+      access: this.access,
       tls: this.tls,
       self: new Self('gateway', 'gateway-1'),
       control: testControl(this.log),

@@ -3,6 +3,7 @@
  * test controls its clock and can request failures. It answers everything as a cluster does.
  */
 import {
+  type AccessView,
   type GetRequest,
   type GetResult,
   type KvClient,
@@ -66,6 +67,8 @@ export class MemoryKvClient implements KvClient {
   lastQuery: Query | undefined;
   lastTimeoutMs: number | undefined;
   lastMemberRequest: MemberRequest | undefined;
+  /** The one of the gateway, if a test has access rules. */
+  access: AccessView | undefined;
   memberList: MemberList = { kind: 'members', index: 0, term: 1, leader: undefined, members: [] };
   #store = new MemoryOrderedStore();
   #machine = new StateMachine(this.#store);
@@ -88,7 +91,7 @@ export class MemoryKvClient implements KvClient {
     this.failing = undefined;
   }
 
-  async write(request: WriteRequest, timeoutMs: number): Promise<WriteResult> {
+  async write(request: WriteRequest, timeoutMs: number, allowedBy = 0): Promise<WriteResult> {
     await Promise.resolve();
     this.lastWrite = request;
     this.lastTimeoutMs = timeoutMs;
@@ -98,8 +101,10 @@ export class MemoryKvClient implements KvClient {
       this.#apply({ kind: 'raise-level', level: FEATURE_LEVEL, sessions: 'any' });
     }
     const writer = new ByteWriter();
-    encodeCommand(writer, request);
-    return { kind: 'decided', outcome: this.#apply(decodeCommand(writer.finish())) };
+    encodeCommand(writer, request, allowedBy === 0 ? undefined : { allowedBy });
+    const outcome = this.#apply(decodeCommand(writer.finish()));
+    await this.#tellRules();
+    return { kind: 'decided', outcome };
   }
 
   async get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
@@ -108,6 +113,7 @@ export class MemoryKvClient implements KvClient {
     this.lastTimeoutMs = timeoutMs;
     if (this.failing !== undefined) return this.failing;
     this.#passTime();
+    await this.#tellRules();
     const found = this.#machine.get(request.namespace, request.key, request.atRevision);
     const { revision } = this.#machine;
     if (found.kind === 'not-found') return { kind: 'not-found', revision };
@@ -127,6 +133,7 @@ export class MemoryKvClient implements KvClient {
     this.lastTimeoutMs = timeoutMs;
     if (this.failing !== undefined) return this.failing;
     this.#passTime();
+    if (query.kind !== 'access') await this.#tellRules();
     const result = decodeResult<Asked>(
       query.kind,
       this.#machine.query(query, () => false),
@@ -182,6 +189,14 @@ export class MemoryKvClient implements KvClient {
     const write = { namespace: 'default', principal: 'anonymous', idempotencyKey: undefined };
     await this.write({ kind: 'compact', ...write, revision }, 1_000);
     assert(this.#machine.retained.oldest === revision, 'history was not dropped');
+  }
+
+  /** As answers of storages do. */
+  async #tellRules(): Promise<void> {
+    const { accessRevision } = this.#machine;
+    if (accessRevision > (this.access?.revision ?? accessRevision)) {
+      await this.access?.reach(accessRevision);
+    }
   }
 
   #newHub(): WatchHub {

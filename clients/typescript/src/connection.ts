@@ -2,7 +2,7 @@
 import { Batches } from './batches.ts';
 import { type Duration, millisecondsOf } from './duration.ts';
 import { KvError } from './errors.ts';
-import type { Token } from './http/token.ts';
+import { type Token, type User, userToken } from './http/token.ts';
 import { type Fetch, Transport } from './http/transport.ts';
 import { LargeValues } from './large-values.ts';
 import type { Lease } from './lease.ts';
@@ -25,6 +25,8 @@ export interface ConnectionOptions {
    * client runs.
    */
   readonly token?: Token;
+  /** In place of a token: a user of the store, with its password. */
+  readonly user?: User;
   /** Sent with every request, but not when a watch connects. */
   readonly headers?: Readonly<Record<string, string>>;
   /** By default that of the platform. */
@@ -45,7 +47,8 @@ export class Connection {
   #socket: WatchSocket | undefined;
 
   constructor(endpoints: readonly string[], options: ConnectionOptions) {
-    const { timeout = '10s', retry = true, headers = {}, token } = options;
+    const { timeout = '10s', retry = true, headers = {}, user } = options;
+    const token = user === undefined ? options.token : userToken(user);
     this.#token = token;
     this.transport = new Transport(endpoints, {
       timeoutMs: millisecondsOf(timeout),

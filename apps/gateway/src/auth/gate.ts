@@ -1,38 +1,51 @@
 /**
  * Who asks: the credentials of a request in, its caller or a refusal out. Every protocol asks a
- * `Gate`, and no operation runs without the principal that it gives.
+ * `Gate`, and no operation runs without the caller that it gives.
  *
- * This is the place for further kinds of credentials, such as client certificates. What a caller may
- * do is not decided here.
+ * What a caller may do is not decided here, but by the access rules (`GuardedClient`).
  */
 import type { Failure } from '@kvstore/contract';
 
-/** What a request shows: its `Authorization`, in whatever way its protocol carries one. */
+/**
+ * What a request shows: its `Authorization`, in whatever way its protocol carries one, or what stands
+ * for the certificate of its connection (`client-certificate.ts`).
+ */
 export type Credentials = string | undefined;
 
-/** All requests with the same credentials have the same object. */
+/** All requests with the same credentials have the same object, unless `prove` is set. */
 export interface Caller {
   readonly kind: 'caller';
   /** Stands in every command, and so in the log of the store. */
   readonly principal: string;
+  /** It may do everything, whatever the access rules say. */
+  readonly isOwner?: boolean;
+  /** It has shown that it is the user `principal`. */
+  readonly isKnown?: boolean;
+  /** Why its credentials are not valid any more. */
+  readonly revoked?: Failure | undefined;
+  /** Its credentials were not looked at, because the store had no users. */
+  readonly prove?: () => Promise<Caller | Failure>;
 }
 
 export interface Gate {
   /** Whether requests without credentials are served. */
   readonly isOpen: boolean;
+  /**
+   * Finds out whose credentials these are, if that takes time. `admit` knows it afterwards. Undefined:
+   * it knows it now.
+   */
+  prove(credentials: Credentials): Promise<void> | undefined;
   admit(credentials: Credentials): Caller | Failure;
-  /** Whether the credentials of an earlier request are still valid: undefined, or why not. */
-  refusalOf(caller: Caller): Failure | undefined;
-  /** Calls `listener` whenever credentials have become invalid. */
+  /** Calls `listener` whenever callers have been revoked. */
   onRevoked(listener: () => void): void;
 }
 
-const ANONYMOUS: Caller = { kind: 'caller', principal: 'anonymous' };
+export const ANONYMOUS: Caller = { kind: 'caller', principal: 'anonymous' };
 
 /** Admits every request, whatever it shows. */
 export const OPEN_GATE: Gate = {
   isOpen: true,
+  prove: () => undefined,
   admit: () => ANONYMOUS,
-  refusalOf: () => undefined,
   onRevoked: () => undefined,
 };

@@ -5,7 +5,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Failure } from '@kvstore/contract';
 import { wantsPage } from '../rest/accept.ts';
-import type { Gate } from './gate.ts';
+import { credentialsOfRequest } from './client-certificate.ts';
+import type { Caller, Gate } from './gate.ts';
 
 /** Whole targets. `/readyz?verbose` is not one of them, because it names the members. */
 const HEALTH: ReadonlySet<string> = new Set(['/livez', '/readyz']);
@@ -22,10 +23,20 @@ const PAGES: ReadonlySet<string> = new Set([
   '/openapi.json',
 ]);
 
-export function refusalAtDoor(gate: Gate, request: IncomingMessage): Failure | undefined {
-  if (gate.isOpen) return undefined;
-  const answer = gate.admit(request.headers.authorization);
-  return answer.kind === 'caller' || isPublic(request) ? undefined : answer;
+/** `refusalOf`: of what a known caller may not ask for, and no operation judges. */
+export function refusalAtDoor(
+  gate: Gate,
+  request: IncomingMessage,
+  refusalOf: (caller: Caller) => Failure | undefined,
+): Failure | undefined | Promise<Failure | undefined> {
+  if (gate.isOpen || isPublic(request)) return undefined;
+  const credentials = credentialsOfRequest(request);
+  const refusal = (): Failure | undefined => {
+    const answer = gate.admit(credentials);
+    return answer.kind === 'failure' ? answer : refusalOf(answer);
+  };
+  const proving = gate.prove(credentials);
+  return proving === undefined ? refusal() : proving.then(refusal);
 }
 
 function isPublic({ method, url = '', headers }: IncomingMessage): boolean {

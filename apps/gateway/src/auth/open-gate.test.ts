@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Shutdown } from '@kvstore/lifecycle';
 import { KvLogger } from '@kvstore/logs';
 import { eventually } from '@kvstore/testing';
-import { OPEN_GATE } from './gate.ts';
+import { Access } from '../access/access.ts';
 import { gateOf } from './open-gate.ts';
 
 const ONE = 'first-token-0123456789';
@@ -15,16 +15,29 @@ const log = new KvLogger('info', { write: (line) => logged.push(line) });
 const folder = mkdtempSync(join(tmpdir(), 'kvstore-gate-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
+const access = new Access(log);
+const configOf = (authTokenFile: string | undefined) => ({
+  authTokenFile,
+  jwtIssuer: undefined,
+  jwtAudience: undefined,
+  jwtKeys: undefined,
+  jwtUserClaim: 'sub',
+  jwtCaFile: undefined,
+  ldapUrl: undefined,
+  ldapUserDn: undefined,
+  ldapCaFile: undefined,
+});
+
 test('without a file the gate is open', async () => {
-  const parts = { log, shutdown: new Shutdown({ log }) };
-  expect(await gateOf({ authTokenFile: undefined }, parts)).toBe(OPEN_GATE);
+  const parts = { log, access, shutdown: new Shutdown({ log }) };
+  const gate = await gateOf(configOf(undefined), parts);
+  expect(gate.isOpen).toBe(true);
+  expect(gate.admit(undefined)).toMatchObject({ kind: 'caller', principal: 'anonymous' });
 });
 
 test('a missing file ends the start', async () => {
-  const parts = { log, shutdown: new Shutdown({ log }) };
-  await expect(gateOf({ authTokenFile: join(folder, 'none') }, parts)).rejects.toThrow(
-    'there is no file',
-  );
+  const parts = { log, access, shutdown: new Shutdown({ log }) };
+  await expect(gateOf(configOf(join(folder, 'none')), parts)).rejects.toThrow('there is no file');
 });
 
 test('the file is read again when it changes, and what cannot be used changes nothing', async () => {
@@ -33,7 +46,7 @@ test('the file is read again when it changes, and what cannot be used changes no
   const closing: (() => Promise<void>)[] = [];
   const shutdown = new Shutdown({ log });
   jest.spyOn(shutdown, 'add').mockImplementation((_name, close) => void closing.push(close));
-  const gate = await gateOf({ authTokenFile: path }, { log, shutdown, lookMs: 5 });
+  const gate = await gateOf(configOf(path), { log, access, shutdown, lookMs: 5 });
   const admits = (token: string): boolean => gate.admit(`Bearer ${token}`).kind === 'caller';
   try {
     expect([admits(ONE), admits(TWO)]).toEqual([true, false]);

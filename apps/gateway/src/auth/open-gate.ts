@@ -3,22 +3,35 @@ import type { Config } from '@kvstore/config';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/logs';
 import { followFiles } from '@kvstore/process';
-import { type Gate, OPEN_GATE } from './gate.ts';
+import type { Access } from '../access/access.ts';
+import type { Gate } from './gate.ts';
+import { GatewayGate } from './gateway-gate.ts';
+import { openProofs, type ProofConfig } from './open-proofs.ts';
 import { readTokens } from './token-file.ts';
 import { TokenGate } from './token-gate.ts';
 
 interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
+  readonly access: Access;
   readonly lookMs?: number;
 }
 
-/** Throws `StartError` if a token is asked for and there is none that can be used. */
+/** Throws `StartError` if a token, an issuer or a directory is asked for and cannot be used. */
 export async function gateOf(
-  { authTokenFile: path }: Pick<Config, 'authTokenFile'>,
-  { log, shutdown, lookMs }: Parts,
+  config: Pick<Config, 'authTokenFile'> & ProofConfig,
+  parts: Parts,
 ): Promise<Gate> {
-  if (path === undefined) return OPEN_GATE;
+  const { access } = parts;
+  const tokens = await tokensOf(config.authTokenFile, parts);
+  return new GatewayGate({ access, tokens, proofs: await openProofs(config, parts) });
+}
+
+async function tokensOf(
+  path: string | undefined,
+  { log, shutdown, lookMs }: Parts,
+): Promise<TokenGate | undefined> {
+  if (path === undefined) return undefined;
   const first = await readTokens(path);
   const gate = new TokenGate(first);
   followFiles({

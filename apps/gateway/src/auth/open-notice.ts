@@ -1,18 +1,25 @@
-/** A store that other machines can reach, and that asks for no token, says so: at its start and in `/readyz?verbose`. */
+/** A store that other machines can reach, and that asks for no credentials, says so: at its start and in `/readyz?verbose`. */
 import type { EventLog } from '@kvstore/logs';
 import type { HealthRegistry } from '@kvstore/process';
 import { isLoopback } from '@kvstore/std';
 import type { Gate } from './gate.ts';
 
-export function noticeIfOpen(
-  { isOpen }: Gate,
-  host: string,
-  log: EventLog,
-  health: HealthRegistry,
-): void {
-  if (!isOpen || isLoopback(host)) return;
+interface Parts {
+  readonly gate: Pick<Gate, 'isOpen'>;
+  readonly host: string;
+  readonly log: EventLog;
+  readonly health: HealthRegistry;
+  /** Resolves when the gateway knows whether the store has users. */
+  readonly known: Promise<void>;
+}
+
+export function noticeIfOpen({ gate, host, log, health, known }: Parts): void {
+  if (isLoopback(host)) return;
   const fault = `whoever reaches ${host} may read and change everything`;
-  const remedy = 'set auth_token_file to a file with a token, as docs/security.md says';
-  log.event('warn', fault, { remedy });
-  health.addNote('access', () => `${fault}: ${remedy}`);
+  const remedy =
+    'make users, or set auth_token_file to a file with a token, as docs/security.md says';
+  health.addNote('access', () => (gate.isOpen ? `${fault}: ${remedy}` : undefined));
+  void known.then(() => {
+    if (gate.isOpen) log.event('warn', fault, { remedy });
+  });
 }

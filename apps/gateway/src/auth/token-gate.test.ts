@@ -4,7 +4,9 @@ const ONE = 'first-token-0123456789';
 const TWO = 'other-token-0123456789';
 
 test.each([`Bearer ${ONE}`, `bearer ${ONE}`, `BEARER   ${ONE}`])('%s is admitted', (given) => {
-  expect(new TokenGate([ONE]).admit(given)).toEqual({ kind: 'caller', principal: 'token' });
+  expect(new TokenGate([ONE]).admit(given)).toMatchObject({
+    ...{ kind: 'caller', principal: 'token', isOwner: true },
+  });
 });
 
 test.each([
@@ -35,10 +37,10 @@ test('a token changes in three steps, and only the last one revokes', () => {
   gate.replace([ONE, TWO]);
   expect(gate.admit(`Bearer ${ONE}`)).toBe(before);
   expect(gate.admit(`Bearer ${TWO}`)).toMatchObject({ kind: 'caller' });
-  expect(gate.refusalOf(before)).toBeUndefined();
+  expect(before.revoked).toBeUndefined();
   expect(revoked).not.toHaveBeenCalled();
   gate.replace([TWO]);
-  expect(gate.refusalOf(before)).toMatchObject({ code: 'UNAUTHENTICATED' });
+  expect(before.revoked).toMatchObject({ code: 'UNAUTHENTICATED' });
   expect(gate.admit(`Bearer ${ONE}`)).toMatchObject({ code: 'UNAUTHENTICATED' });
   expect(revoked).toHaveBeenCalledTimes(1);
 });

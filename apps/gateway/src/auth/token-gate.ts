@@ -1,5 +1,6 @@
 /**
- * Admits requests that send one of a few tokens as `Authorization: Bearer TOKEN` (RFC 6750).
+ * Admits requests that send one of a few tokens as `Authorization: Bearer TOKEN` (RFC 6750). A
+ * token allows everything.
  *
  * Invariants
  *   1. How long a comparison takes depends on the lengths only, never on where a token differs.
@@ -22,14 +23,21 @@ const UNKNOWN = failure(
   'The token is not one of this store, or not any more: compare it with the file that auth_token_file names.',
 );
 
-interface Known {
+class Owner implements Caller {
+  readonly kind = 'caller';
+  readonly principal = PRINCIPAL;
+  readonly isOwner = true;
   readonly token: string;
-  readonly caller: Caller;
+  revoked: Failure | undefined;
+
+  constructor(token: string) {
+    this.token = token;
+  }
 }
 
 export class TokenGate implements Gate {
   readonly isOpen = false;
-  #known: readonly Known[] = [];
+  #owners: readonly Owner[] = [];
   readonly #listeners: (() => void)[] = [];
 
   constructor(tokens: readonly string[]) {
@@ -38,31 +46,27 @@ export class TokenGate implements Gate {
 
   /** Callers with a token that stays are the same as before. */
   replace(tokens: readonly string[]): void {
-    const before = this.#known;
-    this.#known = tokens.map(
-      (token) =>
-        before.find((each) => each.token === token) ?? {
-          token,
-          caller: { kind: 'caller', principal: PRINCIPAL },
-        },
+    const before = this.#owners;
+    this.#owners = tokens.map(
+      (token) => before.find((each) => each.token === token) ?? new Owner(token),
     );
-    if (before.every((each) => this.#known.includes(each))) return;
+    const gone = before.filter((each) => !this.#owners.includes(each));
+    if (gone.length === 0) return;
+    for (const owner of gone) owner.revoked = UNKNOWN;
     for (const listener of this.#listeners) listener();
   }
+
+  prove(): undefined {}
 
   admit(credentials: Credentials): Caller | Failure {
     if (credentials === undefined) return MISSING;
     const start = tokenStart(credentials);
     if (start === 0) return OTHER_SCHEME;
     let found: Caller | Failure = UNKNOWN;
-    for (const { token, caller } of this.#known) {
-      if (isSame(token, credentials, start)) found = caller;
+    for (const owner of this.#owners) {
+      if (isSame(owner.token, credentials, start)) found = owner;
     }
     return found;
-  }
-
-  refusalOf(caller: Caller): Failure | undefined {
-    return this.#known.some((each) => each.caller === caller) ? undefined : UNKNOWN;
   }
 
   onRevoked(listener: () => void): void {

@@ -178,7 +178,7 @@ test('the status has the cluster as its nodes tell it', async () => {
 
 test('a port in use is a start error that names the option, and frees what was bound', async () => {
   const log = new KvLogger('fatal');
-  const { metrics, health, client: kv } = new GatewayHarness();
+  const { metrics, health, client: kv, access } = new GatewayHarness();
   const identity = {
     cluster: 'dev',
     group: 'g0',
@@ -190,6 +190,7 @@ test('a port in use is a start error that names the option, and frees what was b
     host: '127.0.0.1',
     httpPort: 0,
     gate: OPEN_GATE,
+    access,
     client: { useFactory: () => kv },
     self: new Self('gateway', 'gateway-1'),
     control: testControl(log),

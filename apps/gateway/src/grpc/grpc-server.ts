@@ -27,7 +27,9 @@ import { OperationMetrics, type MetricRegistry, type RequestCode } from '@kvstor
 import { FailureException, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { DecodeError } from '@kvstore/std';
 import type { SecureDoor } from '@kvstore/tls';
-import type { Gate } from '../auth/gate.ts';
+import type { Stores } from '../access/stores.ts';
+import { credentialsOfCall } from '../auth/client-certificate.ts';
+import type { Caller, Credentials, Gate } from '../auth/gate.ts';
 import { declaredMethod } from '../edges/grpc/declared-method.ts';
 import { watchMethod } from '../edges/grpc/watch-method.ts';
 import type { KvApi } from '../kv/kv-api.ts';
@@ -43,7 +45,8 @@ import { readDelete, readGet, readPut } from './messages.ts';
 import { serveReflection } from './reflection.ts';
 
 export interface GrpcServerOptions {
-  readonly kv: KvApi;
+  readonly kv: Pick<KvApi, 'notReady'>;
+  readonly stores: Stores;
   readonly gate: Gate;
   readonly operations: Operations;
   readonly watches: Watches;
@@ -67,7 +70,8 @@ interface LongAnswer {
 type Method = (
   message: Buffer,
   timeoutMs: number,
-  call: UnaryCall,
+  kv: KvApi,
+  caller: Caller,
 ) => Promise<Uint8Array | LongAnswer | Failure>;
 
 const SERVICE_NAME = 'kvstore.v1.KVStore';
@@ -77,7 +81,8 @@ const MESSAGE_BYTES_MAX = 24 * 1024 * 1024;
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
 export class GrpcServer {
-  readonly #kv: KvApi;
+  readonly #kv: GrpcServerOptions['kv'];
+  readonly #stores: Stores;
   readonly #gate: Gate;
   readonly #operations: Operations;
   readonly #watches: Watches;
@@ -89,13 +94,14 @@ export class GrpcServer {
 
   constructor(options: GrpcServerOptions) {
     this.#kv = options.kv;
+    this.#stores = options.stores;
     this.#gate = options.gate;
     this.#operations = options.operations;
     this.#watches = options.watches;
     this.#metrics = options.metrics;
     this.#log = options.log;
     this.#server = new RpcServer({
-      refusalOf: (metadata) => this.#refusalOf(metadata),
+      refusalOf: (metadata, socket) => this.#refusalOf(metadata, socket),
       messageBytesMax: MESSAGE_BYTES_MAX,
       bufferedBytesMax: Math.min(BUFFERED_BYTES_MAX, options.bodiesBytesMax ?? Infinity),
       onError: (error) => options.log.event('error', 'call failed', { err: error }),
@@ -122,7 +128,7 @@ export class GrpcServer {
       const handler = method === undefined ? this.#declared(op, name) : this.#unary(op, method);
       this.#server.unary(operationOf(name).path, handler);
     }
-    this.#server.serverStream(streamOf('Watch').path, watchMethod(this.#watches));
+    this.#server.serverStream(streamOf('Watch').path, watchMethod(this.#watches, this.#gate));
     this.#health.addTo(this.#server);
     serveReflection(this.#server, [SERVICE_NAME]);
     return this.#bind(host, port, tls);
@@ -134,40 +140,39 @@ export class GrpcServer {
     this.#door?.cut();
   }
 
-  /** Everything but the health of the port needs credentials. */
-  #refusalOf(metadata: Metadata): Status | undefined {
-    const caller = this.#gate.admit(metadata.get('authorization'));
+  /**
+   * Everything but the health of the port needs credentials. If it takes time to check them, the method
+   * waits for it. Reflection does not: it shows what is in the package, too.
+   */
+  #refusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
+    const credentials = credentialsOfCall({ metadata, socket });
+    if (this.#gate.prove(credentials) !== undefined) return undefined;
+    const caller = this.#gate.admit(credentials);
     if (caller.kind === 'caller') return undefined;
     if (metadata.get(':path')?.startsWith(HEALTH_PATHS) === true) return undefined;
     return grpcFailure(caller, requestIdOf(metadata.get(REQUEST_ID_HEADER)));
   }
 
-  readonly #put: Method = async (message, timeoutMs, { metadata }) => {
-    const caller = this.#gate.admit(metadata.get('authorization'));
-    if (caller.kind === 'failure') return caller;
-    const request = decodePut(readPut(message), caller.principal);
-    const result = await this.#kv.put(request, timeoutMs);
+  readonly #put: Method = async (message, timeoutMs, kv, { principal }) => {
+    const request = decodePut(readPut(message), principal);
+    const result = await kv.put(request, timeoutMs);
     return result.kind === 'failure' ? result : encodePut(request, result);
   };
 
-  readonly #get: Method = async (message, timeoutMs) => {
+  readonly #get: Method = async (message, timeoutMs, kv) => {
     const request = decodeGet(readGet(message));
-    const result = await this.#kv.get(request, timeoutMs);
+    const result = await kv.get(request, timeoutMs);
     if (result.kind === 'failure') return result;
     if (!isApart(result.entry)) return encodeFound(request, result);
-    const value = await this.#kv.valueOf(result, timeoutMs);
+    const value = await kv.valueOf(result, timeoutMs);
     if (value.kind === 'failure') return value;
     return { kind: 'long', before: encodeFoundBefore(request, result, value.bytes), value };
   };
 
-  readonly #delete: Method = async (message, timeoutMs, { metadata }) => {
-    const caller = this.#gate.admit(metadata.get('authorization'));
-    if (caller.kind === 'failure') return caller;
+  readonly #delete: Method = async (message, timeoutMs, kv, { principal }) => {
     const request = readDelete(message);
     const { strict } = request;
-    const result = await this.#kv.delete(decodeDelete(request, caller.principal), timeoutMs, {
-      strict,
-    });
+    const result = await kv.delete(decodeDelete(request, principal), timeoutMs, { strict });
     return result.kind === 'failure' ? result : encodeDeleted(result);
   };
 
@@ -176,13 +181,8 @@ export class GrpcServer {
     const method = declaredMethod(name, this.#operations);
     return async (message, call) => {
       const requestId = requestIdOfCall(call);
-      const answer = await this.#answer(message, call, (bytes, timeoutMs) =>
-        method(bytes, {
-          credentials: call.metadata.get('authorization'),
-          timeoutMs,
-          requestId,
-          hasLeft: () => call.cancelled,
-        }),
+      const answer = await this.#answer(message, call, (bytes, timeoutMs, credentials) =>
+        method(bytes, { credentials, timeoutMs, requestId, hasLeft: () => call.cancelled }),
       );
       finish(answer, call, metrics, requestId);
     };
@@ -191,9 +191,14 @@ export class GrpcServer {
   #unary(op: string, method: Method): UnaryHandler {
     const metrics = new OperationMetrics(this.#metrics, 'grpc', op);
     return async (message, call) => {
-      const answer = await this.#answer(message, call, (bytes, timeoutMs) =>
-        method(bytes, timeoutMs, call),
-      );
+      const answer = await this.#answer(message, call, (bytes, timeoutMs, credentials) => {
+        const caller = this.#gate.admit(credentials);
+        if (caller.kind === 'failure') return Promise.resolve(caller);
+        const store = this.#stores.enter(caller);
+        return 'code' in store
+          ? Promise.resolve(store)
+          : method(bytes, timeoutMs, store.kv, caller);
+      });
       if ('kind' in answer && answer.kind === 'long') {
         metrics.record(await this.#sendLong(answer, call), call.arrivedMs);
       } else finish(answer, call, metrics);
@@ -216,12 +221,19 @@ export class GrpcServer {
   async #answer<Good>(
     message: Buffer,
     call: UnaryCall,
-    method: (message: Buffer, timeoutMs: number) => Promise<Good | Failure>,
+    method: (
+      message: Buffer,
+      timeoutMs: number,
+      credentials: Credentials,
+    ) => Promise<Good | Failure>,
   ): Promise<Good | Failure> {
     const timeoutMs = timeoutOf(call);
     if (timeoutMs < 1) return failure('DEADLINE_EXCEEDED', 'The deadline has passed.');
     try {
-      return await method(message, timeoutMs);
+      const credentials = credentialsOfCall(call);
+      const proving = this.#gate.prove(credentials);
+      if (proving !== undefined) await proving;
+      return await method(message, timeoutMs, credentials);
     } catch (error) {
       return this.#failureOf(error);
     }

@@ -25,8 +25,11 @@ import {
   checkValue,
 } from './kv-input.ts';
 
-/** What clients can ask for. Only restores move the revision ahead. */
-export type ClientWrite = Exclude<WriteRequest, { readonly kind: 'advance-revision' }>;
+/** What clients can write. Only restores move the revision ahead, and access rules have checks of their own. */
+export type ClientWrite = Exclude<
+  WriteRequest,
+  { readonly kind: 'advance-revision' | 'set-access' }
+>;
 
 export function checkWrite(request: ClientWrite): Failure | undefined {
   return (

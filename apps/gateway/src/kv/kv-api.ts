@@ -31,7 +31,7 @@ import type {
   UploadOutcome,
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
-import type { PutAttributes } from '../values/upload.ts';
+import type { PutAttributes, Steps } from '../values/upload.ts';
 import type { IncomingValue, OutgoingValue, WholeResult } from '../values/value-parts.ts';
 import { Values } from '../values/values.ts';
 import { checkWrite, type ClientWrite } from './check-write.ts';
@@ -83,14 +83,16 @@ export interface DeleteOptions {
 export class KvApi {
   readonly values: Values;
   readonly #client: KvClient;
+  readonly #steps: Steps = {
+    stage: (command, timeoutMs) => this.write(command, timeoutMs),
+    put: (command, timeoutMs) => this.write(command, timeoutMs),
+  };
   #leaves = false;
 
-  constructor(client: KvClient) {
+  /** `values`: those of another one, whose limits it shares. */
+  constructor(client: KvClient, values = new Values(client)) {
     this.#client = client;
-    this.values = new Values(client, {
-      stage: (command, timeoutMs) => this.write(command, timeoutMs),
-      put: (command, timeoutMs) => this.write(command, timeoutMs),
-    });
+    this.values = values;
   }
 
   /** Checks the request and carries out its write. */
@@ -114,7 +116,8 @@ export class KvApi {
     if (value.length <= Limits.inlineBytesMax) return this.write(request, timeoutMs);
     const refusal = checkWrite({ ...request, value: value.subarray(0, 0) });
     if (refusal !== undefined) return Promise.resolve(refusal);
-    return this.values.put(attributes, { bytes: value.length, parts: only(value) }, timeoutMs);
+    const whole = { bytes: value.length, parts: only(value) };
+    return this.values.put(attributes, whole, this.#steps, timeoutMs);
   }
 
   /**
@@ -127,7 +130,7 @@ export class KvApi {
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
     const refusal = checkWrite({ ...put, value: new Uint8Array(0) }) ?? checkTimeout(timeoutMs);
-    return refusal ?? (await this.values.put(put, value, timeoutMs));
+    return refusal ?? (await this.values.put(put, value, this.#steps, timeoutMs));
   }
 
   async delete(

@@ -45,6 +45,8 @@ export function rejection(outcome: Rejected): Failure {
       return failure('OVERLOADED', `Nothing was changed: ${outcome.detail}.`, {
         retryAfterMs: RETRY_AFTER_MS,
       });
+    // The caller judges the request again, so clients hardly ever see it.
+    case RejectCode.accessChanged:
     case RejectCode.featureLevel:
       return failure('UNAVAILABLE', `Nothing was changed: ${outcome.detail}.`);
     default:

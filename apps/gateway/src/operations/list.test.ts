@@ -1,24 +1,16 @@
 import 'reflect-metadata';
 import { newMessage, operationOf, type ReplyOf, type RequestOf } from '@kvstore/api';
 import { type Failure, failure } from '@kvstore/contract';
-import { KvLogger } from '@kvstore/logs';
 import type { RangeQuery } from '@kvstore/state-machine';
 import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
-import { OPEN_GATE } from '../auth/gate.ts';
-import { KvApi } from '../kv/kv-api.ts';
-import { Operations } from './operations.ts';
+import { openOperations } from '../../test-support/open-operations.ts';
 
 const call = { credentials: undefined, timeoutMs: 60_000, requestId: 'r-1' };
 
 /** A cluster with 20 values of 100 kB. One answer of a storage has room for three. */
 async function start() {
   const client = new MemoryKvClient();
-  const identity = {
-    ...{ cluster: 'dev', group: 'g0', gateway: 'g', version: '0.1.0' },
-    nats: () => null,
-  };
-  const kv = new KvApi(client);
-  const operations = new Operations({ client, kv, identity }, OPEN_GATE, new KvLogger('fatal'));
+  const operations = openOperations(client);
   const put = (key: string, value: string | Buffer) => {
     const request = newMessage(operationOf('Put').request);
     return operations.run('Put', { ...request, key, value: Buffer.from(value) }, call);

@@ -4,22 +4,17 @@
  * before the operation and encodes after it.
  */
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
-import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
-import type { KvApi } from '../kv/kv-api.ts';
+import type { Store } from '../access/stores.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 
-/** The services that operations use. */
-export interface OperationServices {
-  readonly client: KvClient;
-  /** Operations on one key, with all checks of the contract. */
-  readonly kv: KvApi;
+/** `kv` has the operations on one key, with all checks of the contract. */
+export interface OperationContext extends Store {
   readonly identity: GatewayIdentity;
-}
-
-export interface OperationContext extends OperationServices {
   /** The principal of the request. */
   readonly principal: string;
+  /** The request has the token of the store. */
+  readonly isOwner: boolean;
   /** Time limit for the whole operation. Already checked. */
   readonly timeoutMs: number;
   readonly hasLeft: () => boolean;

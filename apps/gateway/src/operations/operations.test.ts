@@ -2,9 +2,8 @@ import 'reflect-metadata';
 import { operationNames, operationOf, type RequestOf } from '@kvstore/api';
 import { KvLogger } from '@kvstore/logs';
 import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
-import { OPEN_GATE } from '../auth/gate.ts';
-import { KvApi } from '../kv/kv-api.ts';
-import { isFailure, Operations } from './operations.ts';
+import { openOperations } from '../../test-support/open-operations.ts';
+import { isFailure } from './operations.ts';
 
 const call = { credentials: undefined, timeoutMs: 1_000, requestId: 'r-1' };
 const putRequest: RequestOf<'Put'> = {
@@ -24,15 +23,7 @@ function start() {
   const client = new MemoryKvClient();
   const logged: string[] = [];
   const log = new KvLogger('warn', { write: (line) => logged.push(line) });
-  const identity = {
-    cluster: 'dev',
-    group: 'g0',
-    gateway: 'g',
-    version: '0.1.0',
-    nats: () => null,
-  };
-  const run = new Operations({ client, kv: new KvApi(client), identity }, OPEN_GATE, log);
-  return { client, logged, operations: run };
+  return { client, logged, operations: openOperations(client, log) };
 }
 
 test('a put is read back with the names of the declaration', async () => {

@@ -6,21 +6,25 @@ import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import { failure, type Failure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/logs';
 import { FailureException } from '@kvstore/nest-kit';
+import type { Stores } from '../access/stores.ts';
 import type { Credentials, Gate } from '../auth/gate.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
+import { accessHandlers } from './access.ts';
 import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
 import { deleteRange } from './delete-range.ts';
 import { deleteKey } from './delete.ts';
 import { get } from './get.ts';
 import { history } from './history.ts';
+import { invite } from './invite.ts';
 import { leaseHandlers } from './leases.ts';
 import { listAll, type WholeListing } from './list-all.ts';
 import { list } from './list.ts';
 import { lockHandlers } from './locks.ts';
 import { memberHandlers } from './members.ts';
 import { namespaces } from './namespaces.ts';
-import type { Handler, Handlers, OperationContext, OperationServices } from './operation.ts';
+import type { GatewayIdentity } from '../status/cluster-status.ts';
+import type { Handler, Handlers, OperationContext } from './operation.ts';
 import { put } from './put.ts';
 import { compact, retention, setRetention } from './retention.ts';
 import { setTtl } from './set-ttl.ts';
@@ -47,7 +51,9 @@ const handlers: Handlers = {
   SetRetention: setRetention,
   Compact: compact,
   ...memberHandlers,
+  Invite: invite,
   ...backupHandlers,
+  ...accessHandlers,
 };
 
 export interface CallOptions {
@@ -65,15 +71,18 @@ export interface CallOptions {
   readonly holdValue?: (release: () => void) => void;
 }
 
-export class Operations {
-  readonly #services: OperationServices;
-  readonly #gate: Gate;
-  readonly #log: EventLog;
+export interface OperationParts {
+  readonly stores: Stores;
+  readonly identity: GatewayIdentity;
+  readonly gate: Gate;
+  readonly log: EventLog;
+}
 
-  constructor(services: OperationServices, gate: Gate, log: EventLog) {
-    this.#services = services;
-    this.#gate = gate;
-    this.#log = log;
+export class Operations {
+  readonly #parts: OperationParts;
+
+  constructor(parts: OperationParts) {
+    this.#parts = parts;
   }
 
   /** Never rejects. `isFailure` distinguishes the two kinds of answers. */
@@ -96,16 +105,19 @@ export class Operations {
     { credentials, timeoutMs, requestId, hasLeft = () => false, holdValue }: CallOptions,
     work: (context: OperationContext) => Promise<Answer | Failure>,
   ): Promise<Answer | Failure> {
-    const caller = this.#gate.admit(credentials);
+    const { gate, stores, identity, log } = this.#parts;
+    const caller = gate.admit(credentials);
     if (caller.kind === 'failure') return caller;
     try {
-      const { principal } = caller;
-      const call = { principal, timeoutMs, hasLeft, ...(holdValue && { holdValue }) };
-      const context = { ...this.#services, ...call };
+      const { principal, isOwner = false } = caller;
+      const call = { principal, isOwner, timeoutMs, hasLeft, ...(holdValue && { holdValue }) };
+      const store = stores.enter(caller);
+      if ('code' in store) return store;
+      const context = { ...store, identity, ...call };
       return checkTimeout(timeoutMs) ?? (await work(context));
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
-      this.#log.event('error', 'operation failed', {
+      log.event('error', 'operation failed', {
         operation: op,
         request_id: requestId,
         err: error,

@@ -51,8 +51,9 @@ async function* partsOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
       yield next.value;
     }
   } finally {
-    await parts.return?.();
-    request.resume();
+    // Why not awaited: it waits behind the `next` of a client that has stalled.
+    const drop = (): void => void request.resume();
+    parts.return?.().then(drop, drop);
   }
 }
 

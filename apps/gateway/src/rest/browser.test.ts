@@ -2,9 +2,11 @@ import 'reflect-metadata';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { Browser, browserPath } from '../../test-support/browser.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
 import { TokenGate } from '../auth/token-gate.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
@@ -72,6 +74,35 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       );
     } finally {
       await locked.close();
+    }
+  });
+
+  test('a user logs in with its password on the pages', async () => {
+    const password = 'wörd for ann';
+    const store = new GatewayHarness();
+    const gate = userGate(store, { password: async (_user, given) => given === password });
+    await store.start({}, [], gate);
+    const kv = new KvClient(`127.0.0.1:${store.gateway.httpPort}`);
+    await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
+    await kv.call('UserSet', { username: 'ann', roles: ['admin'], password });
+    const enter = `for (const [id, value] of [['user', 'ann'], ['token', '${password}']]) {
+      const field = document.getElementById(id);
+      field.value = value;
+      field.dispatchEvent(new Event('change'));
+    }`;
+    try {
+      await browser.open(`http://127.0.0.1:${store.gateway.httpPort}/`);
+      await browser.evaluate(enter);
+      expect(await press('write')).toMatch(/^Written: version 1/);
+      expect(store.client.lastWrite?.principal).toBe('ann');
+      await browser.open(`http://127.0.0.1:${store.gateway.httpPort}/graphql`);
+      await browser.evaluate(enter);
+      await eventually(
+        'the schema is shown',
+        async () => (await browser.evaluate('document.body.dataset.ready')) === 'yes',
+      );
+    } finally {
+      await store.close();
     }
   });
 

@@ -7,16 +7,16 @@ export function answerDocument(
   document: object,
   fields: Readonly<Record<string, string | number>> = {},
 ): void {
-  answerJson(request, reply, JSON.stringify(document), fields);
+  answerJson(request, reply, Buffer.from(JSON.stringify(document)), fields);
 }
 
 export function answerJson(
   request: HttpRequest,
   reply: HttpReply,
-  json: string,
+  json: Uint8Array,
   fields: Readonly<Record<string, string | number>>,
 ): void {
-  answerBytes(request, reply, Buffer.from(json), {
+  answerBytes(request, reply, json, {
     'content-type': 'application/json',
     'cache-control': 'no-store',
     ...fields,

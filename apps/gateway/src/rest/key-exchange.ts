@@ -3,6 +3,7 @@
  * implementation.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Http1Request } from '@kvstore/http1';
 import { requestIdOf, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
 import type { OutgoingValue } from '../values/value-parts.ts';
@@ -36,6 +37,8 @@ export interface KeyExchange extends KeyFields {
   readonly requestId: string;
   /** In the time of `performance.now()`. */
   readonly arrivedMs: number;
+  /** Of its connection. */
+  readonly socket: Socket;
   /** Reads the body. May be called once. */
   readValue(): ReadValue | Promise<ReadValue>;
   /**
@@ -81,6 +84,10 @@ export class NodeExchange implements KeyExchange {
 
   get target(): string {
     return this.#request.url ?? '';
+  }
+
+  get socket(): Socket {
+    return this.#request.socket;
   }
 
   field(name: KeyField): string | undefined {
@@ -159,6 +166,10 @@ export class HotExchange implements KeyExchange {
 
   get target(): string {
     return this.#request.target;
+  }
+
+  get socket(): Socket {
+    return this.#request.socket;
   }
 
   get arrivedMs(): number {

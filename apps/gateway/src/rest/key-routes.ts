@@ -7,7 +7,9 @@ import { failure, type Failure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/logs';
 import { OperationMetrics, type MetricRegistry, type RequestCode } from '@kvstore/metrics';
 import { FailureException } from '@kvstore/nest-kit';
+import { credentialsOn } from '../auth/client-certificate.ts';
 import type { Caller, Gate } from '../auth/gate.ts';
+import type { Stores } from '../access/stores.ts';
 import type { Found, KvApi } from '../kv/kv-api.ts';
 import { DEFAULT_CONTENT_TYPE } from '../kv/kv-input.ts';
 import { wantsEntry } from './accept.ts';
@@ -63,18 +65,18 @@ export const DELETE_PARAMETERS: ParameterTable = {
 };
 
 /** Sends the answer and returns its code, or throws. */
-type Handler = (exchange: KeyExchange, caller: Caller) => Promise<RequestCode>;
+type Handler = (exchange: KeyExchange, kv: KvApi, caller: Caller) => Promise<RequestCode>;
 
 export class KeyRoutes {
-  readonly #kv: KvApi;
+  readonly #stores: Stores;
   readonly #gate: Gate;
   readonly #log: EventLog;
   readonly #putMetrics: OperationMetrics;
   readonly #getMetrics: OperationMetrics;
   readonly #deleteMetrics: OperationMetrics;
 
-  constructor(kv: KvApi, gate: Gate, metrics: MetricRegistry, log: EventLog) {
-    this.#kv = kv;
+  constructor(stores: Stores, gate: Gate, metrics: MetricRegistry, log: EventLog) {
+    this.#stores = stores;
     this.#gate = gate;
     this.#log = log;
     this.#putMetrics = new OperationMetrics(metrics, 'rest', 'put');
@@ -99,9 +101,13 @@ export class KeyRoutes {
   async #serve(exchange: KeyExchange, metrics: OperationMetrics, handler: Handler): Promise<void> {
     let code: RequestCode;
     try {
-      const caller = this.#gate.admit(exchange.field('authorization'));
-      if (caller.kind === 'failure') code = answerFailure(exchange, caller);
-      else code = await handler(exchange, caller);
+      const credentials = credentialsOn(exchange.socket, exchange.field('authorization'));
+      const proving = this.#gate.prove(credentials);
+      if (proving !== undefined) await proving;
+      const caller = this.#gate.admit(credentials);
+      const store = caller.kind === 'failure' ? caller : this.#stores.enter(caller);
+      if ('code' in store) code = answerFailure(exchange, store);
+      else code = await handler(exchange, store.kv, caller as Caller);
     } catch (error) {
       const answer = this.#failureOf(error, exchange.requestId);
       answerFailure(exchange, answer);
@@ -116,7 +122,7 @@ export class KeyRoutes {
     return failure('INTERNAL', 'An unexpected error; the request id finds it in the log.');
   }
 
-  readonly #onPut: Handler = async (exchange, { principal }) => {
+  readonly #onPut: Handler = async (exchange, kv, { principal }) => {
     const { key, query } = decode(exchange, PUT_PARAMETERS);
     const attributes = decodePut(exchange, query, principal);
     const read = exchange.readValue();
@@ -126,28 +132,28 @@ export class KeyRoutes {
     const timeoutMs = timeoutOf(query);
     const result =
       value instanceof Uint8Array
-        ? await this.#kv.put({ ...put, value }, timeoutMs)
-        : await this.#kv.putParts(put, value, timeoutMs);
+        ? await kv.put({ ...put, value }, timeoutMs)
+        : await kv.putParts(put, value, timeoutMs);
     if (result.kind === 'failure') return answerFailure(exchange, result);
     answerPut(exchange, put, result);
     return 'OK';
   };
 
-  readonly #onGet: Handler = async (exchange) => {
+  readonly #onGet: Handler = async (exchange, kv) => {
     const { key, query } = decode(exchange, GET_PARAMETERS);
     const get = decodeGet(key, query);
     const conditions = readConditions(exchange);
     const entryView = wantsEntry(exchange.field('accept'));
     const timeoutMs = timeoutOf(query);
     const waitMs = waitOf(exchange, get, query);
-    let result = await this.#kv.get(get, timeoutMs);
+    let result = await kv.get(get, timeoutMs);
     if (result.kind === 'failure') return answerFailure(exchange, result);
     let verdict = evaluateRead(conditions, result.entry.modRevision);
     if (verdict === 'not-modified' && waitMs > 0) {
-      const changed = await this.#kv.hasChanged(get, result.revision, waitMs);
+      const changed = await kv.hasChanged(get, result.revision, waitMs);
       if (typeof changed === 'object') return answerFailure(exchange, changed);
       if (changed) {
-        result = await this.#kv.get(get, timeoutMs);
+        result = await kv.get(get, timeoutMs);
         if (result.kind === 'failure') return answerFailure(exchange, result);
         verdict = evaluateRead(conditions, result.entry.modRevision);
       }
@@ -159,7 +165,7 @@ export class KeyRoutes {
     }
     if (verdict === 'not-modified') answerNotModified(exchange, result);
     else if (entryView) answerEntry(exchange, get, result);
-    else if (isApart(result.entry)) return this.#answerLarge(exchange, result, timeoutMs);
+    else if (isApart(result.entry)) return this.#answerLarge(exchange, kv, result, timeoutMs);
     else if (result.entry.contentEncoding === undefined) answerValue(exchange, result);
     else {
       const entry = await unpackedFor(exchange.field('accept-encoding'), result.entry);
@@ -168,10 +174,15 @@ export class KeyRoutes {
     return 'OK';
   };
 
-  async #answerLarge(exchange: KeyExchange, found: Found, timeoutMs: number): Promise<RequestCode> {
+  async #answerLarge(
+    exchange: KeyExchange,
+    kv: KvApi,
+    found: Found,
+    timeoutMs: number,
+  ): Promise<RequestCode> {
     const accepted = exchange.field('accept-encoding');
     if (needsUnpacking(accepted, found.entry)) {
-      const whole = await this.#kv.wholeValueOf(found, timeoutMs);
+      const whole = await kv.wholeValueOf(found, timeoutMs);
       if (whole.kind === 'failure') return answerFailure(exchange, whole);
       try {
         const entry = await unpackedFor(accepted, { ...found.entry, value: whole.value });
@@ -182,7 +193,7 @@ export class KeyRoutes {
       }
     }
     const isHead = exchange.method === 'HEAD';
-    const value = isHead ? lengthOf(found.entry) : await this.#kv.valueOf(found, timeoutMs);
+    const value = isHead ? lengthOf(found.entry) : await kv.valueOf(found, timeoutMs);
     if (value.kind === 'failure') return answerFailure(exchange, value);
     try {
       await answerParts(exchange, found, value);
@@ -193,11 +204,11 @@ export class KeyRoutes {
     }
   }
 
-  readonly #onDelete: Handler = async (exchange, { principal }) => {
+  readonly #onDelete: Handler = async (exchange, kv, { principal }) => {
     const { key, query } = decode(exchange, DELETE_PARAMETERS);
     const strict = booleanOf(query, 'strict');
     const request = decodeDelete(key, exchange, query, principal);
-    const result = await this.#kv.delete(request, timeoutOf(query), { strict });
+    const result = await kv.delete(request, timeoutOf(query), { strict });
     if (result.kind === 'failure') return answerFailure(exchange, result);
     answerDeleted(exchange, result);
     return 'OK';

@@ -7,6 +7,7 @@
  * markup.
  */
 import type { GatewayIdentity } from '../status/cluster-status.ts';
+import { CREDENTIALS_FIELDS, CREDENTIALS_SCRIPT } from './page-credentials.ts';
 import { pagePolicy } from './page-policy.ts';
 
 type Identity = Pick<GatewayIdentity, 'cluster' | 'gateway' | 'version'>;
@@ -45,10 +46,10 @@ const SCRIPT = `
   const at = (id) => document.getElementById(id);
   const api = new URL('api/v1/', document.baseURI).href;
   for (const each of document.querySelectorAll('.api')) each.textContent = api;
+  ${CREDENTIALS_SCRIPT}
 
   async function ask(path, options) {
-    const token = at('token').value.trim();
-    const headers = { ...options?.headers, ...(token && { authorization: 'Bearer ' + token }) };
+    const headers = { ...options?.headers, ...credentials() };
     const answer = await fetch(api + path, { ...options, headers });
     if (answer.status === 401) at('access').hidden = false;
     const type = answer.headers.get('content-type') ?? '';
@@ -90,8 +91,8 @@ const SCRIPT = `
     },
   };
 
-  // A browser sends no token when it opens an address.
-  at('token').addEventListener('change', () => {
+  // A browser sends none when it opens an address.
+  onCredentials(() => {
     at('open').hidden = at('token').value !== '';
     showState();
   });
@@ -130,8 +131,8 @@ export function startPage({ cluster, gateway, version }: Identity): string {
 <p>A durable, strictly serializable key-value store. This is ${gateway} of cluster ${cluster}, version ${version}.</p>
 <p id="state">The state is shown when scripts may run.</p>
 <div id="access" hidden>
-<label>Token of this store <input id="token" type="password" autocomplete="off"></label>
-<p>In a terminal, add <code>-H "authorization: Bearer TOKEN"</code>.</p>
+${CREDENTIALS_FIELDS}
+<p>In a terminal, add <code>-u USER:PASSWORD</code> or <code>-H "authorization: Bearer TOKEN"</code>.</p>
 </div>
 <h2>Try a key</h2>
 <form id="try">

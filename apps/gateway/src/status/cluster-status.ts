@@ -3,6 +3,8 @@
  * is null.
  */
 import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
+import type { NodeId } from '@kvstore/std';
+import type { Failure } from '@kvstore/contract';
 import type { ClusterStatus, GroupStatus, MemberStatus, NatsAnswer } from '@kvstore/contract';
 
 export interface GatewayIdentity {
@@ -12,6 +14,16 @@ export interface GatewayIdentity {
   readonly version: string;
   /** The present NATS server of this gateway. Null without one. */
   readonly nats: () => NatsAnswer | null;
+  /** Absent: this process cannot let other nodes in. */
+  readonly invite?: () => Promise<Invitation | Failure>;
+}
+
+/** What a new node needs to be joined with the others. */
+export interface Invitation {
+  readonly node: NodeId;
+  readonly inviter: NodeId;
+  readonly peers: readonly string[];
+  readonly secret: Uint8Array;
 }
 
 type Consensus = NonNullable<NodeStatus['consensus']>;

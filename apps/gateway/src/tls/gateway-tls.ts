@@ -15,6 +15,7 @@ import {
   SecureDoor,
   type SecureDoorOptions,
 } from '@kvstore/tls';
+import { noteCertificate } from '../auth/client-certificate.ts';
 import { observeTls } from './tls-metrics.ts';
 
 type TlsConfig = Pick<
@@ -111,7 +112,11 @@ export class GatewayTls {
       identity: this.#identity,
       clientAuth: CLIENT_AUTH[this.#config.tlsClientAuth],
       cipherSuites: this.#config.tlsCipherSuites,
-      ...{ protocols, onSecure, onRefused: this.#onRefused },
+      onSecure(socket, protocol) {
+        noteCertificate(socket, socket.getPeerX509Certificate());
+        onSecure(socket, protocol);
+      },
+      ...{ protocols, onRefused: this.#onRefused },
       ...(farewell && { farewell }),
     });
     this.#doors.push(door);

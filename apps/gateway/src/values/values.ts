@@ -2,9 +2,9 @@
  * Values of any size. Up to 320 KiB, a value is one command and one record. A larger one is written
  * and read in chunks, so a gateway never needs the whole of it.
  *
- * Bounded: at most four chunks are on their way to the store, and four from it. 128 uploads and 256
- * reads of large values are under way, and 64 MiB are in memory as whole values. What is beyond is
- * refused.
+ * Bounded: at most four chunks are on their way to the store, or fewer beside small writes, and four
+ * from it. 128 uploads and 256 reads of large values are under way, and 64 MiB are in memory as whole
+ * values. What is beyond is refused.
  */
 import type { KvClient, KvEntry } from '@kvstore/cluster-client';
 import { type Failure, failure, Limits } from '@kvstore/contract';
@@ -12,6 +12,7 @@ import { FailureException } from '@kvstore/nest-kit/problem';
 import type { PutOutcome } from '@kvstore/state-machine';
 import { crc32c } from '@kvstore/std';
 import { valueTooLarge } from '../kv/kv-input.ts';
+import { shareBeside } from './chunk-share.ts';
 import { Slots } from './slots.ts';
 import { type PutAttributes, type Steps, upload } from './upload.ts';
 import {
@@ -33,16 +34,15 @@ const CHUNKS_LEVEL = 5;
 
 export class Values {
   readonly #client: KvClient;
-  readonly #steps: Steps;
-  readonly #slots = new Slots(CHUNKS_AT_ONCE);
+  readonly #slots: Slots;
   readonly #readSlots = new Slots(CHUNKS_AT_ONCE);
   #uploads = 0;
   #reads = 0;
   #wholeBytes = 0;
 
-  constructor(client: KvClient, steps: Steps) {
+  constructor(client: KvClient) {
     this.#client = client;
-    this.#steps = steps;
+    this.#slots = new Slots(CHUNKS_AT_ONCE, { share: shareBeside(client, CHUNKS_AT_ONCE) });
   }
 
   /** Large values that are being written. */
@@ -58,6 +58,7 @@ export class Values {
   async put(
     put: PutAttributes,
     { bytes, parts }: IncomingValue,
+    steps: Steps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
     if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
@@ -69,9 +70,9 @@ export class Values {
       if (!isLarge && (await readSmall(rest, first))) {
         const [only = new Uint8Array(0), ...more] = first;
         const value = more.length === 0 ? only : Buffer.concat(first);
-        return await this.#steps.put({ ...put, value }, timeoutMs);
+        return await steps.put({ ...put, value }, timeoutMs);
       }
-      return await this.#upload(put, continued(first, rest), bytes, timeoutMs);
+      return await this.#upload(put, { bytes, parts: continued(first, rest) }, steps, timeoutMs);
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
       throw error;
@@ -80,8 +81,8 @@ export class Values {
 
   async #upload(
     put: PutAttributes,
-    parts: AsyncIterable<Uint8Array>,
-    bytes: number | undefined,
+    { bytes, parts }: IncomingValue,
+    steps: Steps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
     if (this.#uploads >= UPLOADS_MAX) return tooMany('large values are being written');
@@ -89,7 +90,7 @@ export class Values {
     try {
       // Why by their number: more on their way would only hold more memory.
       const window = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.#uploads));
-      const uploading = { steps: this.#steps, slots: this.#slots, window, timeoutMs };
+      const uploading = { steps, slots: this.#slots, window, timeoutMs };
       const done = await upload(uploading, put, parts, bytes);
       return done.kind === 'failure' ? this.#explained(done, bytes) : done;
     } finally {

@@ -1,9 +1,13 @@
-/** Opens watches for all protocols, counts them, and ends them when the gateway stops. */
+/**
+ * Opens watches for all protocols, counts them, and ends them when the gateway stops.
+ *
+ * Invariant: a watch ends at most `PROVE_MS` after its credentials are not valid any more.
+ */
 import type { StreamRequestOf } from '@kvstore/api';
-import type { KvClient } from '@kvstore/cluster-client';
 import { type Failure, failure, Limits } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { FailureException } from '@kvstore/nest-kit';
+import type { Stores } from '../access/stores.ts';
 import type { Caller, Credentials, Gate } from '../auth/gate.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
 import { watchTargetOf } from './watch-target.ts';
@@ -12,20 +16,30 @@ import { Watching } from './watching.ts';
 
 export type WatchProtocol = 'sse' | 'websocket' | 'grpc' | 'graphql';
 
+/** Their requests have the credentials looked at again. A watch is one request for as long as it is open. */
+const PROVE_MS = 60_000;
+
+interface Opener {
+  readonly caller: Caller;
+  readonly credentials: Credentials;
+}
+
 export class Watches {
-  readonly #client: KvClient;
+  readonly #stores: Stores;
   readonly #gate: Gate;
-  readonly #open: Readonly<Record<WatchProtocol, Map<Watching, Caller>>> = {
+  readonly #open: Readonly<Record<WatchProtocol, Map<Watching, Opener>>> = {
     sse: new Map(),
     websocket: new Map(),
     grpc: new Map(),
     graphql: new Map(),
   };
+  readonly #ticker: NodeJS.Timeout;
 
-  constructor(client: KvClient, gate: Gate, metrics: MetricRegistry) {
-    this.#client = client;
+  constructor(stores: Stores, gate: Gate, metrics: MetricRegistry) {
+    this.#stores = stores;
     this.#gate = gate;
     gate.onRevoked(() => this.#endRevoked());
+    this.#ticker = setInterval(() => void this.proveAgain(), PROVE_MS).unref();
     const help = `Open watches, by protocol: ${Object.keys(this.#open).join(', ')}.`;
     for (const [protocol, open] of Object.entries(this.#open)) {
       metrics.gauge('kvstore_gateway_watches', help, () => open.size, { protocol });
@@ -46,25 +60,31 @@ export class Watches {
     const refusal = checkTimeout(timeoutMs);
     if (refusal !== undefined) throw new FailureException(refusal);
     const open = this.#open[protocol];
-    const watching = new Watching(this.#client, target, timeoutMs, output, () =>
-      open.delete(watching),
-    );
-    open.set(watching, caller);
+    const { client } = this.#stores.of(caller);
+    const watching = new Watching(client, target, timeoutMs, output, () => open.delete(watching));
+    open.set(watching, { caller, credentials });
     return watching;
   }
 
   /** Clients continue at another gateway, or at this one when it is back. */
   stop(): void {
+    clearInterval(this.#ticker);
     const why: Failure = failure('UNAVAILABLE', 'the gateway is stopping');
     for (const open of Object.values(this.#open))
       for (const watching of open.keys()) watching.stop(why);
   }
 
+  /** One after another: there may be thousands. The gate revokes callers that are refused. */
+  async proveAgain(): Promise<void> {
+    const openers = Object.values(this.#open).flatMap((open) => [...open.values()]);
+    const all = new Set(openers.map(({ credentials }) => credentials));
+    for (const credentials of all) await this.#gate.prove(credentials);
+  }
+
   #endRevoked(): void {
     for (const open of Object.values(this.#open)) {
-      for (const [watching, caller] of open) {
-        const why = this.#gate.refusalOf(caller);
-        if (why !== undefined) watching.stop(why);
+      for (const [watching, { caller }] of open) {
+        if (caller.revoked !== undefined) watching.stop(caller.revoked);
       }
     }
   }

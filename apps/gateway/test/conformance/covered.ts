@@ -14,10 +14,18 @@ import { setTtl } from './cases/set-ttl.ts';
 import { transaction } from './cases/transaction.ts';
 
 /**
- * Put, Get and Delete are tested in `src/conformance.test.ts`. The others are about the cluster,
- * not about keys.
+ * Put, Get and Delete are tested in `src/conformance.test.ts`. The others are about the cluster and
+ * its users, not about keys.
  */
-type Elsewhere = 'Put' | 'Get' | 'Delete' | 'Status' | 'LeaderTransfer' | `Member${string}`;
+type Elsewhere =
+  | 'Put'
+  | 'Get'
+  | 'Delete'
+  | 'Status'
+  | 'LeaderTransfer'
+  | 'Invite'
+  | 'WhoAmI'
+  | `${'Member' | 'Role' | 'User' | 'Limit'}${string}`;
 
 /** If an operation has no cases, the code does not compile. */
 const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases>> = {

@@ -119,6 +119,11 @@ type KVStoreClient interface {
 	// Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.
 	// Example: {"node": "node-4"}
 	MemberAdd(ctx context.Context, in *MemberAddRequest, opts ...grpc.CallOption) (*MemberAddResponse, error)
+	// Lets a new node in: answers with a name for it, and with what joins it with the others. `kvstore start --join` asks this.
+	// A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is away for some seconds.
+	// CONDITION_FAILED: the cluster has nats-servers.
+	// Example: {"public_key": "MCowBQYDK2VuAyEAZo7cE9ZTAbFqSdZufCS3idE6CDgzEqU3Hmv/w5RvLDg="}
+	Invite(ctx context.Context, in *InviteRequest, opts ...grpc.CallOption) (*InviteResponse, error)
 	// Removes a member. It may be the leader, or dead; its name never returns.
 	// Example: {"node": "node-4"}
 	MemberRemove(ctx context.Context, in *MemberRemoveRequest, opts ...grpc.CallOption) (*MemberRemoveResponse, error)
@@ -147,6 +152,34 @@ type KVStoreClient interface {
 	// INVALID_ARGUMENT say why it cannot be; nothing was changed then.
 	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
 	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
+	// Tells who the caller is to the store, and what its roles allow.
+	// Example: {}
+	WhoAmI(ctx context.Context, in *WhoAmIRequest, opts ...grpc.CallOption) (*WhoAmIResponse, error)
+	// Lists the roles.
+	// Example: {}
+	RoleList(ctx context.Context, in *RoleListRequest, opts ...grpc.CallOption) (*RoleListResponse, error)
+	// Makes a role, or replaces its permissions.
+	// Example: {"role": "admin", "permissions": ["kvstore:*", "cluster:*", "backup:*"]}
+	RoleSet(ctx context.Context, in *RoleSetRequest, opts ...grpc.CallOption) (*RoleSetResponse, error)
+	// Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it.
+	// Example: {"role": "unused"}
+	RoleDelete(ctx context.Context, in *RoleDeleteRequest, opts ...grpc.CallOption) (*RoleDeleteResponse, error)
+	// Lists the users, without their passwords.
+	// Example: {}
+	UserList(ctx context.Context, in *UserListRequest, opts ...grpc.CallOption) (*UserListResponse, error)
+	// Removes a user. It succeeds also when there is no such user. What the user has open ends. The last administrator stays, unless the request has the token of the store.
+	// Example: {"username": "bob"}
+	UserDelete(ctx context.Context, in *UserDeleteRequest, opts ...grpc.CallOption) (*UserDeleteResponse, error)
+	// Lists the namespaces whose use is limited.
+	// Example: {}
+	LimitList(ctx context.Context, in *LimitListRequest, opts ...grpc.CallOption) (*LimitListResponse, error)
+	// Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit.
+	// Example: {"namespace": "batch", "requests_per_second": 1000}
+	LimitSet(ctx context.Context, in *LimitSetRequest, opts ...grpc.CallOption) (*LimitSetResponse, error)
+	// Makes a user, or replaces all that is known of it. Without a password it keeps the one that it has. From the first user on,
+	// every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+	// Example: {"username": "ann", "roles": ["admin"], "password": "correct horse battery"}
+	UserSet(ctx context.Context, in *UserSetRequest, opts ...grpc.CallOption) (*UserSetResponse, error)
 }
 
 type kVStoreClient struct {
@@ -414,6 +447,15 @@ func (c *kVStoreClient) MemberAdd(ctx context.Context, in *MemberAddRequest, opt
 	return out, nil
 }
 
+func (c *kVStoreClient) Invite(ctx context.Context, in *InviteRequest, opts ...grpc.CallOption) (*InviteResponse, error) {
+	out := new(InviteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Invite", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) MemberRemove(ctx context.Context, in *MemberRemoveRequest, opts ...grpc.CallOption) (*MemberRemoveResponse, error) {
 	out := new(MemberRemoveResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MemberRemove", in, out, opts...)
@@ -480,6 +522,87 @@ func (c *kVStoreClient) BackupVerify(ctx context.Context, in *BackupVerifyReques
 func (c *kVStoreClient) Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error) {
 	out := new(RestoreResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Restore", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) WhoAmI(ctx context.Context, in *WhoAmIRequest, opts ...grpc.CallOption) (*WhoAmIResponse, error) {
+	out := new(WhoAmIResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/WhoAmI", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) RoleList(ctx context.Context, in *RoleListRequest, opts ...grpc.CallOption) (*RoleListResponse, error) {
+	out := new(RoleListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/RoleList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) RoleSet(ctx context.Context, in *RoleSetRequest, opts ...grpc.CallOption) (*RoleSetResponse, error) {
+	out := new(RoleSetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/RoleSet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) RoleDelete(ctx context.Context, in *RoleDeleteRequest, opts ...grpc.CallOption) (*RoleDeleteResponse, error) {
+	out := new(RoleDeleteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/RoleDelete", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) UserList(ctx context.Context, in *UserListRequest, opts ...grpc.CallOption) (*UserListResponse, error) {
+	out := new(UserListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/UserList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) UserDelete(ctx context.Context, in *UserDeleteRequest, opts ...grpc.CallOption) (*UserDeleteResponse, error) {
+	out := new(UserDeleteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/UserDelete", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) LimitList(ctx context.Context, in *LimitListRequest, opts ...grpc.CallOption) (*LimitListResponse, error) {
+	out := new(LimitListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/LimitList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) LimitSet(ctx context.Context, in *LimitSetRequest, opts ...grpc.CallOption) (*LimitSetResponse, error) {
+	out := new(LimitSetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/LimitSet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) UserSet(ctx context.Context, in *UserSetRequest, opts ...grpc.CallOption) (*UserSetResponse, error) {
+	out := new(UserSetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/UserSet", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -592,6 +715,11 @@ type KVStoreServer interface {
 	// Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.
 	// Example: {"node": "node-4"}
 	MemberAdd(context.Context, *MemberAddRequest) (*MemberAddResponse, error)
+	// Lets a new node in: answers with a name for it, and with what joins it with the others. `kvstore start --join` asks this.
+	// A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is away for some seconds.
+	// CONDITION_FAILED: the cluster has nats-servers.
+	// Example: {"public_key": "MCowBQYDK2VuAyEAZo7cE9ZTAbFqSdZufCS3idE6CDgzEqU3Hmv/w5RvLDg="}
+	Invite(context.Context, *InviteRequest) (*InviteResponse, error)
 	// Removes a member. It may be the leader, or dead; its name never returns.
 	// Example: {"node": "node-4"}
 	MemberRemove(context.Context, *MemberRemoveRequest) (*MemberRemoveResponse, error)
@@ -620,6 +748,34 @@ type KVStoreServer interface {
 	// INVALID_ARGUMENT say why it cannot be; nothing was changed then.
 	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
 	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
+	// Tells who the caller is to the store, and what its roles allow.
+	// Example: {}
+	WhoAmI(context.Context, *WhoAmIRequest) (*WhoAmIResponse, error)
+	// Lists the roles.
+	// Example: {}
+	RoleList(context.Context, *RoleListRequest) (*RoleListResponse, error)
+	// Makes a role, or replaces its permissions.
+	// Example: {"role": "admin", "permissions": ["kvstore:*", "cluster:*", "backup:*"]}
+	RoleSet(context.Context, *RoleSetRequest) (*RoleSetResponse, error)
+	// Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it.
+	// Example: {"role": "unused"}
+	RoleDelete(context.Context, *RoleDeleteRequest) (*RoleDeleteResponse, error)
+	// Lists the users, without their passwords.
+	// Example: {}
+	UserList(context.Context, *UserListRequest) (*UserListResponse, error)
+	// Removes a user. It succeeds also when there is no such user. What the user has open ends. The last administrator stays, unless the request has the token of the store.
+	// Example: {"username": "bob"}
+	UserDelete(context.Context, *UserDeleteRequest) (*UserDeleteResponse, error)
+	// Lists the namespaces whose use is limited.
+	// Example: {}
+	LimitList(context.Context, *LimitListRequest) (*LimitListResponse, error)
+	// Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit.
+	// Example: {"namespace": "batch", "requests_per_second": 1000}
+	LimitSet(context.Context, *LimitSetRequest) (*LimitSetResponse, error)
+	// Makes a user, or replaces all that is known of it. Without a password it keeps the one that it has. From the first user on,
+	// every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+	// Example: {"username": "ann", "roles": ["admin"], "password": "correct horse battery"}
+	UserSet(context.Context, *UserSetRequest) (*UserSetResponse, error)
 	mustEmbedUnimplementedKVStoreServer()
 }
 
@@ -705,6 +861,9 @@ func (UnimplementedKVStoreServer) MemberList(context.Context, *MemberListRequest
 func (UnimplementedKVStoreServer) MemberAdd(context.Context, *MemberAddRequest) (*MemberAddResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberAdd not implemented")
 }
+func (UnimplementedKVStoreServer) Invite(context.Context, *InviteRequest) (*InviteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Invite not implemented")
+}
 func (UnimplementedKVStoreServer) MemberRemove(context.Context, *MemberRemoveRequest) (*MemberRemoveResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberRemove not implemented")
 }
@@ -728,6 +887,33 @@ func (UnimplementedKVStoreServer) BackupVerify(context.Context, *BackupVerifyReq
 }
 func (UnimplementedKVStoreServer) Restore(context.Context, *RestoreRequest) (*RestoreResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Restore not implemented")
+}
+func (UnimplementedKVStoreServer) WhoAmI(context.Context, *WhoAmIRequest) (*WhoAmIResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method WhoAmI not implemented")
+}
+func (UnimplementedKVStoreServer) RoleList(context.Context, *RoleListRequest) (*RoleListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method RoleList not implemented")
+}
+func (UnimplementedKVStoreServer) RoleSet(context.Context, *RoleSetRequest) (*RoleSetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method RoleSet not implemented")
+}
+func (UnimplementedKVStoreServer) RoleDelete(context.Context, *RoleDeleteRequest) (*RoleDeleteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method RoleDelete not implemented")
+}
+func (UnimplementedKVStoreServer) UserList(context.Context, *UserListRequest) (*UserListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method UserList not implemented")
+}
+func (UnimplementedKVStoreServer) UserDelete(context.Context, *UserDeleteRequest) (*UserDeleteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method UserDelete not implemented")
+}
+func (UnimplementedKVStoreServer) LimitList(context.Context, *LimitListRequest) (*LimitListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method LimitList not implemented")
+}
+func (UnimplementedKVStoreServer) LimitSet(context.Context, *LimitSetRequest) (*LimitSetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method LimitSet not implemented")
+}
+func (UnimplementedKVStoreServer) UserSet(context.Context, *UserSetRequest) (*UserSetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method UserSet not implemented")
 }
 func (UnimplementedKVStoreServer) mustEmbedUnimplementedKVStoreServer() {}
 
@@ -1213,6 +1399,24 @@ func _KVStore_MemberAdd_Handler(srv interface{}, ctx context.Context, dec func(i
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_Invite_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(InviteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Invite(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Invite",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Invite(ctx, req.(*InviteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_MemberRemove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(MemberRemoveRequest)
 	if err := dec(in); err != nil {
@@ -1357,6 +1561,168 @@ func _KVStore_Restore_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_WhoAmI_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WhoAmIRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).WhoAmI(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/WhoAmI",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).WhoAmI(ctx, req.(*WhoAmIRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_RoleList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RoleListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).RoleList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/RoleList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).RoleList(ctx, req.(*RoleListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_RoleSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RoleSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).RoleSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/RoleSet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).RoleSet(ctx, req.(*RoleSetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_RoleDelete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RoleDeleteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).RoleDelete(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/RoleDelete",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).RoleDelete(ctx, req.(*RoleDeleteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_UserList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UserListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).UserList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/UserList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).UserList(ctx, req.(*UserListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_UserDelete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UserDeleteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).UserDelete(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/UserDelete",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).UserDelete(ctx, req.(*UserDeleteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_LimitList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LimitListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).LimitList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/LimitList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).LimitList(ctx, req.(*LimitListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_LimitSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LimitSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).LimitSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/LimitSet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).LimitSet(ctx, req.(*LimitSetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_UserSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UserSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).UserSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/UserSet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).UserSet(ctx, req.(*UserSetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 var _KVStore_serviceDesc = grpc.ServiceDesc{
 	ServiceName: "kvstore.v1.KVStore",
 	HandlerType: (*KVStoreServer)(nil),
@@ -1462,6 +1828,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 			Handler:    _KVStore_MemberAdd_Handler,
 		},
 		{
+			MethodName: "Invite",
+			Handler:    _KVStore_Invite_Handler,
+		},
+		{
 			MethodName: "MemberRemove",
 			Handler:    _KVStore_MemberRemove_Handler,
 		},
@@ -1492,6 +1862,42 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Restore",
 			Handler:    _KVStore_Restore_Handler,
+		},
+		{
+			MethodName: "WhoAmI",
+			Handler:    _KVStore_WhoAmI_Handler,
+		},
+		{
+			MethodName: "RoleList",
+			Handler:    _KVStore_RoleList_Handler,
+		},
+		{
+			MethodName: "RoleSet",
+			Handler:    _KVStore_RoleSet_Handler,
+		},
+		{
+			MethodName: "RoleDelete",
+			Handler:    _KVStore_RoleDelete_Handler,
+		},
+		{
+			MethodName: "UserList",
+			Handler:    _KVStore_UserList_Handler,
+		},
+		{
+			MethodName: "UserDelete",
+			Handler:    _KVStore_UserDelete_Handler,
+		},
+		{
+			MethodName: "LimitList",
+			Handler:    _KVStore_LimitList_Handler,
+		},
+		{
+			MethodName: "LimitSet",
+			Handler:    _KVStore_LimitSet_Handler,
+		},
+		{
+			MethodName: "UserSet",
+			Handler:    _KVStore_UserSet_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -689,6 +689,22 @@ export interface MemberAddResponse {
   readonly members?: Members;
 }
 
+export interface InviteRequest {
+  /** Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is sealed for it. */
+  readonly public_key: string;
+}
+
+export interface InviteResponse {
+  /** Nothing else has had this name. */
+  readonly node?: string;
+  readonly cluster?: string;
+  /** The node that answers. */
+  readonly inviter?: string;
+  /** Where each node takes links, as node-1=10.0.0.1:4300. That of the inviter may have no host: it is where this answer came from. */
+  readonly peers?: readonly string[];
+  readonly sealed_secret?: string;
+}
+
 export interface MemberRemoveRequest {
   readonly node: string;
 }
@@ -838,6 +854,130 @@ export interface RestoreResponse {
   readonly restore?: RestoreState;
 }
 
+export interface Role {
+  readonly name?: string;
+  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  readonly permissions?: readonly string[];
+}
+
+export interface User {
+  readonly username?: string;
+  readonly roles?: readonly string[];
+  /** How it shows who it is: "password" (the default), "certificate", "jwt" or "ldap". */
+  readonly auth_method?: string;
+  /** Its roles hold for keys that begin with this alone. */
+  readonly namespace_prefix?: string;
+  /** Its roles hold in these namespaces alone. None: in all. */
+  readonly namespaces?: readonly string[];
+  /** What it may ask of each gateway. 0: as much as it likes. */
+  readonly requests_per_second?: number;
+  readonly bytes_per_second?: number;
+  readonly watches?: number;
+}
+
+export interface WhoAmIRequest {}
+
+export interface WhoAmIResponse {
+  /** The name of the user, "token", or "anonymous". */
+  readonly principal?: string;
+  readonly roles?: readonly string[];
+  /** Of all its roles. None with everything_allowed. */
+  readonly permissions?: readonly string[];
+  /** It has the token of the store, or the store has no users. */
+  readonly everything_allowed?: boolean;
+}
+
+export interface RoleListRequest {}
+
+export interface RoleListResponse {
+  readonly roles?: readonly Role[];
+  /** Grows with each change of roles and users. */
+  readonly access_revision?: number;
+}
+
+export interface RoleSetRequest {
+  readonly role: string;
+  /** Such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
+  readonly permissions: readonly string[];
+}
+
+export interface RoleSetResponse {
+  readonly access_revision?: number;
+}
+
+export interface RoleDeleteRequest {
+  readonly role: string;
+}
+
+export interface RoleDeleteResponse {
+  readonly access_revision?: number;
+  readonly existed?: boolean;
+}
+
+export interface UserListRequest {}
+
+export interface UserListResponse {
+  readonly users?: readonly User[];
+  readonly access_revision?: number;
+}
+
+export interface Limit {
+  readonly namespace?: string;
+  readonly requests_per_second?: number;
+  readonly bytes_per_second?: number;
+}
+
+export interface LimitListRequest {}
+
+export interface LimitListResponse {
+  readonly limits?: readonly Limit[];
+  readonly access_revision?: number;
+}
+
+export interface LimitSetRequest {
+  readonly namespace: string;
+  /** Reads and writes of keys that each gateway carries out in a second. 0: any number. */
+  readonly requests_per_second?: number;
+  /** Bytes of values that are written through each gateway in a second. 0: any number. */
+  readonly bytes_per_second?: number;
+}
+
+export interface LimitSetResponse {
+  readonly access_revision?: number;
+}
+
+export interface UserSetRequest {
+  readonly username: string;
+  readonly roles?: readonly string[];
+  /** How it shows who it is: "password" (the default), "certificate", "jwt" or "ldap". */
+  readonly auth_method?: string;
+  /** Its roles hold for keys that begin with this alone. */
+  readonly namespace_prefix?: string;
+  /** Its roles hold in these namespaces alone. None: in all. */
+  readonly namespaces?: readonly string[];
+  /** Requests that it may send to each gateway in a second. 0: any number. */
+  readonly requests_per_second?: number;
+  /** Bytes of values that it may write through each gateway in a second. 0: any number. */
+  readonly bytes_per_second?: number;
+  /** Watches that it may have open at each gateway. 0: any number. */
+  readonly watches?: number;
+  /** 8 to 1,024 bytes. */
+  readonly password?: string;
+}
+
+export interface UserSetResponse {
+  readonly access_revision?: number;
+}
+
+export interface UserDeleteRequest {
+  readonly username: string;
+}
+
+export interface UserDeleteResponse {
+  readonly access_revision?: number;
+  readonly existed?: boolean;
+}
+
 /** Requests and replies by the name of the operation. */
 export interface Operations {
   /** Writes a key. Value, content type, tags and time to live are replaced together. */
@@ -908,6 +1048,12 @@ export interface Operations {
   readonly MemberList: { readonly request: MemberListRequest; readonly reply: MemberListResponse };
   /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
   readonly MemberAdd: { readonly request: MemberAddRequest; readonly reply: MemberAddResponse };
+  /**
+   * Lets a new node in: answers with a name for it, and with what joins it with the others. `kvstore start --join` asks this.
+   * A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is away for some seconds.
+   * CONDITION_FAILED: the cluster has nats-servers.
+   */
+  readonly Invite: { readonly request: InviteRequest; readonly reply: InviteResponse };
   /** Removes a member. It may be the leader, or dead; its name never returns. */
   readonly MemberRemove: { readonly request: MemberRemoveRequest; readonly reply: MemberRemoveResponse };
   /** Makes a learner a voter now. CONDITION_FAILED says what it lacks. */
@@ -934,6 +1080,27 @@ export interface Operations {
    * INVALID_ARGUMENT say why it cannot be; nothing was changed then.
    */
   readonly Restore: { readonly request: RestoreRequest; readonly reply: RestoreResponse };
+  /** Tells who the caller is to the store, and what its roles allow. */
+  readonly WhoAmI: { readonly request: WhoAmIRequest; readonly reply: WhoAmIResponse };
+  /** Lists the roles. */
+  readonly RoleList: { readonly request: RoleListRequest; readonly reply: RoleListResponse };
+  /** Makes a role, or replaces its permissions. */
+  readonly RoleSet: { readonly request: RoleSetRequest; readonly reply: RoleSetResponse };
+  /** Removes a role that no user has. It succeeds also when there is no such role. CONDITION_FAILED names users that have it. */
+  readonly RoleDelete: { readonly request: RoleDeleteRequest; readonly reply: RoleDeleteResponse };
+  /** Lists the users, without their passwords. */
+  readonly UserList: { readonly request: UserListRequest; readonly reply: UserListResponse };
+  /** Removes a user. It succeeds also when there is no such user. What the user has open ends. The last administrator stays, unless the request has the token of the store. */
+  readonly UserDelete: { readonly request: UserDeleteRequest; readonly reply: UserDeleteResponse };
+  /** Lists the namespaces whose use is limited. */
+  readonly LimitList: { readonly request: LimitListRequest; readonly reply: LimitListResponse };
+  /** Limits what all clients together may ask of each gateway in a namespace. 0 lifts a limit. */
+  readonly LimitSet: { readonly request: LimitSetRequest; readonly reply: LimitSetResponse };
+  /**
+   * Makes a user, or replaces all that is known of it. Without a password it keeps the one that it has. From the first user on,
+   * every request needs credentials, so the first one must be an administrator: it needs the permission cluster:access.
+   */
+  readonly UserSet: { readonly request: UserSetRequest; readonly reply: UserSetResponse };
 }
 
 export const routes = {
@@ -962,6 +1129,7 @@ export const routes = {
   Compact: {"method":"POST","path":"/api/v1/admin/compact","body":"*","answer":"","once":false,"namespaced":false},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},
+  Invite: {"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":"","once":false,"namespaced":false},
   MemberRemove: {"method":"DELETE","path":"/api/v1/admin/members/{node}","body":"","answer":"members","once":false,"namespaced":false},
   MemberPromote: {"method":"POST","path":"/api/v1/admin/members/{node}/promote","body":"","answer":"members","once":false,"namespaced":false},
   MemberPriority: {"method":"PUT","path":"/api/v1/admin/members/{node}/priority","body":"*","answer":"members","once":false,"namespaced":false},
@@ -970,4 +1138,13 @@ export const routes = {
   Backup: {"method":"POST","path":"/api/v1/admin/backup","body":"","answer":"backups","once":false,"namespaced":false},
   BackupVerify: {"method":"POST","path":"/api/v1/admin/backups/{id}/verify","body":"","answer":"backups","once":false,"namespaced":false},
   Restore: {"method":"POST","path":"/api/v1/admin/restore","body":"*","answer":"restore","once":false,"namespaced":false},
+  WhoAmI: {"method":"GET","path":"/api/v1/whoami","body":"","answer":"","once":false,"namespaced":false},
+  RoleList: {"method":"GET","path":"/api/v1/admin/roles","body":"","answer":"","once":false,"namespaced":false},
+  RoleSet: {"method":"PUT","path":"/api/v1/admin/roles/{role}","body":"*","answer":"","once":false,"namespaced":false},
+  RoleDelete: {"method":"DELETE","path":"/api/v1/admin/roles/{role}","body":"","answer":"","once":false,"namespaced":false},
+  UserList: {"method":"GET","path":"/api/v1/admin/users","body":"","answer":"","once":false,"namespaced":false},
+  UserDelete: {"method":"DELETE","path":"/api/v1/admin/users/{username}","body":"","answer":"","once":false,"namespaced":false},
+  LimitList: {"method":"GET","path":"/api/v1/admin/limits","body":"","answer":"","once":false,"namespaced":false},
+  LimitSet: {"method":"PUT","path":"/api/v1/admin/limits/{namespace}","body":"*","answer":"","once":false,"namespaced":true},
+  UserSet: {"method":"PUT","path":"/api/v1/admin/users/{username}","body":"*","answer":"","once":false,"namespaced":false},
 } as const;

@@ -1,4 +1,32 @@
-/** The token of a store that asks for one, in the two ways in which a request carries it. */
+/**
+ * What shows to a store who asks, in the two ways in which a request carries it: a token, or a user
+ * with its password.
+ */
+import { KvError } from '../errors.ts';
+
+export interface User {
+  readonly username: string;
+  readonly password: string;
+}
+
+/** Tokens have no spaces, so what begins with it is none. */
+const BASIC = 'Basic ';
+
+/** A user, in the place of a token. */
+export function userToken({ username, password }: User): string {
+  // Programs without types may have given the name alone.
+  if (typeof username !== 'string' || typeof password !== 'string') {
+    throw new KvError('INVALID_ARGUMENT', 'user needs the form { username, password }');
+  }
+  if (username.includes(':')) {
+    throw new KvError('INVALID_ARGUMENT', 'a username with a password cannot have a colon');
+  }
+  return BASIC + base64(new TextEncoder().encode(`${username}:${password}`));
+}
+
+function base64(bytes: Uint8Array): string {
+  return btoa(String.fromCharCode(...bytes));
+}
 
 /** A function is asked before each request, so that a token can change while the client runs. */
 export type Token = string | (() => string | Promise<string>);
@@ -7,8 +35,8 @@ export function currentToken(token: Token): string | Promise<string> {
   return typeof token === 'function' ? token() : token;
 }
 
-export function bearer(token: string): Readonly<Record<string, string>> {
-  return { authorization: `Bearer ${token}` };
+export function authorizationOf(token: string): Readonly<Record<string, string>> {
+  return { authorization: token.startsWith(BASIC) ? token : `Bearer ${token}` };
 }
 
 /**
@@ -16,6 +44,8 @@ export function bearer(token: string): Readonly<Record<string, string>> {
  * one.
  */
 export function protocolsWith(token: string): string[] {
-  const text = btoa(token).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
-  return ['kvstore', `kvstore.bearer.${text}`];
+  const isUser = token.startsWith(BASIC);
+  const text = isUser ? token.slice(BASIC.length) : btoa(token);
+  const value = text.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
+  return ['kvstore', `kvstore.${isUser ? 'basic' : 'bearer'}.${value}`];
 }

@@ -7,7 +7,7 @@ import { errorOf, KvError, type Problem } from '../errors.ts';
 import { type Endpoint, Endpoints } from './endpoints.ts';
 import { idempotencyKey } from './idempotency-key.ts';
 import { sleep, Timer } from './timer.ts';
-import { bearer, currentToken, type Token } from './token.ts';
+import { authorizationOf, currentToken, type Token } from './token.ts';
 
 /** What a call of any kind can be given. */
 export interface CallOptions {
@@ -146,7 +146,7 @@ export class Transport {
     const { headers, token } = this.#options;
     const given = token === undefined ? undefined : currentToken(token);
     const text = given instanceof Promise ? await this.within(given, options) : given;
-    return { ...headers, ...(text !== undefined && bearer(text)), ...call.headers };
+    return { ...headers, ...(text !== undefined && authorizationOf(text)), ...call.headers };
   }
 
   #timeOf({ timeout }: CallOptions): number {

@@ -75,7 +75,7 @@ class Edge implements GraphqlEdge {
   async #run(
     call: GraphqlCall,
     type: AnswerType,
-    { headers, requestId, arrivedMs, hasLeft }: GraphqlRequest,
+    { credentials, requestId, arrivedMs, hasLeft }: GraphqlRequest,
   ): Promise<GraphqlAnswer> {
     const document = parseWithinLimits(call.document, call.variables);
     const operation = getOperationAST(document, call.operationName)?.operation;
@@ -91,7 +91,6 @@ class Edge implements GraphqlEdge {
     const { operations, log } = this.#services;
     const metricsOf = (name: OperationName): OperationMetrics => this.#metricsOf(name);
     const deadlineMs = arrivedMs + call.timeoutMs;
-    const credentials = textOf(headers['authorization']);
     const context = new GraphqlContext({
       operations,
       credentials,

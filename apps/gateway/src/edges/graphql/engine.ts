@@ -14,6 +14,7 @@ import { defaultFieldResolver, isObjectType, type GraphQLSchema } from 'graphql'
 import type { MercuriusPlugin } from 'mercurius';
 import { fieldResolvers } from './field-resolvers.ts';
 import type { GraphqlContext } from './graphql-context.ts';
+import { listInTurns } from './list-in-turns.ts';
 import { replyField } from './messages.ts';
 import { LeaseResolver } from './lease-resolver.ts';
 import { MutationResolver } from './mutation-resolver.ts';
@@ -106,7 +107,7 @@ function withMessageFields(schema: GraphQLSchema): GraphQLSchema {
     if (!isObjectType(type) || type.name.startsWith('__')) continue;
     for (const field of Object.values(type.getFields())) {
       if (field.resolve !== undefined && field.resolve !== defaultFieldResolver) continue;
-      field.resolve = (source: unknown) => replyField(source, field.name);
+      field.resolve = (source: unknown) => listInTurns(replyField(source, field.name));
     }
   }
   const { watch } = schema.getSubscriptionType()?.getFields() ?? {};

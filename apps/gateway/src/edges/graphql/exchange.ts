@@ -4,7 +4,7 @@
  */
 import type { EventLog } from '@kvstore/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
-import type { Gate } from '../../auth/gate.ts';
+import type { Credentials, Gate } from '../../auth/gate.ts';
 import type { Operations } from '../../operations/operations.ts';
 import type { Watches } from '../../watch/watches.ts';
 import type { Speak } from '../websocket/web-sockets.ts';
@@ -14,6 +14,7 @@ export interface GraphqlRequest {
   /** Path and query, exactly as sent. */
   readonly target: string;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  readonly credentials: Credentials;
   readonly body: Uint8Array;
   readonly requestId: string;
   /** In the time of `performance.now()`. */

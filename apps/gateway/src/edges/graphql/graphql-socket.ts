@@ -23,6 +23,7 @@ import {
   type Server,
   type SubscribePayload,
 } from 'graphql-ws';
+import { credentialsOn } from '../../auth/client-certificate.ts';
 import type { Credentials, Gate } from '../../auth/gate.ts';
 import type { Watches } from '../../watch/watches.ts';
 import type { OpenSocket, Speaker } from '../websocket/open-socket.ts';
@@ -57,9 +58,10 @@ export function newSubscriptionServer(parts: ServerParts): SubscriptionServer {
   const shown = (errors: readonly unknown[], { extra }: SocketContext): never[] =>
     answeredErrors(errors.map(withoutWrapper), { requestId: extra.requestId, log }) as never[];
   return makeServer<Record<string, unknown> | undefined, Extra>({
-    onConnect: (context) => {
+    onConnect: async (context) => {
       const { socket } = context.extra;
       socket.connected(context);
+      await gate.prove(socket.credentials);
       const caller = gate.admit(socket.credentials);
       if (caller.kind === 'failure') socket.refuse(caller);
       return caller.kind === 'caller';
@@ -115,7 +117,10 @@ export class GraphqlSocket implements Speaker {
   /** A browser can send them only as a parameter of `connection_init`. */
   get credentials(): Credentials {
     const { authorization, Authorization = authorization } = this.#context?.connectionParams ?? {};
-    return typeof Authorization === 'string' ? Authorization : this.#socket.credentials;
+    const { connection, credentials } = this.#socket;
+    return typeof Authorization === 'string'
+      ? credentialsOn(connection, Authorization)
+      : credentials;
   }
 
   /** The reason is what a client shows, and has at most 123 bytes. */

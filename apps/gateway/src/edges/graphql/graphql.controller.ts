@@ -4,6 +4,7 @@
  */
 import { Controller, Get, Inject, Post, Req, Res, type OnModuleDestroy } from '@nestjs/common';
 import { REQUEST_ID_HEADER, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
+import { credentialsOfRequest } from '../../auth/client-certificate.ts';
 import { GRAPHQL_SERVICES } from '../../gateway-tokens.ts';
 import type { Speak } from '../websocket/web-sockets.ts';
 import type { GraphqlEdge, GraphqlServices } from './exchange.ts';
@@ -48,6 +49,7 @@ export class GraphqlController implements OnModuleDestroy {
       method: raw.method ?? '',
       target: raw.url ?? '',
       headers: raw.headers,
+      credentials: credentialsOfRequest(raw),
       body: body instanceof Uint8Array ? body : NO_BODY,
       requestId: id,
       arrivedMs,

@@ -11,6 +11,7 @@ import { historyCursor } from '../../operations/history.ts';
 import { cursorBehind } from '../../operations/list.ts';
 import { askedFields, connectionOf, fieldsBelow, limitOf, type ListedEntry } from './connection.ts';
 import type { GraphqlContext } from './graphql-context.ts';
+import { listInTurns } from './list-in-turns.ts';
 import { requestOf } from './messages.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
@@ -70,12 +71,13 @@ export class QueryResolver {
   @Query()
   async batchGet(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<unknown> {
     const { results } = await context.run('BatchGet', args);
-    return results?.map(({ status, code, detail, ...entry }) => {
+    const entries = results?.map(({ status, code, detail, ...entry }) => {
       if (status !== 'error') return entry;
       if (code === 'KEY_NOT_FOUND') return null;
       // In a list, an error takes the place of its item.
       return new FailureException(failure(code as ErrorCode, detail ?? ''));
     });
+    return listInTurns(entries);
   }
 
   @Query()

@@ -5,6 +5,8 @@ import { type Failure, failure } from '@kvstore/contract';
 import type { StreamCall, StreamHandler } from '@kvstore/grpc';
 import { FailureException, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import type { Revision } from '@kvstore/std';
+import { credentialsOfCall } from '../../auth/client-certificate.ts';
+import type { Gate } from '../../auth/gate.ts';
 import { grpcFailure } from '../../grpc/grpc-failure.ts';
 import { asMessage, type Before, eventsOf, messageOf } from '../../watch/shown-revision.ts';
 import type { Watches } from '../../watch/watches.ts';
@@ -12,11 +14,11 @@ import type { WatchOutput } from '../../watch/watch-output.ts';
 
 const { request: asked } = streamOf('Watch');
 
-export function watchMethod(watches: Watches): StreamHandler {
-  return (message, call) => {
+export function watchMethod(watches: Watches, gate: Gate): StreamHandler {
+  const begin: StreamHandler = (message, call) => {
     const output = new StreamOutput(call);
     try {
-      const credentials = call.metadata.get('authorization');
+      const credentials = credentialsOfCall(call);
       const request = decodeMessage(asked, message);
       const watching = watches.watch('grpc', credentials, request, output);
       call.onDrain = () => {
@@ -27,6 +29,11 @@ export function watchMethod(watches: Watches): StreamHandler {
     } catch (error) {
       output.end(refusalOf(error), undefined);
     }
+  };
+  return (message, call) => {
+    const proving = gate.prove(credentialsOfCall(call));
+    if (proving === undefined) begin(message, call);
+    else call.run(() => proving.then(() => begin(message, call)));
   };
 }
 

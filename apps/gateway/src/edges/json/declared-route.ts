@@ -1,7 +1,7 @@
 /** Serves a route as it is declared: request, operation, then a JSON document or a problem. */
 import {
-  encodeJson,
   FieldError,
+  jsonParts,
   type MessageSchema,
   type OperationName,
   operationOf,
@@ -11,12 +11,14 @@ import {
 import { failure, type Failure } from '@kvstore/contract';
 import { type MetricRegistry, OperationMetrics, type RequestCode } from '@kvstore/metrics';
 import { FailureException, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
+import { credentialsOfRequest } from '../../auth/client-certificate.ts';
 import { isFailure, type Operations } from '../../operations/operations.ts';
 import { namedType, requireJson } from '../../rest/accept.ts';
 import { explainCondition, presentTag } from '../../rest/conditions.ts';
 import { answerJson } from '../../rest/json-answer.ts';
 import { fieldsIn } from '../../rest/key-exchange.ts';
 import { STREAM_TYPE, streamEntries } from './entry-stream.ts';
+import { joinInTurns } from './join-in-turns.ts';
 import { requestDecoder } from './request.ts';
 
 /** Sends the answer and returns its code. Throws what must become a problem. */
@@ -60,11 +62,12 @@ function serveDocuments<Name extends OperationName>(name: Name, route: Route): S
     requireJson(request.raw.headers.accept);
     const { message, timeoutMs } = await decode(request);
     const hasLeft = (): boolean => request.raw.socket.destroyed;
-    const credentials = request.raw.headers.authorization;
+    const credentials = credentialsOfRequest(request.raw);
     const options = { credentials, timeoutMs, requestId: request.id, hasLeft };
     const answer = await operations.run(name, message as RequestOf<Name>, options);
     if (isFailure(answer)) throw refusalOf(answer, request, route);
-    answerJson(request, reply, documentOf(answered, answer, route), fieldsOf(answer, route));
+    const document = await joinInTurns(documentOf(answered, answer, route));
+    answerJson(request, reply, document, fieldsOf(answer, route));
     return 'OK';
   };
 }
@@ -76,7 +79,7 @@ function serveStreamsToo(documents: Serve, route: Route): Serve {
     const type = namedType(request.raw.headers.accept, [STREAM_TYPE, 'application/json']);
     if (type !== STREAM_TYPE) return documents(operations, request, reply);
     const { message, timeoutMs } = await decode(request);
-    const credentials = request.raw.headers.authorization;
+    const credentials = credentialsOfRequest(request.raw);
     const options = { credentials, timeoutMs, requestId: request.id };
     const listing = await operations.listAll(message as RequestOf<'List'>, options);
     if (isFailure(listing)) throw new FailureException(listing);
@@ -97,10 +100,10 @@ function refused({ message }: FieldError): FailureException {
   return new FailureException(failure('INVALID_ARGUMENT', message));
 }
 
-function documentOf(schema: MessageSchema, reply: object, { answer }: Route): string {
-  if (answer === '') return encodeJson(schema, reply);
+function documentOf(schema: MessageSchema, reply: object, { answer }: Route): Iterable<string> {
+  if (answer === '') return jsonParts(schema, reply);
   const inner = schema.byName.get(answer)?.type as MessageSchema;
-  return encodeJson(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {});
+  return jsonParts(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {});
 }
 
 function fieldsOf(reply: object, { path }: Route): Readonly<Record<string, string | number>> {

@@ -74,8 +74,8 @@ export function openApiDocument(version: string): Schema {
     },
     // Relative, so that it works behind a proxy that serves the store below another path.
     servers: [{ url: './' }],
-    // The first is none: only a store with `auth_token_file` asks for a token.
-    security: [{}, { token: [] }],
+    // The first is none: only a store with `auth_token_file` or users asks for credentials.
+    security: [{}, { token: [] }, { user: [] }],
     tags: Object.entries(TAGS).map(([name, description]) => ({ name, description })),
     paths: { ...paths, ...watchPath(schemas), ...healthPaths },
     components: {
@@ -83,7 +83,13 @@ export function openApiDocument(version: string): Schema {
         token: {
           type: 'http',
           scheme: 'bearer',
-          description: 'The token in the file that `auth_token_file` of the gateway names.',
+          description:
+            'The token in the file that `auth_token_file` of the gateway names, or the JWT of a user.',
+        },
+        user: {
+          type: 'http',
+          scheme: 'basic',
+          description: 'A user of the store, with a password.',
         },
       },
       schemas: { ...schemas.components, Problem: PROBLEM },

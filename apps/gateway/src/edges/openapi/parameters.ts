@@ -113,6 +113,9 @@ const IN_PATH: Readonly<Record<string, Told>> = {
   node: { description: 'The name of a member.', schema: { type: 'string' } },
   lease: { description: 'The id that `LeaseGrant` answered.', schema: COUNT },
   id: { description: 'The id that `BackupList` answered.', schema: { type: 'string' } },
+  namespace: { description: 'The name of a namespace.', schema: { type: 'string' } },
+  role: { description: 'The name of a role.', schema: { type: 'string' } },
+  username: { description: 'The name of a user.', schema: { type: 'string' } },
 };
 
 export function pathParameters(names: ReadonlySet<string>, example: Fields): readonly Parameter[] {

@@ -4,6 +4,7 @@ import { type Route, type StreamRequestOf, streamOf } from '@kvstore/api';
 import { type Failure, failure } from '@kvstore/contract';
 import { FailureException, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
 import { isCount } from '@kvstore/std';
+import { credentialsOfRequest } from '../../auth/client-certificate.ts';
 import { Watches } from '../../watch/watches.ts';
 import { requestDecoder } from '../json/request.ts';
 import { EventStream } from './event-stream.ts';
@@ -38,8 +39,8 @@ export class WatchController {
     const wanted = withLastEvent(message as StreamRequestOf<'Watch'>, request);
     const refusal = await new Promise<Failure | undefined>((resolve) => {
       const output = new EventStream(request, reply, resolve);
-      const { authorization } = request.raw.headers;
-      const watching = this.#watches.watch('sse', authorization, wanted, output, timeoutMs);
+      const credentials = credentialsOfRequest(request.raw);
+      const watching = this.#watches.watch('sse', credentials, wanted, output, timeoutMs);
       reply.raw
         .on('drain', () => watching.resume())
         .on('close', () => {

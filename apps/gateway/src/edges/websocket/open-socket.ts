@@ -33,6 +33,7 @@ export class OpenSocket {
   readonly requestId: string;
   /** Those of its request. */
   readonly credentials: Credentials;
+  readonly connection: Duplex;
   readonly #socket: WebSocket;
   #speaker: Speaker | undefined;
   #silentTicks = 0;
@@ -41,6 +42,7 @@ export class OpenSocket {
   constructor(socket: WebSocket, connection: Duplex, requestId: string, credentials: Credentials) {
     this.#socket = socket;
     this.credentials = credentials;
+    this.connection = connection;
     this.requestId = requestId;
     socket
       .on('message', (message: Buffer) => this.#hear(message))

@@ -1,4 +1,5 @@
 /** Editor, variables and answer. The browser keeps the text until the tab is closed. */
+import { CREDENTIALS_SCRIPT } from '../../../rest/page-credentials.ts';
 import { DOCS_SCRIPT } from './docs-script.ts';
 import { EXAMPLES } from './examples.ts';
 import { HINTS_SCRIPT } from './hints-script.ts';
@@ -10,6 +11,7 @@ export const PAGE_SCRIPT = String.raw`
   let schema;
   ${HINTS_SCRIPT}
   ${DOCS_SCRIPT}
+  ${CREDENTIALS_SCRIPT}
   const TYPE = 'fragment T on __Type { kind name ofType { kind name ofType { kind name ofType { kind name } } } }';
   const VALUE = 'name description defaultValue type { ...T }';
   const SCHEMA = '{ __schema { queryType { name } mutationType { name } subscriptionType { name } types { ' +
@@ -17,8 +19,7 @@ export const PAGE_SCRIPT = String.raw`
     'fields { name description type { ...T } args { ' + VALUE + ' } } } } } ' + TYPE;
 
   async function ask(body) {
-    const token = at('token').value.trim();
-    const headers = { 'content-type': 'application/json', ...(token && { authorization: 'Bearer ' + token }) };
+    const headers = { 'content-type': 'application/json', ...credentials() };
     const answer = await fetch(endpoint, { method: 'POST', headers, body: JSON.stringify(body) });
     if (answer.status === 401) at('access').hidden = false;
     const text = await answer.text();
@@ -92,7 +93,7 @@ export const PAGE_SCRIPT = String.raw`
     return start;
   }
 
-  at('token').addEventListener('change', loadSchema);
+  onCredentials(loadSchema);
   at('run').addEventListener('click', run);
   at('document').addEventListener('input', showHints);
   at('document').addEventListener('click', showHints);

@@ -8,6 +8,7 @@
  *
  * Invariant: the script writes only text, never markup.
  */
+import { CREDENTIALS_FIELDS } from '../../../rest/page-credentials.ts';
 import { pagePolicy } from '../../../rest/page-policy.ts';
 import { PAGE_SCRIPT } from './page-script.ts';
 import { STYLE } from './style.ts';
@@ -25,7 +26,9 @@ export const QUERY_PAGE = `<!doctype html>
 </head>
 <body>
 <h1><a href="./">KVStore</a> GraphQL</h1>
-<label id="access" hidden>Token of this store <input id="token" type="password" autocomplete="off"></label>
+<div id="access" hidden>
+${CREDENTIALS_FIELDS}
+</div>
 <main>
 <section>
 <label>Document <textarea id="document" rows="16" spellcheck="false" autocomplete="off" autocapitalize="off"></textarea></label>

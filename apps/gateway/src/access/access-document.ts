@@ -1,0 +1,127 @@
+/**
+ * Roles and users, as administrators write them and as the store keeps them (JSON).
+ *
+ * Invariant: a document that was accepted refers to nothing that it does not have.
+ */
+import { isUsername, USERNAME_FORM } from '@kvstore/std';
+import { checkNamespace } from '../kv/kv-input.ts';
+import { parsePermission } from './permission.ts';
+
+/** How a user shows that it is the one. */
+export const AUTH_METHODS = ['certificate', 'jwt', 'password', 'ldap'] as const;
+export type AuthMethod = (typeof AUTH_METHODS)[number];
+
+export interface Role {
+  readonly name: string;
+  readonly permissions: readonly string[];
+}
+
+export interface User {
+  readonly username: string;
+  readonly roles: readonly string[];
+  readonly auth_method: AuthMethod;
+  /** Narrows what its roles allow to keys that begin with it. */
+  readonly namespace_prefix?: string;
+  /** Narrows what its roles allow to these namespaces. */
+  readonly namespaces?: readonly string[];
+  /** Of `hashPassword`. Never shown. */
+  readonly password_hash?: string;
+  /** At each gateway. */
+  readonly requests_per_second?: number;
+  readonly bytes_per_second?: number;
+  readonly watches?: number;
+}
+
+/** What all callers together may ask of a gateway in a namespace. */
+export interface NamespaceLimit {
+  readonly namespace: string;
+  readonly requests_per_second?: number;
+  readonly bytes_per_second?: number;
+}
+
+export interface AccessDocument {
+  readonly roles: readonly Role[];
+  readonly users: readonly User[];
+  readonly limits?: readonly NamespaceLimit[];
+}
+
+export const NO_DOCUMENT: AccessDocument = { roles: [], users: [] };
+
+const ROLE = /^[A-Za-z0-9][\w.-]{0,62}$/;
+/** Principals that no user can have. */
+const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
+const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
+
+/** Why the document cannot be used. Undefined if it can. */
+export function documentFault({ roles, users, limits = [] }: AccessDocument): string | undefined {
+  const foreign = limits.find(({ namespace }) => checkNamespace(namespace) !== undefined);
+  if (foreign !== undefined) return `${shown(foreign.namespace)} cannot be a namespace.`;
+  const names = new Set<string>();
+  for (const role of roles) {
+    const fault = names.has(role.name) ? 'is there twice' : roleFault(role);
+    if (fault !== undefined) return `The role ${shown(role.name)} ${fault}.`;
+    names.add(role.name);
+  }
+  const usernames = new Set<string>();
+  for (const user of users) {
+    const { username } = user;
+    const fault = usernames.has(username) ? 'is there twice' : userFault(user, names);
+    if (fault !== undefined) return `The user ${shown(username)} ${fault}.`;
+    usernames.add(username);
+  }
+  return undefined;
+}
+
+function roleFault({ name, permissions }: Role): string | undefined {
+  if (!ROLE.test(name)) {
+    return 'has another name than letters, digits, ".", "_" and "-", 63 at most';
+  }
+  const faults = permissions.map(parsePermission).filter((each) => typeof each === 'string');
+  return faults[0] && `has a wrong permission: ${faults[0]}`;
+}
+
+function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
+  const { username, auth_method: method, namespaces = [], password_hash: hash } = user;
+  const name = usernameFault(username);
+  if (name !== undefined) return name;
+  if (!AUTH_METHODS.includes(method)) {
+    return `has the auth_method ${shown(method)}, which is none of ${AUTH_METHODS.join(', ')}`;
+  }
+  const missing = user.roles.find((role) => !roles.has(role));
+  if (missing !== undefined) return `has the role ${shown(missing)}, which does not exist`;
+  const foreign = namespaces.find((each) => checkNamespace(each) !== undefined);
+  if (foreign !== undefined) return `has ${shown(foreign)} in namespaces, which cannot be one`;
+  if (method === 'password' && hash === undefined) return 'has no password';
+  if (method !== 'password' && hash !== undefined) {
+    return `has a password, and auth_method ${method}`;
+  }
+  const limit = LIMITS.find((each) => user[each] !== undefined && !isLimit(user[each]));
+  return limit && `has ${limit} ${String(user[limit])}, which is no whole number above 0`;
+}
+
+function usernameFault(username: string): string | undefined {
+  if (RESERVED.has(username)) return 'has a name that the store uses itself';
+  return isUsername(username) ? undefined : `has another name than ${USERNAME_FORM}`;
+}
+
+function isLimit(value: number): boolean {
+  return Number.isSafeInteger(value) && value > 0;
+}
+
+function shown(text: string): string {
+  return JSON.stringify(text.slice(0, 100));
+}
+
+export function encodeDocument(document: AccessDocument): Uint8Array {
+  return Buffer.from(JSON.stringify(document));
+}
+
+/** Undefined: this build cannot read it. */
+export function decodeDocument(bytes: Uint8Array): AccessDocument | undefined {
+  try {
+    const document = JSON.parse(Buffer.from(bytes).toString('utf8')) as AccessDocument;
+    return documentFault(document) === undefined ? document : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,389 @@
+/**
+ * The cluster as one caller may use it. Every protocol and operation reaches the store through this.
+ *
+ * Rules may change between a decision and its effect. A command names the rules that allowed it, and
+ * is refused by the store if they are not the present ones: then it is judged anew. A read is judged
+ * again if other rules came meanwhile, because its answer may have been read under them.
+ *
+ * Invariant: nothing is written or told that the rules forbid which were in force when it was.
+ */
+import type {
+  GetRequest,
+  GetResult,
+  KvClient,
+  NodeStatus,
+  QueryAnswer,
+  QueryOptions,
+  Watch,
+  WatchRequest,
+  WatchSink,
+  WriteResult,
+} from '@kvstore/cluster-client';
+import {
+  type BackupReport,
+  type BackupRequest,
+  type Failure,
+  failure,
+  type MemberList,
+  type MemberRequest,
+} from '@kvstore/contract';
+import {
+  type LeaseQuery,
+  type LeaseResult,
+  type NamespacesResult,
+  type Query,
+  RejectCode,
+  type ResultOf,
+  type WriteRequest,
+} from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import type { Caller } from '../auth/gate.ts';
+import type { Access } from './access.ts';
+import { ALL_KEYS, onlyKey } from './key-range.ts';
+import {
+  type Need,
+  needsOfBackups,
+  needsOfGet,
+  needsOfMembers,
+  needsOfQuery,
+  needsOfStatus,
+  needsOfWatch,
+  needsOfWrite,
+} from './need.ts';
+import type { Limits } from './limits.ts';
+import { permissionDenied } from './refused.ts';
+import { allows, type KnownUser } from './rules.ts';
+
+/** As `WhoAmI` tells it. */
+export interface Standing {
+  readonly principal: string;
+  readonly roles: readonly string[];
+  readonly permissions: readonly string[];
+  readonly everything_allowed: boolean;
+}
+
+type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
+type LeaseRevocation = Extract<WriteRequest, { readonly kind: 'lease-revoke' }>;
+
+const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
+const RETRY_AFTER_MS = 1_000;
+/** Rules are changed by hand. */
+const CHANGES_MAX = 10;
+
+export class GuardedClient implements KvClient {
+  readonly #client: KvClient;
+  readonly #access: Access;
+  readonly #limits: Limits;
+  #caller: Caller;
+
+  constructor(client: KvClient, access: Access, limits: Limits, caller: Caller) {
+    this.#client = client;
+    this.#access = access;
+    this.#limits = limits;
+    this.#caller = caller;
+  }
+
+  get notReady(): string | undefined {
+    return this.#client.notReady;
+  }
+
+  get featureLevel(): number {
+    return this.#client.featureLevel;
+  }
+
+  get upgradePending(): readonly string[] {
+    return this.#client.upgradePending;
+  }
+
+  /** Counts a request, whatever it needs of the cluster. */
+  refusalOfRequest(): Failure | undefined {
+    const user = this.#known;
+    return user && this.#limits.request(user);
+  }
+
+  /** For what tells of the cluster without asking it here. By the rules that are known. */
+  get refusalOfStatus(): Failure | undefined {
+    return this.#refusal(needsOfStatus, undefined);
+  }
+
+  async write(request: WriteRequest, timeoutMs: number): Promise<WriteResult> {
+    const endMs = performance.now() + timeoutMs;
+    for (let changes = 0, leftMs = timeoutMs; changes < CHANGES_MAX && leftMs > 0; changes++) {
+      // Why first: the rules may change while the request is judged.
+      const { revision } = this.#access;
+      if (this.#refusal(needsOfWrite, request) !== undefined) {
+        const refusal = await this.#judge(needsOfWrite, request);
+        if (refusal !== undefined) return refusal;
+      }
+      if (request.kind === 'lease-revoke') {
+        const refusal = await this.#refusalOfKeys(request, leftMs);
+        if (refusal !== undefined) return refusal;
+      }
+      const excess = this.#excessOf(request);
+      if (excess !== undefined) return excess;
+      const result = await this.#client.write(this.#signed(request), leftMs, revision);
+      if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
+        // So that the answer comes when the rules are in force here, too.
+        await this.#access.reach(result.outcome.access);
+      }
+      if (!isUnderFormerRules(result)) return result;
+      leftMs = Math.floor(endMs - performance.now());
+    }
+    const detail = 'The access rules changed all the time. Nothing was written.';
+    return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+  }
+
+  async get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
+    const { revision } = this.#access;
+    if (this.#refusal(needsOfGet, request) !== undefined) {
+      const refusal = await this.#judge(needsOfGet, request);
+      if (refusal !== undefined) return refusal;
+    }
+    const limit = this.#access.rules.limitOf(request.namespace);
+    const excess = limit && this.#limits.inNamespace(limit, 0);
+    if (excess !== undefined) return excess;
+    const result = await this.#client.get(request, timeoutMs);
+    if (this.#access.revision === revision) return result;
+    return (await this.#judge(needsOfGet, request)) ?? result;
+  }
+
+  async query<Asked extends Query>(
+    query: Asked,
+    options: QueryOptions,
+    timeoutMs: number,
+  ): Promise<QueryAnswer<Asked>> {
+    const refusal = await this.#judge(needsOfQuery, query);
+    if (refusal !== undefined) return refusal;
+    const limit = 'namespace' in query && this.#access.rules.limitOf(query.namespace);
+    const excess = limit ? this.#limits.inNamespace(limit, 0) : undefined;
+    if (excess !== undefined) return excess;
+    const answer = await this.#client.query(query, options, timeoutMs);
+    const late = await this.#judge(needsOfQuery, query);
+    if (late !== undefined || answer.kind === 'failure') return late ?? answer;
+    return { ...answer, result: this.#visible(query, answer.result) };
+  }
+
+  /** It ends as soon as it is not allowed any more. */
+  watch(request: WatchRequest, sink: WatchSink): Watch {
+    let isOver = false;
+    const counted = this.#known;
+    const excess = counted && this.#limits.watch(counted);
+    const release = this.#access.onChange(() => {
+      const why = this.#refusal(needsOfWatch, request);
+      if (why !== undefined) end(why);
+    });
+    const over = (): void => {
+      if (!isOver && counted !== undefined && excess === undefined) this.#limits.release(counted);
+      isOver = true;
+      release();
+    };
+    const close = (): void => {
+      over();
+      watch.close();
+    };
+    const end = (why: Failure): void => {
+      if (isOver) return;
+      const { told } = watch;
+      close();
+      sink.end(why, told);
+    };
+    const watch = this.#client.watch(request, {
+      open: (revision: Revision) => sink.open(revision),
+      tell: (revision) => sink.tell(revision),
+      end: (why, told) => {
+        over();
+        sink.end(why, told);
+      },
+    });
+    const refusal = excess ?? this.#refusal(needsOfWatch, request);
+    // Why later: the caller has no watch yet that `end` could be about.
+    if (refusal !== undefined) queueMicrotask(() => end(refusal));
+    return {
+      get told() {
+        return watch.told;
+      },
+      resume: () => watch.resume(),
+      close,
+    };
+  }
+
+  async status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
+    return this.#report(needsOfStatus, undefined, () => this.#client.status(timeoutMs));
+  }
+
+  async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
+    const ask = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
+    if (request.kind === 'list') return this.#report(needsOfMembers, request, ask);
+    return (await this.#judgeNow(needsOfMembers, request, timeoutMs)) ?? ask();
+  }
+
+  async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
+    const ask = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
+    if (request.kind === 'list') return this.#report(needsOfBackups, request, ask);
+    return (await this.#judgeNow(needsOfBackups, request, timeoutMs)) ?? ask();
+  }
+
+  /** What this caller is to the store. */
+  async standing(): Promise<Standing | Failure> {
+    const refusal = await this.#report(needsNothing, undefined, async () => undefined);
+    return refusal ?? this.#standing;
+  }
+
+  get #standing(): Standing {
+    const user = this.#known;
+    const { principal } = this.#caller;
+    const { roles, allowed: permissions } = user ?? { roles: [], allowed: [] };
+    return { principal, everything_allowed: user === undefined, roles, permissions };
+  }
+
+  #refusal<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Failure | undefined {
+    const user = this.#user;
+    if (user === undefined || 'code' in user) return user;
+    const missing = needsOf(asked).find((need) => !allows(user, need));
+    return missing && permissionDenied(user, missing);
+  }
+
+  /** Also looks at credentials that nothing has asked for yet. */
+  async #judge<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Promise<Failure | undefined> {
+    const refusal = this.#refusal(needsOf, asked);
+    const { prove } = this.#caller;
+    if (refusal?.code !== 'UNAUTHENTICATED' || prove === undefined) return refusal;
+    const proven = await prove();
+    if (proven.kind === 'failure') return proven;
+    this.#caller = proven;
+    return this.#refusal(needsOf, asked);
+  }
+
+  /** For what is not asked of storages, whose answers would tell of other rules. */
+  async #judgeNow<Asked>(
+    needsOf: NeedsOf<Asked>,
+    asked: Asked,
+    timeoutMs: number,
+  ): Promise<Failure | undefined> {
+    const refusal = await this.#judge(needsOf, asked);
+    if (refusal !== undefined || this.#caller.isOwner === true) return refusal;
+    return (await this.#access.confirm(timeoutMs)) ?? this.#judge(needsOf, asked);
+  }
+
+  /** Of the cluster, not of what is stored. The rules are those of a storage (`Access.glance`). */
+  async #report<Asked, Report>(
+    needsOf: NeedsOf<Asked>,
+    asked: Asked,
+    ask: () => Promise<Report>,
+  ): Promise<Report | Failure> {
+    const refusal = await this.#judge(needsOf, asked);
+    if (refusal !== undefined) return refusal;
+    if (this.#caller.isOwner === true) return ask();
+    const [, report] = await Promise.all([this.#access.glance(), ask()]);
+    return (await this.#judge(needsOf, asked)) ?? report;
+  }
+
+  #excessOf(request: WriteRequest): Failure | undefined {
+    const user = this.#known;
+    const limit = this.#access.rules.limitOf(request.namespace);
+    if (user === undefined && limit === undefined) return undefined;
+    const bytes = valueBytesOf(request);
+    return (
+      (user && this.#limits.bytes(user, bytes)) ?? (limit && this.#limits.inNamespace(limit, bytes))
+    );
+  }
+
+  /** The principal is known only after the credentials were looked at. */
+  #signed(request: WriteRequest): WriteRequest {
+    const { principal } = this.#caller;
+    return request.principal === principal ? request : { ...request, principal };
+  }
+
+  /** Undefined: it may do everything. */
+  get #user(): KnownUser | Failure | undefined {
+    const { isOwner, revoked, principal, isKnown } = this.#caller;
+    if (revoked !== undefined) return revoked;
+    const { rules } = this.#access;
+    if (isOwner === true || !rules.hasUsers) return undefined;
+    return (isKnown === true ? rules.userOf(principal) : undefined) ?? unknownCaller(this.#caller);
+  }
+
+  /** Of a request that was not refused. Undefined: it may do everything. */
+  get #known(): KnownUser | undefined {
+    const user = this.#user;
+    return user === undefined || 'code' in user ? undefined : user;
+  }
+
+  /**
+   * A lease takes its keys with it, also those that others have attached. One that is attached
+   * meanwhile goes, too: its owner has named this lease.
+   */
+  async #refusalOfKeys(
+    { namespace, lease }: LeaseRevocation,
+    timeoutMs: number,
+  ): Promise<Failure | undefined> {
+    const user = this.#known;
+    const need = { service: 'kvstore', verb: 'write', namespace } as const;
+    if (user === undefined || allows(user, { ...need, keys: ALL_KEYS })) return undefined;
+    for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
+      const query: LeaseQuery = { kind: 'lease', namespace, lease, from };
+      const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
+      if (answer.kind === 'failure') return answer;
+      const { lease: found } = answer.result;
+      const isOwn = (key: Uint8Array): boolean => allows(user, { ...need, keys: onlyKey(key) });
+      if (found?.keys.every(isOwn) === false) {
+        const detail = `The lease has keys that ${user.username} may not write, and they would end with it.`;
+        return failure('PERMISSION_DENIED', detail);
+      }
+      from = found?.next;
+    }
+    return undefined;
+  }
+
+  /** Leaves out what the caller may not know of. */
+  #visible<Asked extends Query>(query: Asked, result: ResultOf<Asked>): ResultOf<Asked> {
+    const user = this.#known;
+    if (user === undefined) return result;
+    const mayList = (namespace: string, key?: Uint8Array): boolean =>
+      allows(user, {
+        ...{ service: 'kvstore', verb: 'list', namespace },
+        keys: key === undefined ? ALL_KEYS : onlyKey(key),
+      });
+    if (query.kind === 'namespaces') {
+      const { namespaces, ...more } = result as NamespacesResult;
+      const visible = namespaces.filter(({ name }) => mayList(name));
+      return { ...more, namespaces: visible } as unknown as ResultOf<Asked>;
+    }
+    if (query.kind !== 'lease') return result;
+    const { lease } = result as LeaseResult;
+    const keys = lease?.keys.filter((key) => mayList(query.namespace, key)) ?? [];
+    const shown = lease && { ...lease, keys, count: keys.length };
+    return { lease: shown } as unknown as ResultOf<Asked>;
+  }
+}
+
+const needsNothing = (): readonly Need[] => [];
+
+function valueBytesOf(request: WriteRequest): number {
+  switch (request.kind) {
+    case 'put':
+      return request.value.length;
+    case 'upload-chunk':
+      return request.bytes.length;
+    case 'transaction':
+      return [...request.success, ...request.failure].reduce(
+        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
+        0,
+      );
+    default:
+      return 0;
+  }
+}
+
+function isUnderFormerRules(result: WriteResult): boolean {
+  if (result.kind === 'failure' || result.outcome.kind !== 'rejected') return false;
+  return result.outcome.code === RejectCode.accessChanged;
+}
+
+export function unknownCaller({ principal, isKnown }: Caller): Failure {
+  const detail =
+    isKnown === true
+      ? `There is no user ${principal} any more.`
+      : 'The store has users: send the credentials of one.';
+  return failure('UNAUTHENTICATED', detail);
+}

@@ -1,0 +1,103 @@
+/** The roles and users with which a configuration lets a new store begin. */
+import { decodeJson, FieldError, operationOf } from '@kvstore/api';
+import type { Config } from '@kvstore/config';
+import { StartError } from '@kvstore/lifecycle';
+import {
+  type AccessDocument,
+  type AuthMethod,
+  documentFault,
+  type Role,
+  type User,
+} from './access-document.ts';
+import { administratorsOf } from './rules.ts';
+
+type Settings = Pick<
+  Config,
+  'roles' | 'users' | 'authTokenFile' | 'tlsClientAuth' | 'jwtIssuer' | 'ldapUrl'
+>;
+
+/** Without them, an item is not what it seems to be. All others may be left out. */
+const REQUIRED: ReadonlySet<string> = new Set([
+  ...['name', 'permissions', 'username', 'roles', 'auth_method'],
+]);
+
+/** Undefined: it names none. Throws `StartError`. */
+export function initialRules(config: Settings): AccessDocument | undefined {
+  const { roles, users } = config;
+  if (roles === undefined && users === undefined) return undefined;
+  const document = {
+    roles: listOf<Role>('RoleList', 'roles', roles).map(withoutDefaults),
+    users: listOf<User>('UserList', 'users', users).map(withoutDefaults),
+  };
+  const secret = document.users.find(({ auth_method: method }) => isPassword(method));
+  if (secret !== undefined) {
+    throw refused(
+      `the user ${secret.username} of the configuration has auth_method password, and a configuration has no passwords`,
+      'Begin with an administrator that has another one, and make this user by `kvstore user set`.',
+    );
+  }
+  const fault = documentFault(document);
+  if (fault !== undefined) {
+    throw refused(`the access rules of the configuration cannot be used: ${fault}`);
+  }
+  refuseLockout(document, config);
+  return document;
+}
+
+/** What is not named is a password, as for `kvstore user set`. */
+function isPassword(method: string): boolean {
+  return method === 'password' || method === '';
+}
+
+/** A store that nothing can administer would stay closed. */
+function refuseLockout(document: AccessDocument, config: Settings): void {
+  if (document.users.length === 0 || config.authTokenFile !== undefined) return;
+  const administrators = administratorsOf(document);
+  if (administrators.length === 0) {
+    throw refused(
+      'no user of the configuration has a role with the permission cluster:access',
+      'Give it to one of them, or set auth_token_file.',
+    );
+  }
+  const settings: Readonly<Record<AuthMethod, string | undefined>> = {
+    certificate: config.tlsClientAuth === 'no_client_cert' ? 'tls.client_auth' : undefined,
+    jwt: config.jwtIssuer === undefined ? 'jwt.issuer' : undefined,
+    ldap: config.ldapUrl === undefined ? 'ldap.url' : undefined,
+    password: undefined,
+  };
+  const missing = administrators.map(({ auth_method: method }) => settings[method]);
+  if (missing.includes(undefined)) return;
+  const names = [...new Set(missing)].join(' or ');
+  throw refused(
+    `no administrator of the configuration can log in without ${names}`,
+    `Set ${names} or auth_token_file.`,
+  );
+}
+
+/** As the API reads them, so that names and types are checked in the same way. */
+function listOf<Item>(
+  operation: 'RoleList' | 'UserList',
+  name: 'roles' | 'users',
+  items: Config['roles'] = [],
+): readonly Item[] {
+  try {
+    const decoded = decodeJson(operationOf(operation).reply, { [name]: items });
+    return (decoded as unknown as Readonly<Record<string, readonly Item[]>>)[name] ?? [];
+  } catch (error) {
+    if (!(error instanceof FieldError)) throw error;
+    throw refused(`${name} of the configuration: ${error.message}`);
+  }
+}
+
+function withoutDefaults<Item extends object>(item: Item): Item {
+  const isGiven = (value: unknown): boolean =>
+    value !== '' && value !== 0 && !(Array.isArray(value) && value.length === 0);
+  const given = Object.entries(item).filter(
+    ([name, value]) => REQUIRED.has(name) || isGiven(value),
+  );
+  return Object.fromEntries(given) as Item;
+}
+
+function refused(message: string, remedy = 'See docs/security.md for the form.'): StartError {
+  return new StartError('CONFIGURATION', message, remedy);
+}

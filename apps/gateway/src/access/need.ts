@@ -1,0 +1,139 @@
+/**
+ * What a request needs to be allowed. Derived from the command or query that is sent to the cluster,
+ * which every protocol makes in the same way: so no protocol can forget it, and it holds for exactly
+ * the keys that are read or written.
+ */
+import type { BackupRequest, MemberRequest } from '@kvstore/contract';
+import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
+import type { Operation, Query, RangeQuery, WriteRequest } from '@kvstore/state-machine';
+import { common, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
+import type { KeyVerb, Service, Verb } from './permission.ts';
+
+export type Need =
+  | {
+      readonly service: 'kvstore';
+      readonly verb: KeyVerb;
+      /** Undefined: all of them. */
+      readonly namespace: string | undefined;
+      /** All of these, or `some`: any one key of the namespace. */
+      readonly keys: KeyRange | 'some';
+    }
+  | { readonly service: Exclude<Service, 'kvstore'>; readonly verb: Verb };
+
+const CLUSTER_READ: Need = { service: 'cluster', verb: 'read' };
+const CLUSTER_WRITE: Need = { service: 'cluster', verb: 'write' };
+const CLUSTER_ACCESS: Need = { service: 'cluster', verb: 'access' };
+const NOTHING: readonly Need[] = [];
+
+function of(verb: KeyVerb, namespace: string | undefined, keys: KeyRange | 'some'): Need {
+  return { service: 'kvstore', verb, namespace, keys };
+}
+
+export function needsOfGet({ namespace, key }: GetRequest): readonly Need[] {
+  return [of('read', namespace, onlyKey(key))];
+}
+
+export function needsOfWrite(request: WriteRequest): readonly Need[] {
+  const { namespace } = request;
+  switch (request.kind) {
+    case 'put':
+    case 'put-upload':
+    case 'upload-begin':
+    case 'set-ttl':
+    case 'delete':
+      return [of('write', namespace, onlyKey(request.key))];
+    case 'delete-range':
+      return [of('write', namespace, { from: request.from, to: request.to })];
+    case 'transaction':
+      return [
+        // A comparison tells what is there, also by not holding.
+        ...request.compares.map(({ key }) => of('read', namespace, onlyKey(key))),
+        ...[...request.success, ...request.failure].flatMap((each) => ofOperation(namespace, each)),
+      ];
+    // Its keys have been or will be written by commands of their own. Whose a lease is when it is
+    // revoked, `GuardedClient` finds out.
+    case 'lease-grant':
+    case 'lease-keep-alive':
+    case 'lease-revoke':
+    case 'upload-chunk':
+    case 'upload-discard':
+      return [of('write', namespace, 'some')];
+    case 'compact':
+    case 'set-retention':
+    case 'advance-revision':
+      return [CLUSTER_WRITE];
+    case 'set-access':
+      return [CLUSTER_ACCESS];
+  }
+}
+
+function ofOperation(namespace: string, { kind, key }: Operation): readonly Need[] {
+  const keys = onlyKey(key);
+  switch (kind) {
+    case 'get':
+      return [of('read', namespace, keys)];
+    case 'put':
+    case 'delete':
+      return [of('write', namespace, keys)];
+    // It answers with the sum.
+    case 'add':
+      return [of('write', namespace, keys), of('read', namespace, keys)];
+  }
+}
+
+export function needsOfQuery(query: Query): readonly Need[] {
+  switch (query.kind) {
+    case 'range':
+      return ofRange(query);
+    case 'history':
+      return [of('read', query.namespace, onlyKey(query.key))];
+    case 'changes': {
+      const { from, to } = query;
+      return ofChanges(query.namespace || undefined, { from, to });
+    }
+    // Answers are cut down to what may be listed.
+    case 'namespaces':
+      return NOTHING;
+    // Of its keys, the answer names those that may be listed.
+    case 'lease':
+      return [of('write', query.namespace, 'some')];
+    // Only an entry that was read names its chunks.
+    case 'chunk':
+      return NOTHING;
+    case 'retention':
+      return [CLUSTER_READ];
+    case 'access':
+      return [CLUSTER_ACCESS];
+  }
+}
+
+function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readonly Need[] {
+  const to = end?.length === 0 ? undefined : end;
+  const keys = common(keysWithPrefix(prefix), { from, to });
+  // A range without keys shows nothing.
+  if (keys === undefined) return [of('list', namespace, 'some')];
+  const list = of('list', namespace, keys);
+  return give === 'entries' ? [list, of('read', namespace, keys)] : [list];
+}
+
+function ofChanges(namespace: string | undefined, keys: KeyRange): readonly Need[] {
+  return [of('list', namespace, keys), of('read', namespace, keys)];
+}
+
+export function needsOfWatch({ range }: Pick<WatchRequest, 'range'>): readonly Need[] {
+  const { namespace, from, to } = boundsOf(range);
+  if (range.kind === 'key') return [of('read', namespace, { from, to })];
+  return ofChanges(namespace, { from, to });
+}
+
+export function needsOfMembers({ kind }: MemberRequest): readonly Need[] {
+  return [kind === 'list' ? CLUSTER_READ : CLUSTER_WRITE];
+}
+
+export function needsOfBackups({ kind }: BackupRequest): readonly Need[] {
+  return [{ service: 'backup', verb: kind === 'list' ? 'read' : 'write' }];
+}
+
+export function needsOfStatus(): readonly Need[] {
+  return [CLUSTER_READ];
+}

@@ -1,0 +1,59 @@
+/**
+ * What a role allows, as the specification writes it: `service:verb`, or `kvstore:verb:keys`.
+ *
+ *   kvstore:read      values: get, history, watch        kvstore:list:app:*   keys that begin with app:
+ *   kvstore:write     put, delete, leases, locks         kvstore:read:config  this key alone
+ *   kvstore:list      which keys there are               kvstore:*            all three, on all keys
+ *   cluster:read      status, members                    backup:read          which backups there are
+ *   cluster:write     members, leader, kept history      backup:write         back up, verify, restore
+ *   cluster:access    roles and users
+ */
+import { nearestName } from '@kvstore/std';
+import { ALL_KEYS, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
+
+const VERBS = {
+  kvstore: ['read', 'write', 'list'],
+  cluster: ['read', 'write', 'access'],
+  backup: ['read', 'write'],
+} as const;
+
+export type Service = keyof typeof VERBS;
+export type KeyVerb = (typeof VERBS)['kvstore'][number];
+export type Verb = (typeof VERBS)[Service][number];
+
+export interface Permission {
+  readonly service: Service;
+  readonly verbs: readonly Verb[];
+  /** Of `kvstore`. */
+  readonly keys: KeyRange;
+}
+
+/** Returns why it is none. */
+export function parsePermission(text: string): Permission | string {
+  const [name = '', verb = '', ...rest] = text.split(':');
+  const verbs: readonly Verb[] | undefined = Object.hasOwn(VERBS, name)
+    ? VERBS[name as Service]
+    : undefined;
+  if (verbs === undefined) return unknown(text, name, Object.keys(VERBS));
+  const given = verbs.filter((each) => verb === '*' || verb === each);
+  if (given.length === 0) return unknown(text, verb, [...verbs, '*']);
+  const service = name as Service;
+  if (rest.length === 0) return { service, verbs: given, keys: ALL_KEYS };
+  const keys = rest.join(':');
+  if (service !== 'kvstore') return `"${text}" names keys, which only kvstore has`;
+  if (keys === '') return `"${text}" ends with a colon: name a key, or "*" for all keys`;
+  return { service, verbs: given, keys: keysOf(keys) };
+}
+
+/** A last `*` stands for whatever follows. */
+function keysOf(text: string): KeyRange {
+  return text.endsWith('*')
+    ? keysWithPrefix(Buffer.from(text.slice(0, -1)))
+    : onlyKey(Buffer.from(text));
+}
+
+function unknown(text: string, part: string, known: readonly string[]): string {
+  const nearest = nearestName(part, known);
+  const hint = nearest === undefined ? '' : `; the nearest is "${nearest}"`;
+  return `"${text}" has "${part}" where one of ${known.join(', ')} belongs${hint}`;
+}

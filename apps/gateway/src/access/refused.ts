@@ -1,0 +1,53 @@
+/** What a caller is told that may not do what it asked for. */
+import { failure, type Failure } from '@kvstore/contract';
+import { isUtf8 } from 'node:buffer';
+import { prefixEnd } from '@kvstore/std';
+import type { KeyRange } from './key-range.ts';
+import type { Need } from './need.ts';
+import { type KnownUser, rangesOf } from './rules.ts';
+
+const SHOWN_RANGES_MAX = 5;
+
+export function permissionDenied(user: KnownUser, need: Need): Failure {
+  const { username, roles } = user;
+  const permission = `${need.service}:${need.verb}`;
+  if (need.service !== 'kvstore') {
+    const has = roles.length === 0 ? 'it has no roles' : `its roles are ${roles.join(', ')}`;
+    return failure('PERMISSION_DENIED', `${username} lacks ${permission}: ${has}.`);
+  }
+  const { keys, namespace } = need;
+  const what = keys === 'some' ? 'this' : rangeText(keys);
+  const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
+  return failure(
+    'PERMISSION_DENIED',
+    `${username} lacks ${permission} for ${what} in ${where}. It has it for ${allowedText(user, need)}.`,
+  );
+}
+
+function allowedText(user: KnownUser, need: Need): string {
+  const ranges = rangesOf(user, need);
+  if (ranges.length === 0) return 'no key';
+  const shown = ranges.slice(0, SHOWN_RANGES_MAX).map(rangeText);
+  const more = ranges.length > shown.length ? ' and others' : '';
+  const { namespaces } = user;
+  const where = namespaces === undefined ? '' : ` in ${namespaces.join(', ') || 'no namespace'}`;
+  return `${shown.join(', ')}${more}${where}`;
+}
+
+function rangeText({ from, to }: KeyRange): string {
+  if (from.length === 0 && to === undefined) return 'all keys';
+  if (to === undefined) return `keys from ${keyText(from)} on`;
+  if (to.length === from.length + 1 && Buffer.compare(to.subarray(0, -1), from) === 0) {
+    return keyText(from);
+  }
+  const end = prefixEnd(from, from.length);
+  if (from.length > 0 && end !== undefined && Buffer.compare(end, to) === 0) {
+    return `keys that begin with ${keyText(from)}`;
+  }
+  return `keys from ${keyText(from)} to ${keyText(to)}`;
+}
+
+function keyText(key: Uint8Array): string {
+  const bytes = Buffer.from(key);
+  return isUtf8(bytes) ? JSON.stringify(bytes.toString('utf8')) : `0x${bytes.toString('hex')}`;
+}

@@ -1,0 +1,120 @@
+/**
+ * The access rules of the store in the form in which requests are judged. Immutable.
+ *
+ * Invariant: what no role allows is refused. A document that this build cannot read allows nothing.
+ */
+import {
+  type AccessDocument,
+  decodeDocument,
+  type NamespaceLimit,
+  NO_DOCUMENT,
+  type User,
+} from './access-document.ts';
+import { ALL_KEYS, common, covers, type KeyRange, keysWithPrefix } from './key-range.ts';
+import type { Need } from './need.ts';
+import { parsePermission, type Permission, type Service, type Verb } from './permission.ts';
+
+interface Grant {
+  readonly service: Service;
+  readonly verb: Verb;
+  readonly keys: KeyRange;
+}
+
+/** A user with what its roles allow. */
+export interface KnownUser extends User {
+  /** The permissions of all its roles. */
+  readonly allowed: readonly string[];
+  readonly grants: readonly Grant[];
+}
+
+export class Rules {
+  /** Of the store's rules. 0: it has none. */
+  readonly revision: number;
+  /** As it is stored, or empty if this build cannot read it. */
+  readonly document: AccessDocument;
+  readonly isUnreadable: boolean;
+  readonly #users: ReadonlyMap<string, KnownUser>;
+  readonly #limits: ReadonlyMap<string, NamespaceLimit>;
+
+  constructor(revision: number, stored: Uint8Array | undefined) {
+    const document = stored === undefined ? NO_DOCUMENT : decodeDocument(stored);
+    this.revision = revision;
+    this.document = document ?? NO_DOCUMENT;
+    this.isUnreadable = document === undefined;
+    const { roles, users, limits = [] } = this.document;
+    this.#limits = new Map(limits.map((limit) => [limit.namespace, limit]));
+    const permissions = new Map(roles.map((role) => [role.name, role.permissions]));
+    this.#users = new Map(
+      users.map((user) => {
+        const own = new Set(user.roles.flatMap((role) => permissions.get(role) ?? []));
+        const allowed = [...own];
+        return [user.username, { ...user, allowed, grants: grantsOf(user, allowed) }];
+      }),
+    );
+  }
+
+  limitOf(namespace: string): NamespaceLimit | undefined {
+    return this.#limits.get(namespace);
+  }
+
+  /** Without users, requests need no credentials. */
+  get hasUsers(): boolean {
+    return this.isUnreadable || this.#users.size > 0;
+  }
+
+  userOf(username: string): KnownUser | undefined {
+    return this.#users.get(username);
+  }
+}
+
+export const NO_RULES = new Rules(0, undefined);
+
+/** Users that may change the rules. */
+export function administratorsOf({ roles, users }: AccessDocument): readonly User[] {
+  const administrate = new Set(
+    roles
+      .filter(({ permissions }) =>
+        permissions.map(parsePermission).some((each) => isOf(each, 'cluster', 'access')),
+      )
+      .map(({ name }) => name),
+  );
+  return users.filter((user) => user.roles.some((role) => administrate.has(role)));
+}
+
+function isOf(permission: Permission | string, service: Service, verb: Verb): boolean {
+  if (typeof permission === 'string' || permission.service !== service) return false;
+  return permission.verbs.includes(verb);
+}
+
+function grantsOf({ namespace_prefix: prefix = '' }: User, texts: readonly string[]): Grant[] {
+  const within = prefix === '' ? ALL_KEYS : keysWithPrefix(Buffer.from(prefix));
+  return texts.flatMap((text) => {
+    const permission = parsePermission(text);
+    if (typeof permission === 'string') return [];
+    const { service, verbs } = permission;
+    const keys = service === 'kvstore' ? common(permission.keys, within) : ALL_KEYS;
+    return keys === undefined ? [] : verbs.map((verb) => ({ service, verb, keys }));
+  });
+}
+
+export function allows(user: KnownUser, need: Need): boolean {
+  if (need.service !== 'kvstore') {
+    return user.grants.some(({ service, verb }) => service === need.service && verb === need.verb);
+  }
+  if (!isInNamespace(user, need.namespace)) return false;
+  const { keys } = need;
+  const granted = rangesOf(user, need);
+  return keys === 'some' ? granted.length > 0 : granted.some((range) => covers(range, keys));
+}
+
+/** All keys of that kind of access, in the namespaces that the user may use. */
+export function rangesOf(user: KnownUser, need: Pick<Need, 'verb'>): readonly KeyRange[] {
+  return user.grants.flatMap(({ service, verb, keys }) =>
+    service === 'kvstore' && verb === need.verb ? [keys] : [],
+  );
+}
+
+function isInNamespace({ namespaces }: User, namespace: string | undefined): boolean {
+  if (namespaces === undefined || namespaces.length === 0) return true;
+  return namespace !== undefined && namespaces.includes(namespace);
+}

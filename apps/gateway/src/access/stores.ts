@@ -1,0 +1,49 @@
+/**
+ * The store as each caller may use it. Edges and operations get it from here, and nowhere else: so
+ * nothing reaches the cluster without a judgement.
+ */
+import type { KvClient } from '@kvstore/cluster-client';
+import type { Failure } from '@kvstore/contract';
+import type { Caller } from '../auth/gate.ts';
+import { KvApi } from '../kv/kv-api.ts';
+import type { Access } from './access.ts';
+import { Limits } from './limits.ts';
+import { GuardedClient } from './guarded-client.ts';
+
+export interface Store {
+  readonly client: GuardedClient;
+  readonly kv: KvApi;
+}
+
+export class Stores {
+  readonly #client: KvClient;
+  readonly #kv: KvApi;
+  readonly #access: Access;
+  readonly #limits: Limits;
+  /** As long as a gate keeps its callers. */
+  readonly #known = new WeakMap<Caller, Store>();
+
+  /** `kv`: of the gateway itself, whose limits all share. */
+  constructor(client: KvClient, kv: KvApi, access: Access) {
+    this.#client = client;
+    this.#kv = kv;
+    this.#access = access;
+    this.#limits = new Limits(access);
+  }
+
+  /** For one request, which counts for the limits of its user. */
+  enter(caller: Caller): Store | Failure {
+    const store = this.of(caller);
+    return store.client.refusalOfRequest() ?? store;
+  }
+
+  of(caller: Caller): Store {
+    let store = this.#known.get(caller);
+    if (store === undefined) {
+      const client = new GuardedClient(this.#client, this.#access, this.#limits, caller);
+      store = { client, kv: new KvApi(client, this.#kv.values) };
+      this.#known.set(caller, store);
+    }
+    return store;
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * What a request shows of its caller: its `Authorization`, or else the certificate of its connection,
+ * which the TLS door tells once for each connection.
+ */
+import type { X509Certificate } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { Metadata } from '@kvstore/grpc';
+import { certificateOf, sentFrom } from './credentials.ts';
+import type { Credentials } from './gate.ts';
+
+/** A call of gRPC. */
+interface ShowingCall {
+  readonly metadata: Metadata;
+  readonly socket: Duplex;
+}
+
+const ofConnections = new WeakMap<Duplex, string>();
+
+/** The common name of the subject is the username. */
+export function noteCertificate(
+  connection: Duplex,
+  certificate: X509Certificate | undefined,
+): void {
+  if (certificate === undefined) return;
+  ofConnections.set(connection, certificateOf(commonNameOf(certificate)));
+}
+
+export function credentialsOn(connection: Duplex, authorization: string | undefined): Credentials {
+  if (authorization === undefined) return ofConnections.get(connection);
+  return sentFrom((connection as Partial<Socket>).remoteAddress, authorization);
+}
+
+export function credentialsOfRequest({ headers, socket }: IncomingMessage): Credentials {
+  return credentialsOn(socket, headers.authorization);
+}
+
+export function credentialsOfCall({ metadata, socket }: ShowingCall): Credentials {
+  return credentialsOn(socket, metadata.get('authorization'));
+}
+
+/** Node writes the subject with a line for each part. Of several names none is the one: then it is empty. */
+function commonNameOf({ subject }: X509Certificate): string {
+  const names = (subject ?? '').split('\n').filter((line) => line.startsWith('CN='));
+  const [name = ''] = names;
+  return names.length === 1 ? name.slice('CN='.length) : '';
+}

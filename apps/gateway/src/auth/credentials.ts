@@ -1,0 +1,45 @@
+/** Reads what a request shows: `Basic`, `Bearer`, or the certificate of its connection. */
+import { isUtf8 } from 'node:buffer';
+import { randomUUID } from 'node:crypto';
+
+/** Only this process knows it, so no text of a client is taken for a certificate. */
+const CERTIFICATE = `certificate ${randomUUID()} `;
+const SCHEME = /^(basic|bearer) +/i;
+const BASIC = /^basic /i;
+/** Before the address from which a password comes. */
+const FROM = '\0';
+
+export type Shown =
+  | { readonly kind: 'certificate'; readonly username: string }
+  | { readonly kind: 'password'; readonly username: string; readonly password: string }
+  | { readonly kind: 'jwt'; readonly token: string };
+
+/** The credentials of a connection whose certificate names `username`. */
+export function certificateOf(username: string): string {
+  return CERTIFICATE + username;
+}
+
+/**
+ * With a password stands where it comes from, so what is kept of its check counts there alone. Else a
+ * guesser would learn from a user that is logged in which password is right, however many were wrong.
+ */
+export function sentFrom(address: string | undefined, authorization: string): string {
+  return BASIC.test(authorization) ? `${authorization}${FROM}${address}` : authorization;
+}
+
+/** Undefined: it is nothing that proves a user. */
+export function readCredentials(credentials: string): Shown | undefined {
+  if (credentials.startsWith(CERTIFICATE)) {
+    return { kind: 'certificate', username: credentials.slice(CERTIFICATE.length) };
+  }
+  const [whole, scheme] = SCHEME.exec(credentials) ?? [];
+  if (whole === undefined || scheme === undefined) return undefined;
+  const value = credentials.slice(whole.length);
+  if (scheme.toLowerCase() === 'bearer') return { kind: 'jwt', token: value };
+  const end = value.lastIndexOf(FROM);
+  const bytes = Buffer.from(end === -1 ? value : value.slice(0, end), 'base64');
+  const text = bytes.toString('utf8');
+  const colon = text.indexOf(':');
+  if (colon < 1 || !isUtf8(bytes)) return undefined;
+  return { kind: 'password', username: text.slice(0, colon), password: text.slice(colon + 1) };
+}

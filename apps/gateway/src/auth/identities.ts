@@ -1,0 +1,252 @@
+/**
+ * Which user of the access rules a request comes from. A check may take long, so its result is kept:
+ * a password as long as the user has it, a JWT until it ends.
+ *
+ * Invariants
+ *   1. A refusal is never based on outdated rules: they are read again before.
+ *   2. A caller is revoked as soon as the rules change how its user is known, or its JWT ends.
+ *   3. At most `ENTRIES_MAX` users are kept. What began with an older one, such as a watch, ends.
+ *   4. No number of wrong credentials ends what a user has begun.
+ */
+import { failure, type Failure } from '@kvstore/contract';
+import type { Access } from '../access/access.ts';
+import type { AuthMethod } from '../access/access-document.ts';
+import type { KnownUser } from '../access/rules.ts';
+import { readCredentials, type Shown } from './credentials.ts';
+import type { Caller } from './gate.ts';
+import type { Proofs } from './proofs.ts';
+
+const ENTRIES_MAX = 10_000;
+const REFUSALS_MAX = 1_000;
+/** A directory or an issuer is asked again after this time. */
+const FRESH_MS = 60_000;
+const REFUSAL_MS = 1_000;
+const CONFIRM_MS = 2_000;
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
+const MISSING = failure(
+  'UNAUTHENTICATED',
+  'The request has no credentials: send those of a user, as a client certificate, `Authorization: Basic …` or `Authorization: Bearer …`.',
+);
+const UNREADABLE = failure(
+  'UNAUTHENTICATED',
+  'The Authorization is neither Basic, with a username and a password, nor Bearer, with a JWT.',
+);
+const NAMELESS = failure(
+  'UNAUTHENTICATED',
+  'The client certificate names no user: its subject has no common name, or several.',
+);
+const WRONG = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
+const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');
+
+class User implements Caller {
+  readonly kind = 'caller';
+  readonly isKnown = true;
+  readonly principal: string;
+  /** How the rules say that it is known. */
+  readonly knownBy: string;
+  revoked: Failure | undefined;
+
+  constructor(user: KnownUser) {
+    this.principal = user.username;
+    this.knownBy = knownByOf(user);
+  }
+}
+
+interface Refusal {
+  readonly answer: Failure;
+  readonly freshUntilMs: number;
+}
+
+interface Entry {
+  readonly answer: User;
+  readonly freshUntilMs: number;
+  readonly end: NodeJS.Timeout | undefined;
+}
+
+interface Found {
+  readonly user: KnownUser;
+  readonly validUntilMs?: number | undefined;
+}
+
+export class Identities {
+  readonly #access: Access;
+  readonly #proofs: Proofs;
+  /** By credentials. The oldest ones come first. */
+  readonly #entries = new Map<string, Entry>();
+  /** In the same way. */
+  readonly #refusals = new Map<string, Refusal>();
+  readonly #pending = new Map<string, Promise<void>>();
+  readonly #onRevoked: () => void;
+
+  constructor(access: Access, proofs: Proofs, onRevoked: () => void) {
+    this.#access = access;
+    this.#proofs = proofs;
+    this.#onRevoked = onRevoked;
+    access.onChange(() => this.#rulesChanged());
+    proofs.onOtherKeys?.(() => void this.#checkTokens());
+  }
+
+  /** Undefined: `admit` has an answer. */
+  prove(credentials: string): Promise<void> | undefined {
+    const entry = this.#refusals.get(credentials) ?? this.#entries.get(credentials);
+    if (entry !== undefined && Date.now() < entry.freshUntilMs) return undefined;
+    const begun = this.#pending.get(credentials);
+    if (begun !== undefined) return begun;
+    const proving = this.#find(credentials).finally(() => this.#pending.delete(credentials));
+    this.#pending.set(credentials, proving);
+    return proving;
+  }
+
+  admit(credentials: string | undefined): Caller | Failure {
+    if (credentials === undefined) return MISSING;
+    const known = this.#refusals.get(credentials) ?? this.#entries.get(credentials);
+    return known?.answer ?? EXPIRED;
+  }
+
+  async #find(credentials: string): Promise<void> {
+    const shown = readCredentials(credentials);
+    if (shown === undefined) return this.#keep(credentials, UNREADABLE);
+    const { revision } = this.#access;
+    const wasRight = this.#entries.has(credentials);
+    let found = await this.#check(shown, wasRight);
+    if ('code' in found && found.code === 'UNAUTHENTICATED') {
+      const why = await this.#access.confirm(CONFIRM_MS);
+      if (why !== undefined) found = why;
+      else if (this.#access.revision !== revision) found = await this.#check(shown, wasRight);
+    }
+    // Why again: another password may have been set while this one was checked.
+    if (!('code' in found) && !this.#isPresent(found.user)) return this.#find(credentials);
+    this.#keep(credentials, found, shown);
+  }
+
+  #isPresent(user: KnownUser): boolean {
+    const present = this.#access.rules.userOf(user.username);
+    return present !== undefined && knownByOf(present) === knownByOf(user);
+  }
+
+  #keep(credentials: string, found: Found | Failure, shown?: Shown): void {
+    const nowMs = Date.now();
+    const before = this.#entries.get(credentials);
+    if ('code' in found) {
+      // Else nothing could tell: new requests are refused, and what has begun goes on.
+      if (found.code === 'UNAUTHENTICATED' && before !== undefined) {
+        this.#revoke(credentials, found);
+        this.#onRevoked();
+      }
+      this.#refusals.delete(credentials);
+      this.#refusals.set(credentials, { answer: found, freshUntilMs: nowMs + REFUSAL_MS });
+      const [oldest = credentials] = this.#refusals.keys();
+      if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
+    } else {
+      // Why the same object: what it has begun goes on, and has to end with it.
+      const isSame = before?.answer.knownBy === knownByOf(found.user);
+      const answer = isSame ? before.answer : new User(found.user);
+      clearTimeout(before?.end);
+      this.#entries.delete(credentials);
+      this.#refusals.delete(credentials);
+      const { validUntilMs } = found;
+      const isLasting = shown?.kind === 'certificate' || found.user.auth_method === 'password';
+      const freshUntilMs = isLasting ? Infinity : nowMs + FRESH_MS;
+      this.#entries.set(credentials, {
+        answer,
+        freshUntilMs: Math.min(freshUntilMs, validUntilMs ?? Infinity),
+        end: validUntilMs === undefined ? undefined : this.#endAt(credentials, validUntilMs),
+      });
+    }
+    const [oldest] = this.#entries.keys();
+    if (this.#entries.size > ENTRIES_MAX && oldest !== undefined) {
+      this.#revoke(oldest, EXPIRED);
+      this.#onRevoked();
+    }
+  }
+
+  /** Timers take no longer delay. What it has begun ends then, and may begin again. */
+  #endAt(credentials: string, validUntilMs: number): NodeJS.Timeout {
+    const leftMs = Math.min(Math.max(validUntilMs - Date.now(), 0), TIMER_MS_MAX);
+    return setTimeout(() => {
+      this.#revoke(credentials, EXPIRED);
+      this.#onRevoked();
+    }, leftMs).unref();
+  }
+
+  #revoke(credentials: string, why: Failure): void {
+    const entry = this.#entries.get(credentials);
+    if (entry === undefined) return;
+    clearTimeout(entry.end);
+    this.#entries.delete(credentials);
+    entry.answer.revoked = why;
+  }
+
+  /** One after another: there may be thousands. What a withdrawn key has signed ends. */
+  async #checkTokens(): Promise<void> {
+    for (const credentials of new Set([...this.#entries.keys(), ...this.#pending.keys()])) {
+      if (readCredentials(credentials)?.kind !== 'jwt') continue;
+      // Why: it may be checked by the former keys.
+      await this.#pending.get(credentials);
+      await this.#find(credentials);
+    }
+  }
+
+  #rulesChanged(): void {
+    const { rules } = this.#access;
+    this.#refusals.clear();
+    for (const [credentials, { answer }] of this.#entries) {
+      const user = rules.userOf(answer.principal);
+      const isSame = user !== undefined && knownByOf(user) === answer.knownBy;
+      if (!isSame) this.#revoke(credentials, user === undefined ? goneUser() : EXPIRED);
+    }
+    this.#onRevoked();
+  }
+
+  async #check(shown: Shown, wasRight: boolean): Promise<Found | Failure> {
+    if (shown.kind === 'jwt') return this.#checkToken(shown.token);
+    const user = this.#access.rules.userOf(shown.username);
+    if (shown.kind === 'certificate') {
+      if (shown.username === '') return NAMELESS;
+      return user?.auth_method === 'certificate'
+        ? { user }
+        : unknownName(shown.username, 'certificate');
+    }
+    const { username, password } = shown;
+    const { ldap } = this.#proofs;
+    if (user?.auth_method === 'ldap' && ldap === undefined) {
+      const detail = 'This gateway knows no directory: set ldap.url and ldap.user_dn.';
+      return failure('UNAVAILABLE', detail);
+    }
+    const isRight =
+      user?.auth_method === 'ldap' && ldap !== undefined
+        ? await ldap(username, password, wasRight)
+        : await this.#proofs.password(username, password, user?.password_hash);
+    if (typeof isRight === 'object') return isRight;
+    return isRight && user !== undefined ? { user } : WRONG;
+  }
+
+  async #checkToken(token: string): Promise<Found | Failure> {
+    const { jwt } = this.#proofs;
+    if (jwt === undefined) {
+      const detail =
+        'The token is not one of this store, and this gateway takes no JWT: set jwt.issuer, jwt.audience and jwt.keys.';
+      return failure('UNAUTHENTICATED', detail);
+    }
+    const proven = await jwt(token);
+    if ('code' in proven) return proven;
+    const { username, validUntilMs } = proven;
+    const user = this.#access.rules.userOf(username);
+    return user?.auth_method === 'jwt' ? { user, validUntilMs } : unknownName(username, 'jwt');
+  }
+}
+
+/** Another password, or another way to be known, ends what was proven before. */
+function knownByOf({ auth_method: method, password_hash: hash = '' }: KnownUser): string {
+  return `${method} ${hash}`;
+}
+
+function goneUser(): Failure {
+  return failure('UNAUTHENTICATED', 'The user has been removed.');
+}
+
+function unknownName(username: string, method: AuthMethod): Failure {
+  const detail = `There is no user ${JSON.stringify(username.slice(0, 255))} with auth_method ${method}.`;
+  return failure('UNAUTHENTICATED', detail);
+}

@@ -1,0 +1,36 @@
+/** Settings of credentials that cannot be right end the start, and the message names the option. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Shutdown } from '@kvstore/lifecycle';
+import { KvLogger } from '@kvstore/logs';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { openProofs, type ProofConfig } from './open-proofs.ts';
+
+const folder = temporaryDirectory();
+afterAll(() => folder.remove());
+
+const NONE: ProofConfig = {
+  ...{ jwtIssuer: undefined, jwtAudience: undefined, jwtKeys: undefined, jwtCaFile: undefined },
+  ...{ jwtUserClaim: 'sub', ldapUrl: undefined, ldapUserDn: undefined, ldapCaFile: undefined },
+};
+const JWT = { jwtIssuer: 'a', jwtAudience: 'b', jwtKeys: 'https://127.0.0.1/' };
+const LDAP = { ldapUrl: 'ldaps://127.0.0.1', ldapUserDn: 'uid={username},dc=test' };
+
+test.each<[string, (text: string) => Partial<ProofConfig>]>([
+  ['jwt.ca_file: .* has no certificate', (text) => ({ ...JWT, jwtCaFile: text })],
+  ['ldap.ca_file: .* cannot be read .EISDIR', () => ({ ...LDAP, ldapCaFile: folder.path })],
+  ['jwt has no audience and no keys', () => ({ jwtIssuer: 'a' })],
+  ['ldap has no user_dn', () => ({ ldapUrl: LDAP.ldapUrl })],
+])('%s', async (message, settings) => {
+  const text = join(folder.path, 'text');
+  writeFileSync(text, 'text');
+  const log = new KvLogger('error', { write: () => undefined });
+  const opened = openProofs(
+    { ...NONE, ...settings(text) },
+    { log, shutdown: new Shutdown({ log }) },
+  );
+  await expect(opened).rejects.toMatchObject({
+    code: 'CONFIGURATION',
+    message: expect.stringMatching(message) as string,
+  });
+});

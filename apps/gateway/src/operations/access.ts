@@ -1,0 +1,197 @@
+/**
+ * Roles and users. All of them are one document of the store, which is replaced if it is still the one
+ * that was read. So a change is never lost, and no state in between is in force.
+ */
+import type { Draft, RequestOf, User as ShownUser } from '@kvstore/api';
+import { failure, type Failure } from '@kvstore/contract';
+import { ACCESS_DOCUMENT_BYTES_MAX, RejectCode } from '@kvstore/state-machine';
+import {
+  type AccessDocument,
+  type AuthMethod,
+  decodeDocument,
+  documentFault,
+  encodeDocument,
+  NO_DOCUMENT,
+  type User,
+} from '../access/access-document.ts';
+import { administratorsOf } from '../access/rules.ts';
+import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
+import { refuseField } from './fields.ts';
+import type { Handlers, OperationContext } from './operation.ts';
+import { TimeLeft } from './time-left.ts';
+
+const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
+const TRIES_MAX = 10;
+const CONFLICT = 409;
+const RETRY_AFTER_MS = 1_000;
+
+interface Kept {
+  readonly document: AccessDocument;
+  readonly revision: number;
+}
+
+/** Returns the same document if there is nothing to change. */
+type Edit = (document: AccessDocument) => AccessDocument | Failure;
+
+export const accessHandlers = {
+  WhoAmI: async (_request, { client }) => client.standing(),
+  RoleList: async (_request, context) => {
+    const kept = await readAccess(context, context.timeoutMs);
+    if ('code' in kept) return kept;
+    return { roles: kept.document.roles, access_revision: kept.revision };
+  },
+  RoleSet: async ({ role: name, permissions }, context) =>
+    replace(context, ({ roles, ...more }) => ({
+      ...more,
+      roles: [...roles.filter((role) => role.name !== name), { name, permissions }],
+    })),
+  RoleDelete: async ({ role: name }, context) =>
+    change(context, (document) => {
+      const { roles, users } = document;
+      if (!roles.some((role) => role.name === name)) return document;
+      const owners = users.filter((user) => user.roles.includes(name));
+      if (owners.length === 0) {
+        return { ...document, roles: roles.filter((role) => role.name !== name) };
+      }
+      const names = owners.slice(0, 10).map(({ username }) => username);
+      return refused(`users have the role ${name}: ${names.join(', ')}`);
+    }),
+  UserList: async (_request, context) => {
+    const kept = await readAccess(context, context.timeoutMs);
+    if ('code' in kept) return kept;
+    return { users: kept.document.users.map(shown), access_revision: kept.revision };
+  },
+  UserSet: async (request, context) => {
+    const password_hash = await hashOf(request.password);
+    return replace(context, ({ users, ...more }) => {
+      const { username } = request;
+      const before = users.find((user) => user.username === username);
+      const user = userOf(request, password_hash ?? before?.password_hash);
+      return { ...more, users: [...users.filter((each) => each !== before), user] };
+    });
+  },
+  UserDelete: async ({ username }, context) =>
+    change(context, (document) => {
+      const { users } = document;
+      const others = users.filter((user) => user.username !== username);
+      return others.length === users.length ? document : { ...document, users: others };
+    }),
+  LimitList: async (_request, context) => {
+    const kept = await readAccess(context, context.timeoutMs);
+    if ('code' in kept) return kept;
+    return { limits: kept.document.limits ?? [], access_revision: kept.revision };
+  },
+  LimitSet: async ({ namespace, ...given }, context) =>
+    replace(context, ({ limits = [], ...more }) => {
+      const { requests_per_second: requests, bytes_per_second: bytes } = given;
+      const limit = {
+        namespace,
+        ...(requests > 0 && { requests_per_second: requests }),
+        ...(bytes > 0 && { bytes_per_second: bytes }),
+      };
+      const others = limits.filter((each) => each.namespace !== namespace);
+      return { ...more, limits: requests + bytes === 0 ? others : [...others, limit] };
+    }),
+} satisfies Partial<Handlers>;
+
+async function replace(context: OperationContext, edit: Edit) {
+  const done = await change(context, edit);
+  return 'code' in done ? done : { access_revision: done.access_revision };
+}
+
+/** Needs the permission cluster:access. */
+export async function readAccess(
+  { client }: Pick<OperationContext, 'client'>,
+  timeoutMs: number,
+): Promise<Kept | Failure> {
+  const answer = await client.query({ kind: 'access' }, LINEARIZABLE, timeoutMs);
+  if (answer.kind === 'failure') return answer;
+  const { revision, document: bytes } = answer.result;
+  const document = revision === 0 ? NO_DOCUMENT : decodeDocument(bytes);
+  if (document !== undefined) return { document, revision };
+  return failure('UNAVAILABLE', 'The access rules are of a newer version: upgrade this gateway.');
+}
+
+async function change(
+  context: OperationContext,
+  edit: Edit,
+): Promise<{ readonly access_revision: number; readonly existed: boolean } | Failure> {
+  const time = new TimeLeft(context.timeoutMs);
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const kept = await readAccess(context, Math.max(time.ms, 1));
+    if ('code' in kept) return kept;
+    const next = edit(kept.document);
+    if ('code' in next) return next;
+    if (next === kept.document) return { access_revision: kept.revision, existed: false };
+    const fault = documentFault(next);
+    if (fault !== undefined) return failure('INVALID_ARGUMENT', fault);
+    const document = encodeDocument(next);
+    const refusal = tooLarge(document) ?? lockedOut(context, kept.document, next);
+    if (refusal !== undefined) return refusal;
+    const command = {
+      kind: 'set-access',
+      ...{ namespace: DEFAULT_NAMESPACE, principal: context.principal, idempotencyKey: undefined },
+      ...{ replaces: kept.revision, document },
+    } as const;
+    const done = await context.client.write(command, Math.max(time.ms, 1));
+    if (done.kind === 'failure') return done;
+    const { outcome } = done;
+    if (outcome.kind === 'access-set') return { access_revision: outcome.access, existed: true };
+    const isTaken = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
+    if (!isTaken) return refused('the store did not take the rules');
+  }
+  const detail = 'Others change the access rules all the time. Nothing was changed.';
+  return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+}
+
+function tooLarge({ length }: Uint8Array): Failure | undefined {
+  if (length <= ACCESS_DOCUMENT_BYTES_MAX) return undefined;
+  const detail = `All roles and users together have ${length} bytes, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}. Give one user to several programs, or name them by a token of their own.`;
+  return failure('VALUE_TOO_LARGE', detail);
+}
+
+/** A store that nothing can administer could only be opened with its token. */
+function lockedOut(
+  { isOwner }: OperationContext,
+  before: AccessDocument,
+  next: AccessDocument,
+): Failure | undefined {
+  if (isOwner || administratorsOf(next).length > 0) return undefined;
+  // It is open, and stays so.
+  if (before.users.length === 0 && next.users.length === 0) return undefined;
+  return refused(
+    'no user would be left with the permission cluster:access, which allows to change this. Make one first, or send the token of auth_token_file',
+  );
+}
+
+function refused(why: string): Failure {
+  return failure('CONDITION_FAILED', `Nothing was changed: ${why}.`, { http: CONFLICT });
+}
+
+async function hashOf(password: string): Promise<string | undefined> {
+  if (password === '') return undefined;
+  // Why here: few requests need it.
+  const { hashPassword, invalidPassword } = await import('@kvstore/identity');
+  const fault = invalidPassword(password);
+  return fault === undefined ? hashPassword(password) : refuseField(`password ${fault}`);
+}
+
+/** Fields that are not given have no place in the document. */
+function userOf(request: RequestOf<'UserSet'>, hash: string | undefined): User {
+  const { username, roles, auth_method: method, namespace_prefix: prefix, namespaces } = request;
+  const { requests_per_second: requests, bytes_per_second: bytes, watches } = request;
+  const auth_method = (method || 'password') as AuthMethod;
+  return {
+    ...{ username, roles, auth_method },
+    ...(prefix !== '' && { namespace_prefix: prefix }),
+    ...(namespaces.length > 0 && { namespaces }),
+    ...(requests > 0 && { requests_per_second: requests }),
+    ...(bytes > 0 && { bytes_per_second: bytes }),
+    ...(watches > 0 && { watches }),
+    ...(hash !== undefined && auth_method === 'password' && { password_hash: hash }),
+  };
+}
+
+function shown({ password_hash: _, ...user }: User): Draft<ShownUser> {
+  return user;
+}

@@ -1,0 +1,17 @@
+/** The operations of a gateway without users. */
+import { KvLogger } from '@kvstore/logs';
+import { Access } from '../src/access/access.ts';
+import { Stores } from '../src/access/stores.ts';
+import { OPEN_GATE } from '../src/auth/gate.ts';
+import { KvApi } from '../src/kv/kv-api.ts';
+import { Operations } from '../src/operations/operations.ts';
+import type { MemoryKvClient } from './memory-kv-client.ts';
+
+export function openOperations(client: MemoryKvClient, log = new KvLogger('fatal')): Operations {
+  const stores = new Stores(client, new KvApi(client), new Access(log));
+  const identity = {
+    ...{ cluster: 'dev', group: 'g0', gateway: 'g', version: '0.1.0' },
+    nats: () => null,
+  };
+  return new Operations({ stores, identity, gate: OPEN_GATE, log });
+}

@@ -1,0 +1,74 @@
+/** What a directory has said is asked again after a minute. */
+import 'reflect-metadata';
+import { failure, type Failure } from '@kvstore/contract';
+import { decodeJson, streamOf } from '@kvstore/api';
+import { MetricRegistry } from '@kvstore/metrics';
+import { encodeDocument } from '../../src/access/access-document.ts';
+import { Stores } from '../../src/access/stores.ts';
+import { KvApi } from '../../src/kv/kv-api.ts';
+import { Watches } from '../../src/watch/watches.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+
+const LATER_MS = 61_000;
+const ANN = `Basic ${Buffer.from('ann:pw').toString('base64')}`;
+
+const gateway = new GatewayHarness();
+const ldap = jest.fn<Promise<boolean | Failure>, [string, string, boolean]>();
+const gate = userGate(gateway, { ldap });
+beforeAll(async () => {
+  await gateway.start({}, [], gate);
+  const roles = [{ name: 'admin', permissions: ['kvstore:*', 'cluster:*'] }];
+  const users = [{ username: 'ann', roles: ['admin'], auth_method: 'ldap' as const }];
+  const document = encodeDocument({ roles, users });
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+});
+afterEach(() => jest.restoreAllMocks());
+afterAll(() => gateway.close());
+
+test('a user is asked about as one that was right, and stays while the directory is away', async () => {
+  ldap.mockResolvedValue(true);
+  await gate.prove(ANN);
+  const ann = gate.admit(ANN);
+  expect(ldap).toHaveBeenLastCalledWith('ann', 'pw', false);
+  const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + LATER_MS);
+  ldap.mockResolvedValue(failure('UNAVAILABLE', 'away'));
+  await gate.prove(ANN);
+  expect(ldap).toHaveBeenLastCalledWith('ann', 'pw', true);
+  expect(gate.admit(ANN)).toMatchObject({ code: 'UNAVAILABLE' });
+  expect(ann).toMatchObject({ revoked: undefined });
+  now.mockReturnValue(Date.now() + LATER_MS);
+  ldap.mockResolvedValue(true);
+  await gate.prove(ANN);
+  expect(gate.admit(ANN)).toBe(ann);
+  now.mockReturnValue(Date.now() + LATER_MS);
+  ldap.mockResolvedValue(false);
+  await gate.prove(ANN);
+  expect(gate.admit(ANN)).toMatchObject({ code: 'UNAUTHENTICATED' });
+  expect(ann).toMatchObject({ revoked: { code: 'UNAUTHENTICATED' } });
+});
+
+test('a watch ends when the directory refuses its user', async () => {
+  const { client, access } = gateway;
+  const watches = new Watches(
+    new Stores(client, new KvApi(client), access),
+    gate,
+    new MetricRegistry(),
+  );
+  const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 10 * LATER_MS);
+  ldap.mockResolvedValue(true);
+  await gate.prove(ANN);
+  const ends: string[] = [];
+  const end = ({ code }: Failure): void => void ends.push(code);
+  const output = { open: jest.fn(), changes: () => true, progress: jest.fn(), end };
+  watches.watch('sse', ANN, decodeJson(streamOf('Watch').request, { prefix: '' }), output);
+  now.mockReturnValue(Date.now() + LATER_MS);
+  await watches.proveAgain();
+  expect(ends).toEqual([]);
+  now.mockReturnValue(Date.now() + LATER_MS);
+  ldap.mockResolvedValue(false);
+  await watches.proveAgain();
+  expect(ends).toEqual(['UNAUTHENTICATED']);
+  watches.stop();
+});

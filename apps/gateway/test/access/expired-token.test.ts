@@ -1,0 +1,32 @@
+/** A watch has the right to its events as long as its token is valid. */
+import 'reflect-metadata';
+import { KvClient, type KvError } from '@kvstore/client';
+import { failure } from '@kvstore/contract';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+
+const VALID_MS = 500;
+const EXPIRED = failure('UNAUTHENTICATED', 'The token has expired.');
+
+test('a watch ends with its token, and none begins with an expired one', async () => {
+  const gateway = new GatewayHarness();
+  const validUntilMs = Date.now() + VALID_MS;
+  const jwt = async () => (Date.now() < validUntilMs ? { username: 'ann', validUntilMs } : EXPIRED);
+  await gateway.start({}, [], userGate(gateway, { jwt }));
+  try {
+    const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+    const open = new KvClient(address);
+    await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
+    await open.call('UserSet', { username: 'ann', roles: ['admin'], auth_method: 'jwt' });
+    const ann = new KvClient(address, { token: 'token.of.ann', retry: false });
+    // On a busy machine the first one may come too late, and ends in the same way.
+    for (const _ of ['under way', 'expired']) {
+      const end = ann.watch({ prefix: '' }).next();
+      await expect(end).rejects.toMatchObject({
+        code: 'UNAUTHENTICATED',
+      } satisfies Partial<KvError>);
+    }
+  } finally {
+    await gateway.close();
+  }
+});

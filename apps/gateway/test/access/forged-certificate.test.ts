@@ -1,0 +1,52 @@
+/**
+ * Inside the gateway, the certificate of a connection is a text as other credentials are. No client
+ * can send a text that is taken for it.
+ */
+import 'reflect-metadata';
+import { createClient } from 'graphql-ws';
+import { WebSocket } from 'ws';
+import { readCredentials } from '../../src/auth/credentials.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+
+/** What a reader of the source could try. */
+const FORGED = ['\0certificate ann', '\0undefined ann', '\0 ann', 'certificate ann'];
+
+const gateway = new GatewayHarness();
+beforeAll(async () => {
+  await gateway.start({}, [], userGate(gateway));
+  const set = async (path: string, body: object): Promise<void> => {
+    const init = { method: 'PUT', body: JSON.stringify(body) };
+    const url = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/admin/${path}`;
+    const headers = { 'content-type': 'application/json' };
+    expect((await fetch(url, { ...init, headers })).status).toBe(200);
+  };
+  await set('roles/admin', { permissions: ['kvstore:*', 'cluster:*'] });
+  await set('users/ann', { roles: ['admin'], auth_method: 'certificate' });
+});
+afterAll(() => gateway.close());
+
+test.each(FORGED)('a subscription with %j is refused', async (authorization) => {
+  const url = `ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`;
+  const connectionParams = { authorization };
+  const options = { url, webSocketImpl: WebSocket, retryAttempts: 0, connectionParams };
+  const client = createClient(options);
+  const asked = new Promise((resolve) => {
+    const answers = { next: resolve, error: resolve, complete: () => resolve('ended') };
+    client.subscribe({ query: '{ namespaces { namespaces { name } } }' }, answers);
+  });
+  expect(await asked).toMatchObject({ code: 4403 });
+});
+
+test.each(['hot', 'node'] as const)('a header with it is refused (%s)', async (edge) => {
+  for (const authorization of FORGED) {
+    const { status } = await gateway.request(
+      '/api/v1/keys/a',
+      { headers: { authorization } },
+      edge,
+    );
+    expect([400, 401]).toContain(status);
+  }
+});
+
+test.each(FORGED)('%j proves nothing', (text) => expect(readCredentials(text)).toBeUndefined());

@@ -1,0 +1,34 @@
+/** Mistakes in the roles and users of a configuration end the start, with the cause. */
+import { StartError } from '@kvstore/lifecycle';
+import { initialRules } from '../../src/access/initial-rules.ts';
+
+const ADMIN = { name: 'admin', permissions: ['cluster:*'] };
+const base = {
+  ...{ authTokenFile: undefined, jwtIssuer: undefined, ldapUrl: undefined },
+  tlsClientAuth: 'require_and_verify_client_cert',
+} as const;
+const ann = { username: 'ann', roles: ['admin'], auth_method: 'certificate' };
+
+test('an administrator with a certificate is taken, and a token opens what is locked', () => {
+  const given = { ...base, roles: [ADMIN], users: [ann] };
+  expect(initialRules(given)).toEqual({ roles: [ADMIN], users: [ann] });
+  const locked = { ...given, tlsClientAuth: 'no_client_cert', authTokenFile: 'token' } as const;
+  expect(initialRules(locked)).toEqual({ roles: [ADMIN], users: [ann] });
+});
+
+test.each([
+  ['no auth_method', { users: [{ username: 'ann', roles: ['admin'] }] }, 'no passwords'],
+  ['no name', { users: [{ roles: ['admin'], auth_method: 'jwt' }] }, 'needs users[0].username'],
+  ['a role without permissions', { roles: [{ name: 'admin' }] }, 'cluster:access'],
+  ['an unknown role', { users: [{ ...ann, roles: ['adm'] }] }, '"adm", which does not exist'],
+  ['a user without roles', { users: [{ ...ann, roles: undefined }] }, 'roles'],
+  ['no administrator', { users: [{ ...ann, roles: [] }] }, 'cluster:access'],
+  ['no certificates', { tlsClientAuth: 'no_client_cert' }, 'without tls.client_auth'],
+  ['no issuer', { users: [{ ...ann, auth_method: 'jwt' }] }, 'without jwt.issuer'],
+  ['no directory', { users: [{ ...ann, auth_method: 'ldap' }] }, 'without ldap.url'],
+] as const)('%s', (_what, change, message) => {
+  const given = { ...base, roles: [ADMIN], users: [ann], ...change };
+  const start = (): unknown => initialRules(given);
+  expect(start).toThrow(StartError);
+  expect(start).toThrow(message);
+});

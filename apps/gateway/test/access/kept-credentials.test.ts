@@ -1,0 +1,110 @@
+/** Results of checks are kept. They end with what they were based on, and nothing else ends them. */
+import 'reflect-metadata';
+import { eventually } from '@kvstore/testing';
+import { failure } from '@kvstore/contract';
+import { encodeDocument, type User } from '../../src/access/access-document.ts';
+import type { Caller } from '../../src/auth/gate.ts';
+import type { Proofs } from '../../src/auth/proofs.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+
+const gateways: GatewayHarness[] = [];
+afterEach(async () => {
+  for (const gateway of gateways.splice(0)) await gateway.close();
+});
+
+const basic = (username: string, password: string): string =>
+  `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
+
+/** Passwords are stored as they are. */
+function setPassword(gateway: GatewayHarness, password: string): Promise<void> {
+  const ann = { username: 'ann', roles: ['admin'], auth_method: 'password' } as const;
+  return setRules(gateway, { ...ann, password_hash: password });
+}
+
+/** There is no other user. */
+async function setRules({ client, access }: GatewayHarness, user: User): Promise<void> {
+  const roles = [{ name: 'admin', permissions: ['kvstore:*', 'cluster:*'] }];
+  const document = encodeDocument({ roles, users: [user] });
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  const { revision: replaces } = access;
+  await client.write({ kind: 'set-access', ...write, replaces, document }, 1_000, replaces);
+}
+
+async function start(proofs: Partial<Proofs> = {}) {
+  const gateway = new GatewayHarness();
+  const gate = userGate(gateway, proofs);
+  await gateway.start({}, [], gate);
+  gateways.push(gateway);
+  await setPassword(gateway, 'first');
+  return { gateway, gate };
+}
+
+test('a password that is replaced while it is checked lets nothing in', async () => {
+  let isChecking = false;
+  let end = (): void => undefined;
+  const ended = new Promise<void>((resolve) => (end = resolve));
+  const { gateway } = await start({
+    async password(_username, password, hash) {
+      isChecking = true;
+      await ended;
+      return password === hash;
+    },
+  });
+  const ask = async (password: string): Promise<number> => {
+    const headers = { authorization: basic('ann', password) };
+    return (await gateway.request('/api/v1/keys/a', { headers })).status;
+  };
+  const early = ask('first');
+  await eventually('the password is being checked', () => isChecking);
+  await setPassword(gateway, 'second');
+  end();
+  expect(await early).toBe(401);
+  expect(await ask('first')).toBe(401);
+  expect(await ask('second')).toBe(404);
+});
+
+test('wrong credentials end nothing that a user has begun', async () => {
+  const { gate } = await start();
+  const right = basic('ann', 'first');
+  await gate.prove(right);
+  const ann = gate.admit(right);
+  for (let n = 0; n < 11_000; n++) await gate.prove(`wrong ${n}`);
+  expect(ann).toMatchObject({ principal: 'ann', revoked: undefined });
+  expect(gate.admit(right)).toBe(ann);
+});
+
+test('a token that is checked by keys which are withdrawn meanwhile lets nothing in', async () => {
+  let [isChecking, isWithdrawn] = [false, false];
+  let [end, withdraw] = [(): void => undefined, (): void => undefined];
+  const ended = new Promise<void>((resolve) => (end = resolve));
+  const { gateway, gate } = await start({
+    onOtherKeys: (listener) => (withdraw = listener),
+    async jwt() {
+      if (isWithdrawn) return failure('UNAUTHENTICATED', 'the signature of the token is wrong');
+      isChecking = true;
+      await ended;
+      return { username: 'bob', validUntilMs: Date.now() + 3_600_000 };
+    },
+  });
+  await setRules(gateway, { username: 'bob', roles: ['admin'], auth_method: 'jwt' });
+  const proving = gate.prove('Bearer token');
+  await eventually('the token is being checked', () => isChecking);
+  isWithdrawn = true;
+  withdraw();
+  end();
+  await proving;
+  await eventually('the token is refused', () => gate.admit('Bearer token').kind === 'failure');
+});
+
+test('what began with credentials that are not kept any more is told to end', async () => {
+  const proven = { username: 'bob', validUntilMs: undefined };
+  const { gateway, gate } = await start({ jwt: async () => proven });
+  await setRules(gateway, { username: 'bob', roles: ['admin'], auth_method: 'jwt' });
+  await gate.prove('Bearer first');
+  const first = gate.admit('Bearer first');
+  const revoked: unknown[] = [];
+  gate.onRevoked(() => revoked.push((first as Caller).revoked?.code));
+  for (let n = 0; n < 10_000; n++) await gate.prove(`Bearer ${n}`);
+  expect(revoked).toEqual(['UNAUTHENTICATED']);
+});

@@ -1,0 +1,64 @@
+/** Values that a client can make up lead to no keys but its own. */
+import 'reflect-metadata';
+import { KvClient, type KvError } from '@kvstore/client';
+import { ByteWriter } from '@kvstore/std';
+import { encodeDocument } from '../../src/access/access-document.ts';
+import { encodeCursor } from '../../src/operations/cursor.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+
+const gateway = new GatewayHarness();
+const as = (username: string): KvClient =>
+  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
+    ...{ retry: false, timeout: '60s', user: { username, password: 'pw' } },
+  });
+const codeOf = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'OK',
+    (error: KvError) => error.code,
+  );
+
+beforeAll(async () => {
+  await gateway.start({}, [], userGate(gateway));
+  const roles = [
+    { name: 'ann', permissions: ['kvstore:*', 'cluster:*'] },
+    { name: 'bob', permissions: ['kvstore:*:b/*'] },
+  ];
+  const users = roles.map(({ name }) => ({
+    ...{ username: name, roles: [name], auth_method: 'password' as const, password_hash: 'pw' },
+  }));
+  const document = encodeDocument({ roles, users });
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  for (const key of ['a/1', 'b/1', 'c/1']) await as('ann').put(key, 'v');
+});
+afterAll(() => gateway.close());
+
+test.each([
+  [false, 'a/'],
+  [true, 'd/'],
+])('a cursor behind the range of its listing (reverse: %s)', async (reverse, key) => {
+  const position = new ByteWriter(32).u64(0).u64(0).bytes16(Buffer.from(key)).finish();
+  const cursor = encodeCursor(['list', 'default', 'b/', '', '', '', reverse, 0], position);
+  const { entries } = await as('bob').call('List', { prefix: 'b/', reverse, cursor });
+  expect(entries).toMatchObject([{ key: 'b/1' }]);
+});
+
+test.each([
+  { prefix: 'b/', start: 'c/' },
+  { prefix: 'b/', end: 'a/' },
+  { start: 'b/9', end: 'b/1' },
+])('bounds that exclude each other: %j', async (range) => {
+  const { entries = [] } = await as('bob').call('List', range);
+  expect(entries).toEqual([]);
+  const { count = 0 } = await as('bob').call('List', { ...range, count_only: true });
+  expect(count).toBe(0);
+});
+
+test('an idempotency key of another user', async () => {
+  const put = { key: 'b/once', value: 'v', idempotency_key: 'once' };
+  const first = await as('ann').call('Put', put);
+  const second = await as('bob').call('Put', put);
+  expect([first.version, second.version]).toEqual([1, 2]);
+  expect(await codeOf(as('bob').call('Put', { ...put, key: 'a/once' }))).toBe('PERMISSION_DENIED');
+});

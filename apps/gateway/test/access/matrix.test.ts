@@ -1,0 +1,168 @@
+/** Every operation, in every protocol, for every role: allowed if the role has what it needs, and refused else. */
+import 'reflect-metadata';
+import { Metadata, type ServiceError } from '@grpc/grpc-js';
+import { type OperationName, operationNames } from '@kvstore/api';
+import { KvClient, KvError } from '@kvstore/client';
+import { buildSchema } from 'graphql';
+import { encodeDocument, type Role, type User } from '../../src/access/access-document.ts';
+import { SCHEMA } from '../../src/edges/graphql/schema/index.ts';
+import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { ask } from '../../test-support/graphql-client.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+import { fields, type Row, rows } from './operations.ts';
+
+interface Case extends Role {
+  readonly namespaces?: readonly string[];
+  readonly may: (row: Row) => boolean;
+}
+
+const SINGLE = [
+  ...['kvstore:read', 'kvstore:write', 'kvstore:list'],
+  ...['cluster:read', 'cluster:write', 'cluster:access', 'backup:read', 'backup:write'],
+];
+const KEYS = 'kvstore:*';
+const isOfKeys = ({ needs }: Row): boolean => needs.every((need) => need.startsWith('kvstore:'));
+
+const cases: readonly Case[] = [
+  { name: 'nothing', permissions: [], may: ({ needs }) => needs.length === 0 },
+  ...SINGLE.map((permission) => ({
+    name: permission.replace(':', '-'),
+    permissions: [permission],
+    may: ({ needs }: Row) => needs.every((need) => need === permission),
+  })),
+  { name: 'own-keys', permissions: ['kvstore:*:own/*'], may: isOfKeys },
+  {
+    name: 'other-keys',
+    permissions: ['kvstore:*:other/*'],
+    may: (row) => row.needs.length === 0 || row.ofAnyKey === true,
+  },
+  {
+    name: 'elsewhere',
+    permissions: [KEYS],
+    namespaces: ['elsewhere'],
+    may: ({ needs }) => needs.length === 0,
+  },
+  { name: 'admin', permissions: [KEYS, 'cluster:*', 'backup:*'], may: () => true },
+];
+
+const gateway = new GatewayHarness();
+let grpc: GrpcTestClient;
+
+beforeAll(async () => {
+  await gateway.start({}, [], userGate(gateway));
+  grpc = new GrpcTestClient(gateway.gateway.grpcPort);
+  const users = cases.map(({ name, namespaces }): User => {
+    const limits = namespaces === undefined ? {} : { namespaces };
+    return {
+      username: name,
+      roles: [name],
+      auth_method: 'password',
+      password_hash: 'pw',
+      ...limits,
+    };
+  });
+  const roles = cases.map(({ name, permissions }) => ({ name, permissions }));
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  const document = encodeDocument({ roles, users });
+  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+});
+afterAll(async () => {
+  grpc.close();
+  await gateway.close();
+});
+
+const authorizationOf = ({ name }: Role): string =>
+  `Basic ${Buffer.from(`${name}:pw`).toString('base64')}`;
+
+/** The code of an answer, or of the first key in it that has one. */
+function codeIn(reply: unknown): string {
+  return /"code":\s*"(\w+)"/.exec(JSON.stringify(reply) ?? '')?.[1] ?? 'OK';
+}
+
+type Ask = (role: Role, name: OperationName, row: Row) => Promise<string>;
+
+const protocols: Readonly<Record<string, Ask>> = {
+  REST: async (role, name, { request }) => {
+    const headers = { authorization: authorizationOf(role) };
+    const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+    const kv = new KvClient(address, { headers, retry: false, timeout: '60s' });
+    try {
+      return codeIn(await kv.call(name, request));
+    } catch (error) {
+      if (!KvError.is(error)) throw error;
+      return error.code;
+    }
+  },
+  gRPC: async (role, name, { request }) => {
+    const metadata = new Metadata();
+    metadata.set('authorization', authorizationOf(role));
+    try {
+      return codeIn(await grpc.call(name, grpcRequest(request) as object, { metadata }));
+    } catch (error) {
+      return errorDetails(error as ServiceError).reason;
+    }
+  },
+};
+
+function grpcRequest(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(grpcRequest);
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [
+      name,
+      name === 'value' && typeof each === 'string' ? Buffer.from(each) : grpcRequest(each),
+    ]),
+  );
+}
+
+describe.each(Object.entries(protocols))('%s', (_protocol, askFor) => {
+  test.each(operationNames)('%s', async (name) => {
+    const row = rows[name];
+    for (const role of cases) {
+      const code = await askFor(role, name, row);
+      expect([role.name, code === 'PERMISSION_DENIED']).toEqual([role.name, !role.may(row)]);
+      expect(code).not.toBe('UNAUTHENTICATED');
+    }
+  });
+});
+
+const schema = buildSchema(SCHEMA);
+const ofSchema = [schema.getQueryType(), schema.getMutationType()].flatMap((type) =>
+  Object.keys(type?.getFields() ?? {}).map((field) => [type?.name.toLowerCase() ?? '', field]),
+);
+
+test.each(ofSchema)('GraphQL: %s %s', async (kind, field) => {
+  const [name, selection] = fields[field] ?? [];
+  if (name === undefined || selection === undefined) throw new Error(`${field} has no row`);
+  const row = rows[name];
+  for (const role of cases) {
+    const headers = { authorization: authorizationOf(role) };
+    const { code, data } = await ask(gateway, `${kind} { ${selection} }`, {}, { headers });
+    const told = code === 'OK' ? codeIn(data) : code;
+    expect([role.name, told === 'PERMISSION_DENIED']).toEqual([role.name, !role.may(row)]);
+    expect(['INVALID_ARGUMENT', 'UNAUTHENTICATED']).not.toContain(told);
+  }
+});
+
+test('without credentials, or with wrong ones, nothing is answered', async () => {
+  const wrong = `Basic ${Buffer.from('admin:other').toString('base64')}`;
+  for (const headers of [{}, { authorization: wrong }, { authorization: 'Bearer x' }]) {
+    for (const edge of ['hot', 'node'] as const) {
+      const answer = await gateway.request('/api/v1/keys/own/a', { headers }, edge);
+      expect(answer.status).toBe(401);
+    }
+  }
+});
+
+test('a watch needs the right to read and to list what it is about', async () => {
+  for (const role of cases) {
+    const headers = { authorization: authorizationOf(role) };
+    const address = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/own/`;
+    const stop = new AbortController();
+    const answer = await fetch(address, { headers, signal: stop.signal });
+    const isAllowed = role.may({ request: {}, needs: ['kvstore:read', 'kvstore:list'] });
+    expect([role.name, answer.status]).toEqual([role.name, isAllowed ? 200 : 403]);
+    stop.abort();
+  }
+});

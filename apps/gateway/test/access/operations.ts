@@ -1,0 +1,105 @@
+/**
+ * What each operation needs, as its user would expect it: written by hand, and compared with what the
+ * gateway derives. If an operation is missing here, the code does not compile.
+ */
+import type { OperationName } from '@kvstore/api';
+
+export interface Row {
+  readonly request: Readonly<Record<string, unknown>>;
+  /** None: every user may do it. */
+  readonly needs: readonly string[];
+  /** It concerns no key of its own, so a right to any key of the namespace is enough. */
+  readonly ofAnyKey?: true;
+}
+
+const key = 'own/a';
+const ofMembers = (needs: string): Row => ({ request: { node: 'node-1' }, needs: [needs] });
+const compare = [{ key, target: 'VERSION', op: 'EQUAL', number: 1 }];
+
+export const rows: Readonly<Record<OperationName, Row>> = {
+  Put: { request: { key, value: 'v' }, needs: ['kvstore:write'] },
+  Get: { request: { key }, needs: ['kvstore:read'] },
+  Delete: { request: { key }, needs: ['kvstore:write'] },
+  List: { request: { prefix: 'own/' }, needs: ['kvstore:list', 'kvstore:read'] },
+  History: { request: { key }, needs: ['kvstore:read'] },
+  Namespaces: { request: {}, needs: [] },
+  SetTtl: { request: { key, ttl_seconds: 60 }, needs: ['kvstore:write'] },
+  DeleteRange: { request: { prefix: 'own/' }, needs: ['kvstore:write'] },
+  BatchPut: { request: { entries: [{ key, value: 'v' }] }, needs: ['kvstore:write'] },
+  BatchGet: { request: { keys: [key] }, needs: ['kvstore:read'] },
+  BatchDelete: { request: { keys: [key] }, needs: ['kvstore:write'] },
+  Transaction: {
+    request: { compare, success: [{ type: 'PUT', key, value: 'v' }] },
+    needs: ['kvstore:read', 'kvstore:write'],
+  },
+  LeaseGrant: { request: { ttl_seconds: 60 }, needs: ['kvstore:write'], ofAnyKey: true },
+  LeaseKeepAlive: { request: { lease: 9 }, needs: ['kvstore:write'], ofAnyKey: true },
+  LeaseGet: { request: { lease: 9 }, needs: ['kvstore:write'], ofAnyKey: true },
+  LeaseRevoke: { request: { lease: 9 }, needs: ['kvstore:write'], ofAnyKey: true },
+  LockAcquire: { request: { name: key, lease: 9 }, needs: ['kvstore:read', 'kvstore:write'] },
+  LockGet: { request: { name: key }, needs: ['kvstore:read'] },
+  LockRelease: { request: { name: key, lease: 9 }, needs: ['kvstore:read', 'kvstore:write'] },
+  Status: { request: {}, needs: ['cluster:read'] },
+  Retention: { request: {}, needs: ['cluster:read'] },
+  SetRetention: { request: { age_seconds: 600, revisions: 0 }, needs: ['cluster:write'] },
+  Compact: { request: { revision: 1 }, needs: ['cluster:write'] },
+  MemberList: { request: {}, needs: ['cluster:read'] },
+  MemberAdd: ofMembers('cluster:write'),
+  Invite: { request: { public_key: 'none' }, needs: ['cluster:access'] },
+  MemberRemove: ofMembers('cluster:write'),
+  MemberPromote: ofMembers('cluster:write'),
+  MemberPriority: { request: { node: 'node-1', priority: 1 }, needs: ['cluster:write'] },
+  LeaderTransfer: ofMembers('cluster:write'),
+  BackupList: { request: {}, needs: ['backup:read'] },
+  Backup: { request: {}, needs: ['backup:write'] },
+  BackupVerify: { request: { id: '20261223T020000Z-1042' }, needs: ['backup:write'] },
+  Restore: { request: {}, needs: ['backup:write'] },
+  WhoAmI: { request: {}, needs: [] },
+  RoleList: { request: {}, needs: ['cluster:access'] },
+  RoleSet: { request: { role: 'spare', permissions: [] }, needs: ['cluster:access'] },
+  RoleDelete: { request: { role: 'none' }, needs: ['cluster:access'] },
+  LimitList: { request: {}, needs: ['cluster:access'] },
+  LimitSet: { request: { namespace: 'spare' }, needs: ['cluster:access'] },
+  UserList: { request: {}, needs: ['cluster:access'] },
+  UserSet: { request: { username: 'spare', auth_method: 'jwt' }, needs: ['cluster:access'] },
+  UserDelete: { request: { username: 'none' }, needs: ['cluster:access'] },
+};
+
+/** Fields of GraphQL, each with the operation that it is. */
+export const fields: Readonly<Record<string, readonly [OperationName, string]>> = {
+  key: ['Get', 'key(key: "own/a") { text }'],
+  keys: ['List', 'keys(prefix: "own/") { nodes { text } }'],
+  history: ['History', 'history(key: "own/a") { nodes { text } }'],
+  batchGet: ['BatchGet', 'batchGet(keys: ["own/a"]) { text }'],
+  namespaces: ['Namespaces', 'namespaces { name }'],
+  lease: ['LeaseGet', 'lease(lease: 9) { lease }'],
+  lock: ['LockGet', 'lock(name: "own/a") { name }'],
+  retention: ['Retention', 'retention { revisions }'],
+  status: ['Status', 'status { cluster }'],
+  put: ['Put', 'put(input: {key: "own/a", text: "v"}) { revision }'],
+  delete: ['Delete', 'delete(input: {key: "own/a"}) { revision }'],
+  batchPut: [
+    'BatchPut',
+    'batchPut(input: {entries: [{key: "own/a", text: "v"}]}) { results { error { code } } }',
+  ],
+  batchDelete: [
+    'BatchDelete',
+    'batchDelete(input: {keys: ["own/a"]}) { results { error { code } } }',
+  ],
+  deleteRange: ['DeleteRange', 'deleteRange(input: {prefix: "own/"}) { deleted }'],
+  setTtl: ['SetTtl', 'setTtl(input: {key: "own/a", ttlSeconds: 60}) { revision }'],
+  transaction: [
+    'Transaction',
+    'transaction(input: {compare: [{key: "own/a", target: VERSION, op: EQUAL, number: 1}], success: [{type: PUT, key: "own/a", text: "v"}]}) { succeeded }',
+  ],
+  leaseGrant: ['LeaseGrant', 'leaseGrant(input: {ttlSeconds: 60}) { lease }'],
+  leaseKeepAlive: ['LeaseKeepAlive', 'leaseKeepAlive(input: {lease: 9}) { lease }'],
+  leaseRevoke: ['LeaseRevoke', 'leaseRevoke(input: {lease: 9}) { deleted }'],
+  lockAcquire: ['LockAcquire', 'lockAcquire(input: {name: "own/a", lease: 9}) { revision }'],
+  lockRelease: ['LockRelease', 'lockRelease(input: {name: "own/a", lease: 9}) { revision }'],
+  setRetention: [
+    'SetRetention',
+    'setRetention(input: {ageSeconds: 600, revisions: 0}) { revisions }',
+  ],
+  compact: ['Compact', 'compact(input: {revision: 1}) { revision }'],
+};

@@ -1,0 +1,38 @@
+/** `/readyz?verbose` names members, which is part of the status. */
+import 'reflect-metadata';
+import { encodeDocument } from '../../src/access/access-document.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+
+const gateway = new GatewayHarness();
+beforeAll(async () => {
+  await gateway.start({}, [], userGate(gateway));
+  const roles = [
+    { name: 'reader', permissions: ['cluster:read'] },
+    { name: 'app', permissions: ['kvstore:*'] },
+  ];
+  const users = roles.map(({ name }) => ({
+    ...{ username: name, roles: [name], auth_method: 'password' as const, password_hash: 'pw' },
+  }));
+  const document = encodeDocument({ roles, users });
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+});
+afterAll(() => gateway.close());
+
+test.each([
+  ['/readyz?verbose', 'reader', 200],
+  ['/readyz?verbose', 'app', 403],
+  ['/ready%7A?verbose', 'app', 403],
+  ['/readyz', 'app', 200],
+  ['/livez?verbose', 'app', 200],
+])('%s for the role %s is answered with %d', async (path, name, status) => {
+  const authorization = `Basic ${Buffer.from(`${name}:pw`).toString('base64')}`;
+  const answer = await gateway.request(path, { headers: { authorization } });
+  expect(answer.status).toBe(status);
+});
+
+test('without credentials, only whether it is ready is told', async () => {
+  expect((await gateway.request('/readyz')).json()).toEqual({ status: 'ok' });
+  expect((await gateway.request('/readyz?verbose')).status).toBe(401);
+});

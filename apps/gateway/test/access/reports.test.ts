@@ -1,0 +1,32 @@
+/**
+ * What tells of the cluster is needed most when it has no majority, and is asked for all the time. So it
+ * may not need a linearizable read, by which a resting consensus would also wake.
+ */
+import 'reflect-metadata';
+import { failure } from '@kvstore/contract';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+
+const gateway = new GatewayHarness();
+beforeAll(() => gateway.start({}, [], userGate(gateway)));
+afterAll(() => gateway.close());
+
+test.each([
+  '/api/v1/admin/status',
+  '/api/v1/admin/members',
+  '/api/v1/admin/backups',
+  '/api/v1/whoami',
+])('%s is answered without a majority', async (path) => {
+  const { client } = gateway;
+  const get = client.get.bind(client);
+  const asked = jest
+    .spyOn(client, 'get')
+    .mockImplementation(async (request, timeoutMs) =>
+      request.consistency.kind === 'eventual'
+        ? get(request, timeoutMs)
+        : failure('UNAVAILABLE', 'There is no leader.'),
+    );
+  expect((await gateway.request(path)).status).toBe(200);
+  expect(asked.mock.calls.map(([{ consistency }]) => consistency.kind)).toEqual(['eventual']);
+  asked.mockRestore();
+});

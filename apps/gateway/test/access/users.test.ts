@@ -1,0 +1,182 @@
+/** Users and roles as their administrator sees them, through a whole gateway. */
+import 'reflect-metadata';
+import { KvClient, type KvError } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
+import { TokenGate } from '../../src/auth/token-gate.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userGate } from '../../test-support/user-gate.ts';
+import { openProofs } from '../../src/auth/open-proofs.ts';
+import { Shutdown } from '@kvstore/lifecycle';
+
+const TOKEN = 'token-of-the-store-1234';
+const ADMIN = ['kvstore:*', 'cluster:*', 'backup:*'];
+const PASSWORD = 'correct horse battery';
+
+const gateways: GatewayHarness[] = [];
+afterEach(async () => {
+  for (const gateway of gateways.splice(0)) await gateway.close();
+});
+
+async function start(tokens?: TokenGate): Promise<GatewayHarness> {
+  const gateway = new GatewayHarness();
+  const { log } = gateway;
+  const config = {
+    ...{ jwtIssuer: undefined, jwtAudience: undefined, jwtKeys: undefined, jwtCaFile: undefined },
+    ...{ jwtUserClaim: 'sub', ldapUrl: undefined, ldapUserDn: undefined, ldapCaFile: undefined },
+  };
+  const proofs = await openProofs(config, { log, shutdown: new Shutdown({ log }) });
+  await gateway.start({}, [], userGate(gateway, { ...proofs, ...(tokens && { tokens }) }));
+  gateways.push(gateway);
+  return gateway;
+}
+
+type Login = Pick<NonNullable<ConstructorParameters<typeof KvClient>[1]>, 'user' | 'token'>;
+const as = ({ gateway }: GatewayHarness, login: Login = {}): KvClient =>
+  new KvClient(`127.0.0.1:${gateway.httpPort}`, { retry: false, timeout: '60s', ...login });
+const userOf = (username: string, password = PASSWORD): Login => ({ user: { username, password } });
+const codeOf = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'OK',
+    (error: KvError) => error.code,
+  );
+
+async function withAnn(): Promise<GatewayHarness> {
+  const gateway = await start();
+  const open = as(gateway);
+  await open.call('RoleSet', { role: 'admin', permissions: ADMIN });
+  await open.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
+  return gateway;
+}
+
+test('the first user has to be an administrator, and from then on credentials are needed', async () => {
+  const gateway = await start();
+  const open = as(gateway);
+  expect(await open.call('WhoAmI', {})).toMatchObject({
+    ...{ principal: 'anonymous', everything_allowed: true },
+  });
+  await open.call('RoleSet', { role: 'app', permissions: ['kvstore:read'] });
+  const bob = { username: 'bob', roles: ['app'], password: PASSWORD };
+  await expect(open.call('UserSet', bob)).rejects.toThrow(
+    'no user would be left with the permission cluster:access',
+  );
+  await open.call('RoleSet', { role: 'admin', permissions: ADMIN });
+  await open.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
+  expect(await codeOf(open.get('a'))).toBe('UNAUTHENTICATED');
+  const ann = as(gateway, userOf('ann'));
+  await ann.put('a', 'v');
+  expect(gateway.client.lastWrite?.principal).toBe('ann');
+  expect(await ann.call('WhoAmI', {})).toMatchObject({ principal: 'ann', permissions: ADMIN });
+  const wrong = as(gateway, userOf('ann', 'another password'));
+  expect(await codeOf(wrong.get('a'))).toBe('UNAUTHENTICATED');
+  const { users } = await ann.call('UserList', {});
+  expect(JSON.stringify(users)).not.toMatch(/scrypt|horse/);
+});
+
+test('the last administrator stays, unless the token of the store asks', async () => {
+  const gateway = await start(new TokenGate([TOKEN]));
+  const owner = as(gateway, { token: TOKEN });
+  await owner.call('RoleSet', { role: 'admin', permissions: ADMIN });
+  await owner.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
+  const ann = as(gateway, userOf('ann'));
+  for (const work of [
+    ann.call('UserDelete', { username: 'ann' }),
+    ann.call('UserSet', { username: 'ann', roles: [] }),
+    ann.call('RoleSet', { role: 'admin', permissions: ['kvstore:*'] }),
+  ]) {
+    await expect(work).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
+  }
+  await expect(ann.call('RoleDelete', { role: 'admin' })).rejects.toThrow('users have the role');
+  await owner.call('UserDelete', { username: 'ann' });
+  expect(await codeOf(ann.get('a'))).toBe('UNAUTHENTICATED');
+  expect(await codeOf(owner.call('RoleDelete', { role: 'admin' }))).toBe('OK');
+});
+
+test('what a role allows holds for a range, and a refusal names it', async () => {
+  const gateway = await withAnn();
+  const ann = as(gateway, userOf('ann'));
+  const permissions = ['kvstore:read:a/*', 'kvstore:list:a/*'];
+  await ann.call('RoleSet', { role: 'reader', permissions });
+  await ann.call('UserSet', { username: 'bob', roles: ['reader'], password: PASSWORD });
+  await ann.put('a/1', 'one');
+  await ann.put('a0', 'other');
+  const bob = as(gateway, userOf('bob'));
+  const listing = await bob.call('List', { prefix: 'a/' });
+  expect(listing.entries).toMatchObject([{ key: 'a/1' }]);
+  await expect(bob.call('List', { start: 'a/' })).rejects.toMatchObject({
+    code: 'PERMISSION_DENIED',
+    message: expect.stringMatching(/keys from "a\/" on.*keys that begin with "a\/"/) as string,
+  });
+  expect(await codeOf(bob.get('a0'))).toBe('PERMISSION_DENIED');
+  expect(await codeOf(bob.put('a/1', 'x'))).toBe('PERMISSION_DENIED');
+  expect(await bob.call('Namespaces', {})).toMatchObject({ namespaces: [] });
+});
+
+test('a watch ends with the right to it, and with its user', async () => {
+  const gateway = await withAnn();
+  const ann = as(gateway, userOf('ann'));
+  const role = { role: 'watcher', permissions: ['kvstore:read', 'kvstore:list'] };
+  await ann.call('RoleSet', role);
+  for (const username of ['bob', 'eve']) {
+    await ann.call('UserSet', { username, roles: ['watcher'], password: PASSWORD });
+  }
+  const watches = ['bob', 'eve'].map((name) => as(gateway, userOf(name)).watch({ prefix: '' }));
+  await Promise.all(watches.map(({ ready }) => ready));
+  const ended = watches.map((watch) => codeOf(watch.next()));
+  await ann.call('UserSet', { username: 'bob', roles: [] });
+  expect(await ended[0]).toBe('PERMISSION_DENIED');
+  await ann.call('UserDelete', { username: 'eve' });
+  expect(await ended[1]).toBe('UNAUTHENTICATED');
+});
+
+test('a lease takes only keys with it that its user may write', async () => {
+  const gateway = await withAnn();
+  const ann = as(gateway, userOf('ann'));
+  await ann.call('RoleSet', { role: 'b', permissions: ['kvstore:write:b/*', 'kvstore:list:b/*'] });
+  await ann.call('UserSet', { username: 'bob', roles: ['b'], password: PASSWORD });
+  const bob = as(gateway, userOf('bob'));
+  const { lease = 0 } = await bob.call('LeaseGrant', { ttl_seconds: 60 });
+  await bob.call('Put', { key: 'b/1', value: 'v', lease });
+  await ann.call('Put', { key: 'secret', value: 'v', lease });
+  expect(await bob.call('LeaseGet', { lease })).toMatchObject({ keys: ['b/1'] });
+  expect(await codeOf(bob.call('LeaseRevoke', { lease }))).toBe('PERMISSION_DENIED');
+  expect(await codeOf(ann.call('LeaseRevoke', { lease }))).toBe('OK');
+});
+
+test('limits are told with the time to wait', async () => {
+  const gateway = await withAnn();
+  const ann = as(gateway, userOf('ann'));
+  const limits = { requests_per_second: 1, watches: 1 };
+  await ann.call('UserSet', { username: 'bob', roles: ['admin'], password: PASSWORD, ...limits });
+  const bob = as(gateway, userOf('bob'));
+  const codes = await Promise.all(Array.from({ length: 5 }, () => codeOf(bob.call('WhoAmI', {}))));
+  expect(codes).toContain('RATE_LIMITED');
+  expect(codes).toContain('OK');
+  const first = bob.watch({ prefix: 'a' });
+  await first.ready;
+  expect(await codeOf(bob.watch({ prefix: 'b' }).next())).toBe('RATE_LIMITED');
+  await first.return();
+  await eventually('the watch has ended', async () => {
+    const next = bob.watch({ prefix: 'b' });
+    const isOpen = await next.ready.then(
+      () => true,
+      () => false,
+    );
+    if (isOpen) await next.return();
+    return isOpen;
+  });
+});
+
+test('a namespace has limits for all of its clients, also without users', async () => {
+  const gateway = await start();
+  const open = as(gateway);
+  const limit = { namespace: 'batch', requests_per_second: 1, bytes_per_second: 1_000 };
+  await open.call('LimitSet', limit);
+  expect(await open.call('LimitList', {})).toMatchObject({ limits: [limit] });
+  const put = async (namespace: string): Promise<number> =>
+    (await gateway.put(`/api/v1/keys/a?namespace=${namespace}`)).status;
+  const statuses = await Promise.all(Array.from({ length: 20 }, () => put('batch')));
+  expect(statuses).toContain(429);
+  expect(await put('other')).toBe(201);
+  await open.call('LimitSet', { namespace: 'batch' });
+  expect(await put('batch')).toBe(200);
+});
