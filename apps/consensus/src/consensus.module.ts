@@ -28,10 +28,12 @@ export function sequencerConfig(
 
 @Module({})
 export class ConsensusModule {
+  /** `link`: where this process listens for direct links, for the others. */
   static register(
     context: NodeContext,
     config: Partial<SequencerConfig>,
     log: KvLogger,
+    link?: string,
   ): DynamicModule {
     return {
       module: ConsensusModule,
@@ -41,7 +43,7 @@ export class ConsensusModule {
         {
           provide: CONSENSUS_SELF,
           inject: [CONSENSUS],
-          useFactory: (consensus: Consensus) => selfOf(context, consensus),
+          useFactory: (consensus: Consensus) => selfOf(context, consensus, link),
         },
       ],
       exports: [CONSENSUS, CONSENSUS_SELF],
@@ -49,13 +51,20 @@ export class ConsensusModule {
   }
 }
 
-function selfOf({ node, directory }: NodeContext, consensus: Consensus): Self {
+function selfOf(
+  { node, directory }: NodeContext,
+  consensus: Consensus,
+  link: string | undefined,
+): Self {
   return new Self('consensus', node, () => {
     const { disk, clusterId, founders } = directory.identity;
     const { disks = [], removed = [] } = consensus.sequencer?.committedConfiguration ?? {};
     const admitted = Object.fromEntries(disks.map((each) => [each.node, each.disk]));
     const { term } = consensus.status();
     const start = consensus.stores.starts.own;
-    return { disk, clusterId, founders, admitted, removed, term, start };
+    return {
+      ...{ disk, clusterId, founders, admitted, removed, term, start },
+      ...(link !== undefined && { link }),
+    };
   });
 }

@@ -19,7 +19,7 @@ import type { EventLog } from '@kvstore/logs';
 import type { Self } from '@kvstore/nest-kit';
 import type { NodeContext } from '@kvstore/process';
 import { decideFounding, decideReturn, type Founding, type Return } from '@kvstore/sequencer';
-import { assert, assertNever, type NodeId } from '@kvstore/std';
+import { assert, assertNever, isStarted, type NodeId } from '@kvstore/std';
 
 export interface FoundingOptions {
   readonly context: NodeContext;
@@ -117,6 +117,10 @@ function tell(
       );
       return;
     case 'not-a-member':
+      if (isStarted(process.env)) {
+        log.event('info', `${node} asks to be added to the cluster`);
+        return;
+      }
       log.event('warn', `${node} is no member of the cluster yet: it waits to be added`, {
         remedy: `POST /api/v1/admin/members {"node":"${node}"} at a gateway`,
       });

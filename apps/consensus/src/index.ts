@@ -2,4 +2,5 @@
 export { observeConsensus } from './consensus-metrics.ts';
 export type { Consensus } from './consensus.ts';
 export { CONSENSUS, CONSENSUS_SELF } from './consensus-tokens.ts';
+export { serveConsensus } from './start-consensus.ts';
 export { ConsensusModule, sequencerConfig } from './consensus.module.ts';

@@ -2,19 +2,23 @@
  * Starts the consensus process of a member: bus, data directory, control plane, name, founding. The
  * sequencer comes last, because it may vote. Parts are stopped in the reverse order.
  */
+import type { Lanes, LeaseBoard, StorageLanes } from '@kvstore/contract';
 import { claimName, ControlTransport, type Self, ServiceApp } from '@kvstore/nest-kit';
 import {
   initialNodes,
   joinCluster,
+  type NatsLanes,
   nodeIdOf,
+  openLinks,
   openMember,
   serveMetrics,
+  type ServiceSeat,
   type ServiceStart,
   tellCut,
   watchDisk,
   watchFrames,
 } from '@kvstore/process';
-import { lastConfigurationOf, renewStart, takePart } from '@kvstore/sequencer';
+import { lastConfigurationOf, renewStart, type Sequencer, takePart } from '@kvstore/sequencer';
 import { startArchiver } from './archive.ts';
 import { type Consensus, foundersOf } from './consensus.ts';
 import { observeConsensus } from './consensus-metrics.ts';
@@ -30,12 +34,41 @@ const ROLE = 'consensus';
 const RENEW_MS = 10 * 60_000;
 
 export async function startConsensus(start: ServiceStart): Promise<void> {
+  const name = nodeIdOf(start.config);
+  const seat = await joinCluster(start, { group: GROUP, role: ROLE, name });
+  await serveConsensus(start, {
+    seat,
+    nats: seat.lanes,
+    lanes: seat.lanes,
+    opened: () => serveMetrics(seat.metrics, start.config, start.shutdown),
+  });
+}
+
+export interface ConsensusPlace {
+  /** Its lanes lead to the other processes. */
+  readonly seat: ServiceSeat;
+  /** Absent: the processes are joined without nats-servers. */
+  readonly nats?: NatsLanes | undefined;
+  /** They also lead to what else runs in this process. */
+  readonly lanes: Lanes;
+  /** Of gateways in this process. */
+  readonly leaseBoard?: LeaseBoard;
+  /** When there is a storage in this process. */
+  readonly storageLanes?: StorageLanes;
+  /** Called when the data directory belongs to this process. */
+  readonly opened?: () => Promise<unknown>;
+}
+
+/** The same in a thread of a process that has more. */
+export async function serveConsensus(
+  start: ServiceStart,
+  { seat, nats, lanes, leaseBoard, storageLanes, opened }: ConsensusPlace,
+): Promise<Sequencer> {
   const { config, memory, log, shutdown } = start;
   const nodes = initialNodes(config);
   const name = nodeIdOf(config);
-  const seat = await joinCluster(start, { group: GROUP, role: ROLE, name });
-  const { secret, lanes, metrics, subjects } = seat;
-  const context = await openMember({
+  const { secret, metrics, subjects } = seat;
+  const member = await openMember({
     config,
     group: GROUP,
     folder: name,
@@ -46,7 +79,20 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
     log,
     shutdown,
   });
-  const frames = seat.frames(context.incarnation);
+  const frames = seat.frames(member.incarnation);
+  const linked =
+    nats === undefined
+      ? { lanes, link: undefined }
+      : await openLinks({
+          ...{ config, group: GROUP, node: name, secret, tls: nats.tls, lanes },
+          ...{ frames, metrics, log, shutdown },
+        });
+  const context = {
+    ...member,
+    lanes: linked.lanes,
+    ...(leaseBoard && { leaseBoard }),
+    ...(storageLanes && { storageLanes }),
+  };
   const bus = lanes.control;
   const transport = new ControlTransport({
     bus,
@@ -54,16 +100,21 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
     services: { [ROLE]: { name, frames } },
     log,
   });
-  const module = ConsensusModule.register(context, sequencerConfig(config, memory), log);
+  const module = ConsensusModule.register(
+    context,
+    sequencerConfig(config, memory),
+    log,
+    linked.link,
+  );
   const app = await ServiceApp.start(module, transport, log);
   shutdown.add('control', () => app.close());
   const consensus = app.get<Consensus>(CONSENSUS);
   const self = app.get<Self>(CONSENSUS_SELF);
   const codecs = [frames];
   watchFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
-  await serveMetrics(metrics, config, shutdown);
+  await opened?.();
 
-  await claimName(bus, frames, subjects, self);
+  await claimName(seat.lanes.control, frames, subjects, self);
   const clusterId = await foundCluster({ context, bus, frames, subjects, self, log });
   const { log: files, hardStates, starts } = consensus.stores;
   const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
@@ -91,6 +142,10 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
   shutdown.add('starts', async () => renewing.cancel());
   watchRemoval({ sequencer, node: name, nodes, bus, frames, subjects, self, log, shutdown });
   const { eventLogSize } = config;
-  startArchiver({ sequencer, context, frames, lanes, eventLogSize, metrics, log, shutdown });
+  if (nats !== undefined) {
+    const archived = { sequencer, context, frames, lanes: nats, eventLogSize };
+    startArchiver({ ...archived, metrics, log, shutdown });
+  }
   log.event('info', 'consensus serves', { node: name, cluster_id: clusterId });
+  return sequencer;
 }

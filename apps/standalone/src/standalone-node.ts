@@ -7,7 +7,14 @@ import { join } from 'node:path';
 import type { BackupModule, OpenedService } from '@kvstore/backup-service';
 import { MemoryBus } from '@kvstore/bus';
 import { ClusterClient } from '@kvstore/cluster-client';
-import { clusterIdOf, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
+import {
+  clusterIdOf,
+  type Failure,
+  failure,
+  FrameCodec,
+  SenderRole,
+  Subjects,
+} from '@kvstore/contract';
 import {
   CONSENSUS,
   type Consensus,
@@ -15,17 +22,28 @@ import {
   observeConsensus,
   sequencerConfig,
 } from '@kvstore/consensus';
-import { Gateway, GatewayTls, gateOf, observeClient } from '@kvstore/gateway';
+import {
+  Access,
+  Gateway,
+  GatewayTls,
+  gateOf,
+  initialRules,
+  observeClient,
+  publicPorts,
+} from '@kvstore/gateway';
 import type { Config } from '@kvstore/config';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
-import { MetricRegistry, observeBuild, observeRuntime, watchOpenFiles } from '@kvstore/metrics';
+import { MetricRegistry } from '@kvstore/metrics';
 import { ControlTransport, Self } from '@kvstore/nest-kit';
 import {
+  type Addresses,
+  addressesOf,
   clusterSecret,
   HealthRegistry,
   type NodeContext,
   nodeIdOf,
+  observeWhole,
   openMember,
   serveMetrics,
   type ServiceStart,
@@ -34,11 +52,12 @@ import {
   version,
   watchDisk,
   watchFrames,
-  watchStalls,
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import type { Sequencer } from '@kvstore/sequencer';
-import { assert, hostPort, httpOrigin, reachableHost } from '@kvstore/std';
+import { assert } from '@kvstore/std';
+import { obstacleTo } from './grow.ts';
+import { canGrow, growAtExit, type Ports } from './member.ts';
 import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/storage';
 
 const GROUP = 'g0';
@@ -47,14 +66,8 @@ const CLOSE_GRACE_MS = 5_000;
 const READY_WAIT_MS = 10_000;
 const READY_POLL_MS = 2;
 const RAISE_TIMEOUT_MS = 5_000;
-
-export interface Addresses {
-  readonly rest: string;
-  /** The address from this machine, if the node listens on all addresses. */
-  readonly nearRest: string;
-  readonly grpc: string;
-  readonly metrics: string;
-}
+const FAREWELL_MS = 100;
+const AWAY_MS = 2_000;
 
 /**
  * Resolves when the node serves. Throws `StartError`. The steps for stopping it are registered with
@@ -65,13 +78,13 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   const context = await openNode(config, log, shutdown);
   const metrics = new MetricRegistry();
   const health = new HealthRegistry();
-  observeRuntime(metrics);
-  watchOpenFiles({ metrics, log });
-  watchStalls(log);
-  observeBuild(metrics, { node: context.node, version });
+  observeWhole(metrics, log, { node: context.node });
   const { requestBytes, sentBytes } = memory;
+  const access = new Access(log, initialRules(config));
+  shutdown.add('access rules', async () => access.stop());
   const client = new ClusterClient({
     ...context,
+    access,
     gateway: GATEWAY,
     home: context.node,
     isAlone: true,
@@ -82,20 +95,19 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   const backups = await openBackups(context, client, start);
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown });
   let isNew = false;
+  let ports: Ports | undefined;
   const gateway = await Gateway.start({
-    host: config.host,
-    httpPort: config.httpPort,
-    corsOrigins: config.corsOrigins,
-    grpcPort: config.grpcPort,
-    bodiesBytesMax: memory.bodyBytes,
+    ...publicPorts(start),
     identity: {
       cluster: config.cluster,
       group: GROUP,
       gateway: GATEWAY,
       version,
       nats: () => null,
+      ...(canGrow && { invite: inviter(config, shutdown, () => ports) }),
     },
-    gate: await gateOf(config, start),
+    gate: await gateOf(config, { log, shutdown, access }),
+    access,
     tls,
     self: new Self('gateway', GATEWAY),
     control: controlTransport(context, config.backupName, log),
@@ -131,6 +143,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   });
   shutdown.add('gateway', () => gateway.close(CLOSE_GRACE_MS));
   const metricsPort = await serveMetrics(metrics, config, shutdown, health);
+  ports = { http: gateway.httpPort, grpc: gateway.grpcPort, metrics: metricsPort };
   await Promise.race([untilReady(client), lateNotice(client, log)]);
   // Why only for new data: older data keeps its feature level until a request needs the next one.
   // Until then the earlier version can still open it.
@@ -143,12 +156,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     await restores.start();
     shutdown.add('restore', () => restores.stop());
   }
-  return {
-    rest: httpOrigin(config.host, gateway.httpPort, tls !== undefined),
-    nearRest: httpOrigin(reachableHost(config.host), gateway.httpPort, tls !== undefined),
-    grpc: hostPort(config.host, gateway.grpcPort),
-    metrics: `${httpOrigin(config.host, metricsPort)}/metrics`,
-  };
+  return addressesOf(config, gateway, metricsPort, tls !== undefined);
 }
 
 /** Opens the member and founds its cluster of one. */
@@ -174,6 +182,24 @@ async function openNode(config: Config, log: KvLogger, shutdown: Shutdown): Prom
     await directory.found(clusterId ?? clusterIdOf(self), self);
   }
   return context;
+}
+
+/** The first request of a new node makes this one the first member of a cluster. */
+function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | undefined) {
+  let isAsked = false;
+  return async (): Promise<Failure> => {
+    const obstacle = obstacleTo(config);
+    if (obstacle !== undefined) return failure('CONDITION_FAILED', `${obstacle}.`);
+    const ports = portsInUse();
+    if (!isAsked && ports !== undefined) {
+      isAsked = true;
+      growAtExit(ports);
+      // Why later: the answer has to leave first.
+      setTimeout(() => void shutdown.run('it becomes a member of a cluster', 0), FAREWELL_MS);
+    }
+    const detail = 'This node becomes the first member of a cluster. Ask again in some seconds.';
+    return failure('UNAVAILABLE', detail, { retryAfterMs: AWAY_MS });
+  };
 }
 
 interface Backups {

@@ -1,0 +1,51 @@
+/** Of a node that was started to join a cluster: asks to be added, until it is a voter. */
+import type { ClusterClient } from '@kvstore/cluster-client';
+import type { EventLog } from '@kvstore/logs';
+import type { NodeId } from '@kvstore/std';
+import { setTimeout as pause } from 'node:timers/promises';
+
+const ASK_MS = 10_000;
+const PAUSE_MS = 500;
+const QUIET_MS = 10_000;
+
+/** Resolves when it votes, or when the cluster will never have it: then the log says why. */
+export async function becomeMember(
+  client: Pick<ClusterClient, 'members'>,
+  node: NodeId,
+  log: EventLog,
+): Promise<void> {
+  let told: string | undefined;
+  const beganMs = performance.now();
+  for (;;) {
+    const list = await client.members({ kind: 'list' }, ASK_MS);
+    const role =
+      list.kind === 'failure' ? undefined : list.members.find((each) => each.node === node)?.role;
+    if (role === 'voter') {
+      log.event('info', `${node} is a member of the cluster, and votes`);
+      return;
+    }
+    if (list.kind !== 'failure' && role === undefined) {
+      const added = await client.members({ kind: 'add', node }, ASK_MS);
+      if (added.kind === 'failure') {
+        // Its disk or its name has been a member's before.
+        const isFinal = added.code === 'INVALID_ARGUMENT';
+        // Its parts are still starting.
+        const isEarly = performance.now() - beganMs < QUIET_MS;
+        if (added.detail !== told && (isFinal || !isEarly)) {
+          tellRefusal(log, node, added.detail, isFinal);
+          told = added.detail;
+        }
+        if (isFinal) return;
+      }
+    }
+    await pause(PAUSE_MS, undefined, { ref: false });
+  }
+}
+
+function tellRefusal(log: EventLog, node: NodeId, cause: string, isFinal: boolean): void {
+  if (!isFinal) log.event('info', `${node} is not added yet`, { cause });
+  else {
+    const remedy = 'start it with an empty data directory, and --join';
+    log.event('error', `${node} cannot be added`, { cause, remedy });
+  }
+}

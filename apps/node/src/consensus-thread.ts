@@ -1,0 +1,110 @@
+/**
+ * The thread of the consensus, which also has the connections of this node to the others. `ConsensusProcess` starts it.
+ *
+ * Why a thread: an answer that takes long, or a collection of the main thread's heap, delays no heartbeat.
+ */
+import { flushCompileCache } from 'node:module';
+import { parentPort, workerData } from 'node:worker_threads';
+import { JoinedBus, MemoryBus, PortServer } from '@kvstore/bus';
+import { serveConsensus } from '@kvstore/consensus';
+import { type Lanes, LeaseBoard } from '@kvstore/contract';
+import { StreamArchive } from '@kvstore/event-log';
+import { runMain, sharedClock, Shutdown, systemTimers } from '@kvstore/lifecycle';
+import { KvLogger } from '@kvstore/logs';
+import { observeThread } from '@kvstore/metrics';
+import { type NatsLanes, stopOn } from '@kvstore/process';
+import { assert } from '@kvstore/std';
+import { joinNodes } from './join-nodes.ts';
+import { MainWatch } from './main-watch.ts';
+import type { FromThread, ThreadData, ToThread } from './thread-messages.ts';
+
+const GROUP = 'g0';
+const THREAD = 'consensus';
+
+assert(parentPort !== null, 'this module runs in a thread of its own');
+const main = parentPort;
+const tell = (message: FromThread): void => main.postMessage(message, []);
+
+await runMain(async () => {
+  const { config, memory, ports, leases } = workerData as ThreadData;
+  const log = new KvLogger(config.logLevel);
+  process.on('uncaughtException', stopOn(log));
+  // Why not all of it: the main thread says that the process stops.
+  const faults = {
+    event: (...[level, ...line]: Parameters<typeof log.event>) => {
+      if (level !== 'info') log.event(level, ...line);
+    },
+  };
+  // Ends this thread, and nothing else.
+  const shutdown = new Shutdown({ log: faults, exit: (code) => process.exit(code) });
+  const start = { config, memory, log, shutdown };
+  const servers: PortServer[] = [];
+  const onStatus = (): void => {
+    for (const each of servers) each.tellStatus();
+  };
+  const { seat, nats, follow, known } = await joinNodes(start, { group: GROUP, onStatus });
+  const { lanes, subjects, metrics } = seat;
+  observeThread(metrics, { thread: THREAD });
+  const near = new MemoryBus();
+  const isShared = (subject: string): boolean => subjects.isShared(subject);
+  const beside = (side: MemoryBus): Lanes => ({
+    data: new JoinedBus(side, lanes.data, isShared),
+    control: new JoinedBus(side, lanes.control, isShared),
+  });
+  const served = beside(near.quietSide());
+  servers.push(
+    new PortServer(ports.data, served.data),
+    new PortServer(ports.control, served.control),
+  );
+  const archive =
+    nats &&
+    new StreamArchive({
+      ...{ connection: nats.data.connection, cluster: config.cluster, group: GROUP },
+      frames: seat.frames(0),
+    });
+  const watch = new MainWatch({
+    timers: systemTimers,
+    ping: () => tell({ kind: 'ping' }),
+    onHang: (afterMs) => {
+      log.event('fatal', 'the main thread hangs: this process is ended', {
+        duration_ms: afterMs,
+        consequence: 'another node leads; a supervisor starts this one again',
+      });
+      process.kill(process.pid, 'SIGKILL');
+    },
+  });
+  main.on('message', (message: ToThread) => {
+    switch (message.kind) {
+      case 'pong':
+        watch.answered();
+        return;
+      case 'stop':
+        watch.stop();
+        void shutdown.run('the node stops', 0);
+        return;
+      case 'metrics':
+        tell({ kind: 'metrics', id: message.id, result: metrics.families() });
+        return;
+      case 'nodes':
+        tell({ kind: 'nodes', id: message.id, result: known() });
+        return;
+      case 'archive': {
+        const { epoch, from, maxBytes } = message.read;
+        const read = archive?.read(epoch, from, maxBytes) ?? Promise.resolve([]);
+        read.then((result) => tell({ kind: 'archive', id: message.id, result }), stopOn(log));
+      }
+    }
+  });
+  tell({ kind: 'joined', nats: nats === undefined ? null : natsState(nats) });
+  const leaseBoard = new LeaseBoard(sharedClock, leases);
+  const storageLanes = { near, far: lanes.data, gateway: config.gatewayName };
+  const place = { seat, nats, lanes: beside(near), leaseBoard, storageLanes };
+  follow(await serveConsensus(start, place));
+  // Why here, too: each thread has a cache of its own, and a process that is killed would compile this one again.
+  flushCompileCache();
+});
+
+function natsState({ data }: NatsLanes) {
+  const { version, jetstream, featuresOff } = data.server;
+  return { version, jetstream, featuresOff };
+}

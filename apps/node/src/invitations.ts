@@ -1,0 +1,42 @@
+/** The names and addresses that this node gives to new ones. */
+import type { GatewayIdentity } from '@kvstore/gateway';
+import { failure, type FrameSecret } from '@kvstore/contract';
+import { assert, isNodeId, type NodeId } from '@kvstore/std';
+import type { KnownNodes } from './thread-messages.ts';
+
+const RETRY_AFTER_MS = 1_000;
+const NUMBER = /^node-(\d{1,9})$/;
+
+/**
+ * Invariant: no name is given twice by this process, and none that a member has or had. Two processes may give the same one at
+ * the same time; the cluster then refuses the second disk under it.
+ */
+export function inviting(
+  inviter: NodeId,
+  secret: FrameSecret,
+  nodes: () => Promise<KnownNodes | undefined>,
+): NonNullable<GatewayIdentity['invite']> {
+  let highest = 0;
+  return async () => {
+    const known = await nodes();
+    if (known === undefined) {
+      return failure('UNAVAILABLE', 'This node is busy.', { retryAfterMs: RETRY_AFTER_MS });
+    }
+    highest = Math.max(1, highest, ...known.names.map(numberOf)) + 1;
+    const node = `node-${highest}`;
+    assert(isNodeId(node), 'a name of a node');
+    const { peers } = known;
+    return { node, inviter, peers, secret: secret instanceof Uint8Array ? secret : first(secret) };
+  };
+}
+
+/** 0: it has none. */
+function numberOf(name: string): number {
+  return Number(NUMBER.exec(name)?.[1] ?? 0);
+}
+
+function first(secrets: readonly Uint8Array[]): Uint8Array {
+  const [secret] = secrets;
+  assert(secret !== undefined, 'a cluster has a secret');
+  return secret;
+}

@@ -1,0 +1,39 @@
+/**
+ * The metrics of two threads as those of one process. What both measure under the same labels is of the whole process:
+ * counters add up, and of gauges the larger one counts.
+ */
+import type { MetricFamily } from '@kvstore/metrics';
+
+type Series = MetricFamily['series'][number];
+
+export function joinMetrics(
+  first: readonly MetricFamily[],
+  second: readonly MetricFamily[],
+): readonly MetricFamily[] {
+  const others = new Map(second.map((family) => [family.name, family]));
+  const joined = first.map((family) => {
+    const other = others.get(family.name);
+    others.delete(family.name);
+    return other === undefined ? family : { ...family, series: joinSeries(family, other) };
+  });
+  return [...joined, ...others.values()];
+}
+
+function joinSeries({ kind, series }: MetricFamily, other: MetricFamily): readonly Series[] {
+  const byLabels = new Map(series.map((each) => [identity(each), each]));
+  for (const each of other.series) {
+    const same = byLabels.get(identity(each));
+    byLabels.set(identity(each), same === undefined ? each : joinOne(same, each, kind));
+  }
+  return [...byLabels.values()];
+}
+
+function joinOne(one: Series, other: Series, kind: MetricFamily['kind']): Series {
+  if ('histogram' in one || 'histogram' in other) return one;
+  const value = kind === 'counter' ? one.value + other.value : Math.max(one.value, other.value);
+  return { labels: one.labels, value };
+}
+
+function identity({ labels }: Series): string {
+  return JSON.stringify(Object.entries(labels).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}

@@ -1,0 +1,88 @@
+/** The way of the consensus thread to the other nodes: over nats-servers, or directly where `peers` names the nodes. */
+import { join, resolve } from 'node:path';
+import { NodeDisk } from '@kvstore/disk';
+import {
+  keepPeers,
+  type MeshSeat,
+  nodeIdOf,
+  type NatsLanes,
+  type ServiceSeat,
+  type ServiceStart,
+  takeMeshSeat,
+  takeSeat,
+} from '@kvstore/process';
+import type { Sequencer } from '@kvstore/sequencer';
+import { hostPort } from '@kvstore/std';
+import type { KnownNodes } from './thread-messages.ts';
+
+export interface JoinedNodes {
+  readonly seat: ServiceSeat;
+  /** Undefined: there are no nats-servers. */
+  readonly nats: NatsLanes | undefined;
+  /** Called when the data directory belongs to this process. */
+  readonly follow: (sequencer: Members) => void;
+  /** Undefined with nats-servers. */
+  readonly known: () => KnownNodes | undefined;
+}
+
+type Members = Pick<Sequencer, 'committedConfiguration' | 'configuration'>;
+
+interface JoinOptions {
+  readonly group: string;
+  readonly onStatus: () => void;
+}
+
+const MEMBERS_MS = 1_000;
+
+/** Throws `StartError`. */
+export async function joinNodes(
+  start: ServiceStart,
+  { group, onStatus }: JoinOptions,
+): Promise<JoinedNodes> {
+  const { config } = start;
+  const node = nodeIdOf(config);
+  if (config.peers !== undefined) {
+    const seat = await takeMeshSeat(start, { group, node, onStatus });
+    let members: Members | undefined;
+    const follow = (sequencer: Members): void => {
+      members = sequencer;
+      followPeers(start, seat, sequencer);
+    };
+    return { seat, nats: undefined, follow, known: () => knownNodes(seat, members) };
+  }
+  const seat = await takeSeat(start, {
+    ...{ group, role: 'consensus', name: node, hearsItself: false, onStatus },
+    // Why: it carries what all three parts ask, and every process may answer a gateway.
+    inbox: { role: 'gateway', name: config.gatewayName },
+  });
+  return { seat, nats: seat.lanes, follow: () => undefined, known: () => undefined };
+}
+
+function knownNodes({ peers, place }: MeshSeat, members: Members | undefined): KnownNodes {
+  const places = [[peers.own, place] as const, ...peers.places];
+  const { voters = [], outgoing = [], removed = [] } = members?.committedConfiguration ?? {};
+  return {
+    peers: places.map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`),
+    names: [...places.map(([name]) => name), ...voters, ...outgoing, ...removed],
+  };
+}
+
+function followPeers(
+  { config, log, shutdown }: ServiceStart,
+  { peers, lanes, place }: MeshSeat,
+  sequencer: Members,
+): void {
+  const kept = { cluster: config.cluster, peers, own: place };
+  keepPeers(kept, new NodeDisk(join(resolve(config.dataDir), nodeIdOf(config))), log);
+  const follow = (): void => {
+    const { voters, outgoing } = sequencer.configuration;
+    peers.count([...voters, ...outgoing]);
+    for (const name of sequencer.committedConfiguration?.removed ?? []) {
+      // Why not before: it learns from the others that it was removed.
+      if (!lanes.data.reaches(name) && !lanes.control.reaches(name)) peers.leave(name);
+    }
+  };
+  follow();
+  const timer = setInterval(follow, MEMBERS_MS).unref();
+  shutdown.add('peers', async () => clearInterval(timer));
+}

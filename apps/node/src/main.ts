@@ -1,0 +1,9 @@
+/** One node of a cluster in one process: gateway, storage and consensus. Both of its threads begin here. */
+import { enableCompileCache } from 'node:module';
+import { isMainThread } from 'node:worker_threads';
+
+enableCompileCache();
+if (isMainThread) {
+  const { serve } = await import('./serve.ts');
+  await serve(new URL(import.meta.url));
+} else await import('./consensus-thread.ts');

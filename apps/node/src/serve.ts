@@ -1,0 +1,15 @@
+/** Loaded by `main.ts` after the compile cache is on, so that the large imports use it. */
+import { flushCompileCache } from 'node:module';
+import { runService, startBanner } from '@kvstore/process';
+import { isStarted } from '@kvstore/std';
+import { startNode } from './start-node.ts';
+
+/** `program`: what a further thread begins with. */
+export function serve(program: URL): Promise<void> {
+  const parts = ['gateway', 'consensus', 'storage'] as const;
+  return runService('node apps/node/dist/main.js', parts, async (start) => {
+    const addresses = await startNode(start, program);
+    if (isStarted(process.env)) process.stdout.write(startBanner(addresses, start.config));
+    flushCompileCache();
+  });
+}

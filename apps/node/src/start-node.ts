@@ -1,0 +1,190 @@
+/**
+ * Starts one node of a cluster in one process. Gateway and storage are on this thread; the consensus has one of its own
+ * (`consensus-process.ts`), with the connections to the other nodes. Parts are stopped in the reverse order.
+ */
+import { join, resolve } from 'node:path';
+import { ClusterClient } from '@kvstore/cluster-client';
+import type { Config } from '@kvstore/config';
+import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
+import { NodeDisk } from '@kvstore/disk';
+import {
+  Access,
+  Gateway,
+  GatewayTls,
+  gateOf,
+  initialRules,
+  leaveOnSignal,
+  observeClient,
+  publicPorts,
+} from '@kvstore/gateway';
+import { MetricRegistry } from '@kvstore/metrics';
+import { claimName, ControlTransport, Self } from '@kvstore/nest-kit';
+import {
+  type Addresses,
+  addressesOf,
+  clusterSecrets,
+  HealthRegistry,
+  initialNodes,
+  nodeIdOf,
+  observeWhole,
+  openMember,
+  serveMetrics,
+  type ServiceStart,
+  version,
+  watchDisk,
+  watchFrames,
+} from '@kvstore/process';
+import type { Replica } from '@kvstore/replica';
+import { assert, isStarted } from '@kvstore/std';
+import {
+  observeStorage,
+  REPLICA,
+  STORAGE_SELF,
+  StorageModule,
+  stopReplica,
+} from '@kvstore/storage';
+import { becomeMember } from './become-member.ts';
+import { ConsensusProcess } from './consensus-process.ts';
+import { inviting } from './invitations.ts';
+import { joinMetrics } from './join-metrics.ts';
+
+const GROUP = 'g0';
+const CLOSE_GRACE_MS = 5_000;
+
+interface Storage {
+  readonly replica: Replica;
+  readonly self: Self;
+}
+
+/** Resolves when all parts run. Throws `StartError`. `program`: see `ConsensusProcess`. */
+export async function startNode(start: ServiceStart, program: URL): Promise<Addresses> {
+  const { config, memory, log, shutdown } = start;
+  const { cluster, gatewayName } = config;
+  const node = nodeIdOf(config);
+  const subjects = new Subjects(cluster, GROUP);
+  const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
+  // Why first: it loads beside this thread.
+  const consensus = new ConsensusProcess(program, start, (subject) => subjects.isShared(subject));
+  const { lanes, outside } = consensus;
+  const context = await openMember({
+    config,
+    group: GROUP,
+    folder: node,
+    part: 'storage',
+    // Why with itself: a consensus that is added asks the others, and is not on its own list.
+    nodes: [...new Set([...initialNodes(config), node])],
+    secret: () => Promise.resolve(secret),
+    lanes,
+    log,
+    shutdown,
+  });
+  const metrics = new MetricRegistry();
+  const health = new HealthRegistry();
+  observeWhole(metrics, log, { node, gateway: gatewayName });
+  const access = new Access(log, initialRules(config));
+  shutdown.add('access rules', async () => access.stop());
+  // Why the time: a gateway stores nothing, so it cannot count its starts.
+  const incarnation = Date.now();
+  const client = new ClusterClient({
+    ...context,
+    access,
+    gateway: gatewayName,
+    incarnation,
+    home: node,
+    lease: () => consensus.leases.read(),
+    heldBytesMax: memory.requestBytes,
+    sentBytesMax: memory.sentBytes,
+    backup: config.backupName,
+  });
+  const framesOf = (role: SenderRole, name: string, incarnation: number): FrameCodec =>
+    new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name, incarnation } });
+  const storageFrames = framesOf(SenderRole.storage, node, context.incarnation);
+  const gatewayFrames = framesOf(SenderRole.gateway, gatewayName, incarnation);
+  const self = new Self(SenderRole.gateway, gatewayName);
+  let storage: Storage | undefined;
+  const tls = await GatewayTls.open(config, { metrics, health, log, shutdown });
+  const gateway = await Gateway.start({
+    ...publicPorts(start),
+    identity: {
+      cluster,
+      group: GROUP,
+      gateway: gatewayName,
+      version,
+      nats: () => consensus.nats,
+      // The nodes of a local cluster are named by its command.
+      ...(isStarted(process.env) && {
+        invite: inviting(node, secret, () => consensus.nodes()),
+      }),
+    },
+    gate: await gateOf(config, { log, shutdown, access }),
+    access,
+    tls,
+    self,
+    control: new ControlTransport({
+      bus: lanes.control,
+      subjects,
+      services: {
+        [SenderRole.storage]: { name: node, frames: storageFrames },
+        [SenderRole.gateway]: { name: gatewayName, frames: gatewayFrames },
+      },
+      log,
+    }),
+    metrics,
+    health,
+    log,
+    imports: [StorageModule.register(context, { memory, config, archive: consensus.archive }, log)],
+    client: {
+      inject: [REPLICA, STORAGE_SELF],
+      useFactory: (replica: Replica, storageSelf: Self) => {
+        storage = { replica, self: storageSelf };
+        return client;
+      },
+    },
+  });
+  assert(storage !== undefined, 'the gateway has a client, which is made with the storage');
+  const { replica, self: storageSelf } = storage;
+  leaveOnSignal(gateway, log);
+  observeStorage(metrics, replica, GROUP);
+  observeClient(metrics, client, gatewayName);
+  const writers = [() => replica.status().flushError];
+  watchDisk({ path: context.dataPath, writers, metrics, health, log, shutdown });
+  for (const [part, codecs, labels] of [
+    ['storage', [replica.frames, storageFrames], { group: GROUP }],
+    ['gateway', [client.frames, gatewayFrames], { gateway: gatewayName }],
+  ] as const) {
+    watchFrames({ codecs, metrics, part, labels, log, shutdown });
+  }
+  const source = {
+    families: async () => joinMetrics(metrics.families(), await consensus.families()),
+  };
+  const metricsPort = await serveMetrics(source, config, shutdown, health);
+
+  await consensus.untilJoined();
+  await Promise.all([
+    claimName(outside.control, storageFrames, subjects, storageSelf),
+    claimName(outside.control, gatewayFrames, subjects, self),
+  ]);
+  replica.start();
+  shutdown.add('storage', () => stopReplica(replica, log));
+  client.start();
+  shutdown.add('client', async () => client.stop());
+  shutdown.add('gateway', () => gateway.close(CLOSE_GRACE_MS));
+  // Why also without `join`: it may have ended before it was added.
+  if (isStarted(process.env)) becomeMember(client, node, log).catch(context.onFatal);
+  if (makesBackups(config)) {
+    const backup = await import('@kvstore/backup-service');
+    const frames = (incarnation: number): FrameCodec =>
+      framesOf(SenderRole.backup, config.backupName, incarnation);
+    const seat = { secret, lanes, metrics, subjects, frames };
+    // Why not awaited: it waits for the cluster to be founded.
+    const dataPath = join(context.dataPath, 'backup');
+    backup.serveBackup(start, { seat, outside: outside.control, dataPath }).catch(context.onFatal);
+  }
+  log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });
+  return addressesOf(config, gateway, metricsPort, tls !== undefined);
+}
+
+/** With nats-servers, the backup service is a process of its own. */
+function makesBackups({ peers, backupType, backupFolder, backupBucket }: Config): boolean {
+  return peers !== undefined && (backupType ?? backupFolder ?? backupBucket) !== undefined;
+}

@@ -1,0 +1,49 @@
+/** What the main thread and that of the consensus tell each other beside the bus. */
+import type { PortEnd } from '@kvstore/bus';
+import type { Lanes, LogEntry } from '@kvstore/contract';
+import type { MetricFamily } from '@kvstore/metrics';
+import type { ServiceStart } from '@kvstore/process';
+import type { LogIndex } from '@kvstore/std';
+
+/** Given to the thread with its start. */
+export interface ThreadData extends Pick<ServiceStart, 'config' | 'memory'> {
+  readonly ports: Readonly<Record<keyof Lanes, PortEnd>>;
+  /** Of the `LeaseBoard`. */
+  readonly leases: SharedArrayBuffer;
+}
+
+export interface NatsState {
+  readonly version: string;
+  readonly jetstream: boolean;
+  readonly featuresOff: readonly string[];
+}
+
+export interface ArchiveRead {
+  readonly epoch: number;
+  readonly from: LogIndex;
+  readonly maxBytes: number;
+}
+
+/** Of a cluster without nats-servers. */
+export interface KnownNodes {
+  /** Where each takes links, as `node-1=10.0.0.1:4300`. */
+  readonly peers: readonly string[];
+  /** All that are or were members, or may become some. */
+  readonly names: readonly string[];
+}
+
+export type ToThread =
+  | { readonly kind: 'stop' }
+  /** The answer to `ping`. */
+  | { readonly kind: 'pong' }
+  | { readonly kind: 'metrics'; readonly id: number }
+  | { readonly kind: 'nodes'; readonly id: number }
+  | { readonly kind: 'archive'; readonly id: number; readonly read: ArchiveRead };
+
+export type FromThread =
+  /** The cluster's bus is there, and the lanes work. */
+  | { readonly kind: 'joined'; readonly nats: NatsState | null }
+  | { readonly kind: 'ping' }
+  | { readonly kind: 'metrics'; readonly id: number; readonly result: readonly MetricFamily[] }
+  | { readonly kind: 'nodes'; readonly id: number; readonly result: KnownNodes | undefined }
+  | { readonly kind: 'archive'; readonly id: number; readonly result: readonly LogEntry[] };

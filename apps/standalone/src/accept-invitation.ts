@@ -1,0 +1,186 @@
+/**
+ * Asks a node that runs, or a gateway of its cluster, to let this one in, and writes what it answers: the secret of the cluster,
+ * and in `<data>/<node>/peers.json` where the others are.
+ */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { request as plain } from 'node:http';
+import { request as secure } from 'node:https';
+import { join, resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Config, STANDALONE } from '@kvstore/config';
+import { NodeDisk } from '@kvstore/disk';
+import { StartError } from '@kvstore/lifecycle';
+import type { KvLogger } from '@kvstore/logs';
+import { secretReceiver, writePeers } from '@kvstore/process';
+import {
+  decodeLine,
+  isLoopback,
+  isNodeId,
+  parseHostPort,
+  reachableHost,
+  withoutBrackets,
+} from '@kvstore/std';
+import { ownPlace } from './own-place.ts';
+
+interface Invitation {
+  readonly node: string;
+  readonly cluster: string;
+  readonly inviter: string;
+  readonly peers: readonly string[];
+  readonly sealed_secret: string;
+}
+
+interface Answer {
+  readonly status: number;
+  readonly body: string;
+}
+
+const ROUTE = '/api/v1/admin/invitations';
+/** A node that was alone starts anew for it. */
+const PATIENCE_MS = 60_000;
+const PAUSE_MS = 500;
+const ANSWER_MS = 10_000;
+const UNAVAILABLE = 503;
+const UNAUTHENTICATED = 401;
+const QUIET_MS = 3_000;
+
+/** Throws `StartError`. */
+export async function acceptInvitation(
+  config: Config,
+  address: string,
+  log: KvLogger,
+): Promise<void> {
+  const dataDir = resolve(config.dataDir);
+  refuseOtherData(dataDir);
+  refuseLoopback(config, address);
+  const receiver = secretReceiver();
+  log.event('info', `asks ${address} to let this node in`);
+  const invitation = await invitationFrom(config, address, receiver.publicKey, log);
+  const { node, cluster, inviter, peers, sealed_secret: sealed } = invitation;
+  const secret = receiver.open(sealed);
+  if (secret === undefined || !isNodeId(node)) throw refused(address, 'its answer is damaged');
+  const places = new Map(
+    peers.map((each) => {
+      const [name = '', text = ''] = each.split('=');
+      const place = parseHostPort(text);
+      if (place === undefined) throw refused(address, 'its answer is damaged');
+      // It listens on all of its addresses, and this is one of them.
+      const isOpen = name === inviter && reachableHost(place.host) !== place.host;
+      return [
+        name,
+        isOpen ? { ...place, host: withoutBrackets(new URL(address).hostname) } : place,
+      ] as const;
+    }),
+  );
+  places.set(node, await ownPlace(config));
+  mkdirSync(join(dataDir, node), { recursive: true, mode: 0o700 });
+  if (config.clusterSecret === undefined) {
+    writeFileSync(join(dataDir, 'cluster-secret'), secret, { mode: 0o600, flush: true });
+  }
+  // Why last: with it the next start knows that there is nothing more to ask.
+  await writePeers(new NodeDisk(join(dataDir, node)), { cluster, places });
+}
+
+function refuseOtherData(dataDir: string): void {
+  if (!existsSync(join(dataDir, STANDALONE)) && !existsSync(join(dataDir, 'cluster'))) return;
+  throw new StartError(
+    'CONFIGURATION',
+    `join is set, and ${dataDir} has data already`,
+    'Start the new node with a data directory of its own: --data-dir DIR.',
+  );
+}
+
+/** The others would look for it on their own machines. */
+function refuseLoopback({ linkHost, host }: Config, address: string): void {
+  const own = linkHost ?? host;
+  if (!isLoopback(own) || isLoopback(withoutBrackets(new URL(address).hostname))) return;
+  throw new StartError(
+    'CONFIGURATION',
+    `this node listens on ${own} only, where those of other machines cannot reach it`,
+    'Name an address of this machine by --host, or by --link-host if clients shall not reach it there.',
+  );
+}
+
+async function invitationFrom(
+  config: Config,
+  address: string,
+  publicKey: string,
+  log: KvLogger,
+): Promise<Invitation> {
+  const beganMs = performance.now();
+  let isTold = false;
+  for (;;) {
+    const { status, body } = await ask(config, address, publicKey);
+    if (status === 200) return JSON.parse(body) as Invitation;
+    if (status === UNAUTHENTICATED) throw withoutToken(address, detailOf(body, status));
+    if (status !== 0 && status !== UNAVAILABLE) throw refused(address, detailOf(body, status));
+    const waitedMs = performance.now() - beganMs;
+    if (status === 0 && waitedMs > QUIET_MS && !isTold) {
+      isTold = true;
+      log.event('warn', `no answer from ${address} yet: ${body}`, {
+        remedy: 'start that node, with --host and an address that this machine reaches',
+      });
+    }
+    if (waitedMs > PATIENCE_MS) {
+      throw refused(address, status === 0 ? body : detailOf(body, status));
+    }
+    await pause(PAUSE_MS);
+  }
+}
+
+function refused(address: string, cause: string): StartError {
+  return new StartError(
+    'CONFIGURATION',
+    `${address} does not let this node in: ${cause}`,
+    'Name a node that runs, or a gateway of its cluster, by --join.',
+  );
+}
+
+function withoutToken(address: string, cause: string): StartError {
+  return new StartError(
+    'CONFIGURATION',
+    `${address} does not let this node in: ${cause}`,
+    'Name the file with the token of the cluster by --auth-token-file.',
+  );
+}
+
+function detailOf(body: string, status: number): string {
+  try {
+    const { detail } = JSON.parse(body) as { readonly detail?: unknown };
+    if (typeof detail === 'string') return detail;
+  } catch {
+    // It was no answer of a gateway.
+  }
+  return `HTTP ${status}`;
+}
+
+/** Status 0: there was no answer, for the reason in `body`. */
+function ask(config: Config, address: string, publicKey: string): Promise<Answer> {
+  const { authTokenFile, tlsCaFile } = config;
+  const token = authTokenFile && decodeLine(readFileSync(resolve(authTokenFile)));
+  const body = JSON.stringify({ public_key: publicKey });
+  const options = {
+    method: 'POST',
+    timeout: ANSWER_MS,
+    headers: {
+      'content-type': 'application/json',
+      'content-length': Buffer.byteLength(body),
+      ...(token && { authorization: `Bearer ${token}` }),
+    },
+    ...(tlsCaFile && { ca: readFileSync(resolve(tlsCaFile)) }),
+  };
+  const request = address.startsWith('https:') ? secure : plain;
+  return new Promise((done) => {
+    const sent = request(new URL(ROUTE, address), options, (response) => {
+      const chunks: Buffer[] = [];
+      response.on('data', (chunk: Buffer) => chunks.push(chunk));
+      response.on('end', () => {
+        done({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() });
+      });
+      response.on('error', (error) => done({ status: 0, body: error.message }));
+    });
+    sent.on('timeout', () => sent.destroy(new Error('no answer in time')));
+    sent.on('error', (error) => done({ status: 0, body: error.message }));
+    sent.end(body);
+  });
+}

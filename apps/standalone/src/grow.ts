@@ -1,0 +1,35 @@
+/**
+ * The data of this node alone becomes that of the first member of a cluster, with its name, its keys and its idempotency keys.
+ */
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { type Config, STANDALONE } from '@kvstore/config';
+import { clearMember, moveMember, NodeDisk, prepareMember } from '@kvstore/disk';
+import { nodeIdOf, writePeers } from '@kvstore/process';
+import { acquireDirectoryLock } from '@kvstore/sqlite';
+import { ownPlace } from './own-place.ts';
+
+/** Why this node cannot grow with its data where it is; undefined: it can. */
+export function obstacleTo(config: Config): string | undefined {
+  const dataDir = resolve(config.dataDir);
+  const other = ['cluster', nodeIdOf(config)].find((name) => existsSync(join(dataDir, name)));
+  return other && `${dataDir} also has the data of a cluster (${other}): move that one elsewhere`;
+}
+
+/** Does nothing when it was done before. Rejects before anything has changed, or with the error of the system. */
+export async function grow(config: Config): Promise<void> {
+  const dataDir = resolve(config.dataDir);
+  const alone = join(dataDir, STANDALONE);
+  if (!existsSync(join(alone, 'identity.json'))) return;
+  const node = nodeIdOf(config);
+  const lock = acquireDirectoryLock(alone);
+  try {
+    await prepareMember(alone);
+    const places = new Map([[node as string, await ownPlace(config)]]);
+    await writePeers(new NodeDisk(alone), { cluster: config.cluster, places });
+    await moveMember(alone, join(dataDir, node));
+  } finally {
+    lock.release();
+  }
+  clearMember(join(dataDir, node));
+}

@@ -1,0 +1,119 @@
+/**
+ * `kvstore start` of a node that is a member of a cluster, or becomes one now: the program of such nodes takes its place, in the
+ * same process and with the same options.
+ */
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Config } from '@kvstore/config';
+import { StartError } from '@kvstore/lifecycle';
+import type { KvLogger } from '@kvstore/logs';
+import type { ServiceStart } from '@kvstore/process';
+import { hostPort, parseHostPort, STARTED_VARIABLES } from '@kvstore/std';
+import { acceptInvitation } from './accept-invitation.ts';
+import { grow } from './grow.ts';
+import { type NodeData, nodeDataIn } from './node-data.ts';
+import { withOptions } from './with-options.ts';
+
+/** Inherited from a node alone that was asked to let another one in. No option: those begin with KVSTORE_. */
+const GROWS = 'KV_GROWS';
+const NUMBER = /^node-(\d+)$/;
+
+/** Returns if this node is alone. Throws `StartError`. */
+export async function runMember({
+  config,
+  log,
+}: Pick<ServiceStart, 'config' | 'log'>): Promise<void> {
+  const dataDir = resolve(config.dataDir);
+  if (process.env[GROWS] !== undefined) await tryToGrow(config, log);
+  let data = await nodeDataIn(dataDir);
+  if (data === undefined && config.join !== undefined) {
+    await acceptInvitation(config, config.join, log);
+    data = await nodeDataIn(dataDir);
+  }
+  if (data === undefined) return;
+  // What the cluster has decided holds, whatever options this node was started with before.
+  const decided = ['node-id', 'gateway-name', 'cluster', 'peers', 'initial-cluster'];
+  const none = Object.fromEntries(decided.map((name) => [name, undefined]));
+  replaceBy('node', variablesOf(data, config), withOptions(wordsOf(process), none));
+}
+
+/** Before the data is moved nothing has changed, and the node goes on alone. */
+async function tryToGrow(config: Config, log: KvLogger): Promise<void> {
+  try {
+    await grow(config);
+  } catch (error) {
+    log.event('error', 'this node cannot become a member of a cluster, and goes on alone', {
+      cause: error instanceof Error ? error.message : String(error),
+    });
+  }
+}
+
+/** Whether `growAtExit` works here. */
+export const canGrow = process.execve !== undefined;
+
+export interface Ports {
+  readonly http: number;
+  readonly grpc: number;
+  readonly metrics: number;
+}
+
+/**
+ * When this process has ended, it begins anew as the first member of a cluster, at the ports that it has now: its clients know
+ * them. It ends for good when it is told to meanwhile.
+ */
+export function growAtExit({ http, grpc, metrics }: Ports): void {
+  let isToEnd = false;
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
+    process.once(signal, () => (isToEnd = true));
+  }
+  const ports = { 'http-port': http, 'grpc-port': grpc, 'metrics-port': metrics };
+  const options = Object.entries(ports).map(([name, port]) => [name, String(port)]);
+  process.once('exit', () => {
+    if (isToEnd) return;
+    const words = withOptions(wordsOf(process), Object.fromEntries(options));
+    replaceBy('standalone', { [GROWS]: '1' }, words);
+  });
+}
+
+function variablesOf(
+  { node, cluster, founders, peers }: NodeData,
+  { linkHost, host }: Config,
+): Readonly<Record<string, string>> {
+  const others = peers.map((each) => each.split('=')[0] ?? '').filter((name) => name !== node);
+  const number = NUMBER.exec(node)?.[1];
+  return {
+    ...STARTED_VARIABLES,
+    KVSTORE_NODE_ID: node,
+    KVSTORE_GATEWAY_NAME: `gateway-${number ?? node}`.slice(0, 32),
+    ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
+    // Its own address is that of now. The others are told.
+    KVSTORE_PEERS: peers.map((each) => placedAt(each, node, linkHost ?? host)).join(','),
+    // The founders, this node among them; or else the nodes that it asks.
+    KVSTORE_INITIAL_CLUSTER: (founders.includes(node) ? founders : others).join(','),
+  };
+}
+
+function placedAt(peer: string, node: string, host: string): string {
+  const [name, text = ''] = peer.split('=');
+  const place = parseHostPort(text);
+  return name !== node || place === undefined ? peer : `${name}=${hostPort(host, place.port)}`;
+}
+
+const wordsOf = ({ argv }: NodeJS.Process): readonly string[] => argv.slice(2);
+
+function replaceBy(
+  app: string,
+  variables: Readonly<Record<string, string>>,
+  options = wordsOf(process),
+): void {
+  if (process.execve === undefined) {
+    const remedy = `Set ${Object.entries(variables)
+      .map((pair) => pair.join('='))
+      .join(' ')}, and run kvstore ${app}.`;
+    throw new StartError('CANNOT_START', 'this system cannot replace a program that runs', remedy);
+  }
+  const program = fileURLToPath(new URL(`../../../dist/${app}/main.js`, import.meta.url));
+  const words = [process.execPath, ...process.execArgv, program, ...options];
+  const { [GROWS]: _, ...inherited } = process.env;
+  process.execve(process.execPath, words, { ...inherited, ...variables });
+}

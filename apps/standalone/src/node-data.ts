@@ -1,0 +1,44 @@
+/**
+ * Data of a node that `kvstore start` runs as a member of a cluster. It was alone before, or was started to join others.
+ *
+ *   <data>/<node>/peers.json          all nodes that it knows, itself included
+ *   <data>/<node>/consensus, storage  as of every member
+ *
+ * A cluster on this machine has a folder `cluster` beside its nodes, and is run by its own command.
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { STANDALONE } from '@kvstore/config';
+import { readPeers } from '@kvstore/process';
+import { NodeDisk } from '@kvstore/disk';
+import { hostPort } from '@kvstore/std';
+
+export interface NodeData {
+  readonly node: string;
+  readonly cluster: string | undefined;
+  readonly founders: readonly string[];
+  /** As the option has it. */
+  readonly peers: readonly string[];
+}
+
+/** `dataDir` is absolute. */
+export async function nodeDataIn(dataDir: string): Promise<NodeData | undefined> {
+  if (existsSync(join(dataDir, 'cluster')) || !existsSync(dataDir)) return undefined;
+  if (existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;
+  const node = readdirSync(dataDir).find((name) => existsSync(join(dataDir, name, 'peers.json')));
+  if (node === undefined) return undefined;
+  const { cluster, places } = await readPeers(new NodeDisk(join(dataDir, node)));
+  const peers = [...places].map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`);
+  return { node, cluster, founders: foundersIn(join(dataDir, node, 'consensus')), peers };
+}
+
+/** None before it has taken part. What is wrong with the file, the node says when it opens it. */
+function foundersIn(folder: string): readonly string[] {
+  try {
+    const text = readFileSync(join(folder, 'identity.json'), 'utf8');
+    const { founders = {} } = JSON.parse(text) as { readonly founders?: object };
+    return Object.keys(founders);
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,32 @@
+/** Where this node will take the links of others. It keeps the port, so that they find it after every start. */
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { LinkPlace } from '@kvstore/bus';
+import type { Config } from '@kvstore/config';
+import { StartError } from '@kvstore/lifecycle';
+
+/** The first that is free from here on: on machines of their own, all nodes have the same. */
+const FIRST_PORT = 4_300;
+const TRIES_MAX = 100;
+
+export async function ownPlace({ linkHost, host, linkPort }: Config): Promise<LinkPlace> {
+  const own = linkHost ?? host;
+  if (linkPort !== undefined && linkPort !== 0) return { host: own, port: linkPort };
+  for (let port = FIRST_PORT; port < FIRST_PORT + TRIES_MAX; port++) {
+    if (await isFree(own, port)) return { host: own, port };
+  }
+  throw new StartError('PORT_IN_USE', 'there is no free port for direct links', 'Set link_port.');
+}
+
+async function isFree(host: string, port: number): Promise<boolean> {
+  const server = createServer();
+  server.listen({ host, port, exclusive: true });
+  try {
+    await once(server, 'listening');
+  } catch {
+    return false;
+  }
+  server.close();
+  await once(server, 'close');
+  return true;
+}

@@ -1,0 +1,20 @@
+/** The options of a command line, some of them changed. */
+
+/**
+ * `words`: as `--http-port 8080` or `--http-port=8080`. `others` are put in their place; undefined: the option is left out, and
+ * holds from elsewhere.
+ */
+export function withOptions(
+  words: readonly string[],
+  others: Readonly<Record<string, string | undefined>>,
+): readonly string[] {
+  const isOther = (word = ''): boolean => word.startsWith('--') && word.slice(2) in others;
+  const kept = words.filter((word, at) => {
+    const [flag] = word.split('=');
+    return !isOther(flag) && !isOther(words[at - 1]);
+  });
+  const set = Object.entries(others).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`, value],
+  );
+  return [...kept, ...set];
+}
