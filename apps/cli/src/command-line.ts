@@ -95,6 +95,9 @@ function wantsJson(line: readonly string[]): boolean {
   );
 }
 
+/** So a port with TLS ends a request without. */
+const RESET = /from http:.*ECONNRESET/;
+
 function report(error: unknown, command: string | undefined, isJson: boolean): void {
   const exitCode = exitCodeOf(error);
   process.exitCode = exitCode;
@@ -114,11 +117,11 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
       `kvstore ${command} --help shows how it is used`,
     error instanceof KvError &&
       exitCode === ExitCode.noServer &&
-      '--endpoints or KVSTORE_ENDPOINTS name the gateways',
+      `--endpoints or KVSTORE_ENDPOINTS name the gateways${RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
     KvError.is(error, 'UNAUTHENTICATED') &&
       (error.message.startsWith('TLS: ')
         ? '--cert-file and --key-file name yours'
-        : '--token-file or KVSTORE_TOKEN_FILE name the file with it'),
+        : '--user and --password-file name a user, --token-file or KVSTORE_TOKEN_FILE a file with a token'),
   ].filter(Boolean);
   process.stderr.write(`kvstore: ${[error.message.replace(/[.]$/, ''), ...hints].join('. ')}\n`);
   // Why not when it is done: requests may still be tried again.

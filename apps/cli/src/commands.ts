@@ -1,10 +1,17 @@
 /** The commands of `kvstore`. */
+import { callByKvstore } from '@kvstore/std';
 import type { Command } from './dispatch.ts';
 import { endWithShell } from './end-with-shell.ts';
 import { outliveReader } from './reader-gone.ts';
 
 export const commands: readonly Command[] = [
   service('start', 'standalone', 'one durable node in this process, with its data in ./data'),
+  service(
+    'cluster',
+    'supervisor',
+    'several nodes on this machine, each a process; also add, remove, status …',
+  ),
+  service('node', 'node', 'of a cluster: all of a node in one process, with its gateway'),
   service('consensus', 'consensus', 'of a node of a cluster: orders writes'),
   service('storage', 'storage', 'of a node of a cluster: keeps the data, and answers reads'),
   service('gateway', 'gateway', 'of a cluster: REST, gRPC and GraphQL'),
@@ -18,6 +25,14 @@ export const commands: readonly Command[] = [
       process.stdout.write(configure(words));
     },
   },
+  {
+    name: 'certificates',
+    summary: 'makes an authority, and certificates for TLS',
+    async run(words) {
+      const { certificates } = await import('./certificates/certificates.ts');
+      process.stdout.write(certificates(words));
+    },
+  },
 ];
 
 /** Each has a bundle of its own. */
@@ -28,6 +43,7 @@ function service(name: string, app: string, summary: string): Command {
     async run(words) {
       // It reads its own command line, and takes the name of the program for its help.
       process.argv.splice(1, Infinity, `kvstore ${name}`, ...words);
+      callByKvstore(process.env);
       endWithShell(process);
       outliveReader();
       const program = new URL(`../../../dist/${app}/main.js`, import.meta.url);

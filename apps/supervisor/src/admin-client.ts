@@ -26,6 +26,8 @@ export class Refused extends CommandError {
   }
 }
 
+/** These commands have no flags for it. The file of a token they find by themselves. */
+const CREDENTIALS = 'KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user of the store';
 const TIMEOUT_S = 15;
 /** A process that does not answer is waited for as long. */
 const STATUS_TIMEOUT_S = 2;
@@ -61,7 +63,7 @@ export class AdminClient {
     return this.#ask('PUT', `members/${node}/priority`, { priority });
   }
 
-  /** Throws `Refused`, or `CommandError` when no gateway answers. */
+  /** Throws `Refused`, also when no gateway answers: one that is started again does so soon. */
   async #ask<Answer = Members>(
     method: string,
     path: string,
@@ -75,15 +77,17 @@ export class AdminClient {
         ...(body !== undefined && { body: JSON.stringify(body) }),
         timeoutMs: (timeoutS + 5) * 1_000,
       });
-      if (answer !== undefined) return answerOf<Answer>(answer);
+      if (answer !== undefined) return answerOf<Answer>(answer, gateway);
     }
-    throw new CommandError('no gateway of the cluster answers');
+    throw new Refused('UNAVAILABLE', 'no gateway of the cluster answers');
   }
 }
 
-function answerOf<Answer>({ status, body }: GatewayAnswer): Answer {
+function answerOf<Answer>({ status, body }: GatewayAnswer, gateway: GatewayEntry): Answer {
   const answer: unknown = JSON.parse(body);
   if (status >= 200 && status < 300) return answer as Answer;
   const { code, detail, reason } = answer as Problem;
-  throw new Refused(code, `the cluster refuses (${code}): ${detail}`, reason);
+  const needsUser = code === 'UNAUTHENTICATED' && gateway.auth_token_file === undefined;
+  const remedy = needsUser ? ` ${CREDENTIALS}` : '';
+  throw new Refused(code, `the cluster refuses (${code}): ${detail}${remedy}`, reason);
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run cluster -- adopt`: the data of one node alone becomes that of the first member of a cluster. Both keep
+ * `kvstore cluster adopt`: the data of one node alone becomes that of the first member of a cluster. Both keep
  * the same files, in other folders:
  *
  *   standalone/{identity.json, consensus/g0, storage/g0}
@@ -8,9 +8,9 @@
  * Invariant: there is one copy at every moment, which either the one or the other serves. One rename moves it; what
  * comes before changes nothing for the node alone, so a command that was cut off is given again.
  */
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { decodeText, DiskError, shellWord } from '@kvstore/std';
+import { decodeText, DiskError, programLine, shellWord } from '@kvstore/std';
 import { STANDALONE } from '@kvstore/config';
 import { clusterCommand } from './cluster-command.ts';
 import { ClusterDirectory } from './cluster-directory.ts';
@@ -40,7 +40,7 @@ export async function adoptNode(dataDir: string): Promise<string> {
         ? `but that of a cluster: ${clusterCommand(dataDir)}`
         : 'name the folder that it shows at its start: --data-dir DIR';
     throw new CommandError(
-      `there is no data of one node alone (\`npm start\`) in ${dataDir}, ${remedy}`,
+      `there is no data of one node alone (\`${programLine(process.env, 'start')}\`) in ${dataDir}, ${remedy}`,
     );
   }
   const directory = new ClusterDirectory(dataDir);
@@ -54,9 +54,8 @@ export async function adoptNode(dataDir: string): Promise<string> {
       nodeLock.release();
     }
     // Why only now: closing the lock looks for its files where they were.
-    for (const left of [IDENTITY, `${IDENTITY}.new`, 'lock', 'lock-journal']) {
-      rmSync(join(dataDir, adopted.node, left), { force: true });
-    }
+    const { clearMember } = await import('@kvstore/disk');
+    clearMember(join(dataDir, adopted.node));
     return nextSteps(dataDir, adopted);
   } finally {
     clusterLock.release();
@@ -66,7 +65,7 @@ export async function adoptNode(dataDir: string): Promise<string> {
 async function adopt(alone: string, directory: ClusterDirectory): Promise<Adopted> {
   const { dataDir } = directory;
   refuseCluster(dataDir);
-  const { text, cluster, node, founders } = readIdentity(join(alone, IDENTITY));
+  const { cluster, node, founders } = readIdentity(join(alone, IDENTITY));
   const number = nodeNumber(node);
   if (number === undefined) {
     throw new CommandError(
@@ -76,29 +75,29 @@ async function adopt(alone: string, directory: ClusterDirectory): Promise<Adopte
   if (founders === undefined) {
     throw new CommandError('an earlier version wrote this data: start and stop the node once');
   }
-  for (const part of ['consensus', 'storage']) {
-    directory.write(join(alone, part, IDENTITY), text);
-    await sync(join(alone, part));
-  }
+  const { prepareMember, moveMember, NodeDisk } = await import('@kvstore/disk');
+  await prepareMember(alone);
   writeMemberList(directory, { founders: [number], numbers: [number], highest: number, begun: [] });
-  await sync(directory.path);
+  await new NodeDisk(directory.path).syncDirectory('');
   try {
-    move(alone, join(dataDir, node));
+    await moveMember(alone, join(dataDir, node)).catch((error: unknown) => {
+      const { code } = error as NodeJS.ErrnoException;
+      const to = join(dataDir, node);
+      throw new CommandError(`cannot rename ${alone} to ${to} (${code ?? 'unknown error'})`);
+    });
   } catch (error) {
     // Why: the next start would found an empty cluster of that one node.
     removeMemberList(directory);
     throw error;
   }
-  await sync(dataDir);
   return { cluster, node };
 }
 
-function readIdentity(path: string): Identity & { readonly text: string } {
+function readIdentity(path: string): Identity {
   try {
-    const text = decodeText(readFileSync(path));
-    const identity = JSON.parse(text) as Identity | null;
+    const identity = JSON.parse(decodeText(readFileSync(path))) as Identity | null;
     if (typeof identity?.node !== 'string') throw new SyntaxError('no identity');
-    return { ...identity, text };
+    return identity;
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? 'it is damaged';
     throw new CommandError(`cannot read ${path} (${reason}): restore the file`);
@@ -147,18 +146,4 @@ async function lockNode(path: string): Promise<{ release(): void }> {
     if (error instanceof DiskError) throw new CommandError(error.message);
     throw error;
   }
-}
-
-function move(from: string, to: string): void {
-  try {
-    renameSync(from, to);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    throw new CommandError(`cannot rename ${from} to ${to} (${code ?? 'unknown error'})`);
-  }
-}
-
-async function sync(path: string): Promise<void> {
-  const { NodeDisk } = await import('@kvstore/disk');
-  await new NodeDisk(path).syncDirectory('');
 }

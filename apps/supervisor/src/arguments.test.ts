@@ -1,5 +1,7 @@
 import { resolve } from 'node:path';
-import { type Command, type Environment, help, parseCommand } from './arguments.ts';
+import { callByKvstore } from '@kvstore/std';
+import { type Command, type Environment, parseCommand } from './arguments.ts';
+import { helpOf } from './help.ts';
 
 const parse = (line: string, env: Environment = {}): Command =>
   parseCommand(
@@ -17,10 +19,12 @@ test('without arguments it is three nodes, one gateway and one nats-server on th
   expect(options('')).toEqual({
     dataDir: resolve('data'),
     cluster: 'dev',
+    layout: 'services',
     nodes: undefined,
     gateways: undefined,
     nats: 1,
     restart: true,
+    isSecure: false,
     host: '127.0.0.1',
     httpPort: 8080,
     grpcPort: 9090,
@@ -37,11 +41,12 @@ test('flags win over variables, and variables over defaults', () => {
     cluster: 'd',
     httpPort: 2,
   });
-  expect(options('--nodes 5 --gateways 2 --nats=3 --no-restart')).toMatchObject({
+  expect(options('--nodes 5 --gateways 2 --nats=3 --no-restart --tls')).toMatchObject({
     nodes: 5,
     gateways: 2,
     nats: 3,
     restart: false,
+    isSecure: true,
   });
 });
 
@@ -123,6 +128,11 @@ test.each([
   ['strat nats-1', 'unknown command "strat"; the nearest is start'],
   ['--nodes 2', 'flag --nodes has the value "2": expected 1, 3, 5 or 7'],
   ['--nats 6', 'flag --nats has the value "6": expected an integer of 1..5'],
+  ['--layout node', 'flag --layout has the value "node": expected services or nodes'],
+  [
+    '--layout nodes --gateways 2',
+    'with --layout nodes every node is a gateway: leave --gateways out, or add --layout services',
+  ],
   ['--gateways 0', 'flag --gateways has the value "0": expected an integer of 1..16'],
   ['--http-port 65536', 'flag --http-port has the value "65536": expected an integer of 0..65535'],
   ['--cluster A', 'flag --cluster has the value "A": expected a name of [a-z0-9][a-z0-9-]{0,31}'],
@@ -168,5 +178,22 @@ test('the help names every flag', () => {
     'nats-port',
     'timeout',
   ])
-    expect(help).toContain(`--${flag}`);
+    expect(helpOf({})).toContain(`--${flag}`);
+});
+
+test('`kvstore cluster` has its own name in what it says, and one process for each node', () => {
+  const env = {};
+  const of = (layout: string, program: string) =>
+    expect([helpOf(env), options('', env).layout]).toEqual([
+      expect.stringMatching(
+        new RegExp(`^${program}add gateway .*The data is the same \\(${layout}\\)`, 'ms'),
+      ),
+      layout,
+    ]);
+  of('services', 'npm run cluster -- ');
+  callByKvstore(env);
+  of('nodes', 'kvstore cluster ');
+  expect(helpOf(env)).not.toContain('npm');
+  expect(options('--layout services --gateways 2', env)).toMatchObject({ gateways: 2 });
+  expect(() => parse('--cors-origins *', env)).toThrow('is a flag of `kvstore start`');
 });

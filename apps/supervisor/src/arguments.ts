@@ -1,5 +1,5 @@
 /**
- * The command line of `npm run cluster`: flags over `KVSTORE_` variables over defaults.
+ * The command line of `kvstore cluster` and `npm run cluster`: flags over `KVSTORE_` variables over defaults.
  *
  * Nothing is ignored silently: a flag or command that does not exist is an error that names the
  * nearest one, and so is a value that its option cannot have. Variables that are not the command's
@@ -7,7 +7,7 @@
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isNodeId, nearestName } from '@kvstore/std';
+import { isCalledByKvstore, isNodeId, nearestName, programLine } from '@kvstore/std';
 import {
   HOST_EXPECTED,
   hostValue,
@@ -19,20 +19,34 @@ import { CommandError } from './command-error.ts';
 import { GATEWAYS_MAX } from './gateway-list.ts';
 import { variableForFlag } from './process-variables.ts';
 
+/** As the user has set it. Absolute paths. */
 export interface GatewayTls {
-  readonly certFile: string;
+  /** Absent: each gateway has one that the command makes. */
+  readonly certFile?: string;
+  /** Absent: the authority is that of the command. */
+  readonly caFile?: string;
   /** What the command shows to the gateways. */
   readonly client?: { readonly certFile: string; readonly keyFile: string };
+  readonly needsClientCertificate: boolean;
+}
+
+/** `services`: gateways, consensus and storages as processes of their own. `nodes`: one process for each node. */
+export type Layout = 'services' | 'nodes';
+
+export function defaultLayout(env: Environment): Layout {
+  return isCalledByKvstore(env) ? 'nodes' : 'services';
 }
 
 export interface ClusterOptions {
   /** Absolute. */
   readonly dataDir: string;
   readonly cluster: string;
+  readonly layout: Layout;
   /** Undefined: as many as the data directory was founded with, else 3. */
   readonly nodes: number | undefined;
   /** Undefined: those that the data directory has, else 1. */
   readonly gateways: number | undefined;
+  /** 0: the nodes are joined directly. Only of the layout `nodes`. */
   readonly nats: number;
   readonly restart: boolean;
   /** What the ports of the services are bound to. */
@@ -45,7 +59,9 @@ export interface ClusterOptions {
   readonly backups?: boolean;
   /** Of the gateways. Absolute. */
   readonly authTokenFile?: string;
-  /** Absolute paths. Absent: the gateways have no TLS. */
+  /** Whether all processes speak TLS, with certificates that the command makes: `cluster-tls.ts`. */
+  readonly isSecure: boolean;
+  /** Absent: the gateways have no TLS, or that of `isSecure` alone. */
   readonly tls?: GatewayTls;
 }
 
@@ -92,37 +108,6 @@ export type MemberCommand =
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-export const help = `npm run cluster [-- FLAGS]            a cluster in the foreground; Ctrl-C stops it
-npm run cluster -- start|stop NAME    one process of the running cluster
-npm run cluster -- status             its processes
-npm run cluster -- wait [NAME…]       until the cluster is ready, or these nodes and processes
-npm run cluster -- members            its members, as its leader knows them
-npm run cluster -- adopt              the data of npm start becomes that of a cluster
-npm run cluster -- add [NODE]         a new member; returns when it votes
-npm run cluster -- remove NODE        a member leaves for good; its data is kept aside
-npm run cluster -- add gateway        one more gateway; returns when it is ready
-npm run cluster -- remove gateway-2   a gateway ends, and clients are sent elsewhere first
-npm run cluster -- replace NODE       a new member for one that is lost
-npm run cluster -- transfer NODE      that member leads
-npm run cluster -- priority NODE N    the member with the highest one leads, once it has kept up for 30 s
-
-  --nodes N         consensus and storage processes: 1, 3, 5 or 7 (3)
-  --gateways N      gateways, 1 to 16 (1)
-  --nats N          nats-servers, 1 to 5 (1)
-  --no-restart      a process that ends stays dead
-  --data-dir D      KVSTORE_DATA_DIR, where everything is kept (./data)
-  --cluster NAME    KVSTORE_CLUSTER, the name of the cluster (dev)
-  --http-port P     KVSTORE_HTTP_PORT, of the first gateway; the next one has P + 1 (8080)
-  --grpc-port P     KVSTORE_GRPC_PORT, likewise (9090)
-  --metrics-port P  KVSTORE_METRICS_PORT, likewise; consensus and storage follow (2112)
-  --nats-port P     of the first nats-server (4222)
-
-  --timeout S       of wait, in seconds (120)
-
-A port of 0 gives every process a free one; cluster.json in the data directory has them all.
-The other options of npm start go to every process as variables, e.g. KVSTORE_CORS_ORIGINS.
-`;
-
 const COMMANDS = [
   'start',
   'stop',
@@ -137,6 +122,7 @@ const COMMANDS = [
   'priority',
 ] as const;
 export const VALUE_FLAGS = [
+  '--layout',
   '--nodes',
   '--gateways',
   '--nats',
@@ -159,7 +145,7 @@ const TIMEOUT_S_MAX = 86_400;
 
 /** Throws `CommandError`. */
 export function parseCommand(argv: readonly string[], env: Environment): Command {
-  const { words, values, switches } = readArguments(argv);
+  const { words, values, switches } = readArguments(argv, env);
   if (switches.has('--help') || switches.has('-h')) return { kind: 'help' };
   const settings = new Settings(values, env);
   const [command, name, ...more] = words;
@@ -202,13 +188,18 @@ function priorityOf(word: string | undefined): number {
 }
 
 function clusterOptions(settings: Settings, switches: ReadonlySet<string>): ClusterOptions {
+  const layout = settings.layout();
+  // Nodes are joined directly, unless there are nats-servers.
+  const natsMin = layout === 'nodes' ? 0 : 1;
   return {
     dataDir: settings.dataDir(),
     cluster: settings.clusterName(),
+    layout,
     nodes: settings.nodes(),
     gateways: settings.gateways(),
-    nats: settings.integer('--nats', 1, 1, NATS_MAX),
+    nats: settings.integer('--nats', natsMin, natsMin, NATS_MAX),
     restart: !switches.has('--no-restart'),
+    isSecure: switches.has('--tls'),
     host: settings.host(),
     httpPort: settings.integer('--http-port', 8080, 0, PORT_MAX),
     grpcPort: settings.integer('--grpc-port', 9090, 0, PORT_MAX),
@@ -223,26 +214,32 @@ interface Arguments {
   readonly switches: ReadonlySet<string>;
 }
 
-const SWITCHES = ['--no-restart', '--help', '-h'];
+const SWITCHES = ['--no-restart', '--tls', '--help', '-h'];
 
-function readArguments(argv: readonly string[]): Arguments {
+function readArguments(argv: readonly string[], env: Environment): Arguments {
   const words: string[] = [];
   const values = new Map<ValueFlag, string>();
   const switches = new Set<string>();
   const rest = [...argv];
   for (let argument = rest.shift(); argument !== undefined; argument = rest.shift()) {
     if (SWITCHES.includes(argument)) switches.add(argument);
-    else if (argument.startsWith('-')) readValue(argument, rest, values);
+    else if (argument.startsWith('-')) readValue(argument, { rest, values, env });
     else words.push(argument);
   }
   return { words, values, switches };
 }
 
-function readValue(argument: string, rest: string[], values: Map<ValueFlag, string>): void {
+interface Reading {
+  readonly rest: string[];
+  readonly values: Map<ValueFlag, string>;
+  readonly env: Environment;
+}
+
+function readValue(argument: string, { rest, values, env }: Reading): void {
   const equals = argument.indexOf('=');
   const given = equals === -1 ? argument : argument.slice(0, equals);
   const flag = VALUE_FLAGS.find((each) => each === given);
-  if (flag === undefined) throw unknownFlag(given);
+  if (flag === undefined) throw unknownFlag(given, env);
   const value = equals === -1 ? rest.shift() : argument.slice(equals + 1);
   if (value === undefined) throw new CommandError(`flag ${flag} needs a value`);
   if (values.has(flag)) throw new CommandError(`flag ${flag} is given twice`);
@@ -291,6 +288,19 @@ class Settings {
     return host;
   }
 
+  layout(): Layout {
+    const { value, origin } = this.#find('--layout', defaultLayout(this.#env));
+    if (value !== 'services' && value !== 'nodes') {
+      throw refused(origin, value, 'services or nodes');
+    }
+    if (value === 'nodes' && this.#values.has('--gateways')) {
+      throw new CommandError(
+        'with --layout nodes every node is a gateway: leave --gateways out, or add --layout services',
+      );
+    }
+    return value;
+  }
+
   nodes(): number | undefined {
     const { value, origin } = this.#find('--nodes', '');
     if (value === '' && !this.#values.has('--nodes')) return undefined;
@@ -331,11 +341,11 @@ const VARIABLES: Readonly<Partial<Record<ValueFlag, string>>> = {
   '--metrics-port': 'KVSTORE_METRICS_PORT',
 };
 
-function unknownFlag(given: string): CommandError {
+function unknownFlag(given: string, env: Environment): CommandError {
   const variable = variableForFlag(given);
   if (variable === undefined) return unknown('flag', given, [...VALUE_FLAGS, ...SWITCHES]);
   return new CommandError(
-    `${given} is a flag of \`npm start\`: here, set ${variable}, which goes to every process`,
+    `${given} is a flag of \`${programLine(env, 'start')}\`: here, set ${variable}, which goes to every process`,
   );
 }
 

@@ -1,10 +1,9 @@
 /** Command lines that are printed to be copied into a terminal. */
 import { resolve } from 'node:path';
-import { shellWord } from '@kvstore/std';
+import { programLine, shellWord } from '@kvstore/std';
 
 /** `dataDir` is absolute; it is left out when it is the default one. */
 export function clusterCommand(dataDir: string, ...words: readonly string[]): string {
   const place = dataDir === resolve('data') ? [] : ['--data-dir', dataDir];
-  const all = [...words, ...place].map(shellWord);
-  return ['npm run cluster', ...(all.length > 0 ? ['--', ...all] : [])].join(' ');
+  return programLine(process.env, 'cluster', ...[...words, ...place].map(shellWord));
 }

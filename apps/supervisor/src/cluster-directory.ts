@@ -3,6 +3,7 @@
  *
  *   cluster-secret                     key of the frames' MAC, shared with a standalone node
  *   cluster-secret-also                one more that is accepted while it is changed; else empty
+ *   tls/                               certificates, where the cluster speaks TLS: `cluster-tls.ts`
  *   cluster/lock                       held for the life of the supervisor
  *   cluster/control.sock               where other terminals reach it
  *   cluster/passwords/<user>           one NATS password per process, and one of the routes

@@ -19,6 +19,8 @@ export const App = {
   consensus: 'consensus',
   storage: 'storage',
   gateway: 'gateway',
+  /** Consensus, storage and gateway in one. */
+  node: 'node',
   backup: 'backup',
   nats: 'nats',
 } as const;
@@ -40,12 +42,16 @@ export interface ProcessEntry {
 
 export interface GatewayEntry {
   readonly name: string;
+  /** Absent when it is a process of its own. */
+  readonly node?: string;
   readonly http: string;
   readonly grpc: string;
   /** Absolute; absent when it asks for no token. */
   readonly auth_token_file?: string;
   /** Absolute; absent without TLS. The gateway has this certificate. */
   readonly cert_file?: string;
+  /** Absolute: the authority of that certificate, where the command has made it. */
+  readonly ca_file?: string;
   /** What commands show when the gateway asks for a certificate. */
   readonly client?: { readonly cert_file: string; readonly key_file: string };
 }

@@ -1,8 +1,9 @@
 /**
- * What `npm run cluster` does for each command line. Errors that a person can correct are one line
+ * What the command does for each command line. Errors that a person can correct are one line
  * and exit code 1; anything else is a bug and shows its stack.
  */
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { assert, assertNever } from '@kvstore/std';
 import { keptByNpm } from '@kvstore/config';
 import { AdminClient } from './admin-client.ts';
@@ -11,12 +12,12 @@ import {
   type ClusterOptions,
   type Environment,
   type GatewayCommand,
-  help,
   type MemberCommand,
   parseCommand,
   VALUE_FLAGS,
   type WaitCommand,
 } from './arguments.ts';
+import type { ClusterDirectory } from './cluster-directory.ts';
 import type { ClusterState } from './cluster-file.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { CommandError } from './command-error.ts';
@@ -26,8 +27,9 @@ import {
   type ControlRequest,
   NOT_UNDERSTOOD,
 } from './control-socket.ts';
+import type { Build } from './copy-build.ts';
 import { addGateway, type GatewayCommands, removeGateway } from './gateway-commands.ts';
-import type { Build } from './kept-build.ts';
+import { helpOf } from './help.ts';
 import {
   addMember,
   listMembers,
@@ -39,12 +41,13 @@ import {
 } from './member-commands.ts';
 import { statusTable } from './status-table.ts';
 import type { Program } from './supervised-process.ts';
+import type { Programs } from './supervisor.ts';
 
 export async function runCommand(argv: readonly string[], env: Environment): Promise<never> {
   // Why: a terminal that is gone must not keep the supervisor from stopping its children.
   process.stdout.on('error', () => undefined);
   process.stderr.on('error', () => undefined);
-  const kept = keptByNpm(env, 'npm run cluster', VALUE_FLAGS);
+  const kept = keptByNpm(env, 'npm run cluster', [...VALUE_FLAGS, '--tls']);
   if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
   try {
     process.exit(await run(argv, env));
@@ -60,7 +63,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
   const command = parseCommand(argv, env);
   switch (command.kind) {
     case 'help':
-      process.stdout.write(help);
+      process.stdout.write(helpOf(env));
       return 0;
     case 'run':
       return runInForeground(command.options, env);
@@ -99,6 +102,9 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
   }
 }
 
+/** Of the checkout, or of the installed package. */
+const ROOT = join(dirname(fileURLToPath(import.meta.url)), '../../..');
+const TLS_ENDS = 'remove the folder tls in its data directory to end that';
 const NOT_READY = 2;
 const NO_CLUSTER = 3;
 
@@ -221,19 +227,27 @@ async function runInForeground(options: ClusterOptions, env: Environment): Promi
   );
   const notice = (line: string) => process.stderr.write(`kvstore: ${line}\n`);
   const batch = (program: Program): Program => batchScheduled(program, env['PATH']);
-  const nats = batch(natsServer(findNatsServer));
-  const build = await keepBuild(join(import.meta.dirname, '../../..'), notice);
-  const programs = {
-    consensus: batch(app('consensus', build)),
-    storage: batch(app('storage', build)),
-    gateway: batch(app('gateway', build)),
-    backup: app('backup', build),
-    nats,
+  const findPrograms = async ({ path }: ClusterDirectory): Promise<Programs> => {
+    const build = await keepBuild(ROOT, path, notice);
+    return {
+      consensus: batch(app('consensus', build)),
+      storage: batch(app('storage', build)),
+      gateway: batch(app('gateway', build)),
+      node: batch(app('node', build)),
+      backup: app('backup', build),
+      nats,
+    };
   };
   const file = await withConfigFile(options, env);
   if (file.notice !== undefined) notice(file.notice);
+  // Why only then: a machine may have none.
+  const nats: Program =
+    file.options.nats === 0 ? ['nats-server'] : batch(natsServer(findNatsServer));
+  if (file.options.isSecure && !options.isSecure) {
+    notice(`this cluster speaks TLS since a start with --tls: ${TLS_ENDS}`);
+  }
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
-  return runCluster(file.options, env, programs, terminal);
+  return runCluster(file.options, env, findPrograms, terminal);
 }
 
 /** What is missing on this machine is told in one line. */

@@ -1,4 +1,7 @@
-import { resolve } from 'node:path';
+import { rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { Authority } from '@kvstore/authority';
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { type Environment, parseCommand } from './arguments.ts';
 import { withConfigFile } from './config-file.ts';
 
@@ -37,5 +40,33 @@ test('what no process could read ends the command in one line', async () => {
   await expect(outcomeOf('hots: a')).rejects.toMatchObject({
     name: 'CommandError',
     message: expect.stringContaining('the nearest is host') as string,
+  });
+});
+
+describe('a cluster that speaks TLS', () => {
+  const folder = temporaryDirectory();
+  afterAll(() => folder.remove());
+  const secure = `--data-dir ${folder.path}`;
+  const require = 'tls: {client_auth: require_and_verify_client_cert}';
+
+  test('goes on to do so without --tls', async () => {
+    expect((await outcomeOf('', secure)).options.isSecure).toBe(false);
+    expect((await outcomeOf('', `${secure} --tls`)).options.isSecure).toBe(true);
+    const { caFile } = Authority.open(join(folder.path, 'tls'), 'own');
+    expect((await outcomeOf('', secure)).options.isSecure).toBe(true);
+    rmSync(caFile);
+    expect((await outcomeOf('', secure)).options.isSecure).toBe(true);
+  });
+
+  test('has a certificate for its own questions, unless the authority is that of the user', async () => {
+    const { tls } = (await outcomeOf(require, `${secure} --tls`)).options;
+    expect(tls).toEqual({ needsClientCertificate: true });
+    const other = require.replace('{', '{ca_file: other.crt, ');
+    await expect(outcomeOf(other, `${secure} --tls`)).rejects.toThrow('KVSTORE_CERT_FILE');
+  });
+
+  test('has no gateways without TLS', async () => {
+    const refused = outcomeOf('tls: {enabled: false}', `${secure} --tls`);
+    await expect(refused).rejects.toThrow('tls.enabled is false');
   });
 });

@@ -1,13 +1,15 @@
 /**
  * What `kvstore.yaml` says to every process, and the command must know too: the address that they listen
- * on, the token and the certificate of the gateways, and whether there are backups. Its `data_dir` is that of
- * `npm start` only; a cluster's has always been the flag's or the variable's.
+ * on, the token and the certificate of the gateways, and whether there are backups. Its `data_dir` is that of one
+ * node alone; a cluster's has always been the flag's or the variable's.
  */
 import { resolve } from 'node:path';
 import { type Config, type ConfigSources, loadConfig, processSources } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
+import { programLine } from '@kvstore/std';
 import type { ClusterOptions, Environment } from './arguments.ts';
 import { clusterCommand } from './cluster-command.ts';
+import { hasAuthority } from './cluster-tls.ts';
 import { CommandError } from './command-error.ts';
 
 export interface FileOutcome {
@@ -34,6 +36,7 @@ export async function withConfigFile(
   try {
     const outcome = await loadConfig({ ...sources, argv: [], env });
     if (outcome.kind !== 'config') return { options, notice: undefined };
+    const isSecure = options.isSecure || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;
     const backups =
       [backupType, backupFolder, backupBucket].some((each) => each !== undefined) ||
@@ -41,10 +44,12 @@ export async function withConfigFile(
     return {
       options: {
         ...options,
-        backups,
+        ...{ backups, isSecure },
+        // Why: the backup service is no node, and only nats-servers join it with them.
+        nats: backups ? Math.max(1, options.nats) : options.nats,
         ...(!environment['KVSTORE_HOST'] && { host }),
         ...(authTokenFile !== undefined && { authTokenFile: resolve(authTokenFile) }),
-        ...tlsOf(outcome.config, environment),
+        ...tlsOf(outcome.config, environment, isSecure),
       },
       notice: elsewhere(resolve(dataDir), options.dataDir),
     };
@@ -55,25 +60,40 @@ export async function withConfigFile(
 }
 
 function tlsOf(
-  { tlsEnabled, tlsCertFile, tlsClientAuth }: Config,
+  { tlsEnabled, tlsCertFile, tlsCaFile, tlsClientAuth }: Config,
   { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile }: Environment,
+  isSecure: boolean,
 ): Pick<ClusterOptions, 'tls'> {
+  if (isSecure && tlsEnabled === 'false') {
+    throw new CommandError(
+      'tls.enabled is false, and this cluster speaks TLS: remove that setting, or start without --tls and without the folder tls in the data directory',
+    );
+  }
   // Without a certificate, the gateways say what is missing.
-  if (tlsEnabled === 'false' || tlsCertFile === undefined) return {};
+  if (tlsEnabled === 'false' || (tlsCertFile === undefined && !isSecure)) return {};
   const client =
     certFile && keyFile ? { certFile: resolve(certFile), keyFile: resolve(keyFile) } : undefined;
-  if (client === undefined && tlsClientAuth === 'require_and_verify_client_cert') {
+  const needsClientCertificate = tlsClientAuth === 'require_and_verify_client_cert';
+  const hasOwn = isSecure && tlsCaFile === undefined;
+  if (client === undefined && needsClientCertificate && !hasOwn) {
     throw new CommandError(
       'the gateways ask for a certificate, and this command has to ask them, too: name one that they accept by KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',
     );
   }
-  return { tls: { certFile: resolve(tlsCertFile), ...(client && { client }) } };
+  return {
+    tls: {
+      ...(tlsCertFile !== undefined && { certFile: resolve(tlsCertFile) }),
+      ...(tlsCaFile !== undefined && { caFile: resolve(tlsCaFile) }),
+      ...(client && { client }),
+      needsClientCertificate,
+    },
+  };
 }
 
 function elsewhere(ofFile: string, dataDir: string): string | undefined {
   if (ofFile === dataDir || dataDir !== resolve('data')) return undefined;
   return (
-    `the cluster keeps its data in ${dataDir}; data_dir of the configuration file is where \`npm start\` has its own. ` +
+    `the cluster keeps its data in ${dataDir}; data_dir of the configuration file is where \`${programLine(process.env, 'start')}\` has its own. ` +
     `To have both there: ${clusterCommand(ofFile)}`
   );
 }

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { request as secureRequest, type RequestOptions } from 'node:https';
-import { parseHttpOrigin, tokensIn } from '@kvstore/std';
+import { decodeLine, parseHttpOrigin, tokensIn } from '@kvstore/std';
 import type { GatewayEntry } from './cluster-file.ts';
 
 export interface GatewayRequest {
@@ -30,7 +30,7 @@ export function askGateway(
   const address = parseHttpOrigin(gateway.http);
   if (address === undefined) return Promise.resolve(undefined);
   const signal = AbortSignal.timeout(timeoutMs);
-  const headers = tokenFile === undefined ? {} : authorizationIn(tokenFile);
+  const headers = tokenFile === undefined ? authorizationOfUser() : authorizationIn(tokenFile);
   return new Promise((done) => {
     const none = (): void => done(undefined);
     const options = { ...address, method, path, headers, agent: false, signal } as const;
@@ -73,6 +73,18 @@ function securityOf(certFile: string, client: GatewayEntry['client']): RequestOp
       key: orNothing(() => readFileSync(client.key_file)),
     }),
   };
+}
+
+/** Of a store with users, as `kvstore` reads it. */
+function authorizationOfUser(env = process.env): Readonly<Record<string, string>> {
+  const { KVSTORE_USER: user, KVSTORE_PASSWORD_FILE: file, KVSTORE_PASSWORD: text } = env;
+  if (!user) return {};
+  try {
+    const password = file ? decodeLine(readFileSync(file)) : text;
+    return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` };
+  } catch {
+    return {};
+  }
 }
 
 /** Without a token that can be read, the gateway says what is missing. */

@@ -2,6 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
+  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -12,12 +13,18 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { mountTmpfs } from '../../../test/support/tmpfs.ts';
+
+const APPS = ['consensus', 'storage', 'gateway', 'node', 'backup'];
 
 let root: string;
+/** Of a cluster. */
+let folder: string;
 
 beforeEach(() => {
   root = realpathSync(mkdtempSync(join(tmpdir(), 'kvstore-build-')));
-  for (const app of ['consensus', 'storage', 'gateway', 'backup']) {
+  folder = mkdtempSync(join(tmpdir(), 'kvstore-cluster-'));
+  for (const app of APPS) {
     write(`dist/${app}/main.js`, 'old');
   }
   write('package.json', '{}');
@@ -30,7 +37,9 @@ beforeEach(() => {
     write(`node_modules/swagger-ui-dist/${file}`, 'old');
   }
 });
-afterEach(() => rmSync(root, { recursive: true }));
+afterEach(() => {
+  for (const path of [root, folder]) rmSync(path, { recursive: true, force: true });
+});
 
 function write(path: string, text: string): void {
   mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -40,18 +49,21 @@ function write(path: string, text: string): void {
 /** Prints where the build is, and holds it until its input ends. */
 const holder = `
   import { keepBuild } from ${JSON.stringify(join(__dirname, 'kept-build.ts'))};
-  const { root } = await keepBuild(process.argv[1], (line) => console.log(line));
-  console.log(root);
+  const [root, folder] = process.argv.slice(1);
+  const build = await keepBuild(root, folder, (line) => console.log(line));
+  console.log(build.root);
   process.stdin.resume();
 `;
 const words = ['--conditions=kvstore-source', '--input-type=module-typescript', '-e', holder];
 
 /** Of a supervisor that has ended again. */
-const keptFor = (): string =>
-  spawnSync(process.execPath, [...words, root], { input: '', encoding: 'utf8' }).stdout.trim();
+const keptFor = (node = process.execPath): string =>
+  spawnSync(node, [...words, `${root}/`, folder], { input: '', encoding: 'utf8' }).stdout.trim();
 
 test('it stays as it was when the cluster began, and the next start takes what is new', async () => {
-  const running = spawn(process.execPath, [...words, root], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const running = spawn(process.execPath, [...words, `${root}/`, folder], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   const [line] = (await once(running.stdout, 'data')) as [Buffer];
   const kept = line.toString().trim();
   expect(kept).toBe(join(root, 'dist/running/1/build'));
@@ -83,9 +95,59 @@ test('without a place for it the build of the checkout runs, and that is told', 
   write('dist/running', '');
   expect(keptFor().split('\n')).toEqual([
     expect.stringMatching(/^what is built while the cluster runs changes its processes/),
-    root,
+    `${root}/`,
   ]);
 });
+
+/** What `npm install` puts there, with a Node.js that the package has fetched. */
+function installPackage(text: string): void {
+  rmSync(root, { recursive: true });
+  for (const app of ['cli', ...APPS]) write(`dist/${app}/main.js`, text);
+  write('modules/better-sqlite3/lib/index.js', text);
+  write('libs/process/package.json', text);
+  copyFileSync(process.execPath, join(root, 'node'));
+}
+
+test('of the installed package it is kept with the cluster, whole, until the next start', () => {
+  installPackage('old');
+  const node = join(root, 'node');
+  const kept = keptFor(node);
+  expect(kept).toBe(join(folder, 'running/build'));
+  const files = [
+    ...['dist/node/main.js', 'libs/process/package.json'],
+    'modules/better-sqlite3/lib/index.js',
+  ];
+  const texts = () => files.map((file) => readFileSync(join(kept, file), 'utf8'));
+  installPackage('new');
+  rmSync(node);
+  expect(texts()).toEqual(['old', 'old', 'old']);
+  expect(existsSync(join(kept, 'dist/cli'))).toBe(false);
+  const { stdout } = spawnSync(join(kept, 'node'), ['--version'], { encoding: 'utf8' });
+  expect(stdout.trim()).toBe(process.version);
+  keptFor();
+  expect(texts()).toEqual(['new', 'new', 'new']);
+});
+
+(process.getuid?.() === 0 && process.platform === 'linux' ? test : test.skip)(
+  'where the disk of the cluster has no room for it, or runs no program, the installed one runs',
+  () => {
+    installPackage('old');
+    for (const [options, reason] of [
+      ['size=1m', /^what is installed while the cluster runs .*ENOSPC/],
+      ['size=1g,noexec', /^what is installed while the cluster runs .*noexec/],
+    ] as const) {
+      const { unmount } = mountTmpfs(folder, options);
+      try {
+        const [notice, place] = keptFor(join(root, 'node')).split('\n');
+        expect(notice).toMatch(reason);
+        expect(place).toBe(`${root}/`);
+        expect(existsSync(join(folder, 'running/build'))).toBe(false);
+      } finally {
+        unmount();
+      }
+    }
+  },
+);
 
 test('only the start of a cluster builds', () => {
   write('bin/tsc', `#!/bin/sh\necho "$@" >> ${root}/built\nexit 3\n`);

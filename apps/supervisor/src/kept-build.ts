@@ -1,62 +1,70 @@
 /**
  * The build that a cluster was started with, kept for as long as it runs: a process that is started again is of the
- * same version, whatever is pulled, installed or built in the checkout meanwhile.
+ * same version, whatever is pulled, installed or built meanwhile.
  *
- * A copy is `dist/running/<n>`, locked by the supervisor that runs it. The next one takes the first that is free, and
- * copies again only when there is another build: at the same place, V8 finds the code that it has compiled before.
+ * Of a checkout a copy is `dist/running/<n>`, locked by the supervisor that runs it. The next one takes the first that is
+ * free, and copies again only when there is another build: at the same place, V8 finds the code that it has compiled before.
+ * Of the installed package it is `cluster/running` in the data directory: npm replaces the folder of the package, which may
+ * belong to another user.
  */
-import {
-  copyFileSync,
-  cpSync,
-  linkSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { dirname, join } from 'node:path';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Build, BUILT_APPS, copyCheckout, copyPackage, isPackage } from './copy-build.ts';
+import { isExecutable } from './executables.ts';
 
-export interface Build {
-  /** The Node.js that runs it. */
-  readonly node: string;
-  /** Holds `dist/<app>/main.js`. */
-  readonly root: string;
-}
-
-const APPS = ['consensus', 'storage', 'gateway', 'backup'];
-/** What the bundles read or load beside themselves; `npm ci` deletes packages before it installs them. */
-const PACKAGES = [
-  'better-sqlite3/package.json',
-  'better-sqlite3/lib',
-  'better-sqlite3/prebuilds',
-  'swagger-ui-dist/swagger-ui-bundle.js',
-  'swagger-ui-dist/swagger-ui.css',
-];
 const COPIES_MAX = 64;
 
-/** Of the checkout at `root`. Without room for a copy it is the checkout's own, which is told. */
-export async function keepBuild(root: string, notice: (line: string) => void): Promise<Build> {
+/**
+ * Of the checkout or package at `root`. `folder`: of the cluster, and of no other supervisor. Without room for a copy it is the
+ * build at `root` itself, which is told.
+ */
+export async function keepBuild(
+  root: string,
+  folder: string,
+  notice: (line: string) => void,
+): Promise<Build> {
+  const from = { node: process.execPath, root };
+  const isInstalled = isPackage(root);
   try {
-    const place = await freePlace(join(root, 'dist/running'));
-    const node = join(place, 'build/node');
-    const from = { node: process.execPath, root };
+    const place = isInstalled
+      ? placeIn(join(folder, 'running'))
+      : await freePlace(join(root, 'dist/running'));
+    const [build, note] = [join(place, 'build'), join(place, 'state')];
     const state = stateOf(from);
-    if (textOf(join(place, 'state')) !== state) {
-      rmSync(join(place, 'state'), { force: true });
-      rmSync(join(place, 'build'), { recursive: true, force: true });
-      copyBuild(from, join(place, 'build'));
-      writeFileSync(join(place, 'state'), state);
+    if (textOf(note) !== state) {
+      rmSync(note, { force: true });
+      rmSync(build, { recursive: true, force: true });
+      copy(isInstalled ? copyPackage : copyCheckout, from, build);
+      writeFileSync(note, state);
     }
-    return { node: isFile(node) ? node : process.execPath, root: join(place, 'build') };
+    const node = join(build, 'node');
+    return { node: isExecutable(node) ? node : process.execPath, root: build };
   } catch (error) {
-    notice(
-      `what is built while the cluster runs changes its processes when they start again: ${String(error)}`,
-    );
-    return { node: process.execPath, root };
+    const what = `what is ${isInstalled ? 'installed' : 'built'} while the cluster runs`;
+    notice(`${what} changes its processes when they start again: ${String(error)}`);
+    return from;
   }
+}
+
+/** A part of a copy would only take room. */
+function copy(how: typeof copyPackage, from: Build, to: string): void {
+  try {
+    how(from, to);
+  } catch (error) {
+    rmSync(to, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+/** Throws where no program can be run, as on a disk that is mounted so. */
+function placeIn(path: string): string {
+  mkdirSync(path, { recursive: true });
+  const probe = join(path, 'probe');
+  writeFileSync(probe, '', { mode: 0o700 });
+  const runsPrograms = isExecutable(probe);
+  rmSync(probe);
+  if (!runsPrograms) throw new Error(`no program can run in ${path} (noexec)`);
+  return path;
 }
 
 async function freePlace(folder: string): Promise<string> {
@@ -80,58 +88,17 @@ function stateOf({ node, root }: Build): string {
   const files = [
     node,
     join(root, 'node_modules/.package-lock.json'),
-    ...APPS.flatMap((app) => ['main.js', 'serve.js'].map((file) => join(root, 'dist', app, file))),
+    ...BUILT_APPS.flatMap((app) =>
+      ['main.js', 'serve.js'].map((file) => join(root, 'dist', app, file)),
+    ),
     ...libs.map((lib) => join(root, 'libs', lib, 'dist/.tsbuildinfo')),
   ];
   return files
     .map((file) => {
-      const { size, mtimeMs } = statSync(file, { throwIfNoEntry: false }) ?? {};
-      return `${file} ${size} ${mtimeMs}\n`;
+      const { size, mtimeMs, ino } = statSync(file, { throwIfNoEntry: false }) ?? {};
+      return `${file} ${size} ${mtimeMs} ${ino}\n`;
     })
     .join('');
-}
-
-function copyBuild({ node, root }: Build, to: string): void {
-  const copy = (path: string): void =>
-    cpSync(join(root, path), join(to, path), {
-      recursive: true,
-      filter: (file) => !/\.(map|ts|tsbuildinfo)$/.test(file),
-    });
-  mkdirSync(join(to, 'node_modules/@kvstore'), { recursive: true });
-  copy('package.json');
-  for (const app of APPS) copy(`dist/${app}`);
-  // Of threads, which are started from files of their own.
-  for (const lib of readdirSync(join(root, 'libs'))) {
-    copy(`libs/${lib}/package.json`);
-    copy(`libs/${lib}/dist`);
-    symlinkSync(`../../libs/${lib}`, join(to, 'node_modules/@kvstore', lib));
-  }
-  for (const path of PACKAGES) {
-    linkAll(join(root, 'node_modules', path), join(to, 'node_modules', path));
-  }
-  try {
-    linkSync(node, join(to, 'node'));
-  } catch {
-    // Of the system's Node.js, or on another disk: too large to copy, and not of this checkout.
-  }
-}
-
-/** Links take no room, and installing writes new files; a copy where there can be no link. */
-function linkAll(from: string, to: string): void {
-  if (statSync(from).isDirectory()) {
-    for (const name of readdirSync(from)) linkAll(join(from, name), join(to, name));
-    return;
-  }
-  mkdirSync(dirname(to), { recursive: true });
-  try {
-    linkSync(from, to);
-  } catch {
-    copyFileSync(from, to);
-  }
-}
-
-function isFile(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
 function textOf(path: string): string | undefined {

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Authority } from '@kvstore/authority';
 import {
   busPermissions,
   natsConfig,
@@ -58,6 +59,16 @@ const FILE_STORE_BYTES = 1_000_000;
 
 const passwordOf = (role: string): string => `1e5 "secret" of ${role}`;
 
+/** With certificates by the authority in `by` of the test's folder. */
+function withTls(config: NatsClusterConfig, by = 'tls'): NatsClusterConfig {
+  const authority = Authority.open(join(directory, by), by);
+  const { caFile } = authority;
+  const hosts = ['127.0.0.1'];
+  const tlsOf = (name: string) => ({ ...authority.keep(name, { name, hosts }), caFile });
+  const servers = config.servers.map((server) => ({ ...server, tls: tlsOf(server.name) }));
+  return { ...config, servers };
+}
+
 async function startAll(config: NatsClusterConfig): Promise<void> {
   await Promise.all(
     config.servers.map((server) =>
@@ -73,8 +84,14 @@ async function client(port: number, role: SenderRole): Promise<NatsClient> {
   return one;
 }
 
-test.each([1, 3])('nats-server accepts the configuration of %i', async (count) => {
-  const config = await configOf(count);
+test.each([
+  [1, 'without'],
+  [3, 'without'],
+  [1, 'with'],
+  [3, 'with'],
+])('nats-server accepts the configuration of %i %s TLS', async (count, tls) => {
+  const plain = await configOf(count);
+  const config = tls === 'with' ? withTls(plain) : plain;
   for (const server of config.servers) {
     const path = join(directory, `${server.name}.conf`);
     writeFileSync(path, natsConfig(server, config));
@@ -174,7 +191,26 @@ test('three nats-servers are one cluster, with one JetStream', async () => {
 test('a server that does not know the password of the routes is turned away', async () => {
   const config = await configOf(3);
   const stranger = { ...config, routePassword: 'another-password-of-routes' };
-  const [one, two] = config.servers;
+  await expectRefused(config, stranger, /rid:\d+ - authentication error/);
+});
+
+test('servers speak TLS to each other, and turn one away with the certificate of another authority', async () => {
+  const plain = await configOf(3);
+  await expectRefused(
+    withTls(plain),
+    withTls(plain, 'foreign'),
+    /rid:\d+ - TLS route handshake error/,
+  );
+});
+
+/** By the first server of `config`, the second one of `stranger`. */
+async function expectRefused(
+  config: NatsClusterConfig,
+  stranger: NatsClusterConfig,
+  line: RegExp,
+): Promise<void> {
+  const [one] = config.servers;
+  const [, two] = stranger.servers;
   const path = join(directory, 'one.conf');
   writeFileSync(path, natsConfig(one!, config));
   const server = spawn(String(process.env['KVSTORE_NATS_BIN']), ['-c', path]);
@@ -182,12 +218,12 @@ test('a server that does not know the password of the routes is turned away', as
   server.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
   try {
     await NatsServer.start({ port: two!.client, config: natsConfig(two!, stranger) });
-    await eventually('the route is refused', () => /rid:\d+ - authentication error/.test(log));
+    await eventually('the route is refused', () => line.test(log));
   } finally {
     server.kill('SIGKILL');
     await once(server, 'exit');
   }
-});
+}
 
 function create(
   one: NatsClient,

@@ -23,7 +23,7 @@ function build(): void {
   const bundle = join(import.meta.dirname, '../../../scripts/bundle.mjs');
   const steps = [
     ['tsc', '-b'],
-    [process.execPath, bundle, 'consensus', 'storage', 'gateway'],
+    [process.execPath, bundle, 'consensus', 'storage', 'gateway', 'node', 'backup'],
   ] as const;
   for (const [program, ...words] of steps) {
     const { status, error } = spawnSync(program, words, { stdio: 'inherit' });

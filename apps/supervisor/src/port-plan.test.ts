@@ -40,6 +40,14 @@ test('a free port is none that another base gives to a process', async () => {
   expect(new Set(allPorts(plan)).size).toBe(18);
 });
 
+test('a free port is none of another plan, though nothing listens there yet', async () => {
+  const others = allPorts(await planPorts(bases));
+  const offered = [...others];
+  const plan = await planPorts(bases, (low, high) => offered.shift() ?? randomInt(low, high));
+  expect(offered).toEqual([]);
+  expect(allPorts(plan).filter((port) => others.includes(port))).toEqual([]);
+});
+
 test('routes exist only between nats-servers, 2000 above their ports', async () => {
   expect((await planPorts({ ...bases, nats: 1 })).nats[0]!.route).toBeUndefined();
   const base = await freeBase();

@@ -10,8 +10,10 @@
  * supervisor.
  *
  * Free ports are taken from below the range from which the system serves outgoing connections: one
- * of those could otherwise take the port of a process that is down for a moment.
+ * of those could otherwise take the port of a process that is down for a moment. For the same reason each is
+ * claimed against other supervisors on this machine.
  */
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
@@ -26,6 +28,8 @@ export interface GatewayPorts {
   readonly http: number;
   readonly grpc: number;
   readonly metrics: number;
+  /** For direct links of the node that it is of; undefined: the nodes tell each other over NATS. */
+  readonly link?: number;
 }
 
 export interface PortPlan {
@@ -80,17 +84,19 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
     grpc: { base: grpcPort, offsets: gateways.map((number) => number - 1) },
     metrics: { base: metricsPort, offsets: offsets(services + Number(backups)) },
     client: { base: natsPort, offsets: offsets(nats) },
+    link: { base: 0, offsets: nats === 0 ? offsets(gateways.length) : [] },
     route: {
       base: natsPort === 0 ? 0 : natsPort + ROUTE_OFFSET,
       offsets: offsets(nats > 1 ? nats : 0),
     },
   };
   const free = await freePorts(Object.values(runs), random);
-  const [http, grpc, metrics, client, route] = [
+  const [http, grpc, metrics, client, link, route] = [
     numbersOf(runs.http, free),
     numbersOf(runs.grpc, free),
     numbersOf(runs.metrics, free),
     numbersOf(runs.client, free),
+    numbersOf(runs.link, free),
     numbersOf(runs.route, free),
   ];
   const gatewayNames = gateways.map((number) => `gateway-${number}`);
@@ -117,6 +123,7 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
       http: http[i] as number,
       grpc: grpc[i] as number,
       metrics: metrics[i] as number,
+      ...linkOf(link[i]),
     })),
     consensus: metrics
       .slice(gateways.length, gateways.length + nodes)
@@ -147,7 +154,11 @@ export async function laterMetricsPorts(
       found.push(port);
     }
   }
-  if (found.length === count) return found;
+  return found.length === count ? found : anyFreePorts(count);
+}
+
+/** They stay claimed until this process ends. */
+export function anyFreePorts(count: number): Promise<readonly number[]> {
   return freePorts([{ base: 0, offsets: offsets(count) }], randomInt);
 }
 
@@ -161,9 +172,17 @@ export async function laterGatewayPorts(
   bases: Pick<Bases, 'host' | 'httpPort' | 'grpcPort' | 'metricsPort'>,
 ): Promise<GatewayPorts> {
   const { host, httpPort, grpcPort } = bases;
-  const runs = [httpPort, grpcPort].map((base) => ({ base, offsets: [number - 1] }));
+  const hasLinks = plan.nats.length === 0;
+  const runs = [
+    ...[httpPort, grpcPort].map((base) => ({ base, offsets: [number - 1] })),
+    { base: 0, offsets: hasLinks ? [0] : [] },
+  ];
   const free = await freePorts(runs, randomInt);
-  const [http, grpc] = runs.flatMap((run) => numbersOf(run, free)) as [number, number];
+  const [http, grpc, link] = runs.flatMap((run) => numbersOf(run, free)) as [
+    number,
+    number,
+    number | undefined,
+  ];
   const process = `gateway-${number}`;
   const taken = new Set(allPorts(plan));
   for (const [port, flag] of [
@@ -177,7 +196,11 @@ export async function laterGatewayPorts(
     );
   }
   const [metrics] = await laterMetricsPorts(1, withGateway(plan, { number, http, grpc }), bases);
-  return { number, http, grpc, metrics: metrics as number };
+  return { number, http, grpc, metrics: metrics as number, ...linkOf(link) };
+}
+
+function linkOf(link: number | undefined): Pick<GatewayPorts, 'link'> {
+  return link === undefined ? {} : { link };
 }
 
 /** So that its metrics get none of its own other ports. */
@@ -192,7 +215,7 @@ function backupOf({ backup }: PortPlan): readonly { readonly metrics: number }[]
 export function allPorts(plan: PortPlan): readonly number[] {
   const { gateways, consensus, storage, nats } = plan;
   return [
-    ...gateways.flatMap(({ http, grpc, metrics }) => [http, grpc, metrics]),
+    ...gateways.flatMap(({ http, grpc, metrics, link = [] }) => [http, grpc, metrics].concat(link)),
     ...[...consensus, ...storage, ...backupOf(plan)].map(({ metrics }) => metrics),
     ...nats.flatMap(({ client, route }) => (route === undefined ? [client] : [client, route])),
   ];
@@ -262,20 +285,34 @@ async function freePorts(runs: readonly Run[], random: Random): Promise<number[]
   const count = runs.reduce((sum, run) => sum + (run.base === 0 ? run.offsets.length : 0), 0);
   const asked = (port: number): boolean =>
     runs.some(({ base, offsets }) => base !== 0 && offsets.includes(port - base));
-  const held = new Map<number, Server>();
-  try {
-    // Bound: a machine without free ports is found out after a few thousand tries.
-    for (let tries = 0; held.size < count && tries < 5_000; tries++) {
-      const port = random(low, high);
-      if (held.has(port) || asked(port)) continue;
-      const server = await tryListen(LOOPBACK, port);
-      if (typeof server !== 'string') held.set(port, server);
-    }
-  } finally {
-    await Promise.all([...held.values()].map(close));
+  const found: number[] = [];
+  // Bound: a machine without free ports is found out after a few thousand tries.
+  for (let tries = 0; found.length < count && tries < 5_000; tries++) {
+    const port = random(low, high);
+    // Why claimed first: a trial of the port could meet the start of its process.
+    if (asked(port) || !(await claim(port))) continue;
+    const server = await tryListen(LOOPBACK, port);
+    if (typeof server === 'string') continue;
+    await close(server);
+    found.push(port);
   }
-  if (held.size < count) throw new CommandError(`no ${count} free ports in ${low}..${high}`);
-  return [...held.keys()];
+  if (found.length < count) throw new CommandError(`no ${count} free ports in ${low}..${high}`);
+  return found;
+}
+
+/**
+ * False if a supervisor has claimed the port. A claim is the UDP port of the same number: it leaves the TCP port to the
+ * process that needs it, and ends with this one.
+ */
+async function claim(port: number): Promise<boolean> {
+  const socket = createSocket('udp4').unref();
+  try {
+    await once(socket.bind({ address: LOOPBACK, port, exclusive: true }), 'listening');
+    return true;
+  } catch {
+    socket.close();
+    return false;
+  }
 }
 
 const FIRST_OUTGOING_DEFAULT = 32_768;

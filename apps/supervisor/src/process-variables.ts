@@ -8,11 +8,12 @@ export const PER_PROCESS: ReadonlySet<string> = new Set(
     'BACKUP_NAME',
     ...['CLUSTER_SECRET_ALSO', 'CLUSTER_SECRET_ALSO_FILE'],
     ...['INITIAL_CLUSTER', 'NATS_URL', 'NATS_USER', 'NATS_PASSWORD', 'NATS_PASSWORD_FILE'],
-    ...['HTTP_PORT', 'GRPC_PORT', 'METRICS_PORT'],
+    ...['NATS_TLS_CA_FILE', 'NATS_TLS_CERT_FILE', 'NATS_TLS_KEY_FILE'],
+    ...['HTTP_PORT', 'GRPC_PORT', 'METRICS_PORT', 'PEERS'],
   ].map((name) => `KVSTORE_${name}`),
 );
 
-/** The variable for what is a flag of `npm start`, and none of the command; undefined when there is none. */
+/** The variable for what is a flag of one node alone, and none of the command; undefined when there is none. */
 export function variableForFlag(flag: string): string | undefined {
   const option = Object.values(configTable).find((each) => flagOf(each) === flag);
   const variable = option && variableOf(option);

@@ -36,11 +36,14 @@ export interface Terminal {
 const NODES_DEFAULT = 3;
 const MISSING_NOTICE_MS = 10_000;
 
-/** Resolves with the exit code when everything has ended. Rejects with `CommandError`. */
+/**
+ * Resolves with the exit code when everything has ended. Rejects with `CommandError`. `findPrograms` may write to the directory:
+ * neither a process of an earlier start nor another supervisor uses it then.
+ */
 export async function runCluster(
   options: ClusterOptions,
   environment: Environment,
-  programs: Programs,
+  findPrograms: (directory: ClusterDirectory) => Promise<Programs>,
   terminal: Terminal,
 ): Promise<number> {
   const beganAt = performance.now();
@@ -52,8 +55,14 @@ export async function runCluster(
   const beside = dataBeside(options.dataDir, '');
   for (const each of [odd, beside]) if (each !== undefined) terminal.notice(each);
   const members = memberList(options, directory);
-  const gateways = members.gateways?.numbers ?? firstGateways(options.gateways ?? 1);
-  const ports = await planPorts({ ...options, gateways, nodes: members.numbers.length });
+  // Why before the ports: it takes a moment, in which another process could take one.
+  const programs = await findPrograms(directory);
+  const isOfNodes = options.layout === 'nodes';
+  const gateways = isOfNodes
+    ? members.numbers
+    : (members.gateways?.numbers ?? firstGateways(options.gateways ?? 1));
+  const nodes = isOfNodes ? 0 : members.numbers.length;
+  const ports = await planPorts({ ...options, gateways, nodes });
   const natsBytes = await fileStoreBytes(environment);
   const input = { options, members, ports, directory, environment, fileStoreBytes: natsBytes };
   const plan = planCluster(input);

@@ -99,6 +99,7 @@ export class RunningCluster {
 
   async #addGateway(name: string | undefined): Promise<string> {
     const { ports, options } = this.#input;
+    this.#refuseOfNodes('`add` adds a node with its gateway');
     const { numbers, begun } = this.#gateways;
     const number = name === undefined ? (begun ?? nextGateway(numbers)) : gatewayNumber(name);
     if (!numbers.includes(number)) {
@@ -113,7 +114,13 @@ export class RunningCluster {
     return gatewayName(number);
   }
 
+  #refuseOfNodes(instead: string): void {
+    if (this.#input.options.layout !== 'nodes') return;
+    throw new CommandError(`every node of this cluster is a gateway: ${instead}`);
+  }
+
   async #removeGateway(name: string): Promise<void> {
+    this.#refuseOfNodes('`remove NODE` removes both');
     const number = gatewayNumber(name);
     const { numbers } = this.#gateways;
     if (numbers.includes(number)) {
@@ -176,6 +183,11 @@ export class RunningCluster {
     if (PARTS.some((part) => existsSync(join(directory.dataDir, node, part)))) {
       throw new CommandError(`${node} has a data directory already: name another node`);
     }
+    if (options.layout === 'nodes') {
+      const own = await laterGatewayPorts(members.highest, ports, options);
+      this.#plan(members, { ...ports, gateways: [...ports.gateways, own] });
+      return;
+    }
     const [consensus, storage] = await laterMetricsPorts(2, ports, options);
     this.#plan(members, {
       ...ports,
@@ -185,16 +197,23 @@ export class RunningCluster {
   }
 
   async #removeNode(name: string): Promise<string> {
-    const { members, directory, ports } = this.#input;
+    const { members, directory, ports, options } = this.#input;
     if (!this.#isHalfRemoved(name)) {
       const number = this.#listed(name);
-      await this.supervisor.dismiss(name);
-      const place = members.numbers.indexOf(number);
-      this.#plan(withoutMember(members, number), {
-        ...ports,
-        consensus: ports.consensus.toSpliced(place, 1),
-        storage: ports.storage.toSpliced(place, 1),
-      });
+      const left = withoutMember(members, number);
+      if (options.layout === 'nodes') {
+        await this.supervisor.retire(name);
+        const gateways = ports.gateways.filter((each) => each.number !== number);
+        this.#plan(left, { ...ports, gateways });
+      } else {
+        await this.supervisor.dismiss(name);
+        const place = members.numbers.indexOf(number);
+        this.#plan(left, {
+          ...ports,
+          consensus: ports.consensus.toSpliced(place, 1),
+          storage: ports.storage.toSpliced(place, 1),
+        });
+      }
     }
     await this.#reloadNats();
     return setAside(directory.dataDir, name);

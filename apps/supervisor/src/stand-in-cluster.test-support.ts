@@ -1,4 +1,4 @@
-/** `npm run cluster` with stand-ins for the services and the nats-servers, to be run by a test. */
+/** The command with stand-ins for the services and the nats-servers, to be run by a test. */
 import { join } from 'node:path';
 import { parseCommand } from './arguments.ts';
 import { CommandError } from './command-error.ts';
@@ -12,13 +12,14 @@ const standIn = (app: string): readonly [string, string, string] => [
 
 const command = parseCommand(process.argv.slice(2), process.env);
 if (command.kind !== 'run') throw new Error('only a whole cluster');
-const programs = {
+const programs = async () => ({
   consensus: standIn('consensus'),
   storage: standIn('storage'),
   gateway: standIn('gateway'),
+  node: standIn('node'),
   backup: standIn('backup'),
   nats: standIn('nats'),
-};
+});
 try {
   const terminal = {
     out: (text: string) => process.stdout.write(text),

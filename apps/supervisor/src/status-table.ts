@@ -25,7 +25,7 @@ function row(entry: ProcessEntry, state: ClusterState): readonly string[] {
 }
 
 function address({ name, metrics }: ProcessEntry, { gateways, nats }: ClusterState): string {
-  const gateway = gateways.find((each) => each.name === name);
+  const gateway = gateways.find((each) => (each.node ?? each.name) === name);
   const server = nats.find((each) => each.name === name);
   return gateway?.http ?? server?.url ?? metrics ?? '-';
 }

@@ -25,7 +25,10 @@ export interface SupervisorOptions {
 }
 
 /** Whoever uses another one is stopped before it. */
-const STOP_ORDER: readonly App[] = [App.backup, App.gateway, App.storage, App.consensus, App.nats];
+const STOP_ORDER: readonly App[] = [
+  ...[App.backup, App.gateway, App.storage, App.consensus],
+  ...[App.node, App.nats],
+];
 const STOP_GRACE_MS = 10_000;
 /** So often, at least, a proxy looks whether a gateway is ready. */
 const LEAVE_MS = 5_000;
@@ -102,7 +105,7 @@ export class Supervisor {
     this.#changed();
   }
 
-  /** Resolves when both processes of a node have ended; they stay so. */
+  /** Resolves when the processes of a node have ended; they stay so. */
   async dismiss(node: string): Promise<void> {
     await Promise.all(this.#partsOf(node).map((each) => each.stop(STOP_GRACE_MS)));
   }

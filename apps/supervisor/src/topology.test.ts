@@ -1,4 +1,5 @@
 /** What the processes are told, and that they understand it. */
+import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,8 +37,12 @@ const memberPorts = (count: number): Pick<typeof ports, 'consensus' | 'storage'>
   storage: Array.from({ length: count }, (_, i) => ({ metrics: 21 + i })),
 });
 
-function plan(environment: Environment = {}, members = foundingMemberList(3)): ClusterPlan {
-  const command = parseCommand(['--data-dir', data], environment);
+function plan(
+  environment: Environment = {},
+  members = foundingMemberList(3),
+  ...flags: readonly string[]
+): ClusterPlan {
+  const command = parseCommand(['--data-dir', data, ...flags], environment);
   if (command.kind !== 'run') throw new Error(command.kind);
   const { options } = command;
   return planCluster({
@@ -92,6 +97,28 @@ test('every service understands its environment', async () => {
     backupName: 'backup-1',
     metricsPort: 14,
   });
+});
+
+test('in the layout of nodes, each process is a member with its gateway, and has one user', async () => {
+  const cluster = plan({}, foundingMemberList(3), '--layout', 'nodes');
+  const nodes = cluster.processes.filter(({ app }) => app === 'node');
+  expect(nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2']);
+  expect(cluster.gateways.map(({ name, node }) => [name, node])).toEqual([
+    ['gateway-1', 'node-1'],
+    ['gateway-2', 'node-2'],
+  ]);
+  expect(await configOf(environmentOf(cluster, 'node-2'))).toMatchObject({
+    nodeId: 'node-2',
+    gatewayName: 'gateway-2',
+    initialCluster: ['node-1', 'node-2', 'node-3'],
+    natsUser: 'node-node-2',
+    linkPort: 0,
+    ...{ httpPort: 4, grpcPort: 5, metricsPort: 6 },
+  });
+  const users = readFileSync(join(data, 'cluster/nats-1.conf'), 'utf8').match(/user: "[^"]+/g);
+  expect(users).toEqual(
+    ['node-node-1', 'node-node-2', 'backup-backup-1', 'route'].map((user) => `user: "${user}`),
+  );
 });
 
 describe('whom a consensus asks at its first start', () => {
@@ -152,6 +179,29 @@ test('what the user sets reaches every process, but for what each has of its own
   });
   expect(environment).not.toHaveProperty('KVSTORE_NATS_PASSWORD');
   expect(environmentOf(cluster, 'gateway-1')).not.toHaveProperty('KVSTORE_NODE_ID');
+});
+
+test('with --tls each process has a certificate, and the gateways one with their names', async () => {
+  const cluster = plan({}, foundingMemberList(3), '--tls');
+  const file = (name: string): string => join(data, 'tls', name);
+  for (const { app, name, environment } of cluster.processes) {
+    const [natsTlsCertFile, natsTlsKeyFile] = [file(`${name}.crt`), file(`${name}.key`)];
+    const certificate = new X509Certificate(readFileSync(natsTlsCertFile));
+    expect(certificate.subject).toBe(`CN=${name}`);
+    const isServer = app === 'gateway' || app === 'nats';
+    expect(certificate.checkIP('127.0.0.1') !== undefined).toBe(isServer);
+    if (app === 'nats') continue;
+    expect(await configOf(environment)).toMatchObject({
+      ...{ natsTlsCaFile: file('ca.crt'), natsTlsCertFile, natsTlsKeyFile },
+      ...(isServer && { tlsCertFile: natsTlsCertFile, tlsCaFile: file('ca.crt') }),
+    });
+  }
+  expect(cluster.gateways[1]).toEqual({
+    ...{ name: 'gateway-2', http: 'https://127.0.0.1:4', grpc: '127.0.0.1:5' },
+    ...{ cert_file: file('gateway-2.crt'), ca_file: file('ca.crt') },
+  });
+  const admin = new X509Certificate(readFileSync(file('client.crt')));
+  expect(admin.subject).toBe('CN=admin');
 });
 
 test('a secret of the user is used instead of a generated one', () => {

@@ -11,10 +11,11 @@ import {
 } from '@kvstore/contract';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { hostPort, httpOrigin, reachableHost } from '@kvstore/std';
+import { hostPort, httpOrigin, programLine, reachableHost } from '@kvstore/std';
 import type { ClusterOptions, Environment } from './arguments.ts';
 import type { ClusterDirectory } from './cluster-directory.ts';
 import { App, type GatewayEntry } from './cluster-file.ts';
+import { ClusterTls } from './cluster-tls.ts';
 import { gatewayName } from './gateway-list.ts';
 import { type MemberList, nodeName } from './member-list.ts';
 import type { GatewayPorts, PortPlan } from './port-plan.ts';
@@ -56,10 +57,19 @@ export interface TopologyInput {
   readonly environment: Environment;
 }
 
-/** Also generates what is missing of the secrets, and writes the configurations of the nats-servers. */
-export function planCluster(input: TopologyInput): ClusterPlan {
-  const { options, ports } = input;
-  writeNatsConfigs(input);
+interface Planned extends TopologyInput {
+  /** Undefined: the processes speak without TLS to each other. */
+  readonly tls: ClusterTls | undefined;
+}
+
+/** Also generates what is missing of the secrets and certificates, and writes the configurations of the nats-servers. */
+export function planCluster(given: TopologyInput): ClusterPlan {
+  const { options, ports } = given;
+  const isOfNodes = options.layout === 'nodes';
+  const input = { ...given, tls: options.isSecure ? new ClusterTls(options) : undefined };
+  // Why: it is for the user, too.
+  input.tls?.client();
+  if (ports.nats.length > 0) writeNatsConfigs(input);
   const host = reachableHost(options.host);
   return {
     dataDir: options.dataDir,
@@ -68,28 +78,36 @@ export function planCluster(input: TopologyInput): ClusterPlan {
       ...ports.nats.map((_, i) => natsPlan(`nats-${i + 1}`, input)),
       ...memberPlans(App.consensus, ports.consensus, input),
       ...memberPlans(App.storage, ports.storage, input),
-      ...ports.gateways.map((gateway) => gatewayPlan(gateway, input)),
+      ...ports.gateways.map((gateway) =>
+        isOfNodes ? nodePlan(gateway, input) : gatewayPlan(gateway, input),
+      ),
       ...(ports.backup === undefined ? [] : [backupPlan(ports.backup, input)]),
     ],
     gateways: ports.gateways.map((gateway) => ({
       name: gatewayName(gateway.number),
-      http: httpOrigin(host, gateway.http, options.tls !== undefined),
+      ...(isOfNodes && { node: nodeName(gateway.number) }),
+      http: httpOrigin(host, gateway.http, options.tls !== undefined || options.isSecure),
       grpc: hostPort(host, gateway.grpc),
       ...(options.authTokenFile !== undefined && { auth_token_file: options.authTokenFile }),
-      ...certificatesOf(options),
+      ...certificatesOf(gatewayName(gateway.number), input),
     })),
     nats: ports.nats.map(({ client }, i) => ({ name: `nats-${i + 1}`, url: natsUrl(client) })),
   };
 }
 
-function certificatesOf({ tls }: ClusterOptions): Partial<GatewayEntry> {
-  if (tls === undefined) return {};
-  const { certFile, client } = tls;
-  const own = client && { cert_file: client.certFile, key_file: client.keyFile };
-  return { cert_file: certFile, ...(own && { client: own }) };
+function certificatesOf(name: string, { options, tls }: Planned): Partial<GatewayEntry> {
+  const set = options.tls;
+  const certFile = set?.certFile ?? tls?.service(name, true).certFile;
+  if (certFile === undefined) return {};
+  const client = set?.client ?? (set?.needsClientCertificate === true ? tls?.client() : undefined);
+  return {
+    cert_file: certFile,
+    ...(tls && set?.certFile === undefined && { ca_file: tls.caFile }),
+    ...(client && { client: { cert_file: client.certFile, key_file: client.keyFile } }),
+  };
 }
 
-function natsPlan(name: string, { options, directory, environment }: TopologyInput): ProcessPlan {
+function natsPlan(name: string, { options, directory, environment }: Planned): ProcessPlan {
   return {
     name,
     app: App.nats,
@@ -108,7 +126,7 @@ function natsPlan(name: string, { options, directory, environment }: TopologyInp
 function memberPlans(
   app: typeof App.consensus | typeof App.storage,
   ports: PortPlan['consensus'],
-  input: TopologyInput,
+  input: Planned,
 ): readonly ProcessPlan[] {
   return ports.map(({ metrics }, place) => {
     const number = input.members.numbers[place] as number;
@@ -132,20 +150,74 @@ function initialCluster({ founders, numbers }: MemberList, number: number): stri
   return asked.map(nodeName).join(',');
 }
 
-function gatewayPlan(
-  { number, http, grpc, metrics }: GatewayPorts,
-  input: TopologyInput,
-): ProcessPlan {
-  const name = gatewayName(number);
+function gatewayPlan(ports: GatewayPorts, input: Planned): ProcessPlan {
+  const name = gatewayName(ports.number);
   const user = { role: App.gateway, name };
-  return servicePlan({ name, app: App.gateway, node: null, metrics, user }, input, {
-    KVSTORE_GATEWAY_NAME: name,
-    KVSTORE_HTTP_PORT: String(http),
-    KVSTORE_GRPC_PORT: String(grpc),
+  const service = { name, app: App.gateway, node: null, metrics: ports.metrics, user };
+  return servicePlan(service, input, gatewayVariables(ports, input));
+}
+
+/** A node with everything in one process: the gateway has the number of the member. */
+function nodePlan(ports: GatewayPorts, input: Planned): ProcessPlan {
+  const node = nodeName(ports.number);
+  const user = { role: App.node, name: node };
+  const service = { name: node, app: App.node, node, metrics: ports.metrics, user };
+  return servicePlan(service, input, {
+    // Why: the log is written by the threads that also read and write the files of the storage.
+    UV_THREADPOOL_SIZE: input.environment['UV_THREADPOOL_SIZE'] ?? '8',
+    ...linkVariables(ports, input),
+    KVSTORE_NODE_ID: node,
+    KVSTORE_INITIAL_CLUSTER: initialCluster(input.members, ports.number),
+    ...gatewayVariables(ports, input),
   });
 }
 
-function backupPlan({ metrics }: { readonly metrics: number }, input: TopologyInput): ProcessPlan {
+/** Of nodes. Without nats-servers each is told where all others are. */
+function linkVariables(
+  { link: own = 0 }: GatewayPorts,
+  { ports, environment }: Planned,
+): Readonly<Record<string, string>> {
+  if (ports.nats.length > 0) {
+    // Any free one: the nodes tell each other.
+    return { KVSTORE_LINK_PORT: environment['KVSTORE_LINK_PORT'] ?? '0' };
+  }
+  const places = ports.gateways.map(
+    ({ number, link = 0 }) => `${nodeName(number)}=${hostPort(LOOPBACK, link)}`,
+  );
+  return {
+    KVSTORE_PEERS: places.join(','),
+    KVSTORE_LINK_HOST: LOOPBACK,
+    KVSTORE_LINK_PORT: String(own),
+  };
+}
+
+function gatewayVariables(
+  { number, http, grpc }: GatewayPorts,
+  input: Planned,
+): Readonly<Record<string, string>> {
+  const name = gatewayName(number);
+  return {
+    KVSTORE_GATEWAY_NAME: name,
+    KVSTORE_HTTP_PORT: String(http),
+    KVSTORE_GRPC_PORT: String(grpc),
+    ...publicTls(name, input),
+  };
+}
+
+/** What the user has not set. */
+function publicTls(name: string, { options, tls }: Planned): Readonly<Record<string, string>> {
+  if (tls === undefined) return {};
+  const { certFile, keyFile } = tls.service(name, true);
+  return {
+    ...(options.tls?.certFile === undefined && {
+      KVSTORE_TLS_CERT_FILE: certFile,
+      KVSTORE_TLS_KEY_FILE: keyFile,
+    }),
+    ...(options.tls?.caFile === undefined && { KVSTORE_TLS_CA_FILE: tls.caFile }),
+  };
+}
+
+function backupPlan({ metrics }: { readonly metrics: number }, input: Planned): ProcessPlan {
   const user = { role: App.backup, name: BACKUP };
   const service = { name: BACKUP, app: App.backup, node: null, metrics, user };
   return servicePlan(service, input, { KVSTORE_BACKUP_NAME: BACKUP });
@@ -161,7 +233,7 @@ interface Service {
 
 function servicePlan(
   { name, app, node, metrics, user }: Service,
-  { options, members, ports, directory, environment }: TopologyInput,
+  { options, members, ports, directory, environment, tls }: Planned,
   own: Readonly<Record<string, string>>,
 ): ProcessPlan {
   return {
@@ -177,15 +249,28 @@ function servicePlan(
       KVSTORE_DATA_DIR: options.dataDir,
       KVSTORE_CLUSTER: options.cluster,
       KVSTORE_INITIAL_CLUSTER: members.numbers.map(nodeName).join(','),
-      KVSTORE_NATS_URL: ports.nats.map(({ client }) => natsUrl(client)).join(','),
-      KVSTORE_NATS_USER: natsUserName(user),
-      KVSTORE_NATS_PASSWORD_FILE: directory.passwordFile(natsUserName(user)),
+      ...(ports.nats.length > 0 && {
+        KVSTORE_NATS_URL: ports.nats.map(({ client }) => natsUrl(client)).join(','),
+        KVSTORE_NATS_USER: natsUserName(user),
+        KVSTORE_NATS_PASSWORD_FILE: directory.passwordFile(natsUserName(user)),
+      }),
       KVSTORE_METRICS_PORT: String(metrics),
+      ...(tls && busTls(tls, name, app)),
       ...own,
     },
     arguments: [],
     metrics: `${httpOrigin(reachableHost(options.host), metrics)}/metrics`,
     log: directory.log(name),
+  };
+}
+
+function busTls(tls: ClusterTls, name: string, app: App): Readonly<Record<string, string>> {
+  const isPublic = app === App.gateway || app === App.node;
+  const { certFile, keyFile } = tls.service(name, isPublic);
+  return {
+    KVSTORE_NATS_TLS_CA_FILE: tls.caFile,
+    KVSTORE_NATS_TLS_CERT_FILE: certFile,
+    KVSTORE_NATS_TLS_KEY_FILE: keyFile,
   };
 }
 
@@ -216,17 +301,23 @@ function inherited(environment: Environment): Record<string, string> {
   );
 }
 
-function writeNatsConfigs(input: TopologyInput): void {
-  const { options, members, ports, directory, fileStoreBytes } = input;
+function writeNatsConfigs(input: Planned): void {
+  const { options, members, ports, directory, environment, fileStoreBytes, tls } = input;
   const names = members.numbers.map(nodeName);
   const identities = [
-    ...names.map((name) => ({ role: App.consensus, name })),
-    ...names.map((name) => ({ role: App.storage, name })),
-    ...ports.gateways.map(({ number }) => ({ role: App.gateway, name: gatewayName(number) })),
+    ...(options.layout === 'nodes'
+      ? ports.gateways.map(({ number }) => ({
+          ...{ role: App.node, name: nodeName(number), gateway: gatewayName(number) },
+        }))
+      : [
+          ...names.map((name) => ({ role: App.consensus, name })),
+          ...names.map((name) => ({ role: App.storage, name })),
+          ...ports.gateways.map(({ number }) => ({ role: App.gateway, name: gatewayName(number) })),
+        ]),
     ...(ports.backup === undefined ? [] : [{ role: App.backup, name: BACKUP }]),
   ];
   const all: NatsClusterConfig = {
-    writtenBy: '`npm run cluster` at every start',
+    writtenBy: `\`${programLine(environment, 'cluster')}\` at every start`,
     cluster: options.cluster,
     servers: ports.nats.map(({ client, route }, i) => ({
       name: `nats-${i + 1}`,
@@ -234,6 +325,7 @@ function writeNatsConfigs(input: TopologyInput): void {
       client,
       route,
       storeDir: join(options.dataDir, `nats-${i + 1}`),
+      tls: tls && { ...tls.natsServer(`nats-${i + 1}`), caFile: tls.caFile },
     })),
     users: identities.map((identity) => ({
       ...identity,

@@ -1,5 +1,5 @@
 /**
- * `npm run cluster -- wait [NAME…]`: until the cluster serves, or until the named nodes and processes do their part.
+ * `kvstore cluster wait [NAME…]`: until the cluster serves, or until the named nodes and processes do their part.
  * A cluster that is still being built and started is waited for, too.
  *
  *   the cluster   every gateway answers 200 to `/readyz`
@@ -61,16 +61,18 @@ async function missingOf(
 ): Promise<readonly string[]> {
   const processes =
     names.length === 0
-      ? state.processes.filter(({ app }) => app === App.gateway)
+      ? state.processes.filter(({ app }) => app === App.gateway || app === App.node)
       : [...new Set(names.flatMap((name) => named(state, name)))];
   const isMember = ({ node }: ProcessEntry): boolean => node !== null;
   const group = processes.some(isMember) ? await groupOf(state) : undefined;
   const faults = await Promise.all(
     processes.map(async (each) => {
       if (each.state === 'exited') return `${each.name} does not run`;
-      const fault = isMember(each)
-        ? memberFault(each, group, goals)
-        : await serverFault(each, state);
+      const fault = isMember(each) ? memberFault(each, group, goals) : undefined;
+      if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
+        const notServed = await serverFault(each, state);
+        return notServed === undefined ? [] : `${each.name}: ${notServed}`;
+      }
       return fault === undefined ? [] : `${each.name}: ${fault}`;
     }),
   );
@@ -93,8 +95,8 @@ async function serverFault(
   { name, app }: ProcessEntry,
   { gateways, nats }: ClusterState,
 ): Promise<string | undefined> {
-  if (app === App.gateway) {
-    const gateway = gateways.find((each) => each.name === name);
+  if (app === App.gateway || app === App.node) {
+    const gateway = gateways.find((each) => (each.node ?? each.name) === name);
     return gateway === undefined ? 'is not there' : notReady(gateway);
   }
   const { hostname, port } = new URL(nats.find((each) => each.name === name)?.url ?? '');
@@ -141,7 +143,7 @@ function memberFault(
   if (group === undefined) return 'no gateway answers that could tell';
   const member = group.members.find((each) => each.node === node);
   if (member === undefined) return `${node} is no member yet`;
-  const fault = faultsOf(member).find((each) => each.startsWith(app));
+  const fault = faultsOf(member).find((each) => app === App.node || each.startsWith(app));
   if (fault !== undefined) return fault;
   if (group.commit_index === null) return 'there is no leader';
   if (app === App.consensus) return undefined;

@@ -40,7 +40,10 @@ test('a usage says how many words there may be', () => {
   const fits = (usage: string) =>
     [0, 1, 2, 3, 4].filter((count) => {
       try {
-        checkWords(usage, count);
+        checkWords(
+          usage,
+          Array.from({ length: count }, () => 'a'),
+        );
         return true;
       } catch {
         return false;
@@ -52,4 +55,11 @@ test('a usage says how many words there may be', () => {
   expect(fits('KEY VALUE [KEY VALUE]…')).toEqual([2, 3, 4]);
   expect(fits('NAME -- COMMAND')).toEqual([1]);
   expect(fits('PREFIX [-- COMMAND]')).toEqual([1]);
+});
+
+test('a word that is missing or has no place is named', () => {
+  expect(() => checkWords('KEY [BY]', [])).toThrow(new UsageError('KEY is missing'));
+  expect(() => checkWords('KEY [BY]', ['a', '1', 'b', 'c'])).toThrow(
+    new UsageError('there is no place for the word "b"'),
+  );
 });

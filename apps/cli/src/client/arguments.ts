@@ -104,13 +104,17 @@ function optionOf(given: string, options: Options): readonly [string, Option] {
   throw new UsageError(`there is no option ${given}${hint}`);
 }
 
-/** How many words a usage such as `KEY [BY]` or `KEY…` stands for. */
-export function checkWords(usage: string, count: number): void {
+/** Refuses words that a usage such as `KEY [BY]` or `KEY…` has no place for, and names those that it misses. */
+export function checkWords(usage: string, words: readonly string[]): void {
   const names = usage.split(/ \[?-- /)[0]?.match(/\[[^\]]*\]…?|\S+/g) ?? [];
   const least = names.filter((name) => !name.startsWith('[')).length;
   const most = names.some((name) => name.endsWith('…')) ? Infinity : names.length;
-  if (count < least) throw new UsageError(`${names[count]?.replace('…', '')} is missing`);
-  if (count > most) throw new UsageError(`there are ${count - most} words too many`);
+  const missing = words.length < least ? names[words.length] : undefined;
+  if (missing !== undefined) throw new UsageError(`${missing.replace('…', '')} is missing`);
+  const surplus = words[most];
+  if (surplus !== undefined) {
+    throw new UsageError(`there is no place for the word ${JSON.stringify(surplus)}`);
+  }
 }
 
 export function wholeNumber(text: string, what: string): number {

@@ -89,7 +89,7 @@ export async function runClientCommand(
     return;
   }
   const given = readArguments(line, { ...options, ...SESSION_OPTIONS }, takesProgram);
-  checkWords(usage, given.words.length);
+  checkWords(usage, given.words);
   if (usage.includes(' -- ') && !usage.includes('[--') && given.program.length === 0) {
     throw new UsageError('the program to start is missing: it stands behind --');
   }

@@ -1,6 +1,8 @@
 import { commands } from '../commands.ts';
+import { readArguments } from './arguments.ts';
 import { DECLARED, helpOf } from './client-command.ts';
 import { allClientCommands, clientCommandOf } from './client-commands.ts';
+import type { Session } from './session.ts';
 
 test('every declared operation has one command', () => {
   const covered = allClientCommands().flatMap(({ operations }) => operations);
@@ -32,4 +34,20 @@ test('what is declared becomes words and options', () => {
     ['NAME LEASE', ['value', 'wait']],
     ['AGE REVISIONS', []],
   ]);
+});
+
+test.each([
+  ['batch --requests-per-second 5', ['batch', 5, 0]],
+  ['--bytes-per-second 7', ['own', 0, 7]],
+])('limit set %s limits one namespace', async (line, [namespace, requests, bytes]) => {
+  const command = clientCommandOf(['limit', 'set']);
+  const calls: unknown[] = [];
+  const call = (...asked: readonly unknown[]) => Promise.resolve({ calls: calls.push(asked) });
+  const session = { kv: { call }, namespace: 'own', output: { document: () => undefined } };
+  await command?.run(
+    session as unknown as Session,
+    readArguments(line.split(' '), command.options ?? {}, false),
+  );
+  const asked = { namespace, requests_per_second: requests, bytes_per_second: bytes };
+  expect(calls).toEqual([['LimitSet', asked]]);
 });

@@ -8,6 +8,7 @@ import { listingCommands } from './commands/listings.ts';
 import { programCommands } from './commands/programs.ts';
 import { restore } from './commands/restore.ts';
 import { transferCommands } from './commands/transfers.ts';
+import { userCommands } from './commands/users.ts';
 import { watch } from './commands/watch.ts';
 
 const written: readonly ClientCommand[] = [
@@ -19,6 +20,7 @@ const written: readonly ClientCommand[] = [
   ...backupCommands,
   restore,
   ...callCommands,
+  ...userCommands,
 ];
 
 /** Made when they are needed: most commands are not of them. */

@@ -94,7 +94,7 @@ async function keysFor(prefix: string, line: readonly string[]): Promise<readonl
     given(option) ?? (process.env[variable] || undefined);
   const endpoints = named('--endpoints', 'KVSTORE_ENDPOINTS') ?? 'http://127.0.0.1:8080';
   const namespace = named('--namespace', 'KVSTORE_NAMESPACE') ?? 'default';
-  const token = tokenSource(given('--token-file'));
+  const token = tokenSource({ text: (name) => given(`--${name}`) });
   try {
     const kv = new KvClient(endpoints.split(','), {
       fetch: httpFetch(await securityOf({ text: (name) => given(`--${name}`) })),

@@ -18,6 +18,11 @@ export const SESSION_OPTIONS: Options = {
     value: 'FILE',
     text: 'of a store that asks for a token, else KVSTORE_TOKEN_FILE, else KVSTORE_AUTH_TOKEN_FILE',
   },
+  user: { value: 'NAME', text: 'of a store with users, else KVSTORE_USER' },
+  'password-file': {
+    value: 'FILE',
+    text: 'with its password, else KVSTORE_PASSWORD_FILE, else KVSTORE_PASSWORD',
+  },
   ...SECURITY_OPTIONS,
   timeout: { value: 'DURATION', text: 'for each request with its retries, 10s by default' },
   output: { value: 'json|table', short: 'o', text: 'json: one line for each result' },
@@ -28,6 +33,7 @@ const DEFAULT = 'http://127.0.0.1:8080';
 export class Session {
   readonly kv: KvClient;
   readonly output: Output;
+  readonly namespace: string;
   /** Rejects when nothing listens at any address: a user should not wait for what was never started. */
   readonly noServer: Promise<never>;
 
@@ -43,12 +49,13 @@ export class Session {
     const plain = httpFetch(security);
     const fetch = timeout === undefined ? watchful(plain, endpoints.length, reject) : plain;
     this.output = new Output(given.text('output'));
-    const token = tokenSource(given.text('token-file'));
+    this.namespace = given.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');
+    const token = tokenSource(given);
     this.kv = new KvClient(endpoints, {
       fetch,
       ...(token && { token }),
       ...(webSocket && { WebSocket: webSocket }),
-      namespace: given.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default'),
+      namespace: this.namespace,
       ...(timeout !== undefined && { timeout: durationOf(timeout) }),
     });
   }
@@ -88,12 +95,13 @@ function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[
       ? '. --ca-file or KVSTORE_CA_FILE name the authority that has signed it'
       : '';
     const text = `the certificate of ${where} is refused: ${message.replace(/[.]$/, '')}${remedy}`;
-    return new CommandError(text, ExitCode.noServer);
+    return new CommandError(text, ExitCode.noServer, 'UNAVAILABLE');
   }
   const where = failed.map(([origin, { code }]) => `${origin} (${code})`).join(', ');
   return new CommandError(
     `no server answers at ${where}: start one with \`kvstore start\`, or name yours with --endpoints or KVSTORE_ENDPOINTS`,
     ExitCode.noServer,
+    'UNAVAILABLE',
   );
 }
 

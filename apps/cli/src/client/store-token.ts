@@ -1,25 +1,61 @@
-/** The token that a command sends, from the file that its user or the configuration of the store names. */
+/**
+ * What a command shows to the store: a token, or a user with its password, from files that its user
+ * or the configuration of the store names.
+ */
 import { readFile } from 'node:fs/promises';
-import { DecodeError, tokensIn } from '@kvstore/std';
+import { DecodeError, decodeLine, tokensIn } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
+import type { Arguments } from './arguments.ts';
 import { ExitCode } from './exit-codes.ts';
 
 /** In their order: the second one is that of the server, which is set on its machine. */
 const VARIABLES = ['KVSTORE_TOKEN_FILE', 'KVSTORE_AUTH_TOKEN_FILE'];
 
-/** Undefined: the store is asked without a token. `path`: what the command line names. */
-export function tokenSource(path: string | undefined): (() => Promise<string>) | undefined {
-  const named = path ?? VARIABLES.map((name) => process.env[name]).find(Boolean);
+/** Undefined: the store is asked without credentials. Named on the command line, each wins over variables. */
+export function tokenSource(given: Pick<Arguments, 'text'>): (() => Promise<string>) | undefined {
+  const path = given.text('token-file');
+  const user = given.text('user') ?? (path === undefined ? variable('KVSTORE_USER') : undefined);
+  if (user !== undefined) {
+    const file = given.text('password-file') ?? variable('KVSTORE_PASSWORD_FILE');
+    return async () => basic(user, await passwordIn(file));
+  }
+  const named = path ?? VARIABLES.map(variable).find(Boolean);
   return named === undefined ? undefined : () => tokenIn(named);
 }
 
+function variable(name: string): string | undefined {
+  return process.env[name] || undefined;
+}
+
+/** The client takes it in place of a token. */
+function basic(user: string, password: string): string {
+  return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
+}
+
+async function passwordIn(path: string | undefined): Promise<string> {
+  if (path !== undefined) return readText(path, 'the password', decodeLine);
+  const password = variable('KVSTORE_PASSWORD');
+  if (password !== undefined) return password;
+  const remedy = 'name a file with --password-file, or set KVSTORE_PASSWORD';
+  throw new CommandError(`the password of the user is missing: ${remedy}`, ExitCode.usage);
+}
+
 /** The first one: while a token is changed, the file of the server has the new one behind it. */
-async function tokenIn(path: string): Promise<string> {
+function tokenIn(path: string): Promise<string> {
+  return readText(path, 'the token', (bytes) => tokensIn(bytes)[0]);
+}
+
+export async function readText(
+  path: string,
+  what: string,
+  decode: (bytes: Uint8Array) => string,
+): Promise<string> {
   try {
-    return tokensIn(await readFile(path))[0];
+    return decode(await readFile(path));
   } catch (error) {
     const { code = 'unknown error' } = error as NodeJS.ErrnoException;
-    const why = error instanceof DecodeError ? error.message : code;
-    throw new CommandError(`cannot use the token in ${path}: ${why}`, ExitCode.usage);
+    const reason = code === 'ENOENT' ? 'there is no such file' : code;
+    const why = error instanceof DecodeError ? error.message : reason;
+    throw new CommandError(`cannot use ${what} in ${path}: ${why}`, ExitCode.usage);
   }
 }

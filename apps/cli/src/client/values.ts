@@ -31,7 +31,11 @@ async function readWhole(stream: AsyncIterable<Buffer>): Promise<Uint8Array> {
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes <= VALUE_BYTES_MAX) continue;
-    throw new CommandError(`the value is larger than ${VALUE_BYTES_MAX} bytes`, ExitCode.usage);
+    throw new CommandError(
+      `the value is larger than ${VALUE_BYTES_MAX} bytes`,
+      ExitCode.usage,
+      'VALUE_TOO_LARGE',
+    );
   }
   return Buffer.concat(chunks);
 }

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,6 +29,13 @@ async function configOf(address: string, app: string) {
   return outcome.config;
 }
 
+/** Of its configuration: exit code and message. */
+function natsVerdict(path: string): readonly [number | null, string] {
+  const words = ['-t', '-c', path];
+  const { status, stderr } = spawnSync(String(process.env['KVSTORE_NATS_BIN']), words);
+  return [status, stderr.toString()];
+}
+
 test('each machine gets what its processes understand', async () => {
   expect(run(...THREE, 'gateway-4=10.0.0.4', '--cluster', 'shop').split('\n')).toEqual([
     `${to}/10.0.0.1  node-1, gateway-1`,
@@ -51,6 +59,51 @@ test('each machine gets what its processes understand', async () => {
   }
   expect(await configOf('10.0.0.4', 'gateway')).toMatchObject({ gatewayName: 'gateway-4' });
   expect(readdirSync(join(to, '10.0.0.4'))).not.toContain('nats.conf');
+});
+
+test('of the layout nodes, each node has one process, with links of its own to the others', async () => {
+  expect(run(...THREE, 'gateway-4=10.0.0.4', '--layout', 'nodes', '--token', '--tls')).toMatch(
+    /node-3, gateway-3\n.*gateway-4\nOne process for each node .*--layout services changes that\n$/,
+  );
+  const files = readdirSync(join(to, '10.0.0.2'));
+  expect(files.filter((name) => name.endsWith('.yaml'))).toEqual(['node.yaml']);
+  expect(await configOf('10.0.0.2', 'node')).toMatchObject({
+    ...{
+      nodeId: 'node-2',
+      gatewayName: 'gateway-2',
+      initialCluster: ['node-1', 'node-2', 'node-3'],
+    },
+    ...{ natsUser: 'node-node-2', natsPassword: read('secrets/nats/node-node-2') },
+    ...{ linkPort: 4300, linkHost: '10.0.0.2', host: '127.0.0.1' },
+    ...{ authTokenFile: 'auth-token', tlsCertFile: 'tls.crt', natsTlsCertFile: 'tls.crt' },
+  });
+  expect(await configOf('10.0.0.4', 'gateway')).toMatchObject({ gatewayName: 'gateway-4' });
+  const users = read('10.0.0.1/nats.conf').match(/(?<=user: ")[^"]+/g);
+  expect(users).toEqual([
+    'node-node-1',
+    'node-node-2',
+    'node-node-3',
+    'gateway-gateway-4',
+    'route',
+  ]);
+});
+
+test('the layout stays until it is changed, which keeps names and secrets and says what to do', async () => {
+  run(...THREE);
+  const secrets = () => [read('secrets/cluster-secret'), read('secrets/nats/storage-node-1')];
+  const before = [secrets(), read('10.0.0.1/consensus.yaml'), read('10.0.0.1/nats.conf')];
+  const changed = run('--layout', 'nodes');
+  expect(changed).toContain('systemctl disable --now kvstore@consensus kvstore@storage');
+  expect(changed).toContain('systemctl enable --now kvstore@node\n');
+  expect(run()).toContain('--layout services changes that');
+  run('node-4=10.0.0.4');
+  expect(await configOf('10.0.0.4', 'node')).toMatchObject({
+    initialCluster: ['node-1', 'node-2', 'node-3'],
+  });
+  run('--without', 'node-4');
+  expect(run('--layout', 'services')).toContain('systemctl disable --now kvstore@node\n');
+  expect(readdirSync(join(to, '10.0.0.1'))).not.toContain('node.yaml');
+  expect([secrets(), read('10.0.0.1/consensus.yaml'), read('10.0.0.1/nats.conf')]).toEqual(before);
 });
 
 test('backups are made on the machine that is named, and its nats-servers let the service in', async () => {
@@ -84,16 +137,36 @@ test('all gateways ask for one token, which can be changed in its file', async (
   expect(read('10.0.0.4/auth-token').split('\n')).toEqual([token, 'b'.repeat(64)]);
 });
 
+test('with --tls each machine has a certificate for its address, made anew by each run', async () => {
+  run(...THREE, '--tls');
+  const files = { ca: 'ca.crt', cert: 'tls.crt', key: 'tls.key' };
+  const certificateOf = (address: string): X509Certificate =>
+    new X509Certificate(read(`${address}/${files.cert}`));
+  const authority = new X509Certificate(read('secrets/tls/ca.crt'));
+  const before = certificateOf('10.0.0.2');
+  expect([before.subject, before.checkIP('10.0.0.2')]).toEqual(['CN=node-2', '10.0.0.2']);
+  for (const app of ['consensus', 'storage', 'gateway']) {
+    expect(await configOf('10.0.0.2', app)).toMatchObject({
+      ...{ natsTlsCaFile: files.ca, natsTlsCertFile: files.cert, natsTlsKeyFile: files.key },
+      tlsCertFile: app === 'gateway' ? files.cert : undefined,
+    });
+  }
+  run('gateway-4=10.0.0.4');
+  expect(read('10.0.0.4/ca.crt')).toBe(authority.toString());
+  expect(certificateOf('10.0.0.4').verify(authority.publicKey)).toBe(true);
+  expect(certificateOf('10.0.0.2').serialNumber).not.toBe(before.serialNumber);
+
+  const path = join(to, '10.0.0.2/nats.conf');
+  // Where it is on the machine.
+  writeFileSync(path, read('10.0.0.2/nats.conf').replaceAll('/etc/kvstore', join(to, '10.0.0.2')));
+  expect(natsVerdict(path)).toEqual([0, expect.stringContaining('is valid')]);
+});
+
 test('nats-server takes its file, with room for the archived log', async () => {
   run(...THREE);
   for (const address of ['10.0.0.1', '10.0.0.3']) {
-    const path = join(to, address, 'nats.conf');
-    const { status, stderr } = spawnSync(String(process.env['KVSTORE_NATS_BIN']), [
-      '-t',
-      '-c',
-      path,
-    ]);
-    expect([status, stderr.toString()]).toEqual([0, expect.stringContaining('is valid')]);
+    const verdict = natsVerdict(join(to, address, 'nats.conf'));
+    expect(verdict).toEqual([0, expect.stringContaining('is valid')]);
   }
   const [, bytes] = /max_file_store: (\d+)/.exec(read('10.0.0.1/nats.conf')) ?? [];
   expect(Number(bytes)).toBe(2 * (await configOf('10.0.0.1', 'consensus')).eventLogSize);
@@ -142,7 +215,8 @@ test.each([
   [[...THREE, 'gateway-1=10.0.0.9'], 'gateway-1 is the gateway beside a node'],
   [[...THREE, '--cluster', 'My Shop'], 'cannot be called "My Shop"'],
   [[...THREE, '--nats-port', '0'], '"0" is not a port'],
-  [[...THREE, '--tls'], "Unknown option '--tls'"],
+  [[...THREE, '--layout', 'node'], 'there is no layout "node", but services and nodes'],
+  [[...THREE, '--ssl'], "Unknown option '--ssl'"],
 ])('%j is refused, and writes nothing', (words, message) => {
   expect(() => run(...words)).toThrow(message);
   expect(readdirSync(to)).toEqual([]);

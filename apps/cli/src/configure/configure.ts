@@ -4,18 +4,30 @@
  *
  *   cluster.json                   what runs where
  *   secrets/cluster-secret, cluster-secret-also, auth-token, nats/<user>
+ *   secrets/tls/                   the authority, and a certificate for a client
  *   10.0.0.1/                      what belongs into /etc/kvstore of that machine
  */
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { Authority } from '@kvstore/authority';
 import { isSubjectToken } from '@kvstore/contract';
+import { StartError } from '@kvstore/lifecycle';
 import { decodeLine } from '@kvstore/std';
 import { UsageError } from '../client/arguments.ts';
 import { CommandError } from '../command-error.ts';
-import { filesOf } from './machine-files.ts';
-import { type Machines, machinesOf, placed, without } from './machines.ts';
+import { layoutNote } from './layout-note.ts';
+import { filesOf, filesOfOtherLayout, TLS_FILES } from './machine-files.ts';
+import {
+  type Layout,
+  LAYOUTS,
+  type Machine,
+  type Machines,
+  machinesOf,
+  placed,
+  without,
+} from './machines.ts';
 
 const HELP = `Usage: kvstore configure [options] [NAME=ADDRESS…]
 
@@ -28,9 +40,12 @@ The first time, name the nodes that the cluster begins with; later, what is adde
 
   --to <folder>         where the folders are (default ./machines)
   --cluster <name>      name of the cluster, the first time (default kvstore)
+  --layout <layout>     services: consensus, storage and gateway are processes of their own; nodes: one process has
+                        all three. Later runs keep it, or change it: the data is the same (default services)
   --without <name>      a node or gateway that has left; may be repeated
   --backup <name>       the node, or the gateway without one, on whose machine backups are made
   --token               the gateways ask for a token, which is made into secrets/auth-token
+  --tls                 TLS for clients and between the machines; later runs renew the certificates, which last a year
   --nats-port <port>    of the nats-servers, for the processes (default 4222)
   --route-port <port>   of the nats-servers, for each other (default 6222)
 `;
@@ -72,14 +87,17 @@ export function configure(words: readonly string[]): string {
         cluster: named,
         natsPort: portOf(values['nats-port'], natsPort),
         routePort: portOf(values['route-port'], routePort),
+        ...(values.layout !== undefined && { layout: layoutOf(values.layout) }),
         ...(values.backup !== undefined && { backup: values.backup }),
         ...(values.token === true && { token: true }),
+        ...(values.tls === true && { tls: true }),
       },
       values.without ?? [],
     ),
     positionals,
   );
-  return write(to, machines);
+  const { layout = 'services' } = machines;
+  return write(to, machines) + layoutNote(before && (before.layout ?? 'services'), layout);
 }
 
 function parsed(words: readonly string[]) {
@@ -92,9 +110,11 @@ function parsed(words: readonly string[]) {
         help: { type: 'boolean', short: 'h' },
         to: text,
         cluster: text,
+        layout: text,
         without: { ...text, multiple: true },
         backup: text,
         token: { type: 'boolean' },
+        tls: { type: 'boolean' },
         'nats-port': text,
         'route-port': text,
       },
@@ -102,6 +122,12 @@ function parsed(words: readonly string[]) {
   } catch (error) {
     throw new UsageError((error as Error).message);
   }
+}
+
+function layoutOf(value: string): Layout {
+  const layout = LAYOUTS.find((each) => each === value);
+  if (layout !== undefined) return layout;
+  throw new UsageError(`there is no layout "${value}", but ${LAYOUTS.join(' and ')}`);
 }
 
 function portOf(value: string | undefined, known: number): number {
@@ -130,14 +156,23 @@ function write(to: string, machines: Machines): string {
   const password = (user: string): string => secret(join(secrets, 'nats', user));
   const token = machines.token === true ? secret(join(secrets, 'auth-token')) : undefined;
   const all = machinesOf(machines);
+  const authority = machines.tls === true ? authorityIn(join(secrets, 'tls'), machines) : undefined;
+  if (authority !== undefined) {
+    const { cert, key } = authority.issue({ name: 'admin', hosts: [] });
+    replace(join(secrets, 'tls/client.crt'), cert);
+    replace(join(secrets, 'tls/client.key'), key);
+  }
   for (const machine of all) {
+    const own = filesOf(machine, machines, { password });
     const files = [
-      ...filesOf(machine, machines, { password }),
+      ...own,
       ['cluster-secret', clusterSecret] as const,
       ['cluster-secret-also', also ?? ''] as const,
       ...(token === undefined ? [] : [['auth-token', token] as const]),
+      ...(authority === undefined ? [] : certificatesOf(machine, authority)),
     ];
     for (const [name, content] of files) replace(join(to, machine.address, name), content);
+    for (const name of filesOfOtherLayout(own)) remove(join(to, machine.address, name));
   }
   replace(join(to, 'cluster.json'), `${JSON.stringify(machines, undefined, 2)}\n`);
   return all
@@ -146,6 +181,30 @@ function write(to: string, machines: Machines): string {
       return `${join(to, address)}  ${names.join(', ')}\n`;
     })
     .join('');
+}
+
+/** Made once. */
+function authorityIn(folder: string, { cluster }: Machines): Authority {
+  try {
+    return Authority.open(folder, `KVStore cluster ${cluster}`);
+  } catch (error) {
+    if (!(error instanceof StartError)) throw unusable(folder, error);
+    throw new CommandError(`${error.message}. ${error.remedy}`);
+  }
+}
+
+/** Made anew each time: so they last for another year. */
+function certificatesOf(
+  { node, gateway, address }: Machine,
+  authority: Authority,
+): readonly (readonly [string, string])[] {
+  const hosts = [address, 'localhost', '127.0.0.1', '::1'];
+  const { cert, key } = authority.issue({ name: node ?? gateway, hosts });
+  return [
+    [TLS_FILES.ca, authority.cert],
+    [TLS_FILES.cert, cert],
+    [TLS_FILES.key, key],
+  ];
 }
 
 /** Reads the secret, or makes it. */
@@ -173,6 +232,14 @@ function replace(path: string, content: string): void {
     writeFileSync(`${path}.new`, content, { mode: 0o600, flush: true });
     chmodSync(`${path}.new`, 0o600);
     renameSync(`${path}.new`, path);
+  } catch (error) {
+    throw unusable(path, error);
+  }
+}
+
+function remove(path: string): void {
+  try {
+    rmSync(path, { force: true });
   } catch (error) {
     throw unusable(path, error);
   }

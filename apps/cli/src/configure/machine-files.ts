@@ -21,7 +21,12 @@ export interface Secrets {
   password(user: string): string;
 }
 
-type Process = Pick<BusIdentity, 'role' | 'name'>;
+/** Where the files of a machine are on it, for its nats-server: that is started in another folder. */
+const PLACE = '/etc/kvstore';
+/** Of a machine: all of its processes have one certificate. */
+export const TLS_FILES = { ca: 'ca.crt', cert: 'tls.crt', key: 'tls.key' } as const;
+
+type Process = Pick<BusIdentity, 'role' | 'name' | 'gateway'>;
 
 /** By their names. */
 export function filesOf(
@@ -30,7 +35,7 @@ export function filesOf(
   secrets: Secrets,
 ): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
-  for (const process of processesOf(machine)) {
+  for (const process of processesOf(machine, machines)) {
     const command = COMMANDS[process.role];
     files.set(`${command}.yaml`, optionsOf(process, machine, machines));
     files.set(`${command}.password`, secrets.password(natsUserName(process)));
@@ -40,49 +45,74 @@ export function filesOf(
   return files;
 }
 
-function processesOf({ node, gateway, backup }: Machine): readonly Process[] {
+function processesOf({ node, gateway, backup }: Machine, { layout }: Machines): readonly Process[] {
+  const others: readonly Process[] =
+    backup === undefined ? [] : [{ role: SenderRole.backup, name: backup }];
+  if (node === undefined) return [{ role: SenderRole.gateway, name: gateway }, ...others];
+  if (layout === 'nodes') return [{ role: 'node', name: node, gateway }, ...others];
   return [
     { role: SenderRole.consensus, name: node },
     { role: SenderRole.storage, name: node },
     { role: SenderRole.gateway, name: gateway },
-    { role: SenderRole.backup, name: backup },
-  ].filter((each): each is Process => each.name !== undefined);
+    ...others,
+  ];
+}
+
+/** Of a machine: the names of those that another layout has written there. */
+export function filesOfOtherLayout(files: ReadonlyMap<string, string>): readonly string[] {
+  return ['node', 'consensus', 'storage', 'gateway']
+    .flatMap((command) => [`${command}.yaml`, `${command}.password`])
+    .filter((name) => !files.has(name));
 }
 
 /** Of `kvstore`, and of the unit that starts it: each starts its process with the file of its name. */
 const COMMANDS = {
+  node: 'node',
   consensus: 'consensus',
   storage: 'storage',
   gateway: 'gateway',
   backup: 'backup-service',
 } as const;
 
-function nameOption({ role, name }: Process): object {
+function nameOption({ role, name, gateway }: Process): object {
+  if (role === 'node') return { node_id: name, gateway_name: gateway };
   if (role === SenderRole.gateway) return { gateway_name: name };
   return role === SenderRole.backup ? { backup: { name } } : { node_id: name };
 }
 
-const METRICS_PORTS = { gateway: 2112, consensus: 2113, storage: 2114, backup: 2115 } as const;
+const METRICS_PORTS = {
+  ...{ node: 2112, gateway: 2112 },
+  ...{ consensus: 2113, storage: 2114, backup: 2115 },
+} as const;
+/** Where the consensus of one node takes the messages of the others. */
+const LINK_PORT = 4300;
 
 function optionsOf(process: Process, { address }: Machine, machines: Machines): string {
   const { cluster, nodes, natsPort } = machines;
   const { role, name } = process;
+  const isGateway = role === SenderRole.gateway || role === 'node';
+  const hasConsensus = role === SenderRole.consensus || role === 'node';
   // The nearest one first.
   const servers = Object.values(nodes).toSorted(
     (a, b) => Number(b === address) - Number(a === address),
   );
+  const files = { cert_file: TLS_FILES.cert, key_file: TLS_FILES.key, ca_file: TLS_FILES.ca };
   const options = {
     cluster,
     ...nameOption(process),
-    initial_cluster: role === SenderRole.consensus ? asked(name, machines) : Object.keys(nodes),
+    initial_cluster: hasConsensus ? asked(name, machines) : Object.keys(nodes),
     cluster_secret_file: 'cluster-secret',
     cluster_secret_also_file: 'cluster-secret-also',
     nats_url: servers.map((host) => `nats://${hostPort(host, natsPort)}`),
     nats_user: natsUserName(process),
     nats_password_file: `${COMMANDS[role]}.password`,
     metrics_port: METRICS_PORTS[role],
-    ...(role === SenderRole.gateway &&
-      machines.token === true && { auth_token_file: 'auth-token' }),
+    ...(role === 'node' && { link_port: LINK_PORT, link_host: address }),
+    ...(isGateway && machines.token === true && { auth_token_file: 'auth-token' }),
+    ...(machines.tls === true && {
+      nats_tls: files,
+      ...(isGateway && { tls: files }),
+    }),
   };
   // Values of JSON are values of YAML.
   const lines = Object.entries(options).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
@@ -94,6 +124,12 @@ function asked(node: string, { founders, nodes }: Machines): readonly string[] {
   return founders.includes(node) ? founders : Object.keys(nodes).filter((each) => each !== node);
 }
 
+const NATS_TLS = {
+  certFile: `${PLACE}/${TLS_FILES.cert}`,
+  keyFile: `${PLACE}/${TLS_FILES.key}`,
+  caFile: `${PLACE}/${TLS_FILES.ca}`,
+};
+
 function natsConfigOf(node: string, machines: Machines, secrets: Secrets): string {
   const { cluster, nodes, founders, natsPort, routePort } = machines;
   const isAlone = founders.length === 1 && Object.keys(nodes).length === 1;
@@ -104,13 +140,14 @@ function natsConfigOf(node: string, machines: Machines, secrets: Secrets): strin
     route: isAlone ? undefined : routePort,
     // Below the folder in which it is started.
     storeDir: 'nats',
+    tls: machines.tls === true ? NATS_TLS : undefined,
   }));
   const all: NatsClusterConfig = {
     writtenBy: WRITTEN_BY,
     cluster,
     servers,
     users: machinesOf(machines)
-      .flatMap(processesOf)
+      .flatMap((machine) => processesOf(machine, machines))
       .map((process) => ({
         ...process,
         cluster,

@@ -2,6 +2,10 @@
 import { isIP } from 'node:net';
 import { UsageError } from '../client/arguments.ts';
 
+/** `services`: consensus, storage and gateway are processes of their own. `nodes`: one process has all three. */
+export const LAYOUTS = ['services', 'nodes'] as const;
+export type Layout = (typeof LAYOUTS)[number];
+
 export interface Machines {
   readonly cluster: string;
   /** Of each nats-server. */
@@ -15,8 +19,12 @@ export interface Machines {
   readonly gateways: Readonly<Record<string, string>>;
   /** The node, or the gateway without one, on whose machine backups are made. */
   readonly backup?: string;
+  /** Absent: `services`. */
+  readonly layout?: Layout;
   /** Whether the gateways ask for a token. */
   readonly token?: boolean;
+  /** Whether gateways and nats-servers speak TLS. */
+  readonly tls?: boolean;
   /** Nodes that have left: an id stands for one disk, and never returns. */
   readonly gone: readonly string[];
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../../command-error.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
 import { shownProgress } from './restore.ts';
@@ -15,7 +16,8 @@ async function backupsOf({ kv }: Session) {
   return { entries, ...state };
 }
 
-type Entry = Awaited<ReturnType<typeof backupsOf>>['entries'][number];
+type Backups = Awaited<ReturnType<typeof backupsOf>>;
+type Entry = Backups['entries'][number];
 
 const list: ClientCommand = {
   name: 'backup list',
@@ -46,7 +48,7 @@ const now: ClientCommand = {
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
       // Why: without the list, an old backup would be taken for the new one.
-      throw new CommandError(`${before.trouble.message}. ${before.trouble.remedy}`);
+      throw errorOf(before.trouble);
     }
     const known = new Set(before.entries.map(({ id }) => id));
     await session.kv.call('Backup', {});
@@ -81,14 +83,22 @@ async function untilDone(
     const { entries, running, trouble } = await backupsOf(session);
     const done = find(entries);
     if (done !== undefined) return done;
-    if (!running && trouble) throw new CommandError(`${trouble.message}. ${trouble.remedy}`);
+    if (!running && trouble) throw errorOf(trouble);
     // The trouble may have passed before it was seen.
     quiet = running ? 0 : quiet + 1;
     if (quiet === QUIET_MAX) {
-      throw new CommandError('it has failed: the log of the backup service says why. Try it again');
+      throw new CommandError(
+        'it has failed: the log of the backup service says why. Try it again',
+        ExitCode.failed,
+        'UNAVAILABLE',
+      );
     }
     await sleep(POLL_MS);
   }
+}
+
+function errorOf({ code, message, remedy }: NonNullable<Backups['trouble']>): CommandError {
+  return new CommandError(`${message}. ${remedy}`, ExitCode.failed, code);
 }
 
 function rowOf({ id, time, revision, bytes, encrypted, verified_at }: Entry): Row {

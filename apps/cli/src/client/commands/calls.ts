@@ -61,7 +61,7 @@ const call: ClientCommand = {
         ...(event.previous && { previous: event.previous }),
       });
     }
-    throw new CommandError('the watch has ended');
+    throw new CommandError('the watch has ended', ExitCode.failed, 'UNAVAILABLE');
   },
 };
 

@@ -14,6 +14,7 @@ import { readValue } from '../values.ts';
 const NAMES: Partial<Record<Declared, string>> = {
   LeaseKeepAlive: 'lease keep-alive',
   SetRetention: 'retention set',
+  WhoAmI: 'whoami',
 };
 
 /** Its last word is what is done: `ApiKeyCreate` is `api-key create`. */

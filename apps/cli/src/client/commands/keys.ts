@@ -25,7 +25,7 @@ function conditionsOf(given: Arguments): WriteConditions {
 }
 
 const missing = (keys: readonly string[]): CommandError =>
-  new CommandError(`there is no key ${keys.join(', ')}`, ExitCode.unmet);
+  new CommandError(`there is no key ${keys.join(', ')}`, ExitCode.unmet, 'KEY_NOT_FOUND');
 
 const get: ClientCommand = {
   name: 'get',

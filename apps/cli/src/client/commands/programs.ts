@@ -103,7 +103,11 @@ const lock: ClientCommand = {
       })
       .catch((error: unknown) => {
         if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
-        throw new CommandError(`another one holds the lock ${name}`, ExitCode.unmet);
+        throw new CommandError(
+          `another one holds the lock ${name}`,
+          ExitCode.unmet,
+          'CONDITION_FAILED',
+        );
       });
     const env = { KVSTORE_LOCK: String(held.revision) };
     try {
@@ -114,7 +118,11 @@ const lock: ClientCommand = {
       });
       if (held.signal.aborted) {
         const { message } = held.signal.reason as Error;
-        throw new CommandError(`the lock ${name} was lost: ${message}`, ExitCode.lockLost);
+        throw new CommandError(
+          `the lock ${name} was lost: ${message}`,
+          ExitCode.lockLost,
+          'LEASE_NOT_FOUND',
+        );
       }
       process.exitCode = exitCode;
     } finally {

@@ -33,7 +33,12 @@ export const restore: ClientCommand = {
   },
   async run(session, given) {
     const { restore: begun } = await session.kv.call('Restore', requestOf(given)).catch(refused);
-    if (begun === undefined) throw new CommandError('the cluster does not say how the restore is');
+    if (begun === undefined)
+      throw new CommandError(
+        'the cluster does not say how the restore is',
+        ExitCode.failed,
+        'INTERNAL',
+      );
     const state = given.has('no-wait')
       ? begun
       : await ended(session, begun, new Progress('', given.has('progress')));
@@ -79,6 +84,8 @@ async function ended({ kv }: Session, begun: State, progress: Progress): Promise
     if (state.since !== begun.since) {
       throw new CommandError(
         'the backup service does not know this restore any more, or has begun another one',
+        ExitCode.failed,
+        'UNAVAILABLE',
       );
     }
     if (state.phase === 'done' || state.phase === 'failed') break;

@@ -84,7 +84,12 @@ const importKeys: ClientCommand = {
         progress.add(1);
       } catch (error) {
         if (isCareful && KvError.is(error, 'CONDITION_FAILED')) return void kept++;
-        throw new CommandError(`${place}: ${key}: ${(error as Error).message}`, exitCodeOf(error));
+        const code = error instanceof KvError ? error.code : undefined;
+        throw new CommandError(
+          `${place}: ${key}: ${(error as Error).message}`,
+          exitCodeOf(error),
+          code,
+        );
       }
     };
     let part: Imported[] = [];

@@ -1,0 +1,58 @@
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { certificates } from './certificates.ts';
+
+let folder: string;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'kvstore-certificates-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const make = (...words: readonly string[]): string => certificates(['--to', folder, ...words]);
+const read = (name: string) => new X509Certificate(readFileSync(join(folder, `${name}.crt`)));
+
+test('servers and clients get certificates of one authority', () => {
+  const printed = make('node-1=10.0.0.1,kv.example', 'ann');
+  expect(printed).toBe(['ca', 'node-1', 'ann'].map((name) => `${folder}/${name}.crt\n`).join(''));
+  expect(read('node-1').subjectAltName).toBe('IP Address:10.0.0.1, DNS:kv.example');
+  expect([read('ann').subject, read('ann').subjectAltName]).toEqual(['CN=ann', undefined]);
+  for (const name of ['node-1', 'ann']) expect(read(name).verify(read('ca').publicKey)).toBe(true);
+});
+
+test('a later run makes only what lacks a host', () => {
+  const serials = () => ['ca', 'node-1'].map((name) => read(name).serialNumber);
+  make('node-1=::1', 'node-2=a');
+  const before = serials();
+  make('node-1=::1', 'node-2=a,b');
+  expect(serials()).toEqual(before);
+  expect(read('node-2').subjectAltName).toBe('DNS:a, DNS:b');
+});
+
+test.each([
+  [[], 'name a certificate'],
+  [['ann', 'CA'], 'ca is the authority'],
+  [['../ann'], 'is not a name'],
+  [['a=one', 'A=two'], 'named twice'],
+  [['a='], 'is not a host'],
+  [['a=b=c'], 'is not a host'],
+  [['a=10.0.0.1:8080'], 'without a port'],
+  [['a=fe80::1%eth0'], 'is not a host'],
+])('%j is refused, and nothing is written', (words, message) => {
+  expect(() => make(...words)).toThrow(message);
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test('an authority without its key is not replaced', () => {
+  make('ann');
+  rmSync(join(folder, 'ca.key'));
+  expect(() => make('bob')).toThrow(/ca\.key is missing\. Restore it/);
+});
+
+test('a folder that cannot be made is named', () => {
+  const file = join(folder, 'file');
+  writeFileSync(file, '');
+  expect(() => certificates(['--to', file, 'ann'])).toThrow(`cannot use ${file} (EEXIST)`);
+});

@@ -1,0 +1,82 @@
+/** `kvstore certificates`: an authority and its certificates, for processes that something else starts. */
+import { isIP } from 'node:net';
+import { parseArgs } from 'node:util';
+import { Authority, type Subject } from '@kvstore/authority';
+import { StartError } from '@kvstore/lifecycle';
+import { systemCodeOf } from '@kvstore/std';
+import { UsageError } from '../client/arguments.ts';
+import { CommandError } from '../command-error.ts';
+
+const HELP = `Usage: kvstore certificates [options] NAME[=HOST,…]…
+
+Makes an authority (ca.crt, ca.key) once, and NAME.crt and NAME.key for each name.
+
+  node-1=10.0.0.1,kv.example   for a process that is reached at these addresses and names
+  ann                          for a client; with users, it is the user of that name
+
+Certificates last a year. A later run keeps those that have their hosts and last another 30 days, and renews the others.
+
+  --to <folder>   where the files are (default ./tls)
+`;
+
+/** It names files, too. X.509 allows a common name 64 characters. */
+const NAME = /^\w[\w.@-]{0,63}$/;
+const HOST = /^[a-z\d]([a-z\d-]*[a-z\d])?(\.[a-z\d]([a-z\d-]*[a-z\d])?)*$/i;
+
+/** Returns what to print. Throws `UsageError` before it writes anything, and `CommandError`. */
+export function certificates(words: readonly string[]): string {
+  const { values, positionals } = parsed(words);
+  if (values.help === true) return HELP;
+  const subjects = subjectsOf(positionals);
+  try {
+    const authority = Authority.open(values.to, 'KVStore');
+    const files = subjects.map((subject) => authority.keep(subject.name, subject).certFile);
+    return `${[authority.caFile, ...files].join('\n')}\n`;
+  } catch (error) {
+    if (error instanceof StartError) throw new CommandError(`${error.message}. ${error.remedy}`);
+    const code = systemCodeOf(error);
+    if (code === undefined) throw error;
+    throw new CommandError(`cannot use ${values.to} (${code}): name another folder by --to`);
+  }
+}
+
+function parsed(words: readonly string[]) {
+  try {
+    return parseArgs({
+      args: [...words],
+      allowPositionals: true,
+      options: { help: { type: 'boolean', short: 'h' }, to: { type: 'string', default: 'tls' } },
+    });
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
+
+function subjectsOf(words: readonly string[]): readonly Subject[] {
+  if (words.length === 0) {
+    throw new UsageError('name a certificate, as in `kvstore certificates node-1=10.0.0.1`');
+  }
+  const subjects = words.map(subjectOf);
+  // Why in lower case: some file systems take both for one file.
+  const names = subjects.map(({ name }) => name.toLowerCase());
+  if (names.includes('ca')) throw new UsageError('ca is the authority: choose another name');
+  const twice = names.find((name, place) => names.indexOf(name) !== place);
+  if (twice === undefined) return subjects;
+  throw new UsageError(`${twice} is named twice: list its hosts with commas between them`);
+}
+
+function subjectOf(word: string): Subject {
+  const [name = '', ...rest] = word.split('=');
+  if (!NAME.test(name)) {
+    throw new UsageError(`"${name}" is not a name: use up to 64 letters, digits and . _ - @`);
+  }
+  const hosts = rest.length === 0 ? [] : rest.join('=').split(',');
+  const wrong = hosts.find((host) => !isHost(host));
+  if (wrong === undefined) return { name, hosts };
+  throw new UsageError(`"${wrong}" is not a host: use a name or an IP address, without a port`);
+}
+
+/** A certificate has no place for the zone of an address. */
+function isHost(text: string): boolean {
+  return HOST.test(text) || (isIP(text) !== 0 && !text.includes('%'));
+}

@@ -1,0 +1,119 @@
+/** Users, whose passwords must not stand on a command line, where every process of the machine reads them. */
+import { decodeLine } from '@kvstore/std';
+import type { ClientCommand } from '../client-command.ts';
+import { UsageError } from '../arguments.ts';
+import type { Row } from '../output.ts';
+import { readText } from '../store-token.ts';
+
+const numbers = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
+
+/** Its namespace is a word, as the name of a user is. Without one it is that of `--namespace`. */
+const setLimit: ClientCommand = {
+  name: 'limit set',
+  usage: '[NAMESPACE]',
+  operations: ['LimitSet'],
+  summary: 'Limits what all clients together may ask of each gateway in a namespace',
+  details:
+    'It replaces both limits: one that is not named is lifted. Without NAMESPACE it is the one of --namespace.',
+  options: {
+    'requests-per-second': {
+      value: 'NUMBER',
+      text: 'reads and writes of keys that each gateway carries out',
+    },
+    'bytes-per-second': {
+      value: 'NUMBER',
+      text: 'of values that are written through each gateway',
+    },
+  },
+  async run({ kv, output, namespace: own }, given) {
+    const [namespace = own] = given.words;
+    const reply = await kv.call('LimitSet', {
+      namespace,
+      requests_per_second: given.number('requests-per-second') ?? 0,
+      bytes_per_second: given.number('bytes-per-second') ?? 0,
+    });
+    await output.document({ ...reply });
+  },
+};
+
+const set: ClientCommand = {
+  name: 'user set',
+  usage: 'USERNAME',
+  operations: ['UserSet'],
+  details:
+    'Name all of its roles and options each time: a key prefix or a limit that is left out is lifted.',
+  options: {
+    role: { value: 'NAME', text: 'a role of the user; may be repeated' },
+    method: {
+      value: 'NAME',
+      text: 'how it shows who it is: password (the default), certificate, jwt or ldap',
+    },
+    'new-password-file': { value: 'FILE', text: 'with its password; - reads standard input' },
+    'key-prefix': { value: 'TEXT', text: 'its roles hold for keys that begin with it alone' },
+    'in-namespace': {
+      value: 'NAME',
+      text: 'its roles hold in this namespace alone; may be repeated',
+    },
+    'requests-per-second': { value: 'NUMBER', text: 'that each gateway answers it' },
+    'bytes-per-second': { value: 'NUMBER', text: 'of values that it writes through each gateway' },
+    watches: { value: 'NUMBER', text: 'that it may have open at each gateway' },
+  },
+  async run({ kv, output }, given) {
+    const [username = ''] = given.words;
+    const file = given.text('new-password-file');
+    const limits = numbers.map((name) => [name.replaceAll('-', '_'), given.number(name) ?? 0]);
+    const reply = await kv.call('UserSet', {
+      ...Object.fromEntries(limits),
+      username,
+      roles: [...given.all('role')],
+      auth_method: given.text('method') ?? 'password',
+      namespace_prefix: given.text('key-prefix') ?? '',
+      namespaces: [...given.all('in-namespace')],
+      password: file === undefined ? '' : await passwordIn(file),
+    });
+    await output.document({ ...reply });
+  },
+};
+
+async function passwordIn(file: string): Promise<string> {
+  if (file !== '-') return readText(file, 'the password', decodeLine);
+  const chunks: Buffer[] = [];
+  for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
+  const text = decodeLine(Buffer.concat(chunks));
+  if (text === '') throw new UsageError('standard input has no password');
+  return text;
+}
+
+const list: ClientCommand = {
+  name: 'user list',
+  usage: '',
+  operations: ['UserList'],
+  async run({ kv, output }) {
+    const { users = [] } = await kv.call('UserList', {});
+    await output.rows(users.map((user): Row => ({ ...user })));
+  },
+};
+
+const roles: ClientCommand = {
+  name: 'role list',
+  usage: '',
+  operations: ['RoleList'],
+  async run({ kv, output }) {
+    const { roles: all = [] } = await kv.call('RoleList', {});
+    await output.rows(all.map((role): Row => ({ ...role })));
+  },
+};
+
+const setRole: ClientCommand = {
+  name: 'role set',
+  usage: 'ROLE PERMISSION…',
+  operations: ['RoleSet'],
+  details:
+    'Permissions: kvstore:read, kvstore:write, kvstore:list, cluster:read, cluster:write, cluster:access (users and roles), backup:read, backup:write.\n' +
+    'kvstore:* is all of a service, and kvstore:read:app:* is for keys that begin with app:. Quote the *.',
+  async run({ kv, output }, { words: [role = '', ...permissions] }) {
+    await output.document({ ...(await kv.call('RoleSet', { role, permissions })) });
+  },
+};
+
+export const userCommands: readonly ClientCommand[] = [set, list, roles, setRole, setLimit];

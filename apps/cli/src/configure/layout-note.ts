@@ -1,0 +1,22 @@
+/** What `kvstore configure` says about the layout. Nothing, unless it is or was another one than `services`. */
+import type { Layout } from './machines.ts';
+
+const UNITS: Readonly<Record<Layout, string>> = {
+  services: 'kvstore@consensus kvstore@storage kvstore@gateway',
+  nodes: 'kvstore@node',
+};
+
+/** `before` is undefined for a new cluster. */
+export function layoutNote(before: Layout | undefined, layout: Layout): string {
+  if (before !== undefined && before !== layout) {
+    return [
+      `The layout was ${before}, and is ${layout} now. Copy the files to all machines. Then run on each that has a node, without a wait:`,
+      `  systemctl disable --now ${UNITS[before]}`,
+      `  systemctl restart kvstore-nats && systemctl enable --now ${UNITS[layout]}`,
+      '',
+    ].join('\n');
+  }
+  return layout === 'nodes'
+    ? 'One process for each node (kvstore@node): --layout services changes that\n'
+    : '';
+}

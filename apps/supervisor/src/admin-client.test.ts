@@ -1,0 +1,35 @@
+/** What a store that asks for credentials answers to the commands of `npm run cluster`. */
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { AdminClient } from './admin-client.ts';
+
+let server: Server;
+beforeAll(async () => {
+  server = createServer((_request, response) => {
+    response.statusCode = 401;
+    response.end(JSON.stringify({ code: 'UNAUTHENTICATED', detail: 'No.' }));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+});
+afterAll(() => server.close());
+
+test.each([
+  ['users', {}, /: No[.] KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user/],
+  ['a token, which is found by itself', { auth_token_file: '/none' }, /: No[.]$/],
+])('a refusal of a store with %s says what to do', async (_what, gateway, message) => {
+  const http = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = new AdminClient([{ name: 'gateway-1', http, grpc: '', ...gateway }]);
+  await expect(client.list()).rejects.toThrow(message);
+});
+
+test('gateways that do not answer are waited for by the commands: they may be starting', async () => {
+  const ended = createServer();
+  await new Promise<void>((resolve) => ended.listen(0, '127.0.0.1', resolve));
+  const http = `http://127.0.0.1:${(ended.address() as AddressInfo).port}`;
+  await new Promise((resolve) => ended.close(resolve));
+  const client = new AdminClient([{ name: 'gateway-1', http, grpc: '' }]);
+  await expect(client.list()).rejects.toMatchObject({
+    code: 'UNAVAILABLE',
+    message: 'no gateway of the cluster answers',
+  });
+});
