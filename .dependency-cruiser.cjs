@@ -8,7 +8,7 @@ const layers = [
   ['backup'],
   ['http1', 'logs'],
   ['lifecycle'],
-  ['config', 'metrics', 'tls'],
+  ['authority', 'config', 'identity', 'metrics', 'tls'],
   ['process'],
   ['nest-kit'],
 ];
@@ -107,9 +107,9 @@ module.exports = {
     },
     {
       name: 'apps-know-no-other-app',
-      comment: 'standalone composes the others by their entry modules',
+      comment: 'standalone and node compose the others by their entry modules',
       severity: 'error',
-      from: { path: '^apps/([^/]+)/', pathNot: '^apps/standalone/' },
+      from: { path: '^apps/([^/]+)/', pathNot: '^apps/(standalone|node)/' },
       to: { path: '^apps/', pathNot: '^apps/$1/' },
     },
   ],

@@ -6,9 +6,9 @@ WORKDIR /app
 COPY . .
 # Without install scripts: the only one that matters fetches Node.js, which the image has.
 RUN npm ci --ignore-scripts \
- && npx tsc -b apps/cli apps/standalone apps/consensus apps/storage apps/gateway apps/recover apps/backup \
- && node scripts/bundle.mjs cli standalone consensus storage gateway recover backup \
- && node scripts/package.mjs standalone consensus storage gateway recover backup
+ && npx tsc -b apps/cli apps/standalone apps/node apps/consensus apps/storage apps/gateway apps/recover apps/backup \
+ && node scripts/bundle.mjs cli standalone node consensus storage gateway recover backup \
+ && node scripts/package.mjs standalone node consensus storage gateway recover backup
 
 # It has the bundles and the files that they read, and no node_modules.
 FROM node:24-slim
@@ -17,7 +17,7 @@ ENV NODE_ENV=production
 COPY --from=build /app/dist/package ./
 COPY deploy deploy
 COPY scripts/compose-secrets.ts scripts/
-RUN for app in standalone consensus storage gateway recover backup; do \
+RUN for app in standalone node consensus storage gateway recover backup; do \
       mkdir -p apps/$app && ln -s ../../dist/$app apps/$app/dist; \
     done
 # Empty volumes take over these owners.

@@ -85,6 +85,8 @@ services:
       KVSTORE_NODE_ID: node-1
       KVSTORE_NATS_USER: consensus-node-1
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-1
+      KVSTORE_LINK_PORT: 4300
+      KVSTORE_LINK_ADDRESS: consensus-1
     volumes: ['secrets:/secrets:ro', 'node-1:/data']
   consensus-2:
     <<: *service
@@ -94,6 +96,8 @@ services:
       KVSTORE_NODE_ID: node-2
       KVSTORE_NATS_USER: consensus-node-2
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-2
+      KVSTORE_LINK_PORT: 4300
+      KVSTORE_LINK_ADDRESS: consensus-2
     volumes: ['secrets:/secrets:ro', 'node-2:/data']
   consensus-3:
     <<: *service
@@ -103,6 +107,8 @@ services:
       KVSTORE_NODE_ID: node-3
       KVSTORE_NATS_USER: consensus-node-3
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-3
+      KVSTORE_LINK_PORT: 4300
+      KVSTORE_LINK_ADDRESS: consensus-3
     volumes: ['secrets:/secrets:ro', 'node-3:/data']
 
   storage-1:

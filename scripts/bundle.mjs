@@ -1,8 +1,9 @@
 /**
  * `node scripts/bundle.mjs APP…` puts the two thousand modules of a service into one file, `dist/APP/serve.js`: finding,
- * reading and linking them one by one is half of what a process does until it serves. Does nothing for an app whose
- * file is newer than everything compiled and installed. `main.js` stands beside it as it is: it turns the compile
- * cache on for what it imports. `packages.json` names the packages in it.
+ * reading and linking them one by one is half of what a process does until it serves. A thread of its own begins with
+ * another such file, `…-thread.js`. Does nothing for an app whose file is newer than everything compiled and installed.
+ * `main.js` stands beside it as it is: it turns the compile cache on for what it imports. `packages.json` names the
+ * packages in it.
  *
  * Modules keep the place that they came from (`import.meta.url`, `__dirname`): they find their files beside it. Why no
  * chunks that apps share: esbuild does not keep the order in which their modules are evaluated.
@@ -84,7 +85,9 @@ async function bundle(app) {
   const from = join(root, 'apps', app, 'dist');
   const out = join(root, 'dist', app);
   const { metafile } = await build({
-    entryPoints: [join(from, 'serve.js')],
+    entryPoints: readdirSync(from)
+      .filter((file) => file === 'serve.js' || file.endsWith('-thread.js'))
+      .map((file) => join(from, file)),
     metafile: true,
     absWorkingDir: root,
     outdir: out,

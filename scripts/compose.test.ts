@@ -21,6 +21,7 @@ import { NatsServer } from '@kvstore/testing';
 import { generateSecrets } from './compose-secrets.ts';
 import { NatsClient } from '../apps/supervisor/src/nats-client.test-support.ts';
 import { planPorts } from '../apps/supervisor/src/port-plan.ts';
+import { servicesOf } from '../test/compose/services.ts';
 
 interface Service {
   readonly image: string;
@@ -117,6 +118,12 @@ test.each(apps)('%s runs an app that exists and that the image has built', (name
   expect(/tsc -b (.*) \\/.exec(read('Dockerfile'))?.[1]).toContain(`apps/${roleOf(name)}`);
 });
 
+test.each(apps)('%s has certificates in docker-compose.tls.yml', (name) => {
+  const variables = servicesOf(root, 'docker-compose.tls.yml')[name]?.environment ?? {};
+  expect(variables).toHaveProperty('KVSTORE_NATS_TLS_CERT_FILE');
+  expect('KVSTORE_TLS_CERT_FILE' in variables).toBe(roleOf(name) === SenderRole.gateway);
+});
+
 test('both processes of a node, and only they, share its volume', () => {
   for (const [name, { volumes: mounted }] of apps) {
     const own = {
@@ -127,6 +134,17 @@ test('both processes of a node, and only they, share its volume', () => {
     };
     expect(mounted).toEqual(['secrets:/secrets:ro', ...own[roleOf(name)]]);
   }
+});
+
+test('consensus processes take direct links under the names of their containers, and no others', async () => {
+  const links = await Promise.all(
+    apps.map(async ([name, service]) => {
+      const { linkPort, linkAddress } = await configOf(service);
+      return [name, linkPort, linkAddress];
+    }),
+  );
+  const taken = links.filter(([, port]) => port !== undefined);
+  expect(taken).toEqual([1, 2, 3].map((i) => [`consensus-${i}`, 4300, `consensus-${i}`]));
 });
 
 test('what is mounted exists: a volume that is declared, or a file of the repository', () => {
@@ -201,6 +219,11 @@ describe('the configuration of the nats-servers', () => {
       0,
       expect.stringContaining('is valid'),
     ]);
+  });
+
+  test('has the same routes with TLS', () => {
+    const [routes] = /^cluster \{$.*?^(?=\})/ms.exec(read('deploy/nats/nats.conf'))!;
+    expect(read('deploy/nats/nats-tls.conf')).toContain(`${routes}  tls {`);
   });
 
   test('leaves room for the archived log', async () => {

@@ -71,7 +71,7 @@ case ${npm_lifecycle_script-} in
 esac
 # Large pages make a service faster, and double the time that a command takes to start.
 case ${1-} in
-  start | consensus | storage | gateway | backup-service)
+  start | node | consensus | storage | gateway | backup-service)
     # Otherwise glibc keeps the holes between large buffers.
     export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_-131072}" MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX-2}"
     set -- --use-largepages=silent "$program" "$@"

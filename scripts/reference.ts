@@ -41,7 +41,8 @@ request_id, retryable}\` and, where it helps, members of the case (e.g. the actu
 carries the same code in \`google.rpc.ErrorInfo.reason\`, GraphQL in \`extensions.code\`. A condition
 that fails in a transaction is 409 instead of 412.
 
-"Retryable" means: the same request may succeed later, and repeating it is safe as it is.
+"Retryable" means: the same request may succeed later, and repeating it is safe as it is. An answer of REST and GraphQL may
+say no where the table says yes, if what is missing will not come by itself, such as a backup service.
 
 ${table(['code', 'title', 'HTTP', 'gRPC', 'retryable', 'what to do'], rows)}
 `;
@@ -64,7 +65,7 @@ Flags over environment variables over \`kvstore.yaml\` (in the working directory
 \`--config\` or \`KVSTORE_CONFIG\`) over defaults. Secrets come from \`…_FILE\` variables or files, never
 from a flag. An unknown key, flag or \`KVSTORE_\` variable is an error that names the nearest known one.
 Variables that Kubernetes adds for a Service (\`KVSTORE_GATEWAY_SERVICE_HOST\`, \`KVSTORE_GATEWAY_PORT_8080_TCP\`) and
-Docker for a link are ignored. A Service called \`kvstore-http\`, \`kvstore-grpc\` or \`kvstore-metrics\` sets one of the ports
+Docker for a link are ignored. A Service called \`kvstore-http\`, \`-grpc\`, \`-metrics\` or \`-link\` sets one of the ports
 below, which is refused: set \`enableServiceLinks: false\` in the pod's spec, or give it another name.
 The file and secret files are UTF-8, or UTF-16 with a byte-order mark; one line break at the end is no part of a secret.
 A path that begins with \`~/\` is below the home folder, wherever it is written; \`~user\` and \`$HOME\` are refused. A

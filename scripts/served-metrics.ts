@@ -26,7 +26,7 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   mkdirSync(backups);
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'data'),
-    env: { KVSTORE_BACKUP_FOLDER: backups },
+    env: { KVSTORE_BACKUP_FOLDER: backups, KVSTORE_LINK_PORT: '0' },
   });
   try {
     // The metrics of requests begin with the first one.
