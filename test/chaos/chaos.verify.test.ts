@@ -6,9 +6,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Layout } from '../../apps/supervisor/src/arguments.ts';
 import { killLeftoverClusters } from '../support/cluster-process.ts';
 import { ClusterOfTrials } from './cluster-of-trials.ts';
-import { scenarios } from './scenarios.ts';
+import { type Scenario, scenariosOf } from './scenarios.ts';
 
 jest.setTimeout(120_000);
 
@@ -17,30 +18,44 @@ const GAP_MS_MAX = 15_000;
 const OPERATIONS_MIN = 100;
 const SEED = 100;
 
-const SHORT: readonly string[] = ['kill', 'transfer', 'membership', 'replace'];
+const KINDS: readonly string[] = ['kill', 'transfer', 'membership', 'replace', 'silence'];
+/** In the other layout the same parts run. These hit a node as a whole, or what only a node has. */
+const OF_NODES: readonly string[] = [
+  ...['kill-leader', 'kill-everything', 'kill-leaders', 'stop-leader-1000ms', 'transfer'],
+  ...['replace', 'silent-links-leader', 'silent-leader', 'busy-leader-500ms'],
+];
+
+const SHORT: Readonly<Record<Layout, readonly Scenario[]>> = {
+  services: scenariosOf('services').filter(
+    ({ fault, natsServers }) =>
+      natsServers === undefined &&
+      (KINDS.includes(fault.kind) || (fault.kind === 'stop' && fault.forMs <= STOP_MS_MAX)),
+  ),
+  nodes: scenariosOf('nodes').filter(({ name }) => OF_NODES.includes(name)),
+};
 
 const evidence = mkdtempSync(join(tmpdir(), 'kvstore-chaos-report-'));
-const trials = new ClusterOfTrials(evidence);
 let failed = false;
 
 afterAll(async () => {
-  await trials.stop();
   await killLeftoverClusters();
   if (!failed) rmSync(evidence, { recursive: true, force: true });
 });
 
-const short = scenarios.filter(
-  ({ fault, natsServers }) =>
-    natsServers === undefined &&
-    (SHORT.includes(fault.kind) || (fault.kind === 'stop' && fault.forMs <= STOP_MS_MAX)),
-);
+describe.each(['services', 'nodes'] as const)('in the layout %s', (layout) => {
+  const trials = new ClusterOfTrials(join(evidence, layout), layout);
+  afterAll(() => trials.stop());
 
-test.each(short)('$name loses nothing, doubles nothing and recovers', async (scenario) => {
-  for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
-    const { report, failure } = await trials.run(scenario, trial, SEED + trial);
-    failed ||= failure !== undefined;
-    expect(failure).toBeUndefined();
-    expect(report.operations).toBeGreaterThan(OPERATIONS_MIN);
-    expect(report.figures.writeGapMs).toBeLessThan(GAP_MS_MAX);
-  }
+  test.each(SHORT[layout])(
+    '$name loses nothing, doubles nothing and recovers',
+    async (scenario) => {
+      for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
+        const { report, failure } = await trials.run(scenario, trial, SEED + trial);
+        failed ||= failure !== undefined;
+        expect(failure).toBeUndefined();
+        expect(report.operations).toBeGreaterThan(OPERATIONS_MIN);
+        expect(report.figures.writeGapMs).toBeLessThan(GAP_MS_MAX);
+      }
+    },
+  );
 });

@@ -5,23 +5,29 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Layout } from '../../apps/supervisor/src/arguments.ts';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import { keepEvidence } from './evidence.ts';
+import { Network } from './network/network.ts';
+import { preloaded } from './preloaded/preloaded.ts';
 import type { Scenario } from './scenarios.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
 interface Running {
-  readonly natsServers: number;
+  readonly setup: string;
   readonly cluster: ClusterProcess;
+  readonly network: Network | undefined;
 }
 
 export class ClusterOfTrials {
   readonly #evidence: string;
+  readonly #layout: Layout;
   #running: Running | undefined;
 
-  /** What is left of failed trials is kept below `evidence`. */
-  constructor(evidence: string) {
+  /** What is left of trials that failed or were too slow is kept below `evidence`. */
+  constructor(evidence: string, layout: Layout = 'services') {
     this.#evidence = evidence;
+    this.#layout = layout;
   }
 
   /** `failure` is what to read when the trial broke something. */
@@ -30,15 +36,18 @@ export class ClusterOfTrials {
     trial: number,
     seed: number,
   ): Promise<{ readonly report: TrialReport; readonly failure: string | undefined }> {
-    const { natsServers = 1 } = scenario;
-    if (this.#running?.natsServers !== natsServers) await this.stop();
-    const running = (this.#running ??= await start(natsServers));
-    const { cluster } = running;
-    const report = await runTrial({ cluster, scenario, trial, seed });
-    if (report.violations.length === 0) return { report, failure: undefined };
-    const failure = keepEvidence(this.#evidence, cluster.dataDir, report);
+    if (this.#running?.setup !== setupOf(scenario)) await this.stop();
+    const running = (this.#running ??= await start(scenario, this.#layout));
+    const { cluster, network } = running;
+    const report = await runTrial({ cluster, network, scenario, trial, seed });
+    const isBroken = report.violations.length > 0;
+    const { gapMsMax, stallMsMax = Infinity } = scenario.bounds;
+    const { writeGapMs, writeStallMs } = report.figures;
+    const isSlow = writeGapMs > gapMsMax || writeStallMs > stallMsMax;
+    const found = isBroken || isSlow ? keepEvidence(this.#evidence, cluster.dataDir, report) : '';
+    if (!isBroken) return { report, failure: undefined };
     await this.stop();
-    return { report, failure };
+    return { report, failure: found };
   }
 
   /** Ends the cluster and removes its data. */
@@ -47,13 +56,26 @@ export class ClusterOfTrials {
     this.#running = undefined;
     if (running === undefined) return;
     await running.cluster.stop();
+    await running.network?.stop();
     rmSync(running.cluster.dataDir, { recursive: true, force: true });
   }
 }
 
+/** Trials of one setup share a cluster. */
+function setupOf({ natsServers = 1, needs }: Scenario): string {
+  return `${natsServers} ${needs}`;
+}
+
 /** Without restarts by itself: when a process comes back is the scenario's to say. */
-async function start(natsServers: number): Promise<Running> {
+async function start(scenario: Scenario, layout: Layout): Promise<Running> {
+  const { natsServers = 1, needs } = scenario;
+  const network = needs === 'network' ? await Network.start() : undefined;
+  const env = network?.env ?? (needs === 'stalls' ? preloaded('stalls.ts') : {});
   const dataDir = mkdtempSync(join(tmpdir(), 'kvstore-chaos-'));
-  const args = ['--no-restart', '--nats', String(natsServers)];
-  return { natsServers, cluster: await ClusterProcess.start({ dataDir, args }) };
+  const args = ['--no-restart', '--layout', layout, '--nats', String(natsServers)];
+  const cluster = await ClusterProcess.start({
+    ...{ dataDir, env },
+    args: [...args, ...(network?.args ?? [])],
+  });
+  return { setup: setupOf(scenario), cluster, network };
 }

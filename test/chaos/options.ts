@@ -1,6 +1,7 @@
 /** Options of `npm run chaos`. */
 import { parseArgs } from 'node:util';
-import { type Scenario, scenarios } from './scenarios.ts';
+import type { Layout } from '../../apps/supervisor/src/arguments.ts';
+import { type Scenario, scenariosOf } from './scenarios.ts';
 
 /** What the person who called has to mend; nothing was run. */
 export class UsageError extends Error {}
@@ -11,26 +12,33 @@ export interface ChaosOptions {
   readonly trials: number | undefined;
   readonly seed: number;
   readonly out: string | undefined;
+  /** As `npm run cluster` has it. */
+  readonly layout: Layout;
 }
 
 const SEED_DEFAULT = 1;
-const USAGE = 'usage: npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR]';
+const USAGE =
+  'usage: npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout services|nodes]';
 
 /** Throws `UsageError`. */
 export function parseChaosOptions(args: readonly string[]): ChaosOptions {
-  const { trials, only, seed, out } = parse(args);
+  const { trials, only, seed, out, layout = 'services' } = parse(args);
+  if (layout !== 'services' && layout !== 'nodes') {
+    throw new UsageError(`--layout takes services or nodes, not "${layout}"\n${USAGE}`);
+  }
   return {
-    scenarios: chosen(only),
+    scenarios: chosen(only, scenariosOf(layout)),
     trials: trials === undefined ? undefined : wholeNumber('--trials', trials),
     seed: seed === undefined ? SEED_DEFAULT : wholeNumber('--seed', seed),
     out,
+    layout,
   };
 }
 
 function parse(args: readonly string[]) {
   const option = { type: 'string' } as const;
   try {
-    const options = { trials: option, only: option, seed: option, out: option };
+    const options = { trials: option, only: option, seed: option, out: option, layout: option };
     return parseArgs({ args: [...args], options, allowPositionals: false }).values;
   } catch (error) {
     throw new UsageError(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`);
@@ -38,13 +46,13 @@ function parse(args: readonly string[]) {
 }
 
 /** By the whole name, else by its beginning: `stop-leader` is all three of them. */
-function chosen(only: string | undefined): readonly Scenario[] {
+function chosen(only: string | undefined, scenarios: readonly Scenario[]): readonly Scenario[] {
   if (only === undefined) return scenarios;
   const exact = scenarios.filter(({ name }) => name === only);
   const found = exact.length > 0 ? exact : scenarios.filter(({ name }) => name.startsWith(only));
   if (found.length > 0) return found;
   const names = scenarios.map(({ name }) => name).join(', ');
-  throw new UsageError(`no scenario begins with "${only}"; there are ${names}`);
+  throw new UsageError(`no scenario of this layout begins with "${only}"; there are ${names}`);
 }
 
 function wholeNumber(name: string, text: string): number {

@@ -1,5 +1,5 @@
 /**
- * `npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR]`: every scenario, or those whose
+ * `npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout L]`: every scenario, or those whose
  * name begins with NAME. A table on stdout; report.json, and what is kept of failed trials, in DIR.
  * The exit code is 1 after any violation or missed bound.
  */
@@ -46,7 +46,7 @@ async function main(): Promise<void> {
   const options = parseChaosOptions(process.argv.slice(2));
   const directory = resolve(options.out ?? mkdtempSync(join(tmpdir(), 'kvstore-chaos-report-')));
   mkdirSync(directory, { recursive: true });
-  const trials = new ClusterOfTrials(directory);
+  const trials = new ClusterOfTrials(directory, options.layout);
   const results: ScenarioResult[] = [];
   out(tableHead());
   try {

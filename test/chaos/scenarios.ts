@@ -2,8 +2,10 @@
  * The faults: which processes are hit, how, and what must hold besides that nothing is lost, doubled
  * or out of order. Bounds are of a machine with nothing else to do; the short run is more patient.
  */
-import type { ClusterMember, ClusterProcess } from '../support/cluster-process.ts';
-import type { Fault } from './faults.ts';
+import type { Layout } from '../../apps/supervisor/src/arguments.ts';
+import type { ClusterProcess } from '../support/cluster-process.ts';
+import type { Fault } from './fault.ts';
+import type { Silence } from './network/relay-main.ts';
 
 export interface Bounds {
   readonly gapMsP50?: number;
@@ -20,10 +22,18 @@ export interface Scenario {
   readonly fault: Fault;
   readonly trials: number;
   readonly bounds: Bounds;
+  /** In the layout `nodes`, where they differ. */
+  readonly boundsOfNodes?: Bounds;
   /** There is no election meanwhile: the term is the same afterwards. */
   readonly keepsTerm?: boolean;
   /** One when it is not said. */
   readonly natsServers?: number;
+  /** What the fault needs: a `Network` between the nodes, or nodes that load `preloaded/stalls.ts`. */
+  readonly needs?: 'network' | 'stalls';
+  /** The only one in which it means something. */
+  readonly layout?: Layout;
+  /** No client uses a gateway of the victims. */
+  readonly clientsElsewhere?: boolean;
   /** The processes that are hit in this trial: in turn, where there are several of a kind. */
   victims(cluster: ClusterProcess, trial: number): Promise<readonly string[]>;
 }
@@ -37,19 +47,20 @@ const leader: Victims = async (cluster) => [await cluster.leader()];
 const follower: Victims = async (cluster, trial) => {
   const leads = await cluster.leader();
   return inTurn(
-    cluster.names('consensus').filter((name) => name !== leads),
+    cluster.processesOf('consensus').filter((name) => name !== leads),
     trial,
   );
 };
 
 const each =
-  (app: ClusterMember['app']): Victims =>
+  (app: (typeof APPS)[number]): Victims =>
   (cluster, trial) =>
-    Promise.resolve(inTurn(cluster.names(app), trial));
+    Promise.resolve(inTurn(cluster.processesOf(app), trial));
 
-const everyMember: Victims = (cluster) => Promise.resolve(cluster.names('consensus', 'storage'));
+const everyMember: Victims = (cluster) =>
+  Promise.resolve(cluster.processesOf('consensus', 'storage'));
 
-const everyProcess: Victims = (cluster) => Promise.resolve(cluster.names(...APPS));
+const everyProcess: Victims = (cluster) => Promise.resolve(cluster.processesOf(...APPS));
 
 function inTurn(names: readonly string[], trial: number): readonly string[] {
   return [names[trial % names.length] as string];
@@ -64,6 +75,8 @@ const UNNOTICED: Bounds = { gapMsMax: 300, stallMsMax: 300 };
 /** From the signal to the first acknowledged write, the start of every process included. */
 const RESTART_MS_MAX = 5_000;
 const FAILOVER_MS_MAX = 3_000;
+/** Longer than it takes to give up links and connections to NATS. */
+const SILENT_MS = 6_000;
 
 const kills: readonly Scenario[] = [
   {
@@ -120,6 +133,8 @@ const kills: readonly Scenario[] = [
     fault: { kind: 'kill-leaders', times: 4 },
     trials: 6,
     bounds: { gapMsMax: RESTART_MS_MAX },
+    // Twice, no majority is left until a whole node has started.
+    boundsOfNodes: { gapMsMax: 2 * RESTART_MS_MAX },
     victims: everyMember,
   },
 ];
@@ -154,10 +169,11 @@ const severalNats: readonly Scenario[] = [killed('when-served'), stopped(5_000)]
   victims: each('nats'),
 }));
 
-/** Of both processes of a member. */
+/** All processes of a member. */
 const wholeFollower: Victims = async (cluster, trial) => {
   const [consensus] = await follower(cluster, trial);
-  return [consensus as string, (consensus as string).replace('consensus', 'storage')];
+  const { node } = cluster.member(consensus as string);
+  return cluster.file.processes.filter((each) => each.node === node).map(({ name }) => name);
 };
 
 /** What operators do, and a member that comes back from being alone. */
@@ -188,6 +204,8 @@ const planned: readonly Scenario[] = [
     fault: { kind: 'replace' },
     trials: 4,
     bounds: { gapMsMax: 1_000, failedMax: 0 },
+    // What the gateway of the killed node had under way: in each trial, of a third of the twelve clients.
+    boundsOfNodes: { gapMsMax: 1_000, failedMax: 16 },
     victims: wholeFollower,
   },
   {
@@ -200,6 +218,60 @@ const planned: readonly Scenario[] = [
   },
 ];
 
+const silent = (on: Silence['on']): Fault => ({ kind: 'silence', on, forMs: SILENT_MS });
+
+/** A node hears the others, and what it sends to them is lost. */
+const silences: readonly Scenario[] = [
+  {
+    name: 'silent-links-leader',
+    fault: silent('links'),
+    trials: 6,
+    bounds: UNNOTICED,
+    keepsTerm: true,
+    needs: 'network',
+    victims: leader,
+  },
+  {
+    name: 'silent-links-follower',
+    fault: silent('links'),
+    trials: 6,
+    bounds: UNNOTICED,
+    keepsTerm: true,
+    needs: 'network',
+    victims: follower,
+  },
+  {
+    name: 'silent-leader',
+    fault: silent('links and NATS'),
+    trials: 6,
+    bounds: { gapMsMax: FAILOVER_MS_MAX },
+    needs: 'network',
+    victims: leader,
+  },
+  {
+    name: 'silent-follower',
+    fault: silent('links and NATS'),
+    trials: 6,
+    bounds: { gapMsMax: UNNOTICED.gapMsMax },
+    keepsTerm: true,
+    needs: 'network',
+    victims: follower,
+  },
+];
+
+/** The gateway and the storage beside the leader stand still, and Raft goes on in a thread of its own. */
+const busyLeaders: readonly Scenario[] = [50, 200, 500].map((forMs) => ({
+  name: `busy-leader-${forMs}ms`,
+  fault: { kind: 'stalls', forMs, times: 5 },
+  trials: 3,
+  bounds: { gapMsMax: 100, stallMsMax: 100, failedMax: 0 },
+  keepsTerm: true,
+  needs: 'stalls',
+  layout: 'nodes',
+  clientsElsewhere: true,
+  victims: leader,
+}));
+
 const storm: Scenario = {
   name: 'storm',
   fault: { kind: 'storm', forMs: 10_000 },
@@ -208,10 +280,20 @@ const storm: Scenario = {
   victims: everyProcess,
 };
 
+export function scenariosOf(layout: Layout): readonly Scenario[] {
+  return scenarios
+    .filter((each) => each.layout === undefined || each.layout === layout)
+    .map((each) =>
+      layout === 'nodes' ? { ...each, bounds: each.boundsOfNodes ?? each.bounds } : each,
+    );
+}
+
 export const scenarios: readonly Scenario[] = [
   ...kills,
   ...stops,
   ...planned,
   ...severalNats,
+  ...silences,
+  ...busyLeaders,
   storm,
 ];

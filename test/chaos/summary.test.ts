@@ -70,11 +70,13 @@ test('the columns of all scenarios stand under their titles', () => {
 
 test('--only takes a name or the beginning of several', () => {
   const names = (...args: string[]) => parseChaosOptions(args).scenarios.map(({ name }) => name);
-  expect(names()).toHaveLength(scenarios.length);
+  expect(names('--layout', 'nodes')).toHaveLength(scenarios.length);
+  expect(names('--layout', 'nodes', '--only', 'busy')).toHaveLength(3);
+  expect(names().filter((name) => name.startsWith('busy'))).toEqual([]);
   expect(names('--only', 'kill-leader')).toEqual(['kill-leader']);
   expect(names('--only', 'stop-leader')).toHaveLength(3);
   expect(() => names('--only', 'melt')).toThrow(
-    /no scenario begins with "melt"; there are kill-leader/,
+    /no scenario of this layout begins with "melt"; there are kill-leader/,
   );
 });
 

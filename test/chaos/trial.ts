@@ -7,14 +7,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
 import { checkLinearizability, describeCheck, eventually, type Operation } from '@kvstore/testing';
-import type { ClusterProcess } from '../support/cluster-process.ts';
-import { type FaultEvent, inject, type Target } from './faults.ts';
+import type { ClusterFile, ClusterProcess } from '../support/cluster-process.ts';
+import type { FaultEvent, Target } from './fault.ts';
+import { inject } from './faults.ts';
+import type { Network } from './network/network.ts';
 import type { Scenario } from './scenarios.ts';
 import { type FaultFigures, figuresSince } from './workload/recorder.ts';
 import { Workload } from './workload/workload.ts';
 
 export interface TrialOptions {
   readonly cluster: ClusterProcess;
+  readonly network: Network | undefined;
   readonly scenario: Scenario;
   readonly trial: number;
   readonly seed: number;
@@ -47,6 +50,7 @@ const AFTER_MS = 500;
 
 export async function runTrial({
   cluster,
+  network,
   scenario,
   trial,
   seed,
@@ -56,8 +60,7 @@ export async function runTrial({
   const victims = await scenario.victims(cluster, trial);
   const before = await termOf(cluster);
   const workload = Workload.start({
-    http: cluster.http[0] as string,
-    grpc: cluster.grpc[0] as string,
+    gateways: gatewaysFor(scenario, cluster, victims),
     prefix: `${scenario.name}-${trial}-${seed}`,
     seed,
   });
@@ -71,7 +74,7 @@ export async function runTrial({
     const untilServed = () => workload.untilServed(recorder.now(), RECOVERY_MS_MAX);
     const note: Target['note'] = (action, names) =>
       events.push({ at: recorder.now(), action, names });
-    await inject(scenario.fault, { cluster, victims, seed, note, untilServed });
+    await inject(scenario.fault, { cluster, network, victims, seed, note, untilServed });
     await untilServed();
     await untilWhole(cluster);
     recoveredAt = recorder.now();
@@ -98,6 +101,14 @@ export async function runTrial({
     events,
     history: recorder.history,
   };
+}
+
+function gatewaysFor(
+  { clientsElsewhere = false }: Scenario,
+  { file }: ClusterProcess,
+  victims: readonly string[],
+): ClusterFile['gateways'] {
+  return file.gateways.filter(({ node = '' }) => !(clientsElsewhere && victims.includes(node)));
 }
 
 async function termOf(cluster: ClusterProcess): Promise<number | null | undefined> {

@@ -21,18 +21,20 @@ async function isolated(script: string, directory: string, ...namespaces: readon
   return stdout;
 }
 
-test('a cluster starts, takes a write, and has it after it was down', async () => {
+test('a cluster starts, takes a write, and has it after it was down, also with TLS', async () => {
   const directory = temporaryDirectory();
   try {
     await isolated('build.ts', directory.path);
     const seen = await isolated('up.ts', directory.path, '--net');
-    const [first, second, alone] = JSON.parse(seen) as [Round, Round, number];
+    const [first, second, third, alone] = JSON.parse(seen) as [Round, Round, Round, number];
     expect(first).toMatchObject({ before: 404, put: 201, after: 'first' });
     expect(second).toMatchObject({ before: 'first', put: 200, after: 'second' });
-    for (const { exits } of [first, second]) {
+    const nats = { tls_required: true, tls_verify: true };
+    expect(third).toMatchObject({ before: 'second', after: 'third', nats });
+    for (const { exits } of [first, second, third]) {
       const own = Object.entries(exits).filter(([name]) => !name.startsWith('nats-'));
       expect(own.filter(([, code]) => code !== 0)).toEqual([]);
-      expect(own).toHaveLength(8);
+      expect(own).toHaveLength(exits === third.exits ? 9 : 8);
     }
     expect(alone).toBe(0);
   } finally {

@@ -1,38 +1,27 @@
 /**
  * `up.ts DIRECTORY`, in a network, mount and process namespace of its own: starts every service of docker-compose.yml
  * in its order, with the image that `build.ts` has left in DIRECTORY, writes and reads a key through the published
- * port, stops everything, and does it a second time with the same volumes. Then it starts the image alone. Prints what
- * it saw as JSON.
+ * port, stops everything, and does it a second time with the same volumes, and a third time with docker-compose.tls.yml.
+ * Then it starts the image alone. Prints what it saw as JSON.
  */
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { connect } from 'node:net';
 import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Container, type Image, type Volume } from './container.ts';
 import { run } from './root-directory.ts';
-
-interface Service {
-  readonly image: string;
-  readonly command?: readonly string[];
-  readonly environment?: Readonly<Record<string, string | number>>;
-  readonly volumes: readonly string[];
-  readonly ports?: readonly string[];
-  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
-  readonly healthcheck?: { readonly test: readonly string[] };
-  readonly profiles?: readonly string[];
-}
+import { type Service, type Services, servicesOf } from './services.ts';
 
 const HEALTHY_MS = 180_000;
 const LOOK_MS = 250;
 
 const root = join(import.meta.dirname, '../..');
 const directory = resolve(String(process.argv[2]));
-const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
-  parse(text: string, options: { readonly merge: boolean }): unknown;
-};
-const { services } = parse(readFileSync(join(root, 'docker-compose.yml'), 'utf8'), {
-  merge: true,
-}) as { readonly services: Readonly<Record<string, Service>> };
+const plain = servicesOf(root, 'docker-compose.yml');
+const withTls = servicesOf(root, 'docker-compose.yml', 'docker-compose.tls.yml');
 
 /** What the official image does, as far as the file uses it. */
 const NATS: Image = {
@@ -46,7 +35,9 @@ const NATS: Image = {
 const kvstore = JSON.parse(readFileSync(join(directory, 'image.json'), 'utf8')) as Image;
 
 // `docker compose up` starts no service that has a profile.
-const names = Object.keys(services).filter((name) => services[name]!.profiles === undefined);
+const startedOf = (services: Services): readonly string[] =>
+  Object.keys(services).filter((name) => services[name]!.profiles === undefined);
+const names = startedOf(withTls);
 const addressOf = (name: string): string => `192.0.2.${10 + names.indexOf(name)}`;
 const hosts = ['127.0.0.1 localhost', ...names.map((name) => `${addressOf(name)} ${name}`)].join(
   '\n',
@@ -63,24 +54,29 @@ function volumeOf(text: string): Volume {
 /** `docker compose up`, and `docker compose down`. */
 class Project {
   readonly #directory: string;
+  readonly #services: Services;
   readonly #containers = new Map<string, Container>();
   readonly #ready = new Map<string, Promise<void>>();
 
-  constructor(path: string) {
+  constructor(path: string, services: Services) {
+    this.#services = services;
     this.#directory = path;
   }
 
   async up(): Promise<void> {
-    await Promise.all(names.map((name) => this.#start(name)));
+    await Promise.all(startedOf(this.#services).map((name) => this.#start(name)));
   }
 
   /** A service is stopped when those that depend on it have ended. Resolves with the exit codes. */
   async down(): Promise<Record<string, number | null>> {
+    const started = startedOf(this.#services);
     const ended = new Map<string, Promise<number | null>>();
     const stop = (name: string): Promise<number | null> => {
       const known = ended.get(name);
       if (known !== undefined) return known;
-      const dependents = names.filter((other) => name in (services[other]!.depends_on ?? {}));
+      const dependents = started.filter(
+        (other) => name in (this.#services[other]!.depends_on ?? {}),
+      );
       const end = Promise.all(dependents.map(stop)).then(() => {
         this.#containers.get(name)!.stop();
         return this.#containers.get(name)!.exited;
@@ -88,15 +84,15 @@ class Project {
       ended.set(name, end);
       return end;
     };
-    const codes = await Promise.all(names.map(async (name) => [name, await stop(name)] as const));
-    for (const name of names) run('ip', 'netns', 'delete', name);
+    const codes = await Promise.all(started.map(async (name) => [name, await stop(name)] as const));
+    for (const name of started) run('ip', 'netns', 'delete', name);
     return Object.fromEntries(codes);
   }
 
   #start(name: string): Promise<void> {
     const known = this.#ready.get(name);
     if (known !== undefined) return known;
-    const ready = this.#startAfterOthers(name, services[name]!);
+    const ready = this.#startAfterOthers(name, this.#services[name]!);
     this.#ready.set(name, ready);
     return ready;
   }
@@ -151,12 +147,12 @@ run('ip', 'link', 'add', 'bridge', 'type', 'bridge');
 run('ip', 'address', 'add', '192.0.2.1/24', 'dev', 'bridge');
 run('ip', 'link', 'set', 'bridge', 'up');
 
-const gateway = names.find((name) => services[name]!.ports !== undefined)!;
-const port = services[gateway]!.ports![0]!.split(':').at(-1);
+const gateway = names.find((name) => withTls[name]!.ports !== undefined)!;
+const port = withTls[gateway]!.ports![0]!.split(':').at(-1);
 const url = `http://${addressOf(gateway)}:${port}/api/v1/keys/greeting`;
 const seen: unknown[] = [];
 for (const round of ['first', 'second']) {
-  const project = new Project(join(directory, round));
+  const project = new Project(join(directory, round), plain);
   await project.up();
   const before = await fetch(url);
   const put = await fetch(url, { method: 'PUT', body: round });
@@ -168,6 +164,28 @@ for (const round of ['first', 'second']) {
     exits: await project.down(),
   });
 }
+
+/** What a nats-server says first. */
+async function greetingOf(name: string): Promise<unknown> {
+  const socket = connect(4222, addressOf(name));
+  const [line] = (await once(createInterface(socket), 'line')) as [string];
+  socket.destroy();
+  return JSON.parse(line.slice('INFO '.length));
+}
+
+/** As through the published port. */
+function curl(...words: readonly string[]): string {
+  const trust = ['--cacert', join(directory, 'volumes/secrets/tls/ca.crt')];
+  const way = ['--noproxy', '*', '--connect-to', `::${addressOf(gateway)}:`];
+  const address = `https://127.0.0.1:${port}/api/v1/keys/greeting`;
+  return execFileSync('curl', ['-sSf', ...trust, ...way, ...words, address], { encoding: 'utf8' });
+}
+
+const secure = new Project(join(directory, 'third'), withTls);
+await secure.up();
+const before = curl();
+curl('-X', 'PUT', '-H', 'content-type: text/plain', '-d', 'third');
+seen.push({ before, after: curl(), nats: await greetingOf('nats-1'), exits: await secure.down() });
 
 /** `docker run kvstore`: without a command and a volume it is one durable node. */
 const alone = new Container({

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -102,9 +102,10 @@ test('a target that is gone is told, and backups go on when it is there again', 
   expect(backup(node.rest, 'now').status).toBe(0);
 });
 
-test('a cluster has a backup service of its own', async () => {
+test.each(EACH_LAYOUT)('%s: a cluster has a backup service of its own', async (_layout, flags) => {
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'data'),
+    args: flags,
     env: { KVSTORE_BACKUP_FOLDER: folder },
   });
   const [http] = cluster.http as readonly [string];
@@ -114,11 +115,15 @@ test('a cluster has a backup service of its own', async () => {
   expect(backup(http, 'verify', made.rows[0]!.id)).toMatchObject({ status: 0, stderr: '' });
   expect(readdirSync(folder).filter((name) => !name.startsWith('.'))).toHaveLength(1);
   cluster.expectAllRun();
+  cluster.expectNothingForbidden();
 });
 
-test('without a place for backups a command says how to name one', async () => {
+test('without a place for backups a command says at once how to name one', async () => {
   const node = await NodeProcess.start({ dataDir: directory.path });
-  const { status, stderr } = backup(node.rest, 'list');
+  const beganMs = performance.now();
+  // A command that repeats its request takes so long.
+  const { status, stderr } = backup(node.rest, 'list', '--timeout', '60s');
+  expect(performance.now() - beganMs).toBeLessThan(40_000);
   expect(status).toBe(4);
   expect(stderr).toContain('backup_folder');
 });

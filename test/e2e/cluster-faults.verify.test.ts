@@ -192,12 +192,15 @@ test('without a quorum writes end inside their deadlines, eventual reads answer,
     expect([
       { status: 503, code: 'NO_LEADER' },
       { status: 504, code: 'COMMIT_UNKNOWN' },
+      // It waited behind another one, and never left the gateway.
+      { status: 504, code: 'DEADLINE_EXCEEDED' },
     ]).toContainEqual(answer);
   }
   expect(waited.ms).toBeLessThan(5_000);
   expect([
     { status: 14, code: 'NO_LEADER' },
     { status: 2, code: 'COMMIT_UNKNOWN' },
+    { status: 4, code: 'DEADLINE_EXCEEDED' },
   ]).toContainEqual(await viaGrpc);
   // The time-out without one is 5 s.
   expect(waited.ms).toBeLessThan(4_500);

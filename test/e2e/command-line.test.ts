@@ -42,6 +42,11 @@ function kvstore(words: string | readonly string[], input: string | Uint8Array =
   return { code: status, out: stdout.toString(), bytes: stdout, notices: stderr.toString() };
 }
 
+/** Of the error that it prints as JSON. */
+function codeOf(words: string, input?: string | Uint8Array): string {
+  return (JSON.parse(kvstore(`${words} -o json`, input).notices) as { code: string }).code;
+}
+
 /** One that goes on by itself. */
 function started(words: readonly string[]) {
   const child = spawn(process.execPath, [PROGRAM, ...words], {
@@ -107,6 +112,12 @@ test('values of 16 MiB, from files and pipes, in listings and in exports', async
   expect(kvstore('get c').code).toBe(3);
 });
 
+test('an error as JSON has the code of its cause', () => {
+  expect(codeOf('get none')).toBe('KEY_NOT_FOUND');
+  expect(codeOf('put a -', Buffer.alloc(16 * MIB + 1))).toBe('VALUE_TOO_LARGE');
+  expect(codeOf('import -', JSON.stringify({ ['k'.repeat(2_000)]: 'v' }))).toBe('KEY_TOO_LONG');
+});
+
 test('several keys, conditions and exit codes', () => {
   expect(kvstore('put a 1 b 2 --tag x=y --ttl 1h').out).toMatch(/^KEY .*\na +1 +\d+\nb /);
   expect(kvstore('get a b none')).toMatchObject({
@@ -153,6 +164,7 @@ test('without a server one line says where it looked, at once', async () => {
   expect(notices).toMatch(/^kvstore: no server answers at .*kvstore start.*\n$/);
   expect(notices).toContain(`http://${nobody} (ECONNREFUSED)`);
   expect(performance.now() - begin).toBeLessThan(9_000);
+  expect(codeOf(`get a --endpoints ${nobody}`)).toBe('UNAVAILABLE');
   expect(kvstore(`completion words -- get a --endpoints ${nobody} b`)).toMatchObject({
     code: 0,
     out: '',

@@ -3,7 +3,7 @@
  * number, and leaves alone what was written meanwhile.
  */
 import { amount, eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { manyKey, putMany } from '../support/many-keys.ts';
 import { NumberedWriters } from '../support/numbered-writers.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -11,17 +11,22 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const KEYS = amount(4_000, 100_000);
 const STEP = 1_000;
 
-const directory = temporaryDirectory();
-afterAll(async () => {
+let directory: ReturnType<typeof temporaryDirectory>;
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(async () => {
   await killLeftoverClusters();
   directory.remove();
 });
 
-test(
-  `${KEYS} keys are deleted in steps of one revision, also when the leader is killed half-way`,
-  async () => {
-    const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
-    const gateway = cluster.http[0] as string;
+test.each(EACH_LAYOUT)(
+  `%s: ${KEYS} keys are deleted in steps of one revision, also when the leader is killed half-way`,
+  async (_layout, flags) => {
+    const args = ['--no-restart', ...flags];
+    const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
+    const leader = await cluster.leader();
+    const [gateway = ''] = cluster.httpWithout(leader);
     const api = `${gateway}/api/v1`;
     await putMany(gateway, 'doomed/', KEYS);
     await putMany(gateway, 'other/', STEP);
@@ -46,7 +51,6 @@ test(
       100_000,
     );
     const writers = new NumberedWriters(cluster, 2);
-    const leader = await cluster.leader();
     const first = remove();
     await eventually('the first step is done', async () => {
       return (await fetch(`${api}/keys/${manyKey('doomed/', 0)}`)).status === 404;

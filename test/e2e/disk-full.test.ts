@@ -1,21 +1,11 @@
 /** A full disk: writes are refused with a clear error, nothing is lost, a node starts, and it goes on by itself. */
-import { appendFileSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { mountTmpfs } from '../support/tmpfs.ts';
+import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const VALUE_BYTES = 200_000;
-
-/** Appends until the disk is full. */
-function fillDisk(path: string): void {
-  const chunk = Buffer.alloc(64 * 1024, 1);
-  try {
-    for (;;) appendFileSync(path, chunk);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-  }
-}
 
 test('a disk that fills up refuses writes with 503 or 507, serves reads, loses nothing, and resumes', async () => {
   const directory = temporaryDirectory();

@@ -1,5 +1,5 @@
 /** Values of 16 MiB through a real cluster, also while its leader dies. */
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { sumOf, valueOf } from '../support/random-value.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -16,30 +16,34 @@ afterEach(async () => {
   directory.remove();
 });
 
-test('a value of 16 MiB comes back byte for byte, over a change of the leader', async () => {
-  const cluster = await ClusterProcess.start({
-    dataDir: directory.path,
-    args: ['--no-restart'],
-  });
-  const url = (key: string): string => `${cluster.http[0]}/api/v1/keys/${key}?timeout=60s`;
-  const put = (key: string, value: Buffer): Promise<Response> =>
-    fetch(url(key), { method: 'PUT', body: value });
-  const read = async (key: string): Promise<string> =>
-    sumOf(Buffer.from(await (await fetch(url(key))).arrayBuffer()));
+test.each(EACH_LAYOUT)(
+  '%s: a value of 16 MiB comes back byte for byte, over a change of the leader',
+  async (_layout, flags) => {
+    const cluster = await ClusterProcess.start({
+      dataDir: directory.path,
+      args: ['--no-restart', ...flags],
+    });
+    const leader = await cluster.leader();
+    const [http] = cluster.httpWithout(leader);
+    const url = (key: string): string => `${http}/api/v1/keys/${key}?timeout=60s`;
+    const put = (key: string, value: Buffer): Promise<Response> =>
+      fetch(url(key), { method: 'PUT', body: value });
+    const read = async (key: string): Promise<string> =>
+      sumOf(Buffer.from(await (await fetch(url(key))).arrayBuffer()));
 
-  const values = [16 * MIB, 16 * MIB, 5 * MIB + 3].map((length, i) => valueOf(i, length));
-  const [before, during, after] = values as [Buffer, Buffer, Buffer];
-  expect((await put('before', before)).status).toBe(201);
-  expect(await read('before')).toBe(sumOf(before));
+    const values = [16 * MIB, 16 * MIB, 5 * MIB + 3].map((length, i) => valueOf(i, length));
+    const [before, during, after] = values as [Buffer, Buffer, Buffer];
+    expect((await put('before', before)).status).toBe(201);
+    expect(await read('before')).toBe(sumOf(before));
 
-  const leader = await cluster.leader();
-  const written = put('during', during);
-  await cluster.kill(leader);
-  expect((await written).status).toBe(201);
-  expect((await put('after', after)).status).toBe(201);
-  await cluster.startAgain(leader);
-  for (const [i, key] of ['before', 'during', 'after'].entries()) {
-    expect(await read(key)).toBe(sumOf(values[i] as Buffer));
-  }
-  await cluster.untilEqual();
-});
+    const written = put('during', during);
+    await cluster.kill(leader);
+    expect((await written).status).toBe(201);
+    expect((await put('after', after)).status).toBe(201);
+    await cluster.startAgain(leader);
+    for (const [i, key] of ['before', 'during', 'after'].entries()) {
+      expect(await read(key)).toBe(sumOf(values[i] as Buffer));
+    }
+    await cluster.untilEqual();
+  },
+);

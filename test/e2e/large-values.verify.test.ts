@@ -1,5 +1,6 @@
 /** Fifty values of 16 MiB at once: all are stored, small requests go on, and the gateway's memory is bounded. */
 import { readFileSync } from 'node:fs';
+import { request } from 'node:http';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { sumOf, valueOf } from '../support/random-value.ts';
@@ -8,6 +9,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 jest.setTimeout(900_000);
 
 const MIB = 1024 * 1024;
+const SMALL_WRITES = 200;
 const VALUES = 50;
 /** Of the gateway, above what it needs without large values. The values have 800 MiB. */
 const MEMORY_BYTES_MAX = 400 * MIB;
@@ -24,8 +26,16 @@ afterEach(async () => {
 test('fifty values of 16 MiB are written and read at once', async () => {
   const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
   const url = (key: string): string => `${cluster.http[0]}/api/v1/keys/${key}?timeout=60s`;
-  const put = async (key: string, body: Buffer): Promise<number> =>
-    (await fetch(url(key), { method: 'PUT', body })).status;
+  // Why not fetch: it copies the bodies while their connections are open and silent, until these time out.
+  const put = (key: string, body: Buffer): Promise<number> =>
+    new Promise((resolve, reject) => {
+      request(url(key), { method: 'PUT', agent: false })
+        .on('response', (answer) => resolve(answer.resume().statusCode ?? 0))
+        .on('error', reject)
+        .end(body);
+    });
+  const bytes = valueOf(1, 16 * MIB + VALUES);
+  const large = (i: number): Buffer => bytes.subarray(i, i + 16 * MIB);
   const peakBytes = (): number => {
     const status = readFileSync(`/proc/${cluster.member('gateway-1').pid}/status`, 'utf8');
     return Number(/VmHWM:\s+(\d+) kB/.exec(status)?.[1]) * 1024;
@@ -36,7 +46,8 @@ test('fifty values of 16 MiB are written and read at once', async () => {
   const places = Array.from({ length: VALUES }, (_, i) => i);
   let left = VALUES;
   const written = places.map(async (i) => {
-    const status = await put(`large-${i}`, valueOf(i, 16 * MIB));
+    // A request that was cut off ends the test, too.
+    const status = await put(`large-${i}`, large(i)).catch(String);
     left -= 1;
     return status;
   });
@@ -44,7 +55,8 @@ test('fifty values of 16 MiB are written and read at once', async () => {
   await eventually(
     'all are written',
     async () => {
-      small.push(await put('small', Buffer.from('v')));
+      // Why not all the time: uploads give way to small writes, the more the busier the machine is.
+      if (small.length < SMALL_WRITES) small.push(await put('small', Buffer.from('v')));
       return left === 0;
     },
     600_000,
@@ -54,7 +66,7 @@ test('fifty values of 16 MiB are written and read at once', async () => {
 
   const read = async (i: number): Promise<boolean> => {
     const answer = await fetch(url(`large-${i}`));
-    return sumOf(Buffer.from(await answer.arrayBuffer())) === sumOf(valueOf(i, 16 * MIB));
+    return sumOf(Buffer.from(await answer.arrayBuffer())) === sumOf(large(i));
   };
   expect(await Promise.all(places.map(read))).toEqual(places.map(() => true));
   expect(peakBytes() - before).toBeLessThan(MEMORY_BYTES_MAX);

@@ -5,11 +5,13 @@
 import { amount, eventually } from '@kvstore/testing';
 import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
 import { ChangingKeys, type Listed, type ListedEntry } from '../support/changing-keys.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const KEYS = amount(3_000, 100_000);
 const LIMIT = amount(150, 1_000);
+/** When one storage has died. */
+const GATEWAYS_LEFT = 2;
 
 interface Request {
   readonly prefix?: string;
@@ -29,10 +31,13 @@ type Ask = (
   request: Request & { readonly limit: number; readonly cursor: string },
 ) => Promise<Page>;
 
-const directory = temporaryDirectory();
+let directory: ReturnType<typeof temporaryDirectory>;
 const clients: GrpcTestClient[] = [];
-afterAll(async () => {
-  for (const client of clients) client.close();
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(async () => {
+  for (const client of clients.splice(0)) client.close();
   await killLeftoverClusters();
   directory.remove();
 });
@@ -131,13 +136,14 @@ function untilListed(cluster: ClusterProcess): Promise<void> {
   return eventually('every gateway lists keys', isListed, ABLE_MS_MAX);
 }
 
-test(
-  `pages of ${KEYS} keys that change are the keys of one revision, each once`,
-  async () => {
-    const args = ['--no-restart', '--gateways', '2'];
+test.each(EACH_LAYOUT)(
+  `%s: pages of ${KEYS} keys that change are the keys of one revision, each once`,
+  async (layout, flags) => {
+    const args = ['--no-restart', ...flags];
     const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
     await untilListed(cluster);
-    const ways = waysOf(cluster);
+    // Why not all: a node takes its gateway with it.
+    const ways = waysOf(cluster).slice(0, GATEWAYS_LEFT * 2);
     const keys = new ChangingKeys(cluster.http[0] as string);
     await keys.fill(KEYS);
 
@@ -157,7 +163,7 @@ test(
     for (const [i, each] of [late, ...listings].entries()) {
       await each.begin(ways[i % ways.length] as Ask, keys);
     }
-    const home = await homeOf(cluster);
+    const home = layout === 'nodes' ? 'node-3' : await homeOf(cluster);
     for (let page = 0; listings.some(({ isOver }) => !isOver); page++) {
       if (page === 3) await cluster.kill(home);
       if (page === 9) await cluster.startAgain(home);
@@ -168,8 +174,10 @@ test(
     for (const each of listings) keys.check(each.listed);
 
     await keys.untilEnded();
-    await cluster.kill(...cluster.names('storage'));
-    await cluster.startAgain(...cluster.names('storage'));
+    const storages = cluster.processesOf('storage');
+    await cluster.kill(...storages);
+    await cluster.startAgain(...storages);
+    await cluster.untilReady();
     await untilListed(cluster);
     for (let page = 0; !late.isOver; page++) await late.next(ways[page % ways.length] as Ask);
     keys.check(late.listed);

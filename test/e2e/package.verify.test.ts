@@ -1,9 +1,18 @@
-/** `npm install` of the packed repository, and of the repository itself, into an empty folder gives a whole node. */
+/** `npm install` of the packed repository, and of the repository itself, into an empty folder gives a whole node, and a cluster. */
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import type { ClusterFile } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -99,6 +108,49 @@ describe.each(Object.entries(packages))('from the %s', (_, make) => {
     const command = ['get', 'key-0', '--endpoints', node.rest];
     expect(await run(project, join(project, 'node_modules/.bin/kvstore'), ...command)).toBe(value);
     expect(await node.stop()).toBe(0);
+  });
+
+  test('kvstore cluster runs three nodes, of the version that it began with, and keeps their data', async () => {
+    const place = join(project, 'cluster');
+    mkdirSync(place);
+    const installed = join(project, 'node_modules/kvstore');
+    const program = join(project, 'node_modules/.bin/kvstore');
+    const kvstore = (...words: readonly string[]) => run(place, program, ...words);
+    const KVSTORE_NATS_BIN = String(process.env['KVSTORE_NATS_BIN']);
+    const start = () =>
+      NodeProcess.start({
+        dataDir: place,
+        program: [program, 'cluster', '--nats-port', '0'],
+        env: { PATH, KVSTORE_NATS_BIN },
+      });
+    const file = (): ClusterFile =>
+      JSON.parse(readFileSync(join(place, 'data/cluster.json'), 'utf8')) as ClusterFile;
+    const second = () => file().processes.find(({ name }) => name === 'node-2')!;
+
+    const cluster = await start();
+    expect(cluster.output).toContain('kvstore cluster status (also');
+    const [first, , third] = file().gateways.map(({ http }) => http) as [string, string, string];
+    await kvstore('put', 'greeting', 'hello', '--endpoints', first);
+    expect(await kvstore('get', 'greeting', '--endpoints', third)).toBe('hello');
+
+    // As npm does when it installs another version.
+    renameSync(installed, `${installed}-old`);
+    const { pid } = second();
+    process.kill(pid, 'SIGKILL');
+    while (second().pid === pid || second().state !== 'running') await sleep(20);
+    renameSync(`${installed}-old`, installed);
+    expect(await kvstore('cluster', 'wait', 'node-2')).toBe('ready: node-2\n');
+
+    expect(await kvstore('cluster', 'stop', 'node-2')).toBe('node-2 has ended\n');
+    expect(await kvstore('cluster', 'status')).toMatch(/^node-2 .*exited/m);
+    await kvstore('cluster', 'start', 'node-2');
+    expect(await kvstore('cluster', 'wait')).toBe('ready: the cluster\n');
+    expect(await cluster.stop()).toBe(0);
+    expect(file().processes.filter(({ state }) => state === 'running')).toEqual([]);
+
+    const again = await start();
+    expect(await kvstore('get', 'greeting', '--endpoints', again.rest)).toBe('hello');
+    expect(await again.stop()).toBe(0);
   });
 
   test('the signal that ends npx, or npm start of the project, ends the node in good order', async () => {

@@ -35,7 +35,7 @@ const recover = (...words: readonly string[]) =>
 
 test('one directory that is left serves every write that its node had, and grows again', async () => {
   const dataDir = join(directory.path, 'data');
-  const lost = await ClusterProcess.start({ dataDir });
+  const lost = await ClusterProcess.start({ dataDir, args: ['--no-restart'] });
   const [http] = lost.http as readonly [string];
   const keys = Array.from({ length: KEYS }, (_, i) => `key-${i}`);
   const answers = await Promise.all(keys.map(async (key) => (await put(http, key)).json()));

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -201,7 +201,7 @@ test('a restore goes on after its process was killed', async () => {
   await node.stop();
 });
 
-test('a cluster takes over what one node had', async () => {
+test.each(EACH_LAYOUT)('%s: a cluster takes over what one node had', async (_layout, flags) => {
   const old = await start('old');
   const writes = new Writes(old);
   await writes.write(60);
@@ -211,6 +211,7 @@ test('a cluster takes over what one node had', async () => {
   await old.stop();
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'cluster'),
+    args: flags,
     env: { KVSTORE_BACKUP_FOLDER: folder, KVSTORE_BACKUP_KEY: KEY },
   });
   const [rest] = cluster.http as readonly [string];

@@ -95,7 +95,7 @@ test('the command line reads the token from a file', async () => {
   const none = join(directory.path, 'none');
   await expect(kvstore(['get', 'cli', '--token-file', none])).rejects.toMatchObject({
     code: 2,
-    stderr: `kvstore: cannot use the token in ${none}: ENOENT\n`,
+    stderr: `kvstore: cannot use the token in ${none}: there is no such file\n`,
   });
 });
 

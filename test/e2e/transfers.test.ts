@@ -4,7 +4,7 @@
  */
 import { checkSerializability, describeSerialCheck } from '@kvstore/testing';
 import { Bank, TOTAL } from '../support/bank.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 jest.setTimeout(180_000);
@@ -21,22 +21,26 @@ afterEach(async () => {
   directory.remove();
 });
 
-test('transfers keep the sum of all accounts, whatever dies meanwhile', async () => {
-  const cluster = await ClusterProcess.start({
-    dataDir: directory.path,
-    args: ['--no-restart', '--gateways', '2'],
-  });
-  const bank = await Bank.open(cluster.http, 1);
-  await bank.transferred(TRANSFERS);
-  const victims = [await cluster.leader(), 'storage-2'];
-  await cluster.kill(...victims);
-  await bank.transferred(TRANSFERS);
-  await cluster.startAgain(...victims);
-  await bank.transferred(TRANSFERS);
-  await bank.close();
+test.each(EACH_LAYOUT)(
+  '%s: transfers keep the sum of all accounts, whatever dies meanwhile',
+  async (_layout, flags) => {
+    const cluster = await ClusterProcess.start({
+      dataDir: directory.path,
+      args: ['--no-restart', ...flags],
+    });
+    const bank = await Bank.open(cluster.http, 1);
+    await bank.transferred(TRANSFERS);
+    // Why no second node: two of three are needed.
+    const victims = [await cluster.leader(), ...cluster.names('storage').slice(1, 2)];
+    await cluster.kill(...victims);
+    await bank.transferred(TRANSFERS);
+    await cluster.startAgain(...victims);
+    await bank.transferred(TRANSFERS);
+    await bank.close();
 
-  expect(new Set(bank.sums)).toEqual(new Set([TOTAL]));
-  const check = checkSerializability(bank.history);
-  if (check.kind !== 'ok') throw new Error(describeSerialCheck(check));
-  await cluster.untilEqual();
-});
+    expect(new Set(bank.sums)).toEqual(new Set([TOTAL]));
+    const check = checkSerializability(bank.history);
+    if (check.kind !== 'ok') throw new Error(describeSerialCheck(check));
+    await cluster.untilEqual();
+  },
+);

@@ -1,12 +1,12 @@
 /** Transfers through many faults: leaders, storages, gateways and the nats-server die in turn, and all at once. */
 import { checkSerializability, describeSerialCheck } from '@kvstore/testing';
 import { Bank, TOTAL } from '../support/bank.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 jest.setTimeout(900_000);
 
-const ROUNDS = 3;
+const ROUNDS = 2;
 const TRANSFERS = 300;
 
 let directory: ReturnType<typeof temporaryDirectory>;
@@ -18,34 +18,39 @@ afterEach(async () => {
   directory.remove();
 });
 
-test('every read has the sum of all accounts, and all that was seen has one order', async () => {
-  const cluster = await ClusterProcess.start({
-    dataDir: directory.path,
-    args: ['--no-restart', '--gateways', '2'],
-  });
-  const bank = await Bank.open(cluster.http, 2);
-  for (let round = 1; round <= ROUNDS; round++) {
-    const victims = [
-      [await cluster.leader(), `storage-${round}`],
-      ['gateway-2', `consensus-${round}`],
-      cluster.names('nats'),
-      cluster.names('consensus', 'storage'),
-    ];
-    for (const names of victims) {
-      await bank.transferred(TRANSFERS);
-      await cluster.kill(...names);
-      // Without a majority, or without messages, there is none.
-      if (names.length === 2) await bank.transferred(TRANSFERS);
-      await cluster.startAgain(...names);
-      await cluster.untilReady();
+test.each(EACH_LAYOUT)(
+  '%s: every read has the sum of all accounts, and all that was seen has one order',
+  async (_layout, flags) => {
+    const cluster = await ClusterProcess.start({
+      dataDir: directory.path,
+      args: ['--no-restart', ...flags],
+    });
+    const bank = await Bank.open(cluster.http, 2);
+    for (let round = 1; round <= ROUNDS; round++) {
+      const leader = await cluster.leader();
+      const isOfNodes = cluster.names('node').length > 0;
+      const victims = [
+        isOfNodes ? [leader] : [leader, `storage-${round}`],
+        isOfNodes ? [`node-${round}`] : ['gateway-2', `consensus-${round}`],
+        cluster.names('nats'),
+        cluster.processesOf('consensus', 'storage'),
+      ];
+      for (const [at, names] of victims.entries()) {
+        await bank.transferred(TRANSFERS);
+        await cluster.kill(...names);
+        // Without a majority, or without messages, there is none.
+        if (at < 2) await bank.transferred(TRANSFERS);
+        await cluster.startAgain(...names);
+        await cluster.untilReady();
+      }
     }
-  }
-  await bank.transferred(TRANSFERS);
-  await bank.close();
+    await bank.transferred(TRANSFERS);
+    await bank.close();
 
-  expect(new Set(bank.sums)).toEqual(new Set([TOTAL]));
-  const check = checkSerializability(bank.history);
-  if (check.kind !== 'ok') throw new Error(describeSerialCheck(check));
-  expect(check.unknown).toBeGreaterThan(0);
-  await cluster.untilEqual();
-});
+    expect(new Set(bank.sums)).toEqual(new Set([TOTAL]));
+    const check = checkSerializability(bank.history);
+    if (check.kind !== 'ok') throw new Error(describeSerialCheck(check));
+    expect(check.unknown).toBeGreaterThan(0);
+    await cluster.untilEqual();
+  },
+);

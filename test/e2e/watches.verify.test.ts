@@ -1,13 +1,13 @@
 /** A thousand watchers of their own keys and ten of all, while the processes that serve them are killed in turn. */
 import { eventually } from '@kvstore/testing';
 import { BusyWriters } from '../support/busy-writers.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { Watchers } from '../support/watchers.ts';
 
 jest.setTimeout(900_000);
 
-const KILLS = 20;
+const KILLS = 12;
 const WRITES_BETWEEN = 500;
 
 let directory: ReturnType<typeof temporaryDirectory>;
@@ -19,33 +19,36 @@ afterEach(async () => {
   directory.remove();
 });
 
-test('every watcher is told what the history has, through twenty kills', async () => {
-  const args = ['--no-restart', '--gateways', '2'];
-  const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
-  const prefixes = Array.from({ length: 1_000 }, (_, i) => `p${i}/`);
-  const watchers = new Watchers(cluster);
-  await watchers.add('grpc', [...prefixes, ...Array.from({ length: 10 }, () => '')]);
-  for (const protocol of ['sse', 'websocket', 'graphql'] as const) {
-    await watchers.add(protocol, [...prefixes.slice(0, 49), '']);
-  }
-  const writers = new BusyWriters(cluster, prefixes, 16);
-  const progress = async (): Promise<void> => {
-    const enough = writers.written + WRITES_BETWEEN;
-    await eventually('writes go on', () => writers.written > enough);
-  };
-  for (let kill = 0; kill < KILLS; kill++) {
-    const victims = [
-      `gateway-${1 + (kill % 2)}`,
-      `storage-${1 + (kill % 3)}`,
-      await cluster.leader(),
-    ];
-    const victim = victims[kill % victims.length] as string;
-    await progress();
-    await cluster.kill(victim);
-    await progress();
-    await cluster.startAgain(victim);
-    await cluster.untilReady();
-  }
-  await watchers.stop(await writers.stop());
-  expect(watchers.reconnects).toBeGreaterThan(KILLS);
-});
+test.each(EACH_LAYOUT)(
+  '%s: every watcher is told what the history has, through a dozen kills',
+  async (_layout, flags) => {
+    const args = ['--no-restart', ...flags];
+    const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
+    const prefixes = Array.from({ length: 1_000 }, (_, i) => `p${i}/`);
+    const watchers = new Watchers(cluster);
+    await watchers.add('grpc', [...prefixes, ...Array.from({ length: 10 }, () => '')]);
+    for (const protocol of ['sse', 'websocket', 'graphql'] as const) {
+      await watchers.add(protocol, [...prefixes.slice(0, 49), '']);
+    }
+    const writers = new BusyWriters(cluster, prefixes, 16);
+    const progress = async (): Promise<void> => {
+      const enough = writers.written + WRITES_BETWEEN;
+      await eventually('writes go on', () => writers.written > enough);
+    };
+    for (let kill = 0; kill < KILLS; kill++) {
+      const victims = [
+        `gateway-${1 + (kill % 2)}`,
+        `storage-${1 + (kill % 3)}`,
+        await cluster.leader(),
+      ];
+      const victim = cluster.processWith(victims[kill % victims.length] as string);
+      await progress();
+      await cluster.kill(victim);
+      await progress();
+      await cluster.startAgain(victim);
+      await cluster.untilReady();
+    }
+    await watchers.stop(await writers.stop());
+    expect(watchers.reconnects).toBeGreaterThan(KILLS);
+  },
+);

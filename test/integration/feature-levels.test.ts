@@ -27,7 +27,7 @@ import {
   type Compare,
   type Condition,
   type Encodable,
-  encodeCommand,
+  encodeCommand as encode,
   StateMachine,
 } from '@kvstore/state-machine';
 import { MemoryOrderedStore } from '@kvstore/testing';
@@ -37,7 +37,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7;
   readonly hasLives: boolean;
 }
 
@@ -50,6 +50,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-4': { level: 4, hasLives: true },
   'level-5': { level: 5, hasLives: true },
   'level-6': { level: 6, hasLives: true },
+  'level-7': { level: 7, hasLives: true },
 };
 
 /** Applies every entry of a log and sums up all outcomes and all that is stored then. */
@@ -117,7 +118,17 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       { kind: 'advance-revision', ...write, to: revision(index * pick(1, 10_000, 10_000)) },
     ];
   };
+  /** Revision of the access rules, if all commands that set them were applied. */
+  let access = 0;
+  const encodeCommand = (writer: ByteWriter, given: Encodable): void =>
+    encode(writer, given, level < 7 ? undefined : { allowedBy: pick(1_000, 1_000, 1_000, 0) });
   const command = (writer: ByteWriter): void => {
+    if (level >= 7 && random.below(100) === 0) {
+      const rules = { replaces: pick(access, access, 0), document: encodeUtf8(`{"n":${access}}`) };
+      const write = { principal: 'alice', namespace: 'default', ...NOT_ONCE };
+      access += 1;
+      return encode(writer, { kind: 'set-access', ...write, ...rules }, { allowedBy: 1_000 });
+    }
     if (level >= 6 && index < 280 && random.below(50) === 0) due.push(...beginAnew());
     const first = due.shift();
     if (first !== undefined) return encodeCommand(writer, first);
@@ -234,7 +245,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   };
   let isRaised = level === 1;
   const raise = (writer: ByteWriter): void =>
-    encodeCommand(writer, { kind: 'raise-level', level, sessions: 'any' });
+    encode(writer, { kind: 'raise-level', level, sessions: 'any' });
   write(true, []);
   for (let entry = 2; entry <= 300; entry++) {
     index = entry;
@@ -243,7 +254,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       beginBatch(writer, { session: 0, batchNo: entry, doneBelow: 0, commands: 1 });
       const knows = level > 1 && entry > 2 ? { knows: level } : {};
       appendCommand(writer, (into) =>
-        encodeCommand(into, { kind: 'register-session', ttlMs: 12 * HOUR_MS, ...knows }),
+        encode(into, { kind: 'register-session', ttlMs: 12 * HOUR_MS, ...knows }),
       );
       write(false, [writer.finish()]);
       // Session ids are the index of the entry × 1,024 + the place in it.

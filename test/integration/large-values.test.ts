@@ -70,6 +70,14 @@ const untilAll = (what: Partial<Staged>): Promise<void> =>
     ),
   );
 
+test('the client tells of each write when it was sent and answered', async () => {
+  const decided: unknown[] = [];
+  client.onDecided = ({ kind }, sentMs, answeredMs) => decided.push([kind, answeredMs >= sentMs]);
+  await upload(1);
+  await write(put('a', 'v'));
+  expect(decided).toEqual(['upload-begin', 'upload-chunk', 'put'].map((kind) => [kind, true]));
+});
+
 test('an upload that is not completed is gone after an hour', async () => {
   await upload(3);
   await untilAll({ uploads: 1, chunks: 3 });

@@ -54,8 +54,9 @@ function atPiece(n: number, then: (source: NodeId) => void): void {
   let pieces = 0;
   cluster.storage(third).lanes.data.leaves = (subject, payload) => {
     if (!subject.endsWith('.snapshot')) return true;
-    const { body } = frames.receive(payload, FrameKind.snapshotRequest, decodeSnapshotRequest)!;
-    if (body.kind !== 'read' || body.file === 0 || ++pieces !== n) return true;
+    // Storages also compare their data there.
+    const request = frames.receive(payload, FrameKind.snapshotRequest, decodeSnapshotRequest)?.body;
+    if (request?.kind !== 'read' || request.file === 0 || ++pieces !== n) return true;
     then(subject.split('.').at(-2) as NodeId);
     return true;
   };

@@ -246,11 +246,13 @@ describe('on stores in memory', () => {
     const damage = new Error('a block has a wrong checksum');
     const store = stores.get(n1)!;
     store.damagedBy = damage;
-    store.newest = () => {
-      delete (store as Partial<MemoryReplicaStore>).newest;
-      throw damage;
-    };
     const { replica } = cluster.member(n1);
+    const newest = store.newest.bind(store);
+    // Why each read until then: the first may be one ahead of an entry, which leaves the error to applying it.
+    store.newest = (from, prefixLength) => {
+      if (replica.counters.fences === 0) throw damage;
+      return newest(from, prefixLength);
+    };
     // In the middle of applying it.
     await write(1);
     await eventually('it is fenced', () => replica.counters.fences > 0);

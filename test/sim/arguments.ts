@@ -13,6 +13,8 @@ export const USAGE = `usage: npm run sim -- [options]
   --rewinds        put old copies of disks back in every seed
   --comparisons    let storages compare their data in every seed
   --short-history  let storages drop history in every seed
+  --lease-reads    read by the leases of leaders in every seed
+  --slow-clock     so too, with clocks that leases do not allow for: reads may be stale
   --mutant ID      run with one seeded bug, until an invariant catches it
   --mutants        run every seeded bug, or that of --mutant; all must be caught
   --record         with --mutants: note which seed caught each of them
@@ -57,6 +59,8 @@ export function parseArguments(args: readonly string[]): SimArguments {
       ...(values.rewinds === true && { rewinds: true }),
       ...(values.comparisons === true && { comparisons: true }),
       ...(values['short-history'] === true && { shortHistory: true }),
+      ...(values['lease-reads'] === true && { leaseReads: true }),
+      ...(values['slow-clock'] === true && { slowClock: true }),
     },
   };
 }
@@ -64,6 +68,7 @@ export function parseArguments(args: readonly string[]): SimArguments {
 /** The command that runs a seed so again. */
 export function commandOf(seed: number, reduction: Reduction, mutant: string | undefined): string {
   const { without, clientsMax, safetyMsMax, rewinds, comparisons, shortHistory } = reduction;
+  const { leaseReads, slowClock } = reduction;
   return [
     `npm run sim -- --seed ${seed}`,
     without.length > 0 ? `--without ${without.join(',')}` : '',
@@ -72,6 +77,8 @@ export function commandOf(seed: number, reduction: Reduction, mutant: string | u
     rewinds === true ? '--rewinds' : '',
     comparisons === true ? '--comparisons' : '',
     shortHistory === true ? '--short-history' : '',
+    leaseReads === true ? '--lease-reads' : '',
+    slowClock === true ? '--slow-clock' : '',
     mutant === undefined ? '' : `--mutant ${mutant}`,
   ]
     .filter((part) => part !== '')
@@ -99,6 +106,8 @@ function parse(args: readonly string[]) {
         rewinds: flag,
         comparisons: flag,
         'short-history': flag,
+        'lease-reads': flag,
+        'slow-clock': flag,
       },
     });
   } catch (error) {

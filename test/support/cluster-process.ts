@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { root } from './node-process.ts';
@@ -14,11 +14,26 @@ import { OFFLINE_AWS } from './offline-aws.ts';
 const MAIN = join(root, 'apps/supervisor/src/main.ts');
 const NODE_FLAGS = ['--conditions=kvstore-source', '--disable-warning=ExperimentalWarning'];
 
+/** The flags of a cluster with several gateways, for tests that run in both layouts. */
+export const LAYOUTS = {
+  services: ['--gateways', '2'],
+  nodes: ['--layout', 'nodes'],
+} as const;
+export type Layout = keyof typeof LAYOUTS;
+
+/** Of `test.each`: the name of a layout, and its flags. */
+export const EACH_LAYOUT = Object.entries(LAYOUTS) as readonly (readonly [
+  Layout,
+  readonly string[],
+])[];
+
 export interface ClusterFile {
   readonly supervisor_pid: number;
   readonly processes: readonly ClusterMember[];
   readonly gateways: readonly {
     readonly name: string;
+    /** The process that it is a part of, where it has none of its own. */
+    readonly node?: string;
     readonly http: string;
     readonly grpc: string;
   }[];
@@ -27,7 +42,7 @@ export interface ClusterFile {
 
 export interface ClusterMember {
   readonly name: string;
-  readonly app: 'consensus' | 'storage' | 'gateway' | 'backup' | 'nats';
+  readonly app: 'consensus' | 'storage' | 'gateway' | 'node' | 'backup' | 'nats';
   readonly node: string | null;
   readonly pid: number;
   readonly state: 'running' | 'exited';
@@ -103,7 +118,7 @@ export class ClusterProcess {
   /** Resolves at once; `untilReady` tells when it serves. */
   static launch({ dataDir, args = [], env = {}, main = MAIN }: ClusterOptions): ClusterProcess {
     const ports = ['--http-port', '--grpc-port', '--metrics-port', '--nats-port'];
-    const flags = ports.flatMap((flag) => [flag, '0']);
+    const flags = ports.filter((flag) => !args.includes(flag)).flatMap((flag) => [flag, '0']);
     const child = spawn(
       process.execPath,
       [...NODE_FLAGS, main, '--data-dir', dataDir, ...flags, ...args],
@@ -160,6 +175,26 @@ export class ClusterProcess {
     return this.file.processes.filter(({ app }) => apps.includes(app)).map(({ name }) => name);
   }
 
+  /** The processes in which these parts run: in a cluster of nodes, each of them has all. */
+  processesOf(
+    ...parts: readonly ('consensus' | 'storage' | 'gateway' | 'nats')[]
+  ): readonly string[] {
+    const hasNodes = this.names('node').length > 0;
+    const apps = parts.map((part) => (hasNodes && part !== 'nats' ? 'node' : part));
+    return this.names(...new Set(apps));
+  }
+
+  /** The process that has this part, as `storage-1`: in a cluster of nodes, the whole node. */
+  processWith(part: string): string {
+    return this.names('node').length > 0 ? part.replace(/^\w+-/, 'node-') : part;
+  }
+
+  /** Addresses of the gateways that are still there when this process dies. */
+  httpWithout(process: string): readonly string[] {
+    const others = this.file.gateways.filter(({ name, node }) => (node ?? name) !== process);
+    return others.map(({ http }) => http);
+  }
+
   async untilReady(timeoutMs = 60_000): Promise<void> {
     await eventually(
       `the cluster is ready:\n${this.output}`,
@@ -182,19 +217,27 @@ export class ClusterProcess {
     }
   }
 
-  /** By the first gateway; rejects while that does not answer. */
+  /** By the first gateway that answers; rejects while none does. */
   async status(): Promise<StatusAnswer> {
-    const response = await fetch(`${this.http[0]}/api/v1/admin/status?timeout=500ms`);
-    return (await response.json()) as StatusAnswer;
+    let failure: unknown;
+    for (const http of this.http) {
+      try {
+        const response = await fetch(`${http}/api/v1/admin/status?timeout=500ms`);
+        return (await response.json()) as StatusAnswer;
+      } catch (error) {
+        failure = error;
+      }
+    }
+    throw failure;
   }
 
-  /** Name of the consensus process that leads. */
+  /** Name of the process whose consensus leads. */
   async leader(): Promise<string> {
     let name: string | undefined;
     await eventually('there is a leader', async () => {
       const [group] = (await this.status()).groups;
       name = this.file.processes.find(
-        ({ app, node }) => app === 'consensus' && node === group?.leader,
+        ({ app, node }) => (app === 'consensus' || app === 'node') && node === group?.leader,
       )?.name;
       return name !== undefined;
     });
@@ -207,9 +250,14 @@ export class ClusterProcess {
 
   /** SIGKILL; resolves when the supervisor knows that it is dead. */
   async kill(...names: readonly string[]): Promise<void> {
+    const killed = names.map((name) => ({ name, pid: this.member(name).pid }));
     for (const name of names) this.signal(name, 'SIGKILL');
+    // Why also another pid: a supervisor that restarts processes does so within a tenth of a second.
     await eventually(`${names.join(', ')} dead`, () =>
-      names.every((name) => this.member(name).state === 'exited'),
+      killed.every(({ name, pid }) => {
+        const member = this.member(name);
+        return member.state === 'exited' || member.pid !== pid;
+      }),
     );
   }
 
@@ -248,10 +296,12 @@ export class ClusterProcess {
     timeoutMs = 60_000,
   ): Promise<{ readonly index: number; readonly chain: number }> {
     let same: { readonly index: number; readonly chain: number } | undefined;
+    let seen: unknown;
     await eventually(
-      'all storages equal',
+      () => `all storages equal: ${JSON.stringify(seen)}\n${this.#lastWords()}`,
       async () => {
         const [group] = (await this.status()).groups;
+        seen = group;
         const storages = group?.members.map(({ storage }) => storage) ?? [];
         const [first] = storages;
         if (first === undefined || first === null) return false;
@@ -266,6 +316,15 @@ export class ClusterProcess {
       timeoutMs,
     );
     return same as { readonly index: number; readonly chain: number };
+  }
+
+  /** For a failure: the logs go with the directory of the test. */
+  #lastWords(): string {
+    const tails = this.file.processes.map(({ name, state, log }) => {
+      const text = existsSync(log) ? readFileSync(log, 'utf8') : '';
+      return `${name} (${state}):\n${text.split('\n').slice(-12).join('\n')}`;
+    });
+    return tails.join('\n');
   }
 
   /** No process has ended. */

@@ -10,6 +10,8 @@ export class Counter {
   readonly key: string;
   readonly #cluster: ClusterProcess;
   #value = 0;
+  /** Place of the gateway that is asked. The next one is when it does not answer. */
+  #gateway = 0;
 
   constructor(cluster: ClusterProcess, key = 'counter') {
     this.#cluster = cluster;
@@ -26,7 +28,7 @@ export class Counter {
       this.#value += 1;
       expect(await this.#write()).toBe(this.#value);
     }
-    const response = await fetch(`${this.#cluster.http[0]}/api/v1/keys/${this.key}`);
+    const response = await fetch(this.#url);
     expect({ status: response.status, value: await response.text() }).toEqual({
       status: 200,
       value: String(this.#value),
@@ -44,13 +46,17 @@ export class Counter {
     return settled;
   }
 
+  get #url(): string {
+    const { http } = this.#cluster;
+    return `${http[this.#gateway % http.length]}/api/v1/keys/${this.key}`;
+  }
+
   async #write(): Promise<number> {
     const headers = { 'idempotency-key': `${this.key}=${this.#value}` };
-    const url = `${this.#cluster.http[0]}/api/v1/keys/${this.key}?timeout=2s`;
     for (const until = performance.now() + DECIDED_MS_MAX; ;) {
       try {
         const body = String(this.#value);
-        const response = await fetch(url, { method: 'PUT', body, headers });
+        const response = await fetch(`${this.#url}?timeout=2s`, { method: 'PUT', body, headers });
         const answer = (await response.json()) as { version: number };
         if (response.ok) return answer.version;
         if (response.status < 500 && response.status !== 429) {
@@ -58,6 +64,7 @@ export class Counter {
         }
       } catch (error) {
         if ((error as Error).name !== 'TypeError') throw error;
+        this.#gateway += 1;
       }
       if (performance.now() > until) throw new Error(`${this.key}=${this.#value} is not decided`);
     }

@@ -42,8 +42,7 @@ export class FaultyBus implements Bus {
     return this.#inner.subscribe(subject, (message) => {
       if (this.#dead || !this.arrives(message.subject, message.payload)) return;
       handler({
-        subject: message.subject,
-        payload: message.payload,
+        ...message,
         respond: (payload) => {
           if (!this.#dead) message.respond(payload);
         },

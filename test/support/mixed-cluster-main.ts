@@ -21,12 +21,13 @@ const app = (name: string): Program => ['/bin/sh', '-c', SCRIPT, process.execPat
 
 const command = parseCommand(process.argv.slice(2), process.env);
 if (command.kind !== 'run') throw new Error('only for running a cluster');
-const programs = {
+const programs = async () => ({
   consensus: app('consensus'),
   storage: app('storage'),
   gateway: app('gateway'),
+  node: app('node'),
   backup: app('backup'),
   nats: [findNatsServer()] as const,
-};
+});
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 process.exit(await runCluster(command.options, process.env, programs, { out: say, notice: say }));

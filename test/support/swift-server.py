@@ -76,6 +76,8 @@ write('proxy.conf', [
     '[DEFAULT]', f'swift_dir = {root}', 'log_level = ERROR', '[pipeline:main]',
     f'pipeline = {" ".join(filters)} proxy-server', '[app:proxy-server]', 'use = egg:swift#proxy',
     'account_autocreate = true',
+    # A disk that was full is used again at once.
+    'error_suppression_interval = 0',
     *(line for name, options in filters.items() for line in [f'[filter:{name}]', f'use = egg:swift#{name}', *options]),
 ])
 reload_storage_policies()

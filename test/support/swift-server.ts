@@ -20,30 +20,36 @@ export const SWIFT_GUEST = { accessKeyId: 'test:guest', secretAccessKey: 'guest'
 
 export interface Swift {
   readonly port: number;
+  /** By SIGKILL. */
   stop(): Promise<void>;
 }
 
+/** With a folder of its own, which ends with it. */
 export async function startSwift(): Promise<Swift> {
   const folder = temporaryDirectory();
+  const swift = await startSwiftIn(folder.path).catch((error: unknown) => {
+    folder.remove();
+    throw error;
+  });
+  return { ...swift, stop: () => swift.stop().then(() => folder.remove()) };
+}
+
+/** It has the objects that an earlier one has left in `folder`. */
+export async function startSwiftIn(folder: string): Promise<Swift> {
   // Why that Python: Debian's packages are for Debian's own.
-  const child = spawn(
-    '/usr/bin/python3',
-    [join(import.meta.dirname, 'swift-server.py'), folder.path],
-    {
-      env: {
-        PATH: process.env['PATH'],
-        PYTHONPATH: PACKAGES,
-        PYTHONDONTWRITEBYTECODE: '1',
-        LD_LIBRARY_PATH: join(peers, 'usr/lib/x86_64-linux-gnu'),
-      },
-      stdio: ['ignore', 'pipe', 'inherit'],
+  const child = spawn('/usr/bin/python3', [join(import.meta.dirname, 'swift-server.py'), folder], {
+    env: {
+      PATH: process.env['PATH'],
+      PYTHONPATH: PACKAGES,
+      PYTHONDONTWRITEBYTECODE: '1',
+      LD_LIBRARY_PATH: join(peers, 'usr/lib/x86_64-linux-gnu'),
     },
-  );
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const exited = once(child, 'exit');
   const stop = async (): Promise<void> => {
     child.kill('SIGKILL');
     await exited;
-    folder.remove();
   };
   for await (const line of createInterface(child.stdout)) {
     const [word, port] = line.split(' ');

@@ -1,5 +1,6 @@
 /** A file system of its own for a test: small, or read-only. Linux, as root. */
 import { spawnSync } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
 
 /** Mounts a tmpfs at `path`; the caller calls `unmount`. `options` as `mount -o` takes them. */
 export function mountTmpfs(path: string, options: string): { unmount(): void } {
@@ -10,4 +11,14 @@ export function mountTmpfs(path: string, options: string): { unmount(): void } {
     throw new Error(`this test mounts a tmpfs and needs root: ${mounted.stderr.trim()}`);
   }
   return { unmount: () => void spawnSync('umount', ['-l', path]) };
+}
+
+/** Appends until the disk is full. */
+export function fillDisk(path: string): void {
+  const chunk = Buffer.alloc(64 * 1024, 1);
+  try {
+    for (;;) appendFileSync(path, chunk);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+  }
 }

@@ -6,6 +6,7 @@ import { type ErrorDetails, errorDetails } from '../../../apps/gateway/test-supp
 import {
   conditionFailed,
   type PutCall,
+  REFUSED,
   REQUEST_TIMEOUT_MS,
   type StoreClient,
   unanswered,
@@ -126,5 +127,5 @@ function refused(thrown: unknown) {
 /** A call that no connection was there for was not sent; any other may have been. */
 function withoutDetails({ code, details }: ServiceError): { readonly code: string } {
   const neverSent = code === status.UNAVAILABLE && details.startsWith('No connection established');
-  return { code: neverSent ? 'ECONNREFUSED' : `${status[code]}: ${details}` };
+  return { code: neverSent ? REFUSED : `${status[code]}: ${details}` };
 }

@@ -5,6 +5,7 @@ import {
   CLIENT_TIMEOUT_MS,
   conditionFailed,
   type PutCall,
+  REFUSED,
   type StoreClient,
   undecided,
 } from './store-client.ts';
@@ -54,7 +55,10 @@ export class RestClient implements StoreClient {
       if (thrown.code === 'KEY_NOT_FOUND') {
         return { kind: 'not-found', revision: Number(thrown.details['revision']) };
       }
-      return { kind: 'not-applied', code: undecided(thrown.code).code };
+      return {
+        kind: 'not-applied',
+        code: isUnsent(thrown) ? REFUSED : undecided(thrown.code).code,
+      };
     }
   }
 
@@ -70,6 +74,12 @@ function revisionOf(condition: WriteCondition): number {
 
 function refused(thrown: unknown) {
   if (!KvError.is(thrown)) throw thrown;
+  if (isUnsent(thrown)) return { kind: 'not-applied', code: REFUSED } as const;
   if (thrown.code === 'CONDITION_FAILED') return conditionFailed((name) => thrown.details[name]);
   return undecided(thrown.code);
+}
+
+/** No gateway was there. The library has no code of its own for it. */
+function isUnsent({ message }: KvError): boolean {
+  return message.endsWith(`(${REFUSED})`);
 }

@@ -37,6 +37,9 @@ const NOT_APPLIED: ReadonlySet<string> = new Set([
   'DEADLINE_EXCEEDED',
 ]);
 
+/** The code of a request that found no gateway at its address, so that nothing was sent. */
+export const REFUSED = 'ECONNREFUSED';
+
 type Undecided = Extract<PutOperation['result'], { readonly code: string }>;
 
 /** Of a write that the service did not do, by the code that it told. Throws for a refusal. */
@@ -49,7 +52,7 @@ export function undecided(code: string): Undecided {
 /** Of a write whose answer never came. */
 export function unanswered(error: unknown): Undecided {
   const code = (error as NodeJS.ErrnoException).code ?? String(error);
-  return code === 'ECONNREFUSED' ? { kind: 'not-applied', code } : { kind: 'unknown', code };
+  return code === REFUSED ? { kind: 'not-applied', code } : { kind: 'unknown', code };
 }
 
 /** The members of a refusal that a failed condition tells. */

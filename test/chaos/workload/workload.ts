@@ -9,14 +9,15 @@ import { SeededRandom } from '@kvstore/std';
 import { eventually, type Operation } from '@kvstore/testing';
 import { GrpcClient } from './grpc-client.ts';
 import { MixedClient } from './mixed-client.ts';
+import { MovingClient } from './moving-client.ts';
 import { Recorder } from './recorder.ts';
 import { RestClient } from './rest-client.ts';
 import { RetryClient } from './retry-client.ts';
 import type { StoreClient } from './store-client.ts';
 
 export interface WorkloadOptions {
-  readonly http: string;
-  readonly grpc: string;
+  /** Each client begins with another one. */
+  readonly gateways: readonly { readonly http: string; readonly grpc: string }[];
   /** Begins every key; of this trial alone. */
   readonly prefix: string;
   readonly seed: number;
@@ -81,8 +82,11 @@ export class Workload {
     for (const store of this.#stores) store.close();
   }
 
-  #addClient(client: number, { http, grpc, prefix }: WorkloadOptions): void {
-    const store = client % 2 === 0 ? new RestClient(http) : new GrpcClient(grpc);
+  #addClient(client: number, { gateways, prefix }: WorkloadOptions): void {
+    const stores = gateways.map(({ http, grpc }) =>
+      client % 2 === 0 ? new RestClient(http) : new GrpcClient(grpc),
+    );
+    const store = new MovingClient(stores, client);
     this.#stores.push(store);
     const { recorder } = this;
     if (client < MIXED_CLIENTS) {

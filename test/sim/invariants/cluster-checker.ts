@@ -78,8 +78,13 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
       elections: this.#elections,
       members: this.#members,
     });
-    this.#services = new ServiceInvariants(this.ghost, ledger, this.#members, atlas);
-    this.#leases = new LeaseInvariants(this.ghost, ledger, !options.clockRates);
+    const { clockRates, leaseReads, slowClock } = options;
+    const clocksAgree = !slowClock && (leaseReads || !clockRates);
+    this.#leases = new LeaseInvariants(this.ghost, ledger, clocksAgree);
+    this.#services = new ServiceInvariants(this.ghost, ledger, atlas, {
+      members: this.#members,
+      leases: this.#leases,
+    });
     const { yieldTicks = 0 } = options.sequencer;
     this.#priorities = new PriorityInvariants(ledger, scheduler, yieldTicks);
     const past = options.shortHistory ? new ReadableHistory(ledger, atlas) : undefined;
@@ -102,6 +107,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
         return Math.max(files.durable.index, storedBefore);
       },
     };
+    this.#leases.boardOf = (node) => cluster.nodeOf(node).leaseBoard;
     cluster.network.tap = this;
     this.#scheduler.afterEvent = (process) => {
       if (process instanceof SimProcess) this.#look(process, true);
@@ -154,6 +160,11 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
   notice(node: NodeId, kind: string): void {
     if (kind === 'disk-full-hands-over') this.reliefs += 1;
     this.#tell(`consensus/${node}`, 'notice', kind);
+  }
+
+  leaseRead(node: NodeId, index: number): void {
+    this.#atlas.count(FaultClass.leaseRead);
+    this.#leases.read(node, index);
   }
 
   died(process: SimProcess): void {
@@ -226,6 +237,8 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
       }
       const sequencer = this.#cluster?.nodeOf(message.from).sequencer;
       if (sequencer === undefined) return;
+      if ('commitIndex' in message) this.#leases.tells(message.from, message.commitIndex);
+      if (message.kind === 'timeout-now') this.#leases.handsOver(message.from);
       if (message.kind === 'heartbeat-request') this.#priorities.leads(sequencer, message.term);
       if (message.kind === 'timeout-now') {
         this.#priorities.handsOver(from, sequencer, message.to, message.term);
@@ -261,7 +274,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     }
     const isNews = this.#commits.look(process, status, this.#scheduler.nowMs, settled);
     if (settled && status.role === 'leader' && node?.sequencer !== undefined) {
-      this.#leases.look(node.id, status.term, node.sequencer);
+      this.#leases.look(node.id, status.term);
     }
     if (!isNews) return;
     this.#tell(

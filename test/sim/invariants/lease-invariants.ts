@@ -1,8 +1,8 @@
 /**
- * While a leader's lease is valid nobody else leads (I20): a read that it answers from its own memory could
- * else miss what the other one has acknowledged. Asked after every event of a leader, as a read would be.
+ * Leases of leaders, as gateways in their processes read them. While one is valid no other member leads (I20), and it lets read all
+ * that was acknowledged, to whomever (S15). Asked after every event of a leader, while anything leaves it, and at every read.
  */
-import type { Sequencer } from '@kvstore/sequencer';
+import type { LeaseBoard } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import type { Ghost } from './ghost.ts';
 import type { Ledger } from './ledger.ts';
@@ -10,8 +10,9 @@ import type { Ledger } from './ledger.ts';
 export class LeaseInvariants {
   readonly #ghost: Ghost;
   readonly #ledger: Ledger;
-  /** A lease allows for clocks that differ by a tenth, and those of a simulation may by two. */
+  /** The clocks of all nodes differ by no more than a lease allows: by a tenth. */
   readonly #clocksAgree: boolean;
+  boardOf: (node: NodeId) => LeaseBoard | undefined = () => undefined;
 
   constructor(ghost: Ghost, ledger: Ledger, clocksAgree: boolean) {
     this.#ghost = ghost;
@@ -19,11 +20,41 @@ export class LeaseInvariants {
     this.#clocksAgree = clocksAgree;
   }
 
-  look(node: NodeId, term: number, sequencer: Sequencer): void {
-    if (!this.#clocksAgree || sequencer.leaseRead() === undefined) return;
+  look(node: NodeId, term: number): void {
+    if (!this.#clocksAgree || this.#readableAt(node) === undefined) return;
     const later = [...this.#ghost.leaders].find(([led]) => led > term);
     this.#ledger.expect('I20', later === undefined, () => {
       return `${node} has a lease in term ${term}, and ${later?.[1]} leads term ${later?.[0]}`;
     });
+  }
+
+  /** A message leaves that says or shows that the log is committed up to `index`. */
+  tells(node: NodeId, index: number): void {
+    const readable = this.#readableAt(node);
+    if (readable === undefined) return;
+    this.#ledger.expect('S15', readable >= index, () => {
+      return `${node} tells that ${index} is committed while its lease lets read ${readable}`;
+    });
+  }
+
+  /** A message leaves that asks another node to lead. */
+  handsOver(node: NodeId): void {
+    const readable = this.#readableAt(node);
+    this.#ledger.expect('I20', readable === undefined, () => {
+      return `${node} asks another node to lead while its lease lets read ${readable}`;
+    });
+  }
+
+  /** A gateway reads by the lease of its node. */
+  read(node: NodeId, index: number): void {
+    if (!this.#clocksAgree) return;
+    const { acknowledgedIndex } = this.#ghost;
+    this.#ledger.expect('S15', index >= acknowledgedIndex, () => {
+      return `the lease of ${node} lets read ${index} when ${acknowledgedIndex} was acknowledged`;
+    });
+  }
+
+  #readableAt(node: NodeId): number | undefined {
+    return this.boardOf(node)?.read();
   }
 }

@@ -17,6 +17,7 @@ import { type FaultAtlas, FaultClass } from '../world/fault-atlas.ts';
 import type { SimProcess } from '../world/sim-process.ts';
 import type { PeekedFrame } from './frame-bytes.ts';
 import type { Ghost } from './ghost.ts';
+import type { LeaseInvariants } from './lease-invariants.ts';
 import type { Ledger } from './ledger.ts';
 import type { MembershipInvariants } from './membership-invariants.ts';
 
@@ -24,12 +25,19 @@ export class ServiceInvariants {
   readonly #ghost: Ghost;
   readonly #ledger: Ledger;
   readonly #members: MembershipInvariants;
+  readonly #leases: LeaseInvariants;
   readonly #atlas: FaultAtlas;
   /** What was acknowledged when a read index was asked for. */
   readonly #askedAt = new Map<string, number>();
 
-  constructor(ghost: Ghost, ledger: Ledger, members: MembershipInvariants, atlas: FaultAtlas) {
-    this.#members = members;
+  constructor(
+    ghost: Ghost,
+    ledger: Ledger,
+    atlas: FaultAtlas,
+    told: { readonly members: MembershipInvariants; readonly leases: LeaseInvariants },
+  ) {
+    this.#members = told.members;
+    this.#leases = told.leases;
     this.#atlas = atlas;
     this.#ghost = ghost;
     this.#ledger = ledger;
@@ -67,6 +75,7 @@ export class ServiceInvariants {
 
   #served(from: SimProcess, entries: readonly LogEntry[], commitIndex: number): void {
     for (const { index, chain } of entries) {
+      this.#leases.tells(from.machine as NodeId, index);
       const isCommitted = this.#ghost.committed[index - 1]?.chain === chain;
       this.#ledger.expect('S1', isCommitted && index <= commitIndex, () => {
         return `${from.machine} serves entry ${index}, its commit index is ${commitIndex}, ${isCommitted ? '' : 'and it is not committed'}`;
@@ -77,6 +86,7 @@ export class ServiceInvariants {
   #marked(from: SimProcess, body: Uint8Array): void {
     const { commitIndex, chain, cutPoint } = decodeMark(body);
     this.#members.marked(from.machine as NodeId, cutPoint);
+    this.#leases.tells(from.machine as NodeId, commitIndex);
     this.#ledger.expect('S2', this.#ghost.committed[commitIndex - 1]?.chain === chain, () => {
       return `${from.machine} marks ${commitIndex}, which is not committed so`;
     });
@@ -88,6 +98,7 @@ export class ServiceInvariants {
       this.#atlas.count(FaultClass.diskFullRefusal);
     }
     if (reply.kind !== 'committed') return;
+    this.#leases.tells(from.machine as NodeId, reply.index);
     this.#ledger.expect('I15', reply.index <= this.#ghost.committed.length, () => {
       return `${from.machine} acknowledges entry ${reply.index}, which is not committed`;
     });
@@ -97,6 +108,7 @@ export class ServiceInvariants {
   #granted(from: SimProcess, body: Uint8Array, exchange: string): void {
     const reply = decodeReadIndexReply(body);
     if (reply.kind !== 'granted') return;
+    this.#leases.tells(from.machine as NodeId, reply.index);
     const asked = this.#askedAt.get(exchange) ?? 0;
     this.#ledger.expect('I19', reply.index >= asked, () => {
       return `${from.machine} grants a read at ${reply.index} that was asked for when ${asked} was acknowledged`;

@@ -1,5 +1,6 @@
 /** All seeded bugs, and those of the specification whose part does not exist yet or is not driven here. */
 import { DISK_MUTANTS } from './disk-mutants.ts';
+import { LEASE_MUTANTS } from './lease-mutants.ts';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { CONTROLS, RAFT_MUTANTS } from './raft-mutants.ts';
@@ -11,6 +12,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...DISK_MUTANTS,
   ...SERVICE_MUTANTS,
+  ...LEASE_MUTANTS,
 ];
 
 export const NOT_YET: Readonly<Record<string, string>> = {

@@ -8,13 +8,14 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/replica/src/replica.ts',
-        find: 'this.#applier.apply(entry)',
-        replace: 'this.#applier.apply(entry, this.#options.clock.wallMs())',
+        find: 'this.#applier.apply(entry, content)',
+        replace: 'this.#applier.apply(entry, content, this.#options.clock.wallMs())',
       },
       {
         file: 'libs/replica/src/applier.ts',
-        find: 'apply(entry: LogEntry): Applied {',
-        replace: 'apply(entry: LogEntry, nowMs: number): Applied {',
+        find: 'apply(entry: LogEntry, content?: EntryContent): Applied {',
+        replace:
+          'apply(entry: LogEntry, content: EntryContent | undefined, nowMs: number): Applied {',
       },
       {
         file: 'libs/replica/src/applier.ts',
@@ -120,8 +121,8 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/replica/src/replica.ts',
-        find: 'if (live.entry.index === applied.index + 1 && !this.#options.store.stalled) {',
-        replace: 'if (live.entry.index > applied.index && !this.#options.store.stalled) {',
+        find: 'if (live.entry.index === applied.index + 1 && this.#isReadyFor(live.entry)) {',
+        replace: 'if (live.entry.index > applied.index && this.#isReadyFor(live.entry)) {',
       },
       {
         file: 'libs/replica/src/applier.ts',
@@ -147,8 +148,8 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/replica/src/served.ts',
-        find: 'if (awaited.index <= now.index && awaited.revision <= now.revision) {',
-        replace: 'if (awaited.revision <= now.revision) {',
+        find: 'return awaited.index <= now.index && awaited.revision <= now.revision;',
+        replace: 'return awaited.revision <= now.revision;',
       },
     ],
   },

@@ -5,6 +5,8 @@ import type { SimCluster, SimGateway } from './sim-cluster.ts';
 import type { SimProcess } from './sim-process.ts';
 
 const NO_GATEWAY_PAUSE_MS = 20;
+/** Clients from this number on use the gateways beside the nodes, in turn. */
+export const AT_NODES = 1_000;
 
 export interface LiveGateway {
   readonly process: SimProcess;
@@ -49,10 +51,12 @@ export class ClientAccess {
   }
 
   async gateway(client: number): Promise<LiveGateway> {
-    const { gateways } = this.#cluster;
+    const { gateways, nodes } = this.#cluster;
     for (;;) {
-      const gateway = gateways[client % gateways.length] as SimGateway;
-      const { process, client: kv } = gateway;
+      const gateway =
+        (client < AT_NODES ? undefined : nodes[(client - AT_NODES) % nodes.length]?.gateway) ??
+        gateways[client % gateways.length];
+      const { process, client: kv } = gateway as SimGateway;
       if (process?.isAlive === true && kv !== undefined) return { process, client: kv };
       await this.pause(NO_GATEWAY_PAUSE_MS);
     }

@@ -1,5 +1,10 @@
 /** One incarnation of a consensus: the real sequencer over the real log files on a simulated disk. */
-import { ControlOperation, type MemberQuestion, type StatusRequest } from '@kvstore/contract';
+import {
+  ControlOperation,
+  type LeaseBoard,
+  type MemberQuestion,
+  type StatusRequest,
+} from '@kvstore/contract';
 import type { Entry } from '@kvstore/raft';
 import { openHardState, openSegmentedLog, openStarts, type StartFileOptions } from '@kvstore/disk';
 import {
@@ -34,6 +39,7 @@ export interface ConsensusOptions extends MemberStartOptions {
   /** Before it takes part, as in production. */
   readonly tellsStarts: boolean;
   readonly onStarts: (starts: StartStore) => void;
+  readonly leaseBoard: LeaseBoard;
   readonly witness: StoreWitness;
   readonly onFatal: (error: unknown) => void;
   readonly onNotice: (notice: SequencerNotice) => void;
@@ -71,6 +77,7 @@ export async function startConsensus(options: ConsensusOptions): Promise<Sequenc
     timers: process.timers,
     random: new SeededRandom(options.seed),
     config: options.config,
+    leaseBoard: options.leaseBoard,
     onFatal: options.onFatal,
     onNotice: options.onNotice,
   });

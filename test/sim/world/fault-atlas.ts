@@ -57,6 +57,8 @@ export const FaultClass = {
   changeDropped: 'old change dropped by a storage',
   watchCompacted: 'watch too late for its history',
   revisionsSkipped: 'revisions skipped by an empty store',
+  machineSuspended: 'machine of a node suspended',
+  leaseRead: 'read by the lease of a leader',
 } as const;
 export type FaultClass = (typeof FaultClass)[keyof typeof FaultClass];
 

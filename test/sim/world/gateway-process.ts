@@ -1,7 +1,7 @@
 /** One incarnation of a gateway: the real routed client. */
 import { ClusterClient } from '@kvstore/cluster-client';
 import type { Lanes } from '@kvstore/contract';
-import { type NodeId, SeededRandom } from '@kvstore/std';
+import { type LogIndex, type NodeId, SeededRandom } from '@kvstore/std';
 import { IDENTITY } from './identity.ts';
 import type { SimProcess } from './sim-process.ts';
 
@@ -11,11 +11,13 @@ export interface GatewayOptions {
   readonly home: NodeId;
   readonly lanes: Lanes;
   readonly seed: number;
+  /** Of the node beside it. */
+  readonly lease: (() => LogIndex | undefined) | undefined;
   readonly onFatal: (error: unknown) => void;
 }
 
 export function startGateway(options: GatewayOptions): ClusterClient {
-  const { process, nodes, home, lanes, onFatal } = options;
+  const { process, nodes, home, lanes, lease, onFatal } = options;
   const client = new ClusterClient({
     ...IDENTITY,
     nodes,
@@ -27,6 +29,7 @@ export function startGateway(options: GatewayOptions): ClusterClient {
     clock: process.clock,
     timers: process.timers,
     random: new SeededRandom(options.seed),
+    ...(lease !== undefined && { lease }),
   });
   client.start();
   return client;

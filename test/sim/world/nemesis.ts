@@ -36,6 +36,12 @@ const FAR_MS_MAX = 30 * 60_000;
 const MINUTES_MS_MIN = 130_000;
 const MINUTES_MS_MAX = 300_000;
 const MINUTES_PERIOD_MS = 700;
+/** Of monotonic clocks: the slowest, and by how much the fastest is faster. */
+const RATES = [0.9, 0.2] as const;
+/** Leases allow for a tenth. */
+const RATES_OF_LEASES = [0.95, 0.1] as const;
+const SLOW_RATE = 0.5;
+const LED_US = 700_000;
 
 export class Nemesis {
   readonly #scheduler: Scheduler;
@@ -76,13 +82,14 @@ export class Nemesis {
   }
 
   start(): void {
-    const { network, disk, flush, clockRates, seed } = this.#options;
+    const { network, disk, flush, clockRates, slowClock, seed } = this.#options;
     this.#cluster.network.faults = network;
     for (const node of this.#cluster.nodes) {
       node.disk.faults = disk;
       node.files.faults = flush;
     }
     if (clockRates) this.#setRates(new Dice(seed, 'clock-rate'));
+    if (slowClock) this.#slowDown(new Dice(seed, 'slow-clock'));
     this.#repeat('clog', (dice) => this.#clog(dice));
     this.#repeat('partition', (dice) => this.#partitions.begin(dice));
     this.#repeat('depose', (dice) => this.#partitions.depose(dice));
@@ -99,6 +106,7 @@ export class Nemesis {
     this.#repeat('disk-full', (dice) => this.#fillDisk(dice));
     this.#repeat('bit-flip', (dice) => this.#flip(dice));
     this.#repeat('clock-jump', (dice) => this.#jump(dice));
+    this.#repeat('suspend', (dice) => this.#suspend(dice));
     if (this.#options.rewinds) this.#rewind();
     if (this.#options.shortHistory) this.#passMinutes(new Dice(seed, 'minutes'));
   }
@@ -374,10 +382,40 @@ export class Nemesis {
   }
 
   #setRates(dice: Dice): void {
+    const [slowest, spread] = this.#options.leaseReads ? RATES_OF_LEASES : RATES;
     for (const machine of this.#cluster.machines) {
       this.#atlas.count(FaultClass.clockRate);
-      this.#cluster.clockOf(machine).rate = 0.9 + 0.2 * dice.fraction();
+      this.#cluster.clockOf(machine).rate = slowest + spread * dice.fraction();
     }
+  }
+
+  #slowDown(dice: Dice): void {
+    const node = dice.pick(this.#cluster.founders);
+    const clock = this.#cluster.clockOf(node);
+    clock.rate = SLOW_RATE;
+    clock.isWallSlow = true;
+    this.#tell(`the clocks of ${node} are slow`);
+    this.#leadAndLose(node);
+  }
+
+  /** This node is made leader, and then cut off while the others elect another one, in turn. */
+  #leadAndLose(node: NodeId): void {
+    this.#scheduler.schedule(LED_US, undefined, () => {
+      if (!this.#active) return;
+      this.#partitions.leadOrLose(node);
+      this.#leadAndLose(node);
+    });
+  }
+
+  /** What a leader had heard before, it still believes afterwards. */
+  #suspend(dice: Dice): void {
+    const leader = this.#partitions.leader;
+    const node = leader !== undefined && dice.chance(0.7) ? leader : dice.pick(this.#cluster.nodes);
+    if (node.consensus?.isPaused === true) return;
+    const forUs = dice.between(100_000, 2_000_000);
+    this.#atlas.count(FaultClass.machineSuspended);
+    this.#tell(`machine of ${node.id} is suspended for ${Math.floor(forUs / 1000)} ms`);
+    this.#cluster.suspend(node, forUs);
   }
 
   /** In some seeds all machines sleep at times, in others one node has a wrong clock: each is judged by what others say. */

@@ -11,6 +11,7 @@ const LASTS_US_MAX = 2_500_000;
 const SUCCESSION_LOOK_US = 1_000;
 const SUCCESSION_LOOKS_MAX = 400;
 const SUCCESSION_MS = 400;
+const LOST_US = 600_000;
 
 export class Partitions {
   readonly #scheduler: Scheduler;
@@ -75,6 +76,20 @@ export class Partitions {
     // Why its votes only: until it is asked to take over, the old leader has to hear what it holds.
     this.#cluster.network.block(to, old.id, ['control']);
     this.#whenSucceeded(number, old, to, () => strand(0));
+  }
+
+  /** Cuts this node off for a while if it leads, and else has it asked to lead. */
+  leadOrLose(id: NodeId): void {
+    const { leader } = this;
+    const number = ++this.#count;
+    this.#cluster.network.unblockAll();
+    if (leader === undefined) return;
+    if (leader.id !== id) {
+      this.#handOver(leader, id);
+      return;
+    }
+    this.#isolate([id], FaultClass.leaderDeposed);
+    this.#endLater(number, LOST_US);
   }
 
   /** At least one, and about this share of the gateways. */

@@ -3,9 +3,9 @@
  * of every node, and gateways. A node's two processes die alone or, with its power, together.
  */
 import type { ClusterClient } from '@kvstore/cluster-client';
-import type { Lanes, MemberRequest } from '@kvstore/contract';
+import { type Lanes, LeaseBoard, type MemberRequest } from '@kvstore/contract';
 import type { LogBase } from '@kvstore/raft';
-import { assert, type NodeId, nodeId } from '@kvstore/std';
+import { assert, type LogIndex, type NodeId, nodeId } from '@kvstore/std';
 import type { Sequencer, SequencerNotice, StartStore } from '@kvstore/sequencer';
 import type { MemoryDisk, UnsyncedFate } from '@kvstore/testing';
 import { startConsensus } from './consensus-process.ts';
@@ -16,7 +16,13 @@ import type { Scheduler } from './scheduler.ts';
 import { SimDisk } from './sim-disk.ts';
 import { SimNetwork } from './sim-network.ts';
 import type { SimOptions } from './sim-options.ts';
-import { MachineClock, type ProcessRole, SimProcess, wallMsOf } from './sim-process.ts';
+import {
+  MachineClock,
+  type ProcessRole,
+  sharedClockOf,
+  SimProcess,
+  wallMsOf,
+} from './sim-process.ts';
 import { SimStorageFiles, type StorageCopy } from './sim-storage-files.ts';
 import { startStorage, type StorageProcess } from './storage-process.ts';
 import type { ClusterWitness } from './witness.ts';
@@ -28,6 +34,10 @@ export interface SimNode {
   readonly id: NodeId;
   readonly disk: SimDisk;
   readonly files: SimStorageFiles;
+  /** Outlives the consensus, as the memory of a process outlives one of its threads. */
+  readonly leaseBoard: LeaseBoard;
+  /** In the process of the consensus. Only where gateways read by leases. */
+  readonly gateway: SimGateway | undefined;
   consensus: SimProcess | undefined;
   /** Undefined while the process recovers. */
   sequencer: Sequencer | undefined;
@@ -100,6 +110,10 @@ export class SimCluster {
     const { founders, spares } = options;
     this.nodes = Array.from({ length: founders + spares }, (_, i) => ({
       id: nodeId(`n${i + 1}`),
+      leaseBoard: new LeaseBoard(sharedClockOf(scheduler, this.clockOf(`n${i + 1}`))),
+      gateway: options.leaseReads
+        ? { name: `n${i + 1}`, process: undefined, client: undefined }
+        : undefined,
       disk: new SimDisk(scheduler, new Dice(seed, `disk-${i}`), atlas),
       files: new SimStorageFiles(scheduler, new Dice(seed, `files-${i}`), atlas),
       consensus: undefined,
@@ -157,6 +171,7 @@ export class SimCluster {
       this.startStorage(node);
     }
     for (const gateway of this.gateways) this.startGateway(gateway);
+    for (const { gateway } of this.nodes) if (gateway !== undefined) this.startGateway(gateway);
   }
 
   clockOf(machine: string): MachineClock {
@@ -200,6 +215,7 @@ export class SimCluster {
       config: this.#options.sequencer,
       mustExist: node.established,
       tellsStarts: this.#options.rewinds,
+      leaseBoard: node.leaseBoard,
       onRemembered: (by, token) => {
         this.#remembered.set(token, (this.#remembered.get(token) ?? new Set()).add(by));
       },
@@ -262,14 +278,31 @@ export class SimCluster {
     if (gateway.process?.isAlive === true) return;
     const { process, lanes } = this.#spawn('gateway', gateway.name);
     gateway.process = process;
+    const beside = this.nodes.find((node) => node.gateway === gateway);
     gateway.client = startGateway({
       process,
       lanes,
       nodes: this.nodeIds,
-      home: this.#dice.pick(this.nodeIds),
+      home: beside?.id ?? this.#dice.pick(this.nodeIds),
       seed: this.#dice.below(2 ** 32),
+      lease: beside && (() => this.#readLease(beside)),
       onFatal: (error) => this.#stopped(process, error),
     });
+  }
+
+  #readLease({ id, leaseBoard }: SimNode): LogIndex | undefined {
+    const index = leaseBoard.read();
+    if (index !== undefined) this.#witness.leaseRead(id, index);
+    return index;
+  }
+
+  /** All that runs on the machine of a node stands still, and so does its monotonic clock. */
+  suspend({ id, consensus, storage, gateway }: SimNode, forUs: number): void {
+    const { nowUs } = this.#scheduler;
+    this.clockOf(id).suspend(nowUs, forUs);
+    for (const process of [consensus, storage, gateway?.process]) {
+      process?.pauseUntil(nowUs + forUs);
+    }
   }
 
   /** A request as it arrives at the consensus of `node`, whoever leads; nobody waits for the answer. */
@@ -347,6 +380,7 @@ export class SimCluster {
   ): { readonly process: SimProcess; readonly lanes: Lanes } {
     const clock = this.clockOf(machine);
     const process = new SimProcess(this.#scheduler, role, machine, ++this.#incarnation, clock);
+    process.pauseUntil(clock.suspendedUntilUs);
     const lanes = this.network.connect(process);
     this.#witness.spawned(process);
     return { process, lanes };

@@ -386,7 +386,9 @@ export class Connection implements Bus {
     const respond = (answer: Uint8Array): void => {
       if (request !== undefined) this.#respond(from, request, answer);
     };
-    for (const handler of handlers) handler({ subject, payload, respond });
+    for (const handler of handlers) {
+      handler({ subject, payload, isRequest: request !== undefined, respond });
+    }
   }
 
   #respond(to: Connection, request: number, answer: Uint8Array): void {

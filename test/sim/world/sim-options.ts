@@ -35,6 +35,7 @@ export const FAULT_FAMILIES = [
   'flush',
   'clock-rate',
   'clock-jump',
+  'suspend',
 ] as const;
 export type FaultFamily = (typeof FAULT_FAMILIES)[number];
 
@@ -49,6 +50,10 @@ export interface Reduction {
   readonly comparisons?: boolean;
   /** Little history is kept whatever the seed says. */
   readonly shortHistory?: boolean;
+  /** Nodes have gateways that read by their leases, whatever the seed says. */
+  readonly leaseReads?: boolean;
+  /** So too, and the clocks of one node are slower than leases allow: reads may be stale, and have to be found out. */
+  readonly slowClock?: boolean;
 }
 
 export const NO_REDUCTION: Reduction = { without: [] };
@@ -104,6 +109,10 @@ export interface SimOptions {
   readonly comparisons: boolean;
   /** A client lets go of history, and minutes pass by all clocks again and again. */
   readonly shortHistory: boolean;
+  /** Beside each node is a gateway that reads by its lease. */
+  readonly leaseReads: boolean;
+  /** The clocks of one node are slower than leases allow. */
+  readonly slowClock: boolean;
 }
 
 /**
@@ -122,6 +131,12 @@ const REWOUND_EVERY = 32;
 /** Comparisons are messages, and change what happens when: in seeds that the search for a seeded bug needs least. */
 const COMPARED_EVERY = 32;
 const COMPARED_AT = 14;
+/** Gateways beside the nodes would change what happens when in all seeds. */
+const LEASE_READS_EVERY = 32;
+const LEASE_READS_AT = 3;
+/** A clock that is set back by as long as its machine was suspended hides that. */
+const NOT_WITH_LEASE_READS: readonly FaultFamily[] = ['clock-jump'];
+const ONLY_WITH_LEASE_READS: readonly FaultFamily[] = ['suspend'];
 const OFF = 1 / 3;
 /** They exclude each other, and each has to have its share. */
 const OFF_SHARE: Partial<Record<FaultFamily, number>> = { members: 0.6 };
@@ -132,16 +147,26 @@ const NOT_WITH_REWINDS: readonly FaultFamily[] = ['members', 'sync-error', 'bit-
 export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): SimOptions {
   const dice = new Dice(seed, 'options');
   const rewinds = reduction.rewinds === true || seed % REWOUND_EVERY === SHORT_HISTORY_AT;
-  const without = rewinds ? [...reduction.without, ...NOT_WITH_REWINDS] : reduction.without;
+  const slowClock = reduction.slowClock === true;
+  const leaseReads =
+    slowClock || reduction.leaseReads === true || seed % LEASE_READS_EVERY === LEASE_READS_AT;
+  const without = [
+    ...reduction.without,
+    ...(rewinds ? NOT_WITH_REWINDS : []),
+    ...(leaseReads ? NOT_WITH_LEASE_READS : ONLY_WITH_LEASE_READS),
+    // It is the only thing that is wrong, so that nothing else can break the history.
+    ...(slowClock ? FAULT_FAMILIES : []),
+  ];
   const families = familiesOf(seed, { without });
   const has = (family: FaultFamily): boolean => families.has(family);
   const founders = dice.pick([1, 3, 3, 3, 3, 3, 3, 5, 5]);
   const spares = dice.pick([1, 2, 2]);
-  const isLocking = seed % LOCKING_EVERY === LOCKING_AT;
+  const isLocking = seed % LOCKING_EVERY === LOCKING_AT && !leaseReads;
   const safetyMs = dice.between(2500, 6000) + (isLocking ? LOCKING_MS : 0);
   const severalKeysClients = new Dice(seed, 'several-keys-options').pick([0, 1, 2, 3]);
   const shortHistory =
-    reduction.shortHistory === true || seed % SHORT_HISTORY_EVERY === SHORT_HISTORY_AT;
+    reduction.shortHistory === true ||
+    (seed % SHORT_HISTORY_EVERY === SHORT_HISTORY_AT && !leaseReads);
   const watchers = shortHistory ? 3 : 0;
   const { clientsMax = Number.POSITIVE_INFINITY, safetyMsMax = safetyMs } = reduction;
   const lockingClients = isLocking ? Math.min(4, clientsMax) : 0;
@@ -176,8 +201,11 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
     periods: periodsOf(seed, families, isLocking ? LOCKING_CALM : 1),
     clockRates: has('clock-rate'),
     rewinds: rewinds && founders > 1,
-    comparisons: reduction.comparisons === true || seed % COMPARED_EVERY === COMPARED_AT,
+    comparisons:
+      reduction.comparisons === true || (seed % COMPARED_EVERY === COMPARED_AT && !leaseReads),
     shortHistory,
+    leaseReads,
+    slowClock,
   };
 }
 
@@ -259,6 +287,7 @@ const PERIOD_MS: FaultPeriods = {
   'disk-full': 3000,
   'bit-flip': 6000,
   'clock-jump': 1500,
+  suspend: 1500,
 };
 
 function periodsOf(seed: number, families: ReadonlySet<FaultFamily>, calm: number): FaultPeriods {

@@ -14,10 +14,16 @@ const WALL_START_MS = 1_700_000_000_000;
 export class MachineClock {
   /** Monotonic milliseconds per true millisecond. */
   rate = 1;
+  /** Its wall clock is as slow, as leases read it: nothing sets it right. */
+  isWallSlow = false;
   /** Set wrong on purpose, by far more than others: nobody may go by it. */
   isFarOff = false;
   #wallOffsetMs = 0;
   #highestOffsetMs = 0;
+  /** Before the last time that the machine was suspended. */
+  #sleptBeforeUs = 0;
+  #suspendedAtUs = 0;
+  #suspendedForUs = 0;
 
   /** Wall clock ahead of true time. */
   get wallOffsetMs(): number {
@@ -29,6 +35,22 @@ export class MachineClock {
     return this.#highestOffsetMs;
   }
 
+  /** Meanwhile the monotonic clock stands still, and the wall clock goes on. */
+  suspend(nowUs: number, forUs: number): void {
+    this.#sleptBeforeUs = this.sleptUs(nowUs);
+    this.#suspendedAtUs = nowUs;
+    this.#suspendedForUs = forUs;
+  }
+
+  get suspendedUntilUs(): number {
+    return this.#suspendedAtUs + this.#suspendedForUs;
+  }
+
+  /** For how long the monotonic clock has stood still. */
+  sleptUs(nowUs: number): number {
+    return this.#sleptBeforeUs + Math.min(nowUs - this.#suspendedAtUs, this.#suspendedForUs);
+  }
+
   jump(byMs: number): void {
     this.#wallOffsetMs += byMs;
     this.#highestOffsetMs = Math.max(this.#highestOffsetMs, this.#wallOffsetMs);
@@ -38,6 +60,20 @@ export class MachineClock {
 /** Of a wall clock that is so far ahead of true time. */
 export function wallMsOf(nowMs: number, offsetMs: number): number {
   return Math.floor(WALL_START_MS + nowMs + offsetMs);
+}
+
+/** Tells all processes of a machine the same, as the threads of one process need it. */
+export function sharedClockOf(
+  scheduler: Pick<EventLoop, 'nowUs' | 'nowMs'>,
+  machine: MachineClock,
+): Clock {
+  return {
+    monotonicMs: () => ((scheduler.nowUs - machine.sleptUs(scheduler.nowUs)) / 1000) * machine.rate,
+    wallMs: () => {
+      const passedMs = scheduler.nowMs * (machine.isWallSlow ? machine.rate : 1);
+      return wallMsOf(passedMs, machine.wallOffsetMs);
+    },
+  };
 }
 
 export class SimProcess implements EventOwner, EventProcess {
@@ -70,7 +106,7 @@ export class SimProcess implements EventOwner, EventProcess {
     this.incarnation = incarnation;
     this.#scheduler = scheduler;
     this.#machineClock = machineClock;
-    this.#bornUs = scheduler.nowUs;
+    this.#bornUs = this.#awakeUs;
     this.clock = {
       monotonicMs: () => this.#monotonicMs(),
       wallMs: () => wallMsOf(scheduler.nowMs, machineClock.wallOffsetMs),
@@ -102,9 +138,15 @@ export class SimProcess implements EventOwner, EventProcess {
     this.pausedUntilUs = Math.max(this.pausedUntilUs, us);
   }
 
+  /** For how long the machine has run, suspensions left out. */
+  get #awakeUs(): number {
+    const { nowUs } = this.#scheduler;
+    return nowUs - this.#machineClock.sleptUs(nowUs);
+  }
+
   /** The rate never changes within a life, so this never goes back. */
   #monotonicMs(): number {
-    return 1000 + ((this.#scheduler.nowUs - this.#bornUs) / 1000) * this.#machineClock.rate;
+    return 1000 + ((this.#awakeUs - this.#bornUs) / 1000) * this.#machineClock.rate;
   }
 
   #trueUs(ms: number): number {
@@ -112,7 +154,14 @@ export class SimProcess implements EventOwner, EventProcess {
   }
 
   #after(delayMs: number, callback: () => void): Timer {
-    const event = this.#scheduler.schedule(this.#trueUs(delayMs), this, callback);
+    const dueUs = this.#awakeUs + this.#trueUs(delayMs);
+    const fire = (): void => {
+      // The machine was suspended meanwhile.
+      if (dueUs - this.#awakeUs >= 1)
+        event = this.#scheduler.schedule(dueUs - this.#awakeUs, this, fire);
+      else callback();
+    };
+    let event = this.#scheduler.schedule(this.#trueUs(delayMs), this, fire);
     return {
       cancel: () => {
         event.cancelled = true;

@@ -21,6 +21,8 @@ export interface ClusterWitness {
   /** Its storage has found that others hold other data. */
   storageDiffers(node: NodeId): void;
   notice(node: NodeId, kind: string): void;
+  /** A gateway beside it reads at this index, by its lease. */
+  leaseRead(node: NodeId, index: number): void;
   /** A process stopped by itself. */
   stopped(process: SimProcess, error: unknown): void;
   died(process: SimProcess): void;

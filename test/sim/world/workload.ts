@@ -3,10 +3,10 @@
  * goes on; what it saw goes into the history. When its gateway dies, what it waited for is unknown.
  * Values are unique. A write with an idempotency key is repeated until its outcome is known.
  */
-import type { WriteResult } from '@kvstore/cluster-client';
+import type { Consistency, WriteResult } from '@kvstore/cluster-client';
 import { revision } from '@kvstore/std';
 import type { AnyOperation, GetOperation, Operation, WriteCondition } from '@kvstore/testing';
-import { ClientAccess } from './client-access.ts';
+import { AT_NODES, ClientAccess } from './client-access.ts';
 import {
   getRequest,
   readResult,
@@ -21,13 +21,16 @@ import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
 import { HistoryClient, type PastRead } from './history-clients.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SeveralKeysClients } from './several-keys-clients.ts';
-import type { SimCluster } from './sim-cluster.ts';
+import type { SimCluster, SimNode } from './sim-cluster.ts';
 import type { SimOptions, Workload } from './sim-options.ts';
 import type { SimProcess } from './sim-process.ts';
 import { type Watched, WatchingClients } from './watching-clients.ts';
 
 const RETRY_PAUSE_MS = 30;
 const ATTEMPTS_MAX = 6;
+/** Of clients beside a node. */
+const LEASE_THINK_MS_MEAN = 8;
+const WRITE_THINK_MS_MEAN = 50;
 
 /** A read at a weaker level: no part of a linearizable history. */
 export interface WeakRead {
@@ -120,6 +123,11 @@ export class WorkloadRunner {
       this.#run(this.#client(client));
     }
     for (const client of this.#locking) this.#run(client.run());
+    for (const [place, node] of this.#cluster.nodes.entries()) {
+      if (node.gateway === undefined) continue;
+      this.#run(this.#readBeside(node, AT_NODES + place));
+      this.#run(this.#writeBeside(AT_NODES + this.#cluster.nodes.length + place));
+    }
   }
 
   #run(client: Promise<void>): void {
@@ -157,6 +165,23 @@ export class WorkloadRunner {
       await this.#access.pause(this.#dice.exponential(this.#workload.thinkUsMean) / 1000);
       if (this.#stopping) return;
       await this.#request(client);
+    }
+  }
+
+  /** Reads by the lease of its node while there is one. */
+  async #readBeside({ leaseBoard }: SimNode, client: number): Promise<void> {
+    while (!this.#stopping) {
+      await this.#access.pause(this.#dice.exponential(LEASE_THINK_MS_MEAN));
+      const reads = leaseBoard.read() !== undefined || this.#dice.chance(0.05);
+      if (reads && !this.#stopping) await this.#read(client, this.#key(), 'lease');
+    }
+  }
+
+  /** Writes what leases of other nodes could miss. Why another client: it is held up where nothing commits. */
+  async #writeBeside(client: number): Promise<void> {
+    while (!this.#stopping) {
+      await this.#access.pause(this.#dice.exponential(WRITE_THINK_MS_MEAN));
+      if (!this.#stopping) await this.#write(client, { kind: 'put', condition: undefined });
     }
   }
 
@@ -264,10 +289,14 @@ export class WorkloadRunner {
     await this.#access.ask(gateway, (kv) => kv.write(writeRequest(plan), this.#workload.timeoutMs));
   }
 
-  async #read(client: number, key: string): Promise<void> {
+  async #read(
+    client: number,
+    key: string,
+    kind: Extract<Consistency['kind'], 'linearizable' | 'lease'> = 'linearizable',
+  ): Promise<void> {
     const gateway = await this.#access.gateway(client);
     const call = this.#scheduler.nowMs;
-    const request = getRequest(key, { kind: 'linearizable' });
+    const request = getRequest(key, { kind });
     const answered = await this.#access.ask(gateway, (kv) =>
       kv.get(request, this.#workload.timeoutMs),
     );

@@ -1,0 +1,84 @@
+/**
+ * What is between the nodes of a cluster under test: relays that let nothing through of what a node sends, while it goes on
+ * to hear the others. Lost bytes are not gone for good: as after a partition, they arrive late, unless their connection has
+ * ended.
+ */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { planPorts } from '../../../apps/supervisor/src/port-plan.ts';
+import { root } from '../../support/node-process.ts';
+import { preloaded } from '../preloaded/preloaded.ts';
+import type { RelayAnswer, RelayOrder, RelayPlan } from './relay-main.ts';
+
+const NODES = ['node-1', 'node-2', 'node-3'];
+const LOOPBACK = '127.0.0.1';
+/** The relay of a link has the port of its node: `link_address` names a host only. Linux has all of 127.0.0.0/8. */
+const LINK_HOST = '127.0.0.2';
+
+export class Network {
+  /** For `npm run cluster`. */
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly #relays: ChildProcess;
+
+  private constructor(relays: ChildProcess, plan: RelayPlan, natsPorts: RelayAnswer) {
+    this.#relays = relays;
+    this.args = ['--nats-port', String(plan.natsPort)];
+    const variables = plan.nodes.map(({ name, linkPort }) => [
+      name,
+      {
+        KVSTORE_NATS_URL: `nats://${LOOPBACK}:${natsPorts[name]}`,
+        KVSTORE_LINK_ADDRESS: plan.linkHost,
+        KVSTORE_LINK_PORT: String(linkPort),
+      },
+    ]);
+    this.env = preloaded('variables.ts', Object.fromEntries(variables));
+  }
+
+  /** Before the cluster, which has three nodes. */
+  static async start(): Promise<Network> {
+    const bases = { httpPort: 0, grpcPort: 0, metricsPort: 0, natsPort: 0, host: LOOPBACK };
+    const free = await planPorts({ ...bases, gateways: [], nodes: NODES.length, nats: 1 });
+    const plan: RelayPlan = {
+      natsPort: free.nats[0]?.client as number,
+      nodes: NODES.map((name, i) => ({ name, linkPort: free.consensus[i]?.metrics as number })),
+      linkHost: LINK_HOST,
+    };
+    const main = join(root, 'test/chaos/network/relay-main.ts');
+    const execArgv = ['--conditions=kvstore-source', '--disable-warning=ExperimentalWarning'];
+    const relays = fork(main, [JSON.stringify(plan)], { execArgv });
+    return new Network(relays, plan, await answerOf(relays));
+  }
+
+  /** Resolves when it is so. */
+  async set(order: RelayOrder): Promise<void> {
+    const answer = answerOf(this.#relays);
+    this.#relays.send(order);
+    await answer;
+  }
+
+  async stop(): Promise<void> {
+    if (this.#relays.exitCode !== null) return;
+    const ended = once(this.#relays, 'exit');
+    this.#relays.disconnect();
+    await ended;
+  }
+}
+
+async function answerOf(relays: ChildProcess): Promise<RelayAnswer> {
+  const waiting = new AbortController();
+  const { signal } = waiting;
+  const ended = once(relays, 'exit', { signal }).then(() => {
+    throw new Error('the relays between the nodes have ended');
+  });
+  try {
+    const [answer] = (await Promise.race([once(relays, 'message', { signal }), ended])) as [
+      RelayAnswer,
+    ];
+    return answer;
+  } finally {
+    ended.catch(() => undefined);
+    waiting.abort();
+  }
+}

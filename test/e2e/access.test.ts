@@ -1,0 +1,77 @@
+/** Users and roles in a cluster whose processes are killed: the same rights everywhere, and never open. */
+import { KvClient, KvError } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const PASSWORD = 'correct horse battery';
+let directory: ReturnType<typeof temporaryDirectory>;
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(async () => {
+  await killLeftoverClusters();
+  directory.remove();
+});
+
+const user = (username: string) => ({ user: { username, password: PASSWORD } });
+const codeOf = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'OK',
+    (error: unknown) => (KvError.is(error) ? error.code : 'UNAVAILABLE'),
+  );
+
+test.each(EACH_LAYOUT)(
+  '%s: rights are the same at every gateway, also after each process was killed',
+  async (_layout, flags) => {
+    const cluster = await ClusterProcess.start({
+      dataDir: directory.path,
+      args: flags,
+    });
+    const [one = '', two = ''] = cluster.http;
+    const open = new KvClient(one);
+    await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
+    await open.call('RoleSet', { role: 'reader', permissions: ['kvstore:read:a/*'] });
+    await open.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
+
+    // The other gateway has not heard of it yet.
+    expect(await codeOf(new KvClient(two).get('a/1'))).toBe('UNAUTHENTICATED');
+    expect(await codeOf(new KvClient(two).put('a/1', 'x'))).toBe('UNAUTHENTICATED');
+    const ann = new KvClient(two, user('ann'));
+    await ann.put('a/1', 'v');
+    await ann.call('UserSet', { username: 'bob', roles: ['reader'], password: PASSWORD });
+    const bob = new KvClient(one, user('bob'));
+    expect((await bob.get('a/1'))?.text()).toBe('v');
+    expect(await codeOf(bob.put('a/1', 'x'))).toBe('PERMISSION_DENIED');
+
+    const seen = new Set<string>();
+    let isOver = false;
+    const strangers = [one, two].map(async (address) => {
+      const kv = new KvClient(address, { retry: false, timeout: '2s' });
+      while (!isOver) seen.add(await codeOf(kv.get('a/1')));
+    });
+    const killed = cluster.file.processes.filter(({ app }) => app !== 'nats');
+    for (const { name, pid } of killed) {
+      process.kill(pid, 'SIGKILL');
+      await eventually(`${name} runs again`, () =>
+        cluster.file.processes.some(
+          (each) => each.name === name && each.pid !== pid && each.state === 'running',
+        ),
+      );
+      for (const address of [one, two]) {
+        const again = { timeout: '60s' } as const;
+        expect((await new KvClient(address, { ...user('bob'), ...again }).get('a/1'))?.text()).toBe(
+          'v',
+        );
+        const write = new KvClient(address, { ...user('bob'), ...again }).put('a/1', 'x');
+        expect(await codeOf(write)).toBe('PERMISSION_DENIED');
+      }
+    }
+    isOver = true;
+    await Promise.all(strangers);
+    expect(
+      [...seen].filter((code) => code !== 'UNAVAILABLE' && code !== 'DEADLINE_EXCEEDED'),
+    ).toEqual(['UNAUTHENTICATED']);
+    await cluster.stop();
+  },
+);

@@ -1,0 +1,102 @@
+/** One node that runs grows into a cluster: `start --join`. Real processes, real files. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+jest.setTimeout(180_000);
+
+interface Members {
+  readonly leader: string;
+  readonly members: readonly { readonly node: string; readonly role: string }[];
+}
+
+let directory: ReturnType<typeof temporaryDirectory>;
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(() => {
+  killLeftovers();
+  directory.remove();
+});
+
+const folderOf = (name: string): string => {
+  const path = join(directory.path, name);
+  mkdirSync(path, { recursive: true });
+  return path;
+};
+
+const start = (name: string, ...args: readonly string[]): Promise<NodeProcess> =>
+  NodeProcess.start({ dataDir: folderOf(name), args });
+
+const put = (node: NodeProcess, key: string, value: string, headers = {}): Promise<Response> =>
+  fetch(node.url(key), { method: 'PUT', body: value, headers });
+
+/** Undefined: it does not answer now. */
+async function members(node: NodeProcess): Promise<Members | undefined> {
+  const answer = await fetch(`${node.rest}/api/v1/admin/members`).catch(() => undefined);
+  return answer?.ok === true ? ((await answer.json()) as Members) : undefined;
+}
+
+async function untilVoters(node: NodeProcess, count: number): Promise<void> {
+  await eventually(`${count} members vote`, async () => {
+    const list = await members(node);
+    return list?.members.filter(({ role }) => role === 'voter').length === count;
+  });
+}
+
+test('a node becomes a cluster of three with all that it holds, and each starts again without a word', async () => {
+  const first = await start('a');
+  const once = { 'idempotency-key': 'the same' };
+  const written = await put(first, 'counter', '1', once);
+  expect(written.status).toBe(201);
+  const second = await start('b', '--join', first.rest);
+  await untilVoters(second, 2);
+  const third = await start('c', '--join', second.rest);
+  await untilVoters(third, 3);
+  // The first process has gone on as another program, at the same addresses.
+  const again = await put(first, 'counter', '1', once);
+  expect(again.headers.get('etag')).toBe(written.headers.get('etag'));
+  for (const node of [first, second, third]) {
+    expect(await (await fetch(node.url('counter'))).text()).toBe('1');
+  }
+  await first.kill();
+  await eventually('the others go on', async () => (await put(third, 'after', '2')).ok);
+  const back = await start('a');
+  await eventually('it has caught up', async () => {
+    const answer = await fetch(back.url('after'));
+    return (await answer.text()) === '2';
+  });
+  expect((await members(back))?.members.map(({ node }) => node).toSorted()).toEqual([
+    'node-1',
+    'node-2',
+    'node-3',
+  ]);
+});
+
+test('data beside that of a cluster stays where it is, and the node goes on', async () => {
+  const first = await start('a');
+  mkdirSync(join(folderOf('a'), 'data/node-1'));
+  const refused = await NodeProcess.startFails({
+    dataDir: folderOf('b'),
+    args: ['--join', first.rest],
+  });
+  expect(refused.output).toContain('also has the data of a cluster (node-1)');
+  expect((await put(first, 'a', '1')).status).toBe(201);
+});
+
+test('a node with data of its own, and one that nothing lets in, say so', async () => {
+  const alone = await start('a');
+  await alone.stop();
+  const own = await NodeProcess.startFails({
+    dataDir: folderOf('a'),
+    args: ['--join', 'http://127.0.0.1:9'],
+  });
+  expect(own.output).toContain('has data already');
+  const bad = await NodeProcess.startFails({
+    dataDir: folderOf('b'),
+    args: ['--join', 'nowhere'],
+  });
+  expect(bad.output).toContain('http://10.0.0.1:8080');
+});

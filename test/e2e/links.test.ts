@@ -1,0 +1,80 @@
+/** A cluster whose consensus processes have direct links: what they take over from NATS, and what happens without them. */
+import { eventually } from '@kvstore/testing';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import { Counter } from '../support/counter.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+jest.setTimeout(180_000);
+
+const SENT = 'kvstore_raft_messages_sent_total';
+
+let directory: ReturnType<typeof temporaryDirectory>;
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(async () => {
+  await killLeftoverClusters();
+  directory.remove();
+});
+
+/** Writes until the leader reaches both others directly. */
+async function untilLinked(cluster: ClusterProcess, counter: Counter): Promise<string> {
+  let leader = '';
+  await eventually('the leader has its links', async () => {
+    await counter.advance(1);
+    leader = await cluster.leader();
+    return (await cluster.metric(leader, 'kvstore_links_open', 'lane="data"')) === 2;
+  });
+  return leader;
+}
+
+test.each(EACH_LAYOUT)(
+  '%s: entries take the links, and a dead leader or nats-server costs no write',
+  async (_layout, flags) => {
+    const cluster = await ClusterProcess.start({
+      dataDir: directory.path,
+      args: ['--no-restart', '--nats', '1', ...flags],
+      env: { KVSTORE_LINK_PORT: '0' },
+    });
+    const counter = new Counter(cluster);
+    const leader = await untilLinked(cluster, counter);
+    const direct = (): Promise<number> => cluster.metric(leader, SENT, 'lane="data",way="direct"');
+    const before = await direct();
+    await counter.advance(20);
+    expect(await direct()).toBeGreaterThanOrEqual(before + 20);
+
+    await cluster.kill(leader);
+    await counter.advance();
+    await cluster.startAgain(leader);
+    await untilLinked(cluster, counter);
+
+    const servers = cluster.names('nats');
+    await cluster.kill(...servers);
+    await cluster.startAgain(...servers);
+    await cluster.untilReady();
+    await counter.advance();
+    await untilLinked(cluster, counter);
+    await cluster.untilEqual();
+    expect(await cluster.stop()).toBe(0);
+  },
+);
+
+test.each(EACH_LAYOUT)(
+  '%s: with --tls, links speak it with the certificates of the processes',
+  async (_layout, flags) => {
+    const cluster = ClusterProcess.launch({
+      dataDir: directory.path,
+      args: ['--tls', '--nats', '1', ...flags],
+      env: { KVSTORE_LINK_PORT: '0' },
+    });
+    await eventually('it is ready', () => cluster.output.includes('is ready after'), 90_000);
+    const lines = (): readonly string[] =>
+      cluster.processesOf('consensus').flatMap((name) => cluster.log(name).split('\n'));
+    await eventually('a leader and its followers have links', () => {
+      const opened = lines().filter((line) => /direct link to node-\d at .* is open/.test(line));
+      return opened.some((line) => line.includes('data')) && opened.length >= 4;
+    });
+    expect(lines().filter((line) => line.includes('no direct link'))).toEqual([]);
+    expect(await cluster.stop()).toBe(0);
+  },
+);

@@ -1,0 +1,182 @@
+/** The client for programs: over lost answers, restarts and history that is gone. */
+import { createServer, connect, type Socket } from 'node:net';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { KvClient, KvError, type WatchEvent } from '@kvstore/client';
+import type { Store } from '../../support/store.ts';
+
+async function firstOf(events: AsyncIterable<WatchEvent>, count: number): Promise<string[]> {
+  const told: string[] = [];
+  for await (const event of events) {
+    const value = event.type === 'put' ? ` ${String(event.value)}` : '';
+    told.push(`${event.type} ${event.key}${value}`);
+    if (told.length === count) break;
+  }
+  return told;
+}
+
+export function testClient(store: Store): void {
+  let kv: KvClient;
+  beforeEach(() => {
+    kv = new KvClient(store.endpoints);
+  });
+  afterEach(() => kv.deleteRange({ start: '\0' }));
+
+  test('what was put comes back as it was', async () => {
+    const values = ['text', '', { a: [1, null] }, 5, true, null, Uint8Array.of(0, 255), ['é']];
+    await Promise.all(values.map((value, i) => kv.put(`v${i}`, value)));
+    const found = await kv.getMany(values.map((_value, i) => `v${i}`));
+    expect(found.map((entry) => entry?.value)).toEqual(values);
+    for (const [i, value] of values.entries()) {
+      await kv.put('alone', value);
+      expect((await kv.get('alone'))?.value).toEqual(found[i]?.value);
+    }
+    const large = new Uint8Array(300_000).fill(200);
+    await kv.put('large', large, { tags: { 'a.b': 'é = 1' }, ttl: '1500ms' });
+    const entry = await kv.get('large');
+    expect(entry?.bytes()).toEqual(large);
+    expect(entry?.tags).toEqual({ 'a.b': 'é = 1' });
+  });
+
+  test('every key can be named', async () => {
+    const keys = ['a/b', '/', '//x/', '..', '.', 'a?b#c', '%2F', 'é\u0000', ' ', '+'];
+    for (const key of keys) await kv.put(key, key);
+    for (const key of keys) expect((await kv.get(key))?.value).toBe(key);
+    const listed: string[] = [];
+    for await (const key of kv.keys()) listed.push(key);
+    expect(listed).toHaveLength(keys.length);
+    for (const key of keys) expect(await kv.delete(key)).toBe(true);
+    expect(await kv.count()).toBe(0);
+  });
+
+  test('a conditional put whose answer is lost writes once, and succeeds', async () => {
+    const port = Number(new URL(store.rest).port);
+    let answers = 0;
+    const sockets: Socket[] = [];
+    const proxy = createServer((near) => {
+      const far = connect(port, '127.0.0.1');
+      sockets.push(near, far);
+      near.pipe(far);
+      near.on('error', () => far.destroy());
+      far.on('data', (chunk: Buffer) => {
+        if (answers++ === 0) near.destroy();
+        else near.write(chunk);
+      });
+    }).listen(0, '127.0.0.1');
+    await once(proxy, 'listening');
+    const behind = new KvClient(`127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    const written = await behind.put('a', 'once', { ifRevision: 0 });
+    expect(answers).toBeGreaterThan(1);
+    expect(written.version).toBe(1);
+    expect(await kv.get('a')).toMatchObject({ version: 1, revision: written.revision });
+    for (const socket of sockets) socket.destroy();
+    proxy.close();
+  });
+
+  test('a listing has every key, also above the limit of a page', async () => {
+    await Promise.all(Array.from({ length: 2_500 }, (_, i) => kv.put(`k${i}`, i)));
+    let entries = 0;
+    for await (const entry of kv.list<number>('k'))
+      entries += entry.key === `k${entry.value}` ? 1 : 0;
+    expect(entries).toBe(2_500);
+    const some: string[] = [];
+    for await (const key of kv.keys('k', { limit: 1_200, reverse: true })) some.push(key);
+    expect(some).toHaveLength(1_200);
+    expect(some[0]).toBe('k999');
+  });
+
+  test('changes of one value by many are all made', async () => {
+    const add = () => kv.update<number>('sum', (sum = 0) => sum + 1);
+    await Promise.all(Array.from({ length: 20 }, add));
+    expect((await kv.get('sum'))?.value).toBe(20);
+  });
+
+  test('a changed value is read as it was written, whatever type the key had', async () => {
+    for (const [type, next] of [
+      ['text/plain', { x: 1 }],
+      ['application/octet-stream', 'text'],
+      ['application/json', Uint8Array.of(0, 255)],
+    ] as const) {
+      await kv.put('typed', '1', { contentType: type });
+      await kv.update('typed', () => next);
+      expect((await kv.get('typed'))?.value).toEqual(next);
+    }
+    await kv.put('typed', '# a', { contentType: 'text/markdown' });
+    await kv.update('typed', () => '# b');
+    expect((await kv.get('typed'))?.contentType).toBe('text/markdown');
+  });
+
+  test('a watch goes on over a restart, and tells each change once', async () => {
+    const events = kv.watch('w/');
+    await events.ready;
+    await kv.put('w/1', 'before');
+    await kv.put('other', '');
+    await store.restart();
+    await kv.put('w/1', 'after');
+    await kv.delete('w/1');
+    expect(await firstOf(events, 3)).toEqual(['put w/1 before', 'put w/1 after', 'delete w/1']);
+  });
+
+  test('a watch that starts with what is there also comes over lost history', async () => {
+    await kv.put('w/1', 'old');
+    await kv.put('w/2', 'old');
+    const events = kv.watch('w/', { current: true });
+    expect(await events.next()).toMatchObject({ value: { key: 'w/1', value: 'old' } });
+    expect(await events.next()).toMatchObject({ value: { key: 'w/2', value: 'old' } });
+    const next = [events.next(), events.next()];
+    await kv.put('w/3', 'new');
+    await kv.put('w/4', 'new');
+    const told = (await Promise.all(next)).map(({ value }) => value?.key);
+    expect(told).toEqual(['w/3', 'w/4']);
+    events.close();
+    expect(await events.next()).toEqual({ value: undefined, done: true });
+  });
+
+  test('one holder at a time, and the next one when it is done', async () => {
+    let holders = 0;
+    const order: number[] = [];
+    const job = async (i: number): Promise<void> => {
+      await kv.withLock('job', async ({ revision }) => {
+        expect(++holders).toBe(1);
+        await kv.put('worked', i);
+        holders--;
+        order.push(revision);
+      });
+    };
+    await Promise.all([1, 2, 3, 4].map(job));
+    expect(order).toEqual(order.toSorted((a, b) => a - b));
+    const lock = await kv.lock('job');
+    const error: unknown = await kv.lock('job', { wait: 0 }).catch((thrown: unknown) => thrown);
+    expect(KvError.is(error, 'CONDITION_FAILED')).toBe(true);
+    await lock.release();
+    expect(lock.signal.aborted).toBe(true);
+    await (await kv.lock('job', { wait: 0 })).release();
+  });
+
+  test('a lease that ends tells it', async () => {
+    const lease = await kv.lease('2s');
+    await kv.put('mine', 'x', { lease: lease.id });
+    await kv.call('LeaseRevoke', { lease: lease.id });
+    await new Promise((resolve) => lease.signal.addEventListener('abort', resolve));
+    expect(lease.signal.reason).toMatchObject({ code: 'LEASE_NOT_FOUND' });
+    expect(await kv.get('mine')).toBeUndefined();
+  });
+
+  test('a transaction is made as a whole or not at all', async () => {
+    const { revision } = await kv.put('user:1', 'Ada');
+    const change = () =>
+      kv
+        .transaction()
+        .check({ key: 'user:1', revision })
+        .put('user:1', 'Alan')
+        .delete('old')
+        .add('users');
+    const done = await change().commit();
+    expect(done).toMatchObject({
+      ok: true,
+      results: [{ version: 2 }, { existed: false }, { number: 1 }],
+    });
+    expect(await change().commit()).toMatchObject({ ok: false });
+    expect((await kv.get('users'))?.text()).toBe('1');
+  });
+}

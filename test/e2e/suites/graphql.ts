@@ -1,0 +1,56 @@
+/** GraphQL, as its manual has it. */
+import { execFileSync, spawn } from 'node:child_process';
+import { eventually } from '@kvstore/testing';
+import { root } from '../../support/node-process.ts';
+import { codeOf } from '../../support/quick-start.ts';
+import type { Store } from '../../support/store.ts';
+
+const MANUAL = 'docs/reference/graphql.md';
+
+export function testGraphql(store: Store): void {
+  /** The manual has the port of a gateway that is told none. */
+  function onThisStore(code: string): string {
+    const address = '127.0.0.1:8080';
+    expect(code).toContain(address);
+    return code.replaceAll(address, new URL(store.rest).host);
+  }
+
+  test('the quick start of the manual does what it says', () => {
+    const commands = codeOf(MANUAL, 'Quick start', 'sh');
+    const answers = execFileSync('sh', ['-euc', onThisStore(commands)], { encoding: 'utf8' });
+    expect(answers).toBe(codeOf(MANUAL, 'Quick start', 'text'));
+  });
+
+  test('the program of the manual runs in Node', () => {
+    const program = onThisStore(codeOf(MANUAL, 'Quick start', 'js'));
+    const words = ['--input-type=module', '--eval', program];
+    const printed = execFileSync(process.execPath, words, { encoding: 'utf8' });
+    expect(printed).toBe("{ key: { text: 'hello' } }\n");
+  });
+
+  test('so does the one that watches', async () => {
+    const program = onThisStore(codeOf(MANUAL, 'Watch', 'js'));
+    const watcher = spawn(process.execPath, ['--input-type=module', '--eval', program], {
+      cwd: root,
+    });
+    let printed = '';
+    watcher.stdout.on('data', (text: Buffer) => (printed += text.toString()));
+    try {
+      await eventually('a change is printed', async () => {
+        await fetch(`${store.rest}/api/v1/keys/users/3`, { method: 'PUT', body: 'Grace' });
+        return printed.startsWith('PUT users/3 Grace\n');
+      });
+    } finally {
+      watcher.kill();
+    }
+  });
+
+  test('the page for browsers comes with it, and metrics count what was asked', async () => {
+    const page = await fetch(`${store.rest}/graphql`, { headers: { accept: 'text/html' } });
+    expect(await page.text()).toContain('<title>KVStore GraphQL</title>');
+    const metrics = await (await fetch(store.metrics)).text();
+    expect(metrics).toMatch(
+      /kvstore_request_duration_seconds_count\{protocol="graphql",op="put",code="OK"\} 2\n/,
+    );
+  });
+}

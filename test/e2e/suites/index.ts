@@ -1,0 +1,37 @@
+/** What clients can do, whatever they talk to. */
+import { KvClient } from '@kvstore/client';
+import { type Store, type StoreKind, storeForTests } from '../../support/store.ts';
+import { testClient } from './client.ts';
+import { testLargeValues } from './client-large-values.ts';
+import { testGraphql } from './graphql.ts';
+import { testGrpc } from './grpc.ts';
+import { testLeases } from './leases.ts';
+import { testRecipes } from './recipes.ts';
+import { testRest } from './rest.ts';
+import { testSessions } from './sessions.ts';
+
+const SUITES: Readonly<Record<string, (store: Store) => void>> = {
+  REST: testRest,
+  gRPC: testGrpc,
+  GraphQL: testGraphql,
+  'leases and locks': testLeases,
+  'the client in TypeScript': testClient,
+  'its recipes': testRecipes,
+  'its large values': testLargeValues,
+  'its sessions': testSessions,
+};
+
+/** Each suite begins with no keys. */
+export function testAllInterfaces(kind: StoreKind): void {
+  jest.setTimeout(180_000);
+  const store = storeForTests(kind);
+  describe.each(Object.entries(SUITES))('%s', (_name, suite) => {
+    beforeAll(() => removeAllKeys(new KvClient(store.endpoints)));
+    suite(store);
+  });
+}
+
+async function removeAllKeys(kv: KvClient): Promise<void> {
+  const { namespaces = [] } = await kv.call('Namespaces', {});
+  for (const { name } of namespaces) await kv.namespace(String(name)).deleteRange({ start: '\0' });
+}

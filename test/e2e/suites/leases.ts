@@ -1,0 +1,160 @@
+/** Leases and locks, as their manual has them. */
+import { execFileSync, spawn } from 'node:child_process';
+import { eventually } from '@kvstore/testing';
+import { codeOf } from '../../support/quick-start.ts';
+import type { Store } from '../../support/store.ts';
+
+const MANUAL = 'docs/leases-and-locks.md';
+
+export function testLeases(store: Store): void {
+  function onThisStore(heading: string, language: string): string {
+    return codeOf(MANUAL, heading, language).replaceAll('http://127.0.0.1:8080', store.rest);
+  }
+
+  function runProgram(heading: string): string {
+    const words = ['--input-type=module', '--eval', onThisStore(heading, 'js')];
+    return execFileSync(process.execPath, words, { encoding: 'utf8' });
+  }
+
+  async function call(
+    method: string,
+    path: string,
+    body?: object,
+  ): Promise<Readonly<Record<string, unknown>>> {
+    const init = { method, ...(body && { body: JSON.stringify(body) }) };
+    const answer = await fetch(`${store.rest}/api/v1${path}`, init);
+    return { status: answer.status, ...((await answer.json()) as object) };
+  }
+
+  test('keys end with their client', () => {
+    const answers = execFileSync(
+      'sh',
+      ['-euc', onThisStore('Keys that end with their client', 'sh')],
+      { encoding: 'utf8' },
+    );
+    const [lease, deleted] = answers
+      .trim()
+      .split('\n')
+      .slice(-2)
+      .map((line) => JSON.parse(line) as Record<string, unknown>);
+    expect(lease).toMatchObject({ ttl_seconds: 30, keys: ['workers/a'] });
+    expect(deleted).toMatchObject({ deleted: 1 });
+  });
+
+  test('a lock guards a write', () => {
+    expect(runProgram('A lock')).toBe('written\n');
+  });
+
+  test('of three candidates one leads, and another one when its lease has ended', async () => {
+    const program = onThisStore('An election', 'js').replace('3_000', '100');
+    const printed = ['', '', ''];
+    const candidates = printed.map((_, at) => {
+      const words = ['--input-type=module', '--eval', program, 'candidate', `node-${at}`];
+      const candidate = spawn(process.execPath, words);
+      candidate.stdout.on('data', (text: Buffer) => (printed[at] += text.toString()));
+      return candidate;
+    });
+    const leading = () =>
+      printed.filter((text) => /^leads since revision \d+\n$/.test(text)).length;
+    try {
+      await eventually('one leads', () => leading() === 1);
+      const { value, lease } = await call('GET', '/locks/leader');
+      const first = printed.findIndex((text) => text !== '');
+      expect(value).toBe(`node-${first}`);
+      candidates[first]?.kill('SIGKILL');
+      await call('DELETE', `/leases/${String(lease)}`);
+      await eventually('another one leads', () => leading() === 2);
+    } finally {
+      for (const candidate of candidates) candidate.kill();
+    }
+  });
+
+  test('a holder that was paused beyond its lease writes nothing with its old fencing revision', async () => {
+    const askedMs = performance.now();
+    const holder = await call('POST', '/leases', { ttl: '1s' });
+    const other = await call('POST', '/leases', { ttl: '1m' });
+    const held = await call('POST', '/locks/paused', { lease: holder['lease'] });
+    const write = (revision: unknown) =>
+      call('POST', '/transaction', {
+        compare: [{ key: 'paused', target: 'create_revision', op: '=', value: revision }],
+        success: [{ type: 'put', key: 'guarded', value: String(revision) }],
+      });
+    const before = await write(held['revision']);
+    const wanted = { lease: other['lease'], wait: true };
+    const taken = await call('POST', '/locks/paused?timeout=60s', wanted);
+    expect(taken).toMatchObject({ status: 200 });
+    // Why not 1,000: the store has another clock.
+    expect(performance.now() - askedMs).toBeGreaterThan(900);
+    const [late, present] = [await write(held['revision']), await write(taken['revision'])];
+    expect([before, late, present]).toMatchObject([
+      { succeeded: true },
+      { succeeded: false },
+      { succeeded: true },
+    ]);
+    const guarded = await fetch(store.url('guarded'));
+    expect(await guarded.text()).toBe(String(taken['revision']));
+    expect(await call('DELETE', `/locks/paused?lease=${String(holder['lease'])}`)).toMatchObject({
+      status: 412,
+    });
+  });
+
+  test('who waits for a lock gets it when it is released, or is told that it is still held', async () => {
+    const leases = await Promise.all([0, 1, 2].map(() => call('POST', '/leases', { ttl: '1h' })));
+    const [holder, ...others] = leases.map((each) => each['lease']);
+    await call('POST', '/locks/wanted', { lease: holder });
+    const late = await call('POST', '/locks/wanted?timeout=200ms', {
+      lease: others[0],
+      wait: true,
+    });
+    expect(late).toMatchObject({ status: 409, code: 'CONDITION_FAILED' });
+    const waiting = others.map((lease) =>
+      call('POST', '/locks/wanted?timeout=60s', { lease, wait: true }).then(async (taken) => {
+        await call('DELETE', `/locks/wanted?lease=${String(lease)}`);
+        return taken;
+      }),
+    );
+    await call('DELETE', `/locks/wanted?lease=${String(holder)}`);
+    const taken = await Promise.all(waiting);
+    expect(taken.map((each) => each['status'])).toEqual([200, 200]);
+    expect(taken[0]?.['revision']).not.toBe(taken[1]?.['revision']);
+  });
+
+  test('a client that goes away while it waits for a lock does not get it', async () => {
+    const leases = await Promise.all(
+      Array.from({ length: 11 }, () => call('POST', '/leases', { ttl: '1h' })),
+    );
+    const [holder, last, vain, ...others] = leases.map((each) => each['lease']);
+    await call('POST', '/locks/left', { lease: holder });
+    const gone = new AbortController();
+    const { signal } = gone;
+    const mutation = (lease: unknown): string =>
+      `mutation { lockAcquire(input: {name: "left", lease: ${String(lease)}, wait: true}) { revision } }`;
+    const left = others.map((lease, i) =>
+      i % 2 === 0
+        ? fetch(`${store.rest}/api/v1/locks/left?timeout=60s`, {
+            method: 'POST',
+            body: JSON.stringify({ lease, wait: true }),
+            signal,
+          })
+        : fetch(`${store.rest}/graphql?timeout=60s`, {
+            method: 'POST',
+            headers: { 'content-type': 'application/json' },
+            body: JSON.stringify({ query: mutation(lease) }),
+            signal,
+          }),
+    );
+    // What was asked for before is waiting when this one has waited in vain.
+    const waitInVain = async (): Promise<void> => {
+      const late = await call('POST', '/locks/left?timeout=1s', { lease: vain, wait: true });
+      expect(late).toMatchObject({ status: 409 });
+    };
+    await waitInVain();
+    gone.abort();
+    const ends = await Promise.allSettled(left);
+    expect(ends.map(({ status }) => status)).toEqual(others.map(() => 'rejected'));
+    const taken = call('POST', '/locks/left', { lease: last, wait: true });
+    await waitInVain();
+    await call('DELETE', `/locks/left?lease=${String(holder)}`);
+    expect(await taken).toMatchObject({ status: 200 });
+  });
+}

@@ -1,0 +1,119 @@
+/** The programs of the client's manual, word for word. */
+import { execFile, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { KvClient } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
+import { root } from '../../support/node-process.ts';
+import { codeOf } from '../../support/quick-start.ts';
+import type { Store } from '../../support/store.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+
+const run = promisify(execFile);
+
+export function testRecipes(store: Store): void {
+  const files = temporaryDirectory();
+  let kv: KvClient;
+  beforeAll(() => {
+    kv = new KvClient(store.endpoints);
+  });
+  afterAll(() => files.remove());
+
+  /** `more`: what a user would write below it. */
+  function wordsFor(heading: string, more = ''): readonly string[] {
+    const code = codeOf('docs/client.md', heading, 'js').replaceAll(
+      'http://127.0.0.1:8080',
+      store.rest,
+    );
+    return ['--input-type=module', '--eval', code + more];
+  }
+
+  async function outputOf(heading: string, more?: string): Promise<string[]> {
+    const { stdout } = await run(process.execPath, wordsFor(heading, more), { cwd: root });
+    return stdout.trim().split('\n');
+  }
+
+  test('quick start', async () => {
+    expect(await outputOf('Quick start')).toEqual([
+      expect.stringMatching(/^Ada \d+ 20\d\d-/),
+      "[ undefined, undefined, { name: 'Ada' } ]",
+      'true',
+      'Key user:123 changed: delete',
+    ]);
+  });
+
+  test('configuration follows each change', async () => {
+    await kv.put('config/color', 'red');
+    const program = spawn(process.execPath, wordsFor('Configuration that reloads itself'), {
+      cwd: root,
+    });
+    let told = '';
+    program.stdout.on('data', (chunk: Buffer) => (told += chunk.toString()));
+    await eventually('it has what is there', () => told.includes("{ color: 'red' }"));
+    await kv.put('config/size', 5);
+    await eventually('it has what came', () => told.includes("{ color: 'red', size: 5 }"));
+    await kv.delete('config/color');
+    await eventually('it has dropped what went', () => told.endsWith('{ size: 5 }\n'));
+    program.kill();
+  });
+
+  test('a session that has ended is not made again, and extending writes no data', async () => {
+    const told = await outputOf(
+      'A session store',
+      `
+    await sessions.create('a', { cart: 0 });
+    await Promise.all([sessions.extend('a'), sessions.save('a', { cart: 1 })]);
+    console.log((await sessions.read('a')).cart);
+    await sessions.end('a');
+    await sessions.save('a', { cart: 2 }).catch(({ code }) => console.log(code));
+    console.log(await sessions.extend('a'), await sessions.read('a'));
+    `,
+    );
+    expect(told).toEqual(['1', 'CONDITION_FAILED', 'false undefined']);
+  });
+
+  test('a lock around a job', async () => {
+    expect(await outputOf('A lock around a job')).toEqual(['this is the only one that works']);
+    expect(await kv.count('nightly-report')).toBe(0);
+  });
+
+  test('a rate limit counts the requests of all programs', async () => {
+    const ask = `
+    const passed = await Promise.all(Array.from({ length: 8 }, () => mayPass('ann', 10)));
+    console.log(passed.filter(Boolean).length);
+  `;
+    const answers = await Promise.all([
+      outputOf('A rate limit', ask),
+      outputOf('A rate limit', ask),
+    ]);
+    const passed = answers.flat().map(Number);
+    // A minute may begin between them.
+    expect([10, 16]).toContain((passed[0] ?? 0) + (passed[1] ?? 0));
+  });
+
+  test('streams and files', async () => {
+    const words = wordsFor('Streams and files').map((word) =>
+      word
+        .replace('logo.png', join(root, 'README.md'))
+        .replace('copy.png', join(files.path, 'copy')),
+    );
+    const { stdout } = await run(process.execPath, words, { cwd: root });
+    const bytes = readFileSync(join(root, 'README.md'));
+    expect(stdout).toContain(`logo ${bytes.length} true\n`);
+    expect(readFileSync(join(files.path, 'copy'))).toEqual(bytes);
+  });
+
+  test('a cache of keyv', async () => {
+    expect(await outputOf('keyv and cache-manager')).toEqual(['{ is: 3 }']);
+  });
+
+  test('a storage of unstorage', async () => {
+    expect(await outputOf('unstorage, Nitro and Nuxt')).toEqual(["[ 'users:ada' ]"]);
+  });
+
+  test('a middleware for sessions', async () => {
+    const told = await outputOf('Sessions of Express and Fastify', 'console.log(sessions.length);');
+    expect(told).toEqual(['3']);
+  });
+}

@@ -1,0 +1,105 @@
+/** REST, as its manual has it. */
+import { execFileSync, spawn } from 'node:child_process';
+import { eventually } from '@kvstore/testing';
+import { codeOf } from '../../support/quick-start.ts';
+import type { Store } from '../../support/store.ts';
+
+const MANUAL = 'docs/reference/rest.md';
+
+export function testRest(store: Store): void {
+  /** The manual has the port of a gateway that is told none. */
+  function onThisStore(code: string): string {
+    const address = '127.0.0.1:8080';
+    expect(code).toContain(address);
+    return code.replaceAll(address, new URL(store.rest).host);
+  }
+
+  /** As a shell does it that a user copies the block into. */
+  function run(heading: string, page = MANUAL): string {
+    const commands = onThisStore(codeOf(page, heading, 'sh'));
+    return execFileSync('sh', ['-euc', commands], { encoding: 'utf8' });
+  }
+
+  test('the quick start of the manual does what it says', async () => {
+    const empty = await fetch(`${store.rest}/api/v1/keys?count_only=true`);
+    const before = Number(empty.headers.get('kv-revision'));
+    const times = /"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"/g;
+    // The manual has the answers of a store in which nothing was ever written.
+    const answers = run('Quick start')
+      .replaceAll(times, '"…"')
+      .replaceAll(/(?<=revision":)\d+/g, (at) => String(Number(at) - before));
+    expect(answers).toBe(codeOf(MANUAL, 'Quick start', 'text'));
+  });
+
+  test('so does its transaction that compares', () => {
+    expect(JSON.parse(run('Transactions'))).toMatchObject({ succeeded: false });
+  });
+
+  test('and its program, which loses no change', () => {
+    const program = onThisStore(codeOf(MANUAL, 'Change a value that others change, too', 'js'));
+    const words = ['--input-type=module', '--eval', program];
+    expect(execFileSync(process.execPath, words, { encoding: 'utf8' })).toBe('{ items: 3 }\n');
+  });
+
+  test('its listing comes page by page', async () => {
+    for (const name of ['a', 'b', 'c']) {
+      await fetch(`${store.rest}/api/v1/keys/users/${name}`, { method: 'PUT', body: name });
+    }
+    const program = onThisStore(codeOf(MANUAL, 'Listing', 'js'));
+    const words = ['--input-type=module', '--eval', program];
+    const printed = execFileSync(process.execPath, words, { encoding: 'utf8' });
+    expect(printed).toMatch(/users\/a a\nusers\/b b\nusers\/c c\n$/);
+  });
+
+  test('and its wait ends with the change', () => {
+    expect(run('Wait for a change')).toBe('on\n');
+  });
+
+  test.each([
+    ['EventSource', 'Watching', 'light/hall'],
+    ['WebSocket', 'By WebSocket', 'users/3'],
+  ])('its %s tells changes', async (_what, heading, key) => {
+    // Node has its own EventSource behind an option, in place of the package that users install.
+    const program = onThisStore(codeOf(MANUAL, heading, 'js')).replace(/^import .*/, '');
+    const words = ['--experimental-eventsource', '--input-type=module', '--eval', program];
+    const watcher = spawn(process.execPath, words);
+    let printed = '';
+    watcher.stdout.on('data', (text: Buffer) => (printed += text.toString()));
+    try {
+      await eventually('a change is printed', async () => {
+        await fetch(`${store.rest}/api/v1/keys/${key}`, { method: 'PUT', body: 'Grace' });
+        return printed.startsWith(`put ${key} Grace\n`);
+      });
+    } finally {
+      watcher.kill();
+    }
+  });
+
+  test('and its watch shows what has been written', () => {
+    const [opened, changed] = run('Watching').split('\n\n');
+    expect(opened).toMatch(/^retry: 1000\nid: \d+\nevent: open\ndata: {"revision":\d+}$/);
+    expect(changed).toMatch(/^id: \d+\nevent: change\ndata: .*"key":"light\/hall","value":"on"/);
+  });
+
+  test('what the README has to try works', () => {
+    const [written, ...answers] = run('Try it', 'README.md').trim().split('\n');
+    expect(JSON.parse(String(written))).toMatchObject({ key: 'greeting', version: 1 });
+    const [changed, listing, transaction] = answers
+      .slice(-3)
+      .map((line): unknown => JSON.parse(line));
+    expect(changed).toMatchObject({ version: 2 });
+    expect(listing).toMatchObject({ entries: [{ key: 'greeting', value: 'hello again' }] });
+    expect(transaction).toMatchObject({
+      succeeded: true,
+      results: [{ version: 1 }, { number: 1 }],
+    });
+  });
+
+  test('the documentation comes with the bundle', async () => {
+    const page = await (await fetch(`${store.rest}/docs`)).text();
+    const [script] = /docs\/swagger-ui-bundle[^"]*/.exec(page) ?? [];
+    for (const path of [script, 'openapi.json']) {
+      expect([path, (await fetch(`${store.rest}/${path}`)).status]).toEqual([path, 200]);
+    }
+  });
+}

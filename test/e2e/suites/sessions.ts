@@ -1,0 +1,102 @@
+/** The store for sessions, below the middleware of Express on a server of Node.js. */
+import { EventEmitter, once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { KvClient } from '@kvstore/client';
+import { sessionStore } from '@kvstore/client/sessions';
+import session, { type SessionData } from 'express-session';
+import type { Store } from '../../support/store.ts';
+
+interface Cart extends SessionData {
+  cart?: number;
+}
+
+export function testSessions(store: Store): void {
+  let kv: KvClient;
+  let server: Server;
+  /** A request to `/slow` tells `waits` when it has its session, and ends after `goes on`. */
+  const slowRequest = new EventEmitter();
+  /** What the store was asked for. */
+  const asked: string[] = [];
+
+  beforeAll(async () => {
+    kv = new KvClient(store.endpoints).namespace('sessions');
+    const client = new KvClient(store.endpoints, {
+      fetch: (url, request) => {
+        asked.push(`${request?.method} ${String(request?.body)}`);
+        return fetch(url, request);
+      },
+    });
+    const middleware = session({
+      store: sessionStore(client, { Store: session.Store }),
+      secret: 'of the test',
+      resave: false,
+      saveUninitialized: false,
+      cookie: { maxAge: 600_000 },
+    });
+    server = createServer((request, response) => {
+      const { url = '' } = request;
+      middleware(request as never, response as never, () => {
+        const { session: own } = request as unknown as { session: Cart & session.Session };
+        void answer(url, own).then((text) => response.end(text));
+      });
+    }).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+  });
+  afterAll(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+
+  async function answer(path: string, own: Cart & session.Session): Promise<string> {
+    if (path === '/logout') {
+      await new Promise((resolve) => own.destroy(resolve));
+      return 'bye';
+    }
+    if (path === '/slow') {
+      slowRequest.emit('waits');
+      await once(slowRequest, 'goes on');
+    }
+    if (path !== '/read') own.cart = (own.cart ?? 0) + 1;
+    return String(own.cart);
+  }
+
+  async function ask(path: string, cookie = ''): Promise<{ text: string; cookie: string }> {
+    const { port } = server.address() as AddressInfo;
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { cookie } });
+    const [given = cookie] = response.headers.getSetCookie();
+    return { text: await response.text(), cookie: given.split(';')[0] ?? '' };
+  }
+
+  async function stored() {
+    for await (const entry of kv.list('session/')) return entry;
+    return undefined;
+  }
+
+  test('a session lasts from request to request, and extending it writes no data', async () => {
+    const { cookie } = await ask('/add');
+    expect((await ask('/add', cookie)).text).toBe('2');
+    const before = await stored();
+    asked.length = 0;
+    expect((await ask('/read', cookie)).text).toBe('2');
+    expect(asked).toEqual(['GET undefined', expect.stringMatching(/^PATCH/)]);
+    expect(asked[1]).not.toContain('cart');
+    const after = await stored();
+    expect(after?.value).toEqual(before?.value);
+    expect(Number(after?.expiresAt)).toBeGreaterThan(Number(before?.expiresAt));
+    await ask('/logout', cookie);
+    expect(await stored()).toBeUndefined();
+  });
+
+  test('a slower request does not make a destroyed session again', async () => {
+    const { cookie } = await ask('/add');
+    const waits = once(slowRequest, 'waits');
+    const slow = ask('/slow', cookie);
+    await waits;
+    await ask('/logout', cookie);
+    slowRequest.emit('goes on');
+    expect((await slow).text).toBe('2');
+    expect(await stored()).toBeUndefined();
+    expect((await ask('/read', cookie)).text).toBe('undefined');
+  });
+}

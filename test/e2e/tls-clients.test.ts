@@ -1,0 +1,86 @@
+/** A store with TLS and users, asked by gRPC for Python and by a page in a browser (openssl in PATH). */
+import { execFile } from 'node:child_process';
+import { createHash, X509Certificate } from 'node:crypto';
+import { promisify } from 'node:util';
+import { KvClient } from '@kvstore/client';
+import { build } from 'esbuild';
+import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
+import { Authority, withOpenssl } from '../support/certificates.ts';
+import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { pythonWith } from '../support/python.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const run = promisify(execFile);
+const folder = temporaryDirectory();
+const PASSWORD = 'correct horse battery';
+const ANN = Buffer.from(`ann:${PASSWORD}`).toString('base64');
+let authority: Authority;
+let certificate: X509Certificate;
+let node: NodeProcess;
+
+/** Made by a client that trusts nothing but what it is given, as its user would. */
+async function start(): Promise<void> {
+  authority = new Authority(folder.path, 'ca');
+  const names = 'DNS:localhost,IP:127.0.0.1';
+  const server = authority.issue('server', { name: 'localhost', names });
+  certificate = new X509Certificate(server.cert);
+  const dataDir = folder.path;
+  const plain = await NodeProcess.start({ dataDir });
+  const open = new KvClient(plain.rest);
+  await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
+  await open.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
+  await plain.stop();
+  const env = { KVSTORE_TLS_CERT_FILE: server.certFile, KVSTORE_TLS_KEY_FILE: server.keyFile };
+  node = await NodeProcess.start({ dataDir, env });
+}
+
+beforeAll(async () => {
+  if (withOpenssl === test) await start();
+});
+afterAll(() => {
+  killLeftovers();
+  folder.remove();
+});
+
+const python = pythonWith('grpc') ?? '';
+(python === '' ? test.skip : withOpenssl)('gRPC for Python (python3 with grpcio)', async () => {
+  const program = `
+import grpc
+trusted = grpc.ssl_channel_credentials(open('${authority.caFile}', 'rb').read())
+with grpc.secure_channel('${node.grpc}', trusted) as channel:
+    whoami = channel.unary_unary('/kvstore.v1.KVStore/WhoAmI')
+    print(whoami(b'', metadata=[('authorization', 'Basic ${ANN}')])[2:5].decode())
+    try:
+        whoami(b'')
+    except grpc.RpcError as error:
+        print(error.code().name)`;
+  expect((await run(python, ['-c', program])).stdout).toBe('ann\nUNAUTHENTICATED\n');
+});
+
+(browserPath === undefined ? test.skip : withOpenssl)(
+  'a page writes, reads and watches (chromium in PATH, or CHROME_BIN)',
+  async () => {
+    const spki = certificate.publicKey.export({ type: 'spki', format: 'der' });
+    const browser = await Browser.start([createHash('sha256').update(spki).digest('base64')]);
+    try {
+      const { outputFiles } = await build({
+        stdin: { contents: `export * from '@kvstore/client'`, resolveDir: root },
+        ...{ bundle: true, write: false, format: 'iife', globalName: 'kvstore' },
+        platform: 'browser',
+      });
+      await browser.open(node.rest);
+      const told = await browser.evaluate(`${outputFiles[0]?.text ?? ''};(async () => {
+        const user = { username: 'ann', password: '${PASSWORD}' };
+        const kv = new kvstore.KvClient(location.origin, { user });
+        const changes = kv.watch('page');
+        await changes.ready;
+        await kv.put('page', 'v');
+        const refused = await new kvstore.KvClient(location.origin).get('page').catch((e) => e.code);
+        return [(await kv.get('page')).value, (await changes.next()).value.type, refused];
+      })()`);
+      expect(told).toEqual(['v', 'put', 'UNAUTHENTICATED']);
+    } finally {
+      await browser.close();
+    }
+  },
+);

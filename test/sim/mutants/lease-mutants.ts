@@ -1,0 +1,51 @@
+/** Seeded bugs of reads by the lease of a leader. M16 is of the core's own lease. */
+import type { Mutant } from './mutant.ts';
+
+export const LEASE_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'B69',
+    title: 'a lease is counted from the answers to heartbeats, not from the heartbeats',
+    edits: [
+      {
+        file: 'libs/sequencer/src/lease-keeper.ts',
+        find: 'const sentAt = this.#ticks.find(({ tickedAtMs }) => tickedAtMs === lease?.sentAtMs);',
+        replace: 'const sentAt = this.#ticks.length > 0 ? this.#board.now() : undefined;',
+      },
+    ],
+  },
+  {
+    id: 'B70',
+    title: 'a lease is read while another node is asked to lead',
+    edits: [
+      {
+        file: 'libs/raft/src/leader.ts',
+        find: 'if (this.#transfer !== undefined || !this.#steering.hasCommitted) return undefined;\n    const { time }',
+        replace: 'if (!this.#steering.hasCommitted) return undefined;\n    const { time }',
+      },
+      { file: 'libs/raft/src/leader.ts', find: 'this.#lease.giveUp();', replace: '' },
+    ],
+  },
+  {
+    id: 'B71',
+    title: 'a commit index can be read by the lease only after others were told of it',
+    edits: [
+      {
+        file: 'libs/sequencer/src/sequencer.ts',
+        find: 'or that asks another member to lead.\n    this.#leases?.tell();',
+        replace: 'or that asks another member to lead.',
+      },
+    ],
+  },
+  {
+    id: 'B72',
+    title: 'a lease is read whatever the wall clock says: also after the machine was suspended',
+    edits: [
+      {
+        file: 'libs/contract/src/lease-board.ts',
+        find: 'isWithin(wallMs - sentWallMs, durationMs)',
+        replace: 'wallMs + sentWallMs > 0',
+      },
+    ],
+    options: ['--lease-reads'],
+  },
+];

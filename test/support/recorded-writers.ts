@@ -1,0 +1,65 @@
+/** Writers at full speed, and the record of what they were told. Each overwrites keys of its own. */
+import { randomBytes, randomUUID } from 'node:crypto';
+import { eventually } from '@kvstore/testing';
+
+const WRITERS = 16;
+const KEYS_OF_EACH = 25;
+
+export interface RecordedWrite {
+  readonly key: string;
+  readonly value: string;
+  readonly revision: number;
+  /** Log time. */
+  readonly updated_at: string;
+}
+
+export class RecordedWriters {
+  readonly acknowledged: RecordedWrite[] = [];
+  readonly #rest: string;
+  readonly #running: Promise<unknown>;
+  readonly #stop = new AbortController();
+
+  constructor(rest: string) {
+    this.#rest = rest;
+    this.#running = Promise.all(Array.from({ length: WRITERS }, (_, n) => this.#run(n)));
+  }
+
+  /** Resolves when so many more are acknowledged, and all that are under way now. */
+  async more(count: number): Promise<void> {
+    const from = this.acknowledged.length;
+    await eventually(`${count} more writes`, () => {
+      const later = this.acknowledged.slice(from);
+      const writers = new Set(later.map(({ key }) => key.split('/')[0]));
+      return later.length >= count && writers.size === WRITERS;
+    });
+  }
+
+  /** Writes that are under way stay out of the record. */
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await this.#running;
+  }
+
+  /** The keys as they were at a revision. */
+  at(revision: number): Record<string, string> {
+    const before = this.acknowledged.filter((write) => write.revision <= revision);
+    return Object.fromEntries(before.map(({ key, value }) => [key, value]));
+  }
+
+  async #run(writer: number): Promise<void> {
+    for (let n = 0; !this.#stop.signal.aborted; n++) {
+      await this.#write(`${writer}/${n % KEYS_OF_EACH}`, randomBytes(64).toString('hex'));
+    }
+  }
+
+  /** Repeats it until it is acknowledged. */
+  async #write(key: string, value: string): Promise<void> {
+    const request = { method: 'PUT', body: value, headers: { 'idempotency-key': randomUUID() } };
+    while (!this.#stop.signal.aborted) {
+      const told = await fetch(`${this.#rest}/api/v1/keys/${key}`, request)
+        .then(async (answer) => ({ ok: answer.ok, write: (await answer.json()) as RecordedWrite }))
+        .catch(() => undefined);
+      if (told?.ok === true) return void this.acknowledged.push({ ...told.write, value });
+    }
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * A store that is empty at first, for the tests of what clients can do. They run against the one node of `npm start` and
+ * against a cluster of each layout.
+ */
+import { ClusterProcess, killLeftoverClusters, type Layout, LAYOUTS } from './cluster-process.ts';
+import { killLeftovers, NodeProcess } from './node-process.ts';
+import { temporaryDirectory } from './temporary-directory.ts';
+
+export type StoreKind = 'npm start' | Layout;
+
+/** Its addresses stay the same as long as it is there. */
+export interface Store {
+  /** Of all its gateways, by REST. */
+  readonly endpoints: readonly string[];
+  /** Of the first one. */
+  readonly rest: string;
+  readonly grpc: string;
+  readonly metrics: string;
+  url(key: string): string;
+  /** Kills all processes that serve or store, and resolves when they do so again. */
+  restart(): Promise<void>;
+}
+
+interface Running extends Omit<Store, 'url' | 'rest'> {
+  /** The exit code of an orderly stop. */
+  stop(): Promise<number | null>;
+}
+
+/** Called in a `describe` block or a file: the store is there for its tests, and has to stop in good order behind them. */
+export function storeForTests(kind: StoreKind): Store {
+  let directory: ReturnType<typeof temporaryDirectory>;
+  let running: Running | undefined;
+  const store = (): Running => {
+    if (running === undefined) throw new Error('the store starts before the first test');
+    return running;
+  };
+  beforeAll(async () => {
+    directory = temporaryDirectory();
+    running = await (kind === 'npm start'
+      ? startNode(directory.path)
+      : startCluster(directory.path, kind));
+  });
+  afterAll(async () => {
+    const code = await running?.stop();
+    killLeftovers();
+    await killLeftoverClusters();
+    directory.remove();
+    expect(code).toBe(0);
+  });
+  const rest = (): string => store().endpoints[0] as string;
+  return {
+    get endpoints() {
+      return store().endpoints;
+    },
+    get rest() {
+      return rest();
+    },
+    get grpc() {
+      return store().grpc;
+    },
+    get metrics() {
+      return store().metrics;
+    },
+    url: (key) => `${rest()}/api/v1/keys/${key}`,
+    restart: () => store().restart(),
+  };
+}
+
+async function startNode(dataDir: string): Promise<Running> {
+  let node = await NodeProcess.start({ dataDir });
+  const { rest, grpc, metrics } = node;
+  const env = {
+    KVSTORE_HTTP_PORT: new URL(rest).port,
+    KVSTORE_GRPC_PORT: grpc.slice(grpc.lastIndexOf(':') + 1),
+    KVSTORE_METRICS_PORT: new URL(metrics).port,
+  };
+  return {
+    ...{ endpoints: [rest], grpc, metrics },
+    restart: async () => {
+      await node.kill();
+      node = await NodeProcess.start({ dataDir, env });
+    },
+    stop: () => node.stop(),
+  };
+}
+
+async function startCluster(dataDir: string, layout: Layout): Promise<Running> {
+  const cluster = await ClusterProcess.start({ dataDir, args: LAYOUTS[layout] });
+  const [grpc = ''] = cluster.grpc;
+  const [first = ''] = cluster.processesOf('gateway');
+  return {
+    ...{ endpoints: cluster.http, grpc, metrics: String(cluster.member(first).metrics) },
+    restart: async () => {
+      // The supervisor starts them again.
+      await cluster.kill(...cluster.processesOf('consensus', 'storage', 'gateway'));
+      await cluster.untilReady();
+    },
+    stop: () => cluster.stop(),
+  };
+}
