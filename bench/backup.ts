@@ -65,7 +65,7 @@ async function ofKvstore(directory: string, mib: number, teardown: Teardown): Pr
   const node = await start('first');
   const command = async (system: System, ...words: readonly string[]): Promise<void> => {
     const { http } = await system.endpoints();
-    await run(process.execPath, [COMMAND, ...words, '--endpoints', http, '--timeout', '600s']);
+    await run(process.execPath, [COMMAND, ...words, '--endpoints', http, '--timeout', '3600s']);
   };
   const backup = await measured(node, mib, () => command(node, 'backup', 'now'));
   await node.stop();

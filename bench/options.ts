@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
+import type { Layout } from '../apps/supervisor/src/arguments.ts';
 
 /** What the person who called has to mend; nothing was measured. */
 export class UsageError extends Error {}
@@ -31,6 +32,12 @@ export function byteRange(name: string, text: string): readonly [number, number]
   const [min = 0, max = min] = parts.map((part) => positiveInteger(name, part));
   if (parts.length <= 2 && min <= max) return [min, max];
   throw new UsageError(`--${name} takes a number of bytes, or a range as 16-128, not "${text}"`);
+}
+
+/** `--layout`, as `npm run cluster` has it. */
+export function layoutOption(text: string): Layout {
+  if (text === 'services' || text === 'nodes') return text;
+  throw new UsageError(`--layout takes services or nodes, not "${text}"`);
 }
 
 /** `--cpu-prof DIR`, made when it is missing; absolute. */

@@ -3,13 +3,22 @@
  * client alone. Both run all the time and one is loaded at a time. A peer that is absent is skipped by
  * name.
  */
+import type { Layout } from '../apps/supervisor/src/arguments.ts';
+import type { CertificateFiles } from '../libs/authority/src/index.ts';
 import { requireTools } from './load/tool.ts';
 import { toolsOf, WORK_GROUPS, works } from './load/works.ts';
-import { parseOptions, positiveInteger, profileDirectory, UsageError } from './options.ts';
+import {
+  layoutOption,
+  parseOptions,
+  positiveInteger,
+  profileDirectory,
+  UsageError,
+} from './options.ts';
 import { type PairsOptions, runPairs } from './pairs.ts';
 import { peersReport } from './report/peers-report.ts';
 import { warn } from './report/table.ts';
 import { findEtcd, startEtcd } from './systems/etcd.ts';
+import { makeCertificate } from './systems/security.ts';
 import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
 import type { System } from './systems/system.ts';
 import { Teardown } from './teardown.ts';
@@ -17,6 +26,11 @@ import { Teardown } from './teardown.ts';
 interface Options extends PairsOptions {
   readonly etcd: boolean;
   readonly cpuProfiles: string | undefined;
+  /** Both have TLS, and ask for a user. */
+  readonly tls: boolean;
+  readonly layout: Layout;
+  /** Our clients ask a gateway beside a follower. */
+  readonly atFollower: boolean;
 }
 
 export async function benchPeers(args: readonly string[]): Promise<unknown> {
@@ -25,8 +39,11 @@ export async function benchPeers(args: readonly string[]): Promise<unknown> {
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
-    const ours = await startKvstoreCluster(directory, teardown, options);
-    const peer = await startPeer(options, directory, teardown);
+    const certificate = options.tls ? makeCertificate(directory) : undefined;
+    const { cpuProfiles, layout, atFollower } = options;
+    const own = { cpuProfiles, certificate, layout, atFollower };
+    const ours = await startKvstoreCluster(directory, teardown, own);
+    const peer = await startPeer(options, directory, teardown, certificate);
     const systems = typeof peer === 'string' ? [ours] : [ours, peer];
     const runs = await runPairs(systems, options, directory, teardown);
     const skipped = typeof peer === 'string' ? [peer] : [];
@@ -45,19 +62,28 @@ function readOptions(args: readonly string[]): Options {
     only: { type: 'string', multiple: true, default: [] },
     'no-etcd': { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
+    tls: { type: 'boolean', default: false },
+    layout: { type: 'string', default: 'services' },
+    follower: { type: 'boolean', default: false },
   });
   const only = given.only.flatMap((names) => names.split(','));
-  const unknown = only.find((name) => !WORK_GROUPS.some((group) => group === name));
+  const known = new Set([...WORK_GROUPS, ...works.map(({ name }) => name)]);
+  const unknown = only.find((name) => !known.has(name));
   if (unknown !== undefined) {
-    throw new UsageError(`--only takes ${WORK_GROUPS.join(', ')}, not "${unknown}"`);
+    throw new UsageError(`--only takes ${[...known].join(', ')}, not "${unknown}"`);
   }
   return {
     seconds: positiveInteger('seconds', given.seconds),
     rounds: positiveInteger('rounds', given.rounds),
     warmUpSeconds: positiveInteger('warm-up', given['warm-up']),
-    works: works.filter(({ group }) => only.length === 0 || only.includes(group)),
+    works: works.filter(
+      ({ name, group }) => only.length === 0 || only.includes(name) || only.includes(group),
+    ),
     etcd: !given['no-etcd'],
     cpuProfiles: profileDirectory(given['cpu-prof']),
+    tls: given.tls,
+    layout: layoutOption(given.layout),
+    atFollower: given.follower,
   };
 }
 
@@ -66,9 +92,10 @@ async function startPeer(
   options: Options,
   directory: string,
   teardown: Teardown,
+  certificate: CertificateFiles | undefined,
 ): Promise<System | string> {
   const binary = options.etcd ? findEtcd() : undefined;
-  if (binary !== undefined) return startEtcd(binary, directory, teardown);
+  if (binary !== undefined) return startEtcd(binary, directory, teardown, certificate);
   const skipped = options.etcd
     ? 'etcd SKIPPED: neither ETCD_BIN nor PATH has one that runs (apt-get install etcd-server)'
     : 'etcd SKIPPED: --no-etcd';

@@ -1,6 +1,7 @@
 /** `npm run bench -- NAME`: one benchmark; JSON on stdout, a table on stderr. */
 import { benchBackup } from './backup.ts';
 import { benchClient } from './client.ts';
+import { benchCold } from './cold.ts';
 import { benchEngine } from './engine.ts';
 import { benchIdle } from './idle.ts';
 import { benchLog } from './log.ts';
@@ -9,12 +10,14 @@ import { benchPeers } from './peers.ts';
 import { benchRaft } from './raft.ts';
 import { benchRest } from './rest.ts';
 import { benchSoak } from './soak.ts';
+import { benchSpec } from './spec.ts';
 import { benchStart } from './start.ts';
 import { benchUploads } from './uploads.ts';
 import { benchWatch } from './watch.ts';
 
 const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
   rest: benchRest,
+  spec: benchSpec,
   peers: benchPeers,
   watch: benchWatch,
   client: benchClient,
@@ -22,6 +25,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   start: benchStart,
   raft: benchRaft,
   log: benchLog,
+  cold: benchCold,
   engine: benchEngine,
   soak: benchSoak,
   uploads: benchUploads,

@@ -1,9 +1,12 @@
 /** Files and the page cache of the kernel. */
-import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { promisify } from 'node:util';
 import { filesBelow } from '../measure/disk-use.ts';
 
 const DROP_CACHES = '/proc/sys/vm/drop_caches';
+const run = promisify(execFile);
 
 /** Writes all that the kernel still has to write to the file system of this directory. */
 export function syncFiles(directory: string): void {
@@ -11,16 +14,17 @@ export function syncFiles(directory: string): void {
 }
 
 /** The next read of a file in this directory comes from the disk. Answers how that was done. */
-export function dropPageCache(directory: string): string {
+export async function dropPageCache(directory: string): Promise<string> {
   // Why: the kernel keeps pages that are not written yet.
-  syncFiles(directory);
+  await run('sync', ['--file-system', directory]);
   try {
-    writeFileSync(DROP_CACHES, '1');
+    await writeFile(DROP_CACHES, '1');
     return `${DROP_CACHES}: all files of the machine`;
   } catch {
     for (const { path } of filesBelow(directory)) {
-      execFileSync('dd', [`of=${path}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'], {
-        stdio: 'ignore',
+      await run('dd', [`if=${path}`, 'iflag=nocache', 'count=0']).catch((error: unknown) => {
+        // A compaction may have removed it.
+        if (existsSync(path)) throw error;
       });
     }
     return 'posix_fadvise for the files of the store, by dd';

@@ -165,7 +165,7 @@ async function getCold(opened: Store, at: string) {
   for (let round = 0; round < COLD_ROUNDS; round++) {
     store = await reopen(store, at);
     await getAll(store, 2_000, missing, (i) => Math.floor((i * data.keys) / 2_000), false);
-    how = dropPageCache(at);
+    how = await dropPageCache(at);
     const pick = (i: number): number => data.shuffled((round * COLD_READS + i) % data.keys, 4);
     const before = diskTraffic().readBytes;
     micros += (await getAll(store, COLD_READS, present, pick)) / COLD_ROUNDS;

@@ -1,7 +1,9 @@
 /** Single calls of a system over REST and gRPC, with their answers checked. */
 import { Agent, request } from 'node:http';
-import { Client, credentials } from '@grpc/grpc-js';
-import { type Operation, RANGE_KEYS, VALUE } from '../systems/dialect.ts';
+import { Agent as SecureAgent, request as secureRequest } from 'node:https';
+import { getCACertificates } from 'node:tls';
+import { Client, credentials, Metadata } from '@grpc/grpc-js';
+import { type Operation, RANGE_KEYS, type RestRequest, VALUE } from '../systems/dialect.ts';
 import type { System } from '../systems/system.ts';
 
 /** Rejects when the call fails; whether the answer is right is told by `check`. */
@@ -12,36 +14,73 @@ export interface Caller {
   close(): void;
 }
 
+/** Sends requests that are ready made. Rejects when one fails. */
+export interface Sender<Request> {
+  readonly send: (request: Request) => Promise<Buffer>;
+  readonly close: () => void;
+}
+
+export interface GrpcRequest {
+  readonly path: string;
+  readonly message: Buffer;
+}
+
 /** HTTP/1.1 on kept connections. */
-export async function restCaller(system: System, connections: number): Promise<Caller> {
+export async function restSender(
+  system: System,
+  connections: number,
+): Promise<Sender<RestRequest>> {
   const { http } = await system.endpoints();
-  const agent = new Agent({ keepAlive: true, maxSockets: connections });
+  const options = { keepAlive: true, maxSockets: connections };
+  const agent = system.shown === undefined ? new Agent(options) : new SecureAgent(options);
   return {
-    call: (operation, key) => exchange(http, agent, system.dialect.rest(operation, key)),
-    check: (operation, reply) =>
-      assertValues(system, 'REST', operation, system.dialect.restValues(operation, reply)),
+    send: (request) => exchange(http, agent, request, system.shown?.rest),
     close: () => agent.destroy(),
   };
 }
 
+export async function restCaller(system: System, connections: number): Promise<Caller> {
+  const { send, close } = await restSender(system, connections);
+  return {
+    call: (operation, key) => send(system.dialect.rest(operation, key)),
+    check: (operation, reply) =>
+      assertValues(system, 'REST', operation, system.dialect.restValues(operation, reply)),
+    close,
+  };
+}
+
 /** One connection. */
-export async function grpcCaller(system: System): Promise<Caller> {
+export async function grpcSender(system: System): Promise<Sender<GrpcRequest>> {
   const { grpc } = await system.endpoints();
-  const client = new Client(grpc, credentials.createInsecure());
+  const { shown } = system;
+  const trusted = Buffer.from(getCACertificates('default').join('\n'));
+  const security =
+    shown === undefined ? credentials.createInsecure() : credentials.createSsl(trusted);
+  const client = new Client(grpc, security);
+  const metadata = Metadata.fromHttp2Headers({ ...shown?.grpc });
   const same = (bytes: Buffer): Buffer => bytes;
   return {
-    call(operation, key) {
-      const { path, encode } = system.dialect.grpc(operation);
-      return new Promise((resolve, reject) => {
-        client.makeUnaryRequest(path, same, same, encode(key), (error, reply) => {
+    send: ({ path, message }) =>
+      new Promise((resolve, reject) => {
+        client.makeUnaryRequest(path, same, same, message, metadata, (error, reply) => {
           if (error === null && reply !== undefined) resolve(reply);
           else reject(new Error(`${system.name}: ${path} failed`, { cause: error }));
         });
-      });
+      }),
+    close: () => client.close(),
+  };
+}
+
+export async function grpcCaller(system: System): Promise<Caller> {
+  const { send, close } = await grpcSender(system);
+  return {
+    call(operation, key) {
+      const { path, encode } = system.dialect.grpc(operation);
+      return send({ path, message: encode(key) });
     },
     check: (operation, reply) =>
       assertValues(system, 'gRPC', operation, system.dialect.grpc(operation).values(reply)),
-    close: () => client.close(),
+    close,
   };
 }
 
@@ -66,11 +105,14 @@ function assertValues(
 function exchange(
   http: string,
   agent: Agent,
-  { method, path, body }: { readonly method: string; readonly path: string; readonly body: string },
+  { method, path, body }: RestRequest,
+  shown: Readonly<Record<string, string>> = {},
 ): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const headers = body === '' ? {} : { 'content-length': Buffer.byteLength(body) };
-    const sent = request(`${http}${path}`, { method, agent, headers }, (response) => {
+    const length = body === '' ? {} : { 'content-length': Buffer.byteLength(body) };
+    const headers = { ...shown, ...length };
+    const ask = http.startsWith('https:') ? secureRequest : request;
+    const sent = ask(`${http}${path}`, { method, agent, headers }, (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.once('error', reject);

@@ -8,6 +8,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { percentiles } from '../measure/statistics.ts';
 import { type Dialect, keyName, KEYS, type Operation } from '../systems/dialect.ts';
+import { headerOptions } from '../systems/security.ts';
 import type { Teardown } from '../teardown.ts';
 import type { LoadResult } from './load.ts';
 import { runTool } from './tool.ts';
@@ -42,14 +43,15 @@ export interface H2loadRun {
   readonly seconds: number;
   /** Writes the log: percentiles in the result, at the price of some throughput. */
   readonly withLatencies: boolean;
+  readonly shown?: Readonly<Record<string, string>> | undefined;
 }
 
 export async function runH2load(run: H2loadRun, teardown: Teardown): Promise<LoadResult> {
-  const { body, url, seconds, withLatencies } = run;
+  const { body, url, seconds, withLatencies, shown } = run;
   const log = `${body}.log`;
   const args = [
     ...['-t1', `-c${CONNECTIONS}`, `-m${STREAMS}`, `-D${seconds}`, '-d', body],
-    ...['-H', 'content-type: application/grpc', '-H', 'te: trailers'],
+    ...['-H', 'content-type: application/grpc', '-H', 'te: trailers', ...headerOptions(shown)],
     ...(withLatencies ? [`--log-file=${log}`] : []),
     url,
   ];

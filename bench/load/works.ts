@@ -31,8 +31,7 @@ export interface Work {
 
 export const REST_CONNECTIONS = 64;
 
-/** In the order in which they run. */
-export const works: readonly Work[] = (['throughput', 'one-client'] as const).flatMap((kind) =>
+const combined: readonly Work[] = (['throughput', 'one-client'] as const).flatMap((kind) =>
   (['rest', 'grpc'] as const).flatMap((protocol) =>
     Operations.map((operation): Work => {
       const name = `${protocol}-${operation}` as const;
@@ -42,6 +41,17 @@ export const works: readonly Work[] = (['throughput', 'one-client'] as const).fl
     }),
   ),
 );
+
+const LEASE_GET: Work = {
+  name: 'rest-lease-get-1',
+  group: 'latency',
+  kind: 'one-client',
+  protocol: 'rest',
+  operation: 'get',
+};
+
+/** In the order in which they run. */
+export const works: readonly Work[] = [...combined, LEASE_GET];
 
 export function toolsOf(selected: readonly Work[]): readonly Tool[] {
   const loaded = selected.filter(({ kind }) => kind === 'throughput');
@@ -62,6 +72,8 @@ export function workLoad(
   directory: string,
   teardown: Teardown,
 ): WorkLoad {
+  if (work === LEASE_GET)
+    return { load: oneClient(work, underLease(system)), latencies: undefined };
   if (work.kind === 'one-client') return { load: oneClient(work, system), latencies: undefined };
   if (work.protocol === 'rest') {
     const load = restLoad(work.operation, REST_CONNECTIONS, system, directory, teardown);
@@ -72,8 +84,10 @@ export function workLoad(
     (withLatencies: boolean): Load =>
     async (seconds) => {
       const { grpc } = await system.endpoints();
-      const url = `http://${grpc}${system.dialect.grpc(work.operation).path}`;
-      return runH2load({ body, url, seconds, withLatencies }, teardown);
+      const scheme = system.shown === undefined ? 'http' : 'https';
+      const url = `${scheme}://${grpc}${system.dialect.grpc(work.operation).path}`;
+      const shown = system.shown?.grpc;
+      return runH2load({ body, url, seconds, withLatencies, shown }, teardown);
     };
   return { load: h2load(false), latencies: h2load(true) };
 }
@@ -88,8 +102,15 @@ export function restLoad(
   const script = wrkScript(directory, system.name, system.dialect, operation);
   return async (seconds) => {
     const { http: url } = await system.endpoints();
-    return runWrk({ script, url, connections, seconds }, teardown);
+    const shown = system.shown?.rest;
+    return runWrk({ script, url, connections, seconds, shown }, teardown);
   };
+}
+
+function underLease(system: System): System {
+  const { dialect } = system;
+  const rest = (_: Operation, key: string) => dialect.leaseGet?.(key) ?? dialect.rest('get', key);
+  return { ...system, dialect: { ...dialect, rest } };
 }
 
 function oneClient({ protocol, operation }: Work, system: System): Load {

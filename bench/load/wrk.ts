@@ -5,6 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Dialect, keyName, KEYS, type Operation } from '../systems/dialect.ts';
+import { headerOptions } from '../systems/security.ts';
 import type { Teardown } from '../teardown.ts';
 import type { LoadResult } from './load.ts';
 import { runTool } from './tool.ts';
@@ -29,11 +30,13 @@ export interface WrkRun {
   readonly url: string;
   readonly connections: number;
   readonly seconds: number;
+  readonly shown?: Readonly<Record<string, string>> | undefined;
 }
 
 export async function runWrk(run: WrkRun, teardown: Teardown): Promise<LoadResult> {
-  const { script, url, connections, seconds } = run;
-  const args = ['-t1', `-c${connections}`, `-d${seconds}s`, '-s', script, url];
+  const { script, url, connections, seconds, shown } = run;
+  const fields = headerOptions(shown);
+  const args = ['-t1', `-c${connections}`, `-d${seconds}s`, ...fields, '-s', script, url];
   return parseWrk(await runTool('wrk', args, teardown));
 }
 

@@ -41,6 +41,8 @@ export interface GrpcMethod {
 export interface Dialect {
   readonly answers: AnswerSeries;
   rest(operation: Operation, key: string): RestRequest;
+  /** A get under the lease of the leader. A system without one gets its usual request. */
+  leaseGet?(key: string): RestRequest;
   /** The values in the body of an answer. */
   restValues(operation: Operation, body: Buffer): readonly Buffer[];
   grpc(operation: Operation): GrpcMethod;

@@ -5,9 +5,11 @@
 import { spawnSync } from 'node:child_process';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import type { CertificateFiles } from '../../libs/authority/src/index.ts';
 import type { Teardown } from '../teardown.ts';
 import { answers, Child } from './child.ts';
 import { etcdDialect } from './etcd-dialect.ts';
+import { post, type Shown, USER } from './security.ts';
 import type { System } from './system.ts';
 
 const MEMBERS = 3;
@@ -36,31 +38,35 @@ export async function startEtcd(
   { path, version }: EtcdBinary,
   directory: string,
   teardown: Teardown,
+  certificate?: CertificateFiles,
 ): Promise<System> {
+  const url = (port: number): string => `http${certificate ? 's' : ''}://127.0.0.1:${port}`;
   const ports = await freePorts(2 * MEMBERS);
   const places = Array.from({ length: MEMBERS }, (_, at) => ({
     name: `etcd-${at + 1}`,
     client: ports[2 * at] as number,
     peer: ports[2 * at + 1] as number,
   }));
-  const cluster = places.map(({ name, peer }) => `${name}=${url(peer)}`).join(',');
+  const cluster = places.map(({ name, peer }) => `${name}=${plain(peer)}`).join(',');
   const members = places.map((place) => ({
     ...place,
     child: new Child(
-      { name: place.name, command: path, args: memberArgs(place, cluster, directory) },
+      { name: place.name, command: path, args: memberArgs(place, cluster, directory, certificate) },
       teardown,
     ),
   }));
   for (const { child, client } of members) {
     await child.until('healthy', () => answers(`${url(client)}/health`));
   }
+  const shown = certificate && (await makeUser(url(members[0]?.client ?? 0)));
   return {
     name: 'etcd',
+    shown,
     title: `etcd ${version}, ${MEMBERS} members`,
     dialect: etcdDialect,
     processes: () => members.map(({ child }) => child.process),
     endpoints: async () => {
-      const leader = await leaderOf(members);
+      const leader = await leaderOf(members, url, shown);
       return { http: url(leader.client), grpc: `127.0.0.1:${leader.client}` };
     },
     metricsUrls: () => members.map(({ client }) => `${url(client)}/metrics`),
@@ -75,13 +81,13 @@ export async function startSingleEtcd(
 ) {
   const [client, peer] = (await freePorts(2)) as [number, number];
   const place = { name: 'etcd-alone', client, peer };
-  const args = memberArgs(place, `${place.name}=${url(peer)}`, directory);
+  const args = memberArgs(place, `${place.name}=${plain(peer)}`, directory);
   const child = new Child({ name: place.name, command: path, args }, teardown);
-  await child.until('healthy', () => answers(`${url(client)}/health`));
+  await child.until('healthy', () => answers(`${plain(client)}/health`));
   return {
     name: 'etcd',
     title: `etcd3, etcd ${version}`,
-    address: url(client),
+    address: plain(client),
     process: () => child.process,
   };
 }
@@ -90,23 +96,41 @@ function memberArgs(
   { name, client, peer }: Omit<Member, 'child'>,
   cluster: string,
   directory: string,
+  certificate?: CertificateFiles,
 ): readonly string[] {
+  const own = certificate ? plain(client).replace('http:', 'https:') : plain(client);
   return [
     ...['--name', name, '--data-dir', join(directory, name)],
-    ...['--listen-client-urls', url(client), '--advertise-client-urls', url(client)],
-    ...['--listen-peer-urls', url(peer), '--initial-advertise-peer-urls', url(peer)],
+    ...['--listen-client-urls', own, '--advertise-client-urls', own],
+    ...(certificate
+      ? ['--cert-file', certificate.certFile, '--key-file', certificate.keyFile]
+      : []),
+    ...['--listen-peer-urls', plain(peer), '--initial-advertise-peer-urls', plain(peer)],
     ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
     ...['--logger', 'zap', '--log-level', 'error'],
   ];
 }
 
-async function leaderOf(members: readonly Member[]): Promise<Member> {
+/** Its root, from whose first request on etcd asks all for a token. */
+async function makeUser(url: string): Promise<Shown> {
+  const { username: name, password } = USER;
+  await post(`${url}/v3/auth/user/add`, { name, password });
+  await post(`${url}/v3/auth/role/add`, { name });
+  await post(`${url}/v3/auth/user/grant`, { user: name, role: name });
+  await post(`${url}/v3/auth/enable`, {});
+  const { token } = (await post(`${url}/v3/auth/authenticate`, { name, password })) as {
+    readonly token: string;
+  };
+  return { rest: { authorization: token }, grpc: { token } };
+}
+
+async function leaderOf(
+  members: readonly Member[],
+  url: (port: number) => string,
+  shown: Shown | undefined,
+): Promise<Member> {
   for (const member of members) {
-    const reply = await fetch(`${url(member.client)}/v3/maintenance/status`, {
-      method: 'POST',
-      body: '{}',
-    });
-    const status = (await reply.json()) as {
+    const status = (await post(`${url(member.client)}/v3/maintenance/status`, {}, shown?.rest)) as {
       readonly header: { readonly member_id: string };
       readonly leader?: string;
     };
@@ -115,7 +139,7 @@ async function leaderOf(members: readonly Member[]): Promise<Member> {
   throw new Error('etcd has no leader');
 }
 
-function url(port: number): string {
+function plain(port: number): string {
   return `http://127.0.0.1:${port}`;
 }
 

@@ -5,11 +5,19 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ClusterState, readClusterFile } from '../../apps/supervisor/src/cluster-file.ts';
+import type { Layout } from '../../apps/supervisor/src/arguments.ts';
+import {
+  type ClusterState,
+  type GatewayEntry,
+  readClusterFile,
+} from '../../apps/supervisor/src/cluster-file.ts';
+import type { ClusterStatus } from '../../libs/contract/src/index.ts';
+import type { CertificateFiles } from '../../libs/authority/src/index.ts';
 import type { NamedProcess } from '../measure/process-usage.ts';
 import type { Teardown } from '../teardown.ts';
 import { answers, Child } from './child.ts';
 import { kvstoreDialect } from './kvstore-dialect.ts';
+import { type Shown, USER } from './security.ts';
 import type { System } from './system.ts';
 
 const COMMAND = join(import.meta.dirname, '../../apps/supervisor/src/main.ts');
@@ -19,6 +27,14 @@ export interface ClusterOptions {
   /** A directory that takes one CPU profile per process when they end. */
   readonly cpuProfiles?: string | undefined;
   readonly pollMs?: number;
+  /** Options of every process. */
+  readonly variables?: Readonly<Record<string, string>>;
+  /** As `npm run cluster -- --layout` has it. */
+  readonly layout?: Layout | undefined;
+  /** In the layout `nodes`, clients ask the leader, or with this another node. */
+  readonly atFollower?: boolean;
+  /** The gateway has TLS, and a user. */
+  readonly certificate?: CertificateFiles | undefined;
 }
 
 export interface KvstoreCluster extends System {
@@ -29,27 +45,45 @@ export interface KvstoreCluster extends System {
 export async function startKvstoreCluster(
   directory: string,
   teardown: Teardown,
-  { cpuProfiles, pollMs = 20 }: ClusterOptions = {},
+  {
+    cpuProfiles,
+    pollMs = 20,
+    certificate,
+    variables,
+    layout = 'services',
+    atFollower = false,
+  }: ClusterOptions = {},
 ): Promise<KvstoreCluster> {
   const dataDir = join(directory, 'data');
   const supervisor = new Child(
     {
       name: 'npm run cluster',
       command: process.execPath,
-      args: ['--conditions=kvstore-source', COMMAND, '--data-dir', dataDir, ...FLAGS],
-      env: environment(cpuProfiles),
+      args: [
+        ...['--conditions=kvstore-source', COMMAND, '--data-dir', dataDir],
+        ...[...FLAGS, '--layout', layout],
+      ],
+      env: { ...environment(cpuProfiles), ...tlsOf(certificate), ...variables },
     },
     teardown,
   );
   const everyMs = pollMs;
-  const { gateway, metrics } = await supervisor.until('listed', () => listed(dataDir), { everyMs });
-  await supervisor.until('ready', () => ready(dataDir, gateway.http), { everyMs });
+  const first = await supervisor.until('listed', () => listed(dataDir, () => true), { everyMs });
+  await supervisor.until('ready', () => ready(dataDir, first.gateway.http), { everyMs });
+  const own =
+    layout === 'services'
+      ? first
+      : await supervisor.until('a leader', () => besideLeader(dataDir, atFollower), { everyMs });
+  const { gateway, metrics } = own;
+  const shown = certificate === undefined ? undefined : await makeUser(gateway.http);
   return {
     name: 'kvstore',
-    title: 'kvstore, 3 nodes as npm run cluster',
+    shown,
+    title: `kvstore, 3 nodes as npm run cluster -- --layout ${layout}`,
     dialect: kvstoreDialect,
     processes: () => runningProcesses(dataDir),
-    endpoints: () => Promise.resolve(gateway),
+    endpoints: async () =>
+      layout === 'services' ? gateway : ((await besideLeader(dataDir, atFollower)) ?? own).gateway,
     metricsUrls: () => [metrics],
     stop: () => supervisor.stop(),
   };
@@ -70,10 +104,43 @@ function environment(cpuProfiles: string | undefined): Readonly<Record<string, s
   };
 }
 
-function listed(dataDir: string) {
+function tlsOf(certificate: CertificateFiles | undefined): Readonly<Record<string, string>> {
+  if (certificate === undefined) return {};
+  const { certFile, keyFile } = certificate;
+  return { KVSTORE_TLS_CERT_FILE: certFile, KVSTORE_TLS_KEY_FILE: keyFile };
+}
+
+async function makeUser(http: string): Promise<Shown> {
+  const { username, password } = USER;
+  const put = async (path: string, body: object): Promise<void> => {
+    const answer = await fetch(`${http}/api/v1/admin/${path}`, {
+      method: 'PUT',
+      body: JSON.stringify(body),
+    });
+    if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`);
+  };
+  await put('roles/admin', { permissions: ['kvstore:*', 'cluster:*'] });
+  await put(`users/${username}`, { roles: ['admin'], password });
+  const basic = Buffer.from(`${username}:${password}`).toString('base64');
+  const fields = { authorization: `Basic ${basic}` };
+  return { rest: fields, grpc: fields };
+}
+
+/** The gateway beside the leader, or beside another member. */
+async function besideLeader(dataDir: string, atFollower: boolean) {
+  const [gateway] = readClusterFile(dataDir)?.gateways ?? [];
+  const answer = await fetch(`${gateway?.http}/api/v1/admin/status`);
+  const { groups } = (await answer.json()) as ClusterStatus;
+  const leader = groups[0]?.leader;
+  if (typeof leader !== 'string') return undefined;
+  return listed(dataDir, ({ node }) => (node === leader) !== atFollower);
+}
+
+function listed(dataDir: string, isWanted: (gateway: GatewayEntry) => boolean) {
   const state = readClusterFile(dataDir);
-  const gateway = state?.gateways[0];
-  const metrics = state?.processes.find(({ name }) => name === gateway?.name)?.metrics;
+  const gateway = state?.gateways.find(isWanted);
+  const process = gateway?.node ?? gateway?.name;
+  const metrics = state?.processes.find(({ name }) => name === process)?.metrics;
   return gateway === undefined || typeof metrics !== 'string' ? undefined : { gateway, metrics };
 }
 

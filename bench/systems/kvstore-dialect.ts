@@ -91,6 +91,7 @@ export const kvstoreDialect: Dialect = {
     outcomeLabel: 'code',
   },
   rest,
+  leaseGet: (key) => ({ method: 'GET', path: `/api/v1/keys/${key}?consistency=lease`, body: '' }),
   restValues,
   grpc: (operation) => methods[operation],
 };

@@ -1,9 +1,10 @@
 /** A system under load, whatever it is made of: how to ask it, where, and what its processes are. */
 import type { NamedProcess } from '../measure/process-usage.ts';
 import type { Dialect } from './dialect.ts';
+import type { Shown } from './security.ts';
 
 export interface Endpoints {
-  /** `http://address:port` */
+  /** `http://address:port`, or https */
   readonly http: string;
   /** `address:port` */
   readonly grpc: string;
@@ -14,6 +15,8 @@ export interface System {
   /** What it is, for the report: product, version, members. */
   readonly title: string;
   readonly dialect: Dialect;
+  /** It has TLS, and asks each request for this. */
+  readonly shown?: Shown | undefined;
   /** Everything that runs for it now. */
   processes(): readonly NamedProcess[];
   /** Where load goes now. */

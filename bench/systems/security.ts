@@ -1,0 +1,33 @@
+/** TLS and a user for a system under load: a certificate of its own, and what each request shows. */
+import { join } from 'node:path';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
+import { Authority, type CertificateFiles } from '../../libs/authority/src/index.ts';
+
+type Fields = Readonly<Record<string, string>>;
+
+/** Header fields, and metadata of gRPC. */
+export interface Shown {
+  readonly rest: Fields;
+  readonly grpc: Fields;
+}
+
+export const USER = { username: 'root', password: 'password of the benchmark' };
+
+/** This process trusts it from now on. The load generators check no certificates. */
+export function makeCertificate(directory: string): CertificateFiles {
+  const authority = Authority.open(join(directory, 'authority'), 'benchmark');
+  setDefaultCACertificates([...getCACertificates('default'), authority.cert]);
+  return authority.keep('server', { name: 'localhost', hosts: ['localhost', '127.0.0.1'] });
+}
+
+/** As options of the load generators. */
+export function headerOptions(shown: Fields = {}): readonly string[] {
+  return Object.entries(shown).flatMap(([name, value]) => ['-H', `${name}: ${value}`]);
+}
+
+export async function post(url: string, body: object, headers: Fields = {}): Promise<unknown> {
+  const answer = await fetch(url, { method: 'POST', body: JSON.stringify(body), headers });
+  const text = await answer.text();
+  if (!answer.ok) throw new Error(`${url} answered ${answer.status}: ${text}`);
+  return JSON.parse(text);
+}
