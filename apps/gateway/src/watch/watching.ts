@@ -1,6 +1,8 @@
 /**
  * One watch of a client, in any protocol: opening, changes, progress, end. The edge provides an
  * output that writes to its connection, and calls `resume` when that has room again.
+ *
+ * Invariant: a client that reads gets a message at most `progressMs` after the last one.
  */
 import type { Failure } from '@kvstore/contract';
 import type { KvClient, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
@@ -16,7 +18,6 @@ export class Watching implements WatchSink {
   readonly #progressMs: number;
   #ticker: NodeJS.Timeout | undefined;
   readonly #onOver: () => void;
-  #isQuiet = true;
 
   /** `onOver` is called after the end or after `close`, perhaps twice. */
   constructor(
@@ -64,7 +65,7 @@ export class Watching implements WatchSink {
   }
 
   tell(revision: WatchedRevision): boolean {
-    this.#isQuiet = false;
+    this.#ticker?.refresh();
     return (this.#previous ?? this.#output).changes(revision);
   }
 
@@ -78,8 +79,6 @@ export class Watching implements WatchSink {
   /** Progress also prevents proxies from closing a quiet connection. */
   #tick(): void {
     const { told } = this.#watch;
-    const isQuiet = this.#isQuiet && this.#previous?.isBusy !== true;
-    this.#isQuiet = true;
-    if (isQuiet && told !== undefined) this.#output.progress(told);
+    if (this.#previous?.isBusy !== true && told !== undefined) this.#output.progress(told);
   }
 }
