@@ -3,7 +3,7 @@ import { eventually } from '@kvstore/testing';
 import { BusyWriters } from '../support/busy-writers.ts';
 import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { Watchers } from '../support/watchers.ts';
+import { closeLeftoverWatchers, Watchers } from '../support/watchers.ts';
 
 jest.setTimeout(900_000);
 
@@ -15,6 +15,7 @@ beforeEach(() => {
   directory = temporaryDirectory();
 });
 afterEach(async () => {
+  closeLeftoverWatchers();
   await killLeftoverClusters();
   directory.remove();
 });

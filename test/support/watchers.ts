@@ -2,6 +2,7 @@
  * Clients that watch all the time, whatever happens to the cluster: when a stream ends, each goes on behind the last
  * revision that came, at the next gateway. What all were told is compared with what the history has.
  */
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
@@ -28,6 +29,13 @@ type Stream = (
 
 export type WatcherProtocol = 'grpc' | 'sse' | 'websocket' | 'graphql';
 
+const open = new Set<Watchers>();
+
+/** Ends what a failed test left running: call it in `afterEach`. */
+export function closeLeftoverWatchers(): void {
+  for (const watchers of open) watchers.close();
+}
+
 export class Watchers {
   readonly #all: Watcher[] = [];
   readonly #clients: readonly GrpcTestClient[];
@@ -37,12 +45,16 @@ export class Watchers {
   constructor(cluster: ClusterProcess) {
     this.#clients = cluster.grpc.map((address) => new GrpcTestClient(portOf(address)));
     this.#http = cluster.http;
+    setMaxListeners(0, this.#over.signal);
+    open.add(this);
   }
 
   /** Resolves when each is open. */
   async add(protocol: WatcherProtocol, prefixes: readonly string[]): Promise<void> {
     const stream = this.#streams[protocol];
-    const added = prefixes.map((prefix) => new Watcher(prefix, stream, this.#over.signal));
+    const added = prefixes.map(
+      (prefix) => new Watcher(protocol, prefix, stream, this.#over.signal),
+    );
     this.#all.push(...added);
     await eventually('all watchers are open', () => added.every(({ last }) => last !== undefined));
   }
@@ -53,18 +65,27 @@ export class Watchers {
 
   /** Checks what each was told, once all have been told up to `revision`. */
   async stop(revision: number): Promise<void> {
-    await eventually(`all were told up to ${revision}`, () =>
-      this.#all.every(({ last }) => last !== undefined && last >= revision),
-    );
     const history: Told[] = [];
-    const reader = new Watcher('', this.#grpc, this.#over.signal, 0, (told) => history.push(told));
+    const keep = (told: Told): void => void history.push(told);
+    const reader = new Watcher('grpc', '', this.#grpc, this.#over.signal, 0, keep);
     await eventually('the history is read', () => (reader.last ?? 0) >= revision);
-    this.#over.abort();
-    for (const { prefix, began, told } of this.#all) {
-      const expected = history.flatMap(({ revision: at, events }) => {
-        const keys = events.map(({ key }) => key).filter((key) => key.startsWith(prefix));
-        return at > began && keys.length > 0 ? [`${at} ${keys.join()}`] : [];
-      });
+    const cases = this.#all.map((watcher) => {
+      const expected = watcher.shareOf(history);
+      // A subscription of GraphQL cannot ask for progress, and gets it only every 30 s.
+      const end = watcher.protocol === 'graphql' ? (expected.at(-1)?.revision ?? 0) : revision;
+      return { watcher, expected: expected.map(lineOf), end };
+    });
+    const behind = (): readonly string[] =>
+      cases
+        .filter(({ watcher, end }) => (watcher.last ?? 0) < end)
+        .map(({ watcher }) => `${watcher.protocol} "${watcher.prefix}" at ${watcher.last}`);
+    await eventually(
+      () => `all were told up to ${revision}, also ${behind().slice(0, 20).join(', ')}`,
+      () => behind().length === 0,
+    );
+    this.close();
+    for (const { watcher, expected } of cases) {
+      const { prefix, began, told } = watcher;
       const isAsExpected =
         told.length === expected.length && told.every((each, i) => each === expected[i]);
       if (isAsExpected) continue;
@@ -74,6 +95,11 @@ export class Watchers {
         `"${prefix}" from ${began}: expected ${expected[at]} at ${at}, found ${found}`,
       );
     }
+  }
+
+  close(): void {
+    open.delete(this);
+    this.#over.abort();
     for (const client of this.#clients) client.close();
   }
 
@@ -173,6 +199,7 @@ const SUBSCRIPTION = `subscription ($prefix: String!, $from: BigInt) {
 }`;
 
 class Watcher {
+  readonly protocol: WatcherProtocol;
   readonly prefix: string;
   readonly told: string[] = [];
   began = 0;
@@ -180,15 +207,25 @@ class Watcher {
   last: number | undefined;
 
   constructor(
+    protocol: WatcherProtocol,
     prefix: string,
     stream: Stream,
     over: AbortSignal,
     last?: number,
     hear?: (told: Told) => void,
   ) {
+    this.protocol = protocol;
     this.prefix = prefix;
     this.last = last;
     void this.#run(stream, over, hear);
+  }
+
+  /** What it has to be told of a history. */
+  shareOf(history: readonly Told[]): readonly Told[] {
+    return history.flatMap(({ revision, events: all }) => {
+      const events = all.filter(({ key }) => key.startsWith(this.prefix));
+      return revision > this.began && events.length > 0 ? [{ revision, events }] : [];
+    });
   }
 
   async #run(stream: Stream, over: AbortSignal, hear?: (told: Told) => void): Promise<void> {
@@ -206,11 +243,15 @@ class Watcher {
   /** Out of order, or twice, is written down as it came: it is in no history. */
   #tell({ revision, events }: Told): void {
     if (this.last === undefined) this.began = revision;
-    if (events.length > 0) this.told.push(`${revision} ${events.map(({ key }) => key).join()}`);
+    if (events.length > 0) this.told.push(lineOf({ revision, events }));
     else if (revision < (this.last ?? 0))
       this.told.push(`a mark of ${revision} behind ${this.last}`);
     this.last = Math.max(revision, this.last ?? 0);
   }
+}
+
+function lineOf({ revision, events }: Told): string {
+  return `${revision} ${events.map(({ key }) => key).join()}`;
 }
 
 function portOf(address: string): number {
