@@ -421,15 +421,10 @@ export const faultRows: readonly FaultRow[] = [
       fill(ballast);
       const names = cluster.names('consensus', 'storage');
       const own = names.filter((name) => nodeOf(cluster, name) === SMALL_DISK);
-      const writing = writeUntil(cluster, () =>
-        own.some((name) => cluster.log(name).includes(FULL)),
-      );
+      await writeUntil(cluster, () => own.some((name) => cluster.log(name).includes(FULL)));
       return {
         logs: own,
-        isMeasured: async () => {
-          await writing;
-          return (await sum(cluster, own, 'kvstore_disk_refuses_writes')) > 0;
-        },
+        isMeasured: async () => (await sum(cluster, own, 'kvstore_disk_refuses_writes')) > 0,
         mend: async () => rmSync(ballast),
       };
     },

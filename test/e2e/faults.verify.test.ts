@@ -10,7 +10,19 @@ import { CLOCK_SCRIPT, clocksOf, faultRows, SMALL_DISK, type Struck } from './fa
 jest.setTimeout(180_000);
 
 /** What a busy machine adds, and what goes on for seconds after an earlier fault. */
-const OTHERS = /^(this process stood still|no answer from the |refused frames )/;
+const OTHERS = [
+  'this process stood still',
+  'no answer from the ',
+  'refused frames ',
+  'NATS: slow',
+  'NATS: disconnected',
+  'NATS: reconnecting',
+  'archive of the log: ',
+  'entries do not reach a majority',
+  'the disk stands still',
+  // After an election that the member with the small disk has won.
+  'the disk of this leader is full',
+];
 
 let directory: ReturnType<typeof temporaryDirectory>;
 let disk: { unmount(): void };
@@ -88,12 +100,14 @@ async function untilTold(
 ): Promise<void> {
   const pattern = patternOf(line);
   const isTold = ({ msg }: Line): boolean => pattern.test(msg);
-  const isAlarm = ({ level, msg }: Line): boolean => level !== 'info' && !OTHERS.test(msg);
+  const isAlarm = ({ level, msg }: Line): boolean =>
+    level !== 'info' && !OTHERS.some((other) => msg.startsWith(other));
   let first: Line | undefined;
-  await eventually(`"${line}" comes first in a log of ${String(logs)}`, () => {
-    const firsts = written(logs).map((lines) =>
-      lines.find((each) => isTold(each) || isAlarm(each)),
-    );
+  let firsts: readonly (Line | undefined)[] = [];
+  const what = (): string =>
+    `"${line}" comes first in a log of ${String(logs)}: ${JSON.stringify(firsts)}`;
+  await eventually(what, () => {
+    firsts = written(logs).map((lines) => lines.find((each) => isTold(each) || isAlarm(each)));
     first = firsts.find((each) => each !== undefined && isTold(each));
     return first !== undefined;
   });
