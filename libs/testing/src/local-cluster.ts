@@ -243,17 +243,25 @@ export class LocalCluster {
   }
 }
 
-/** Waits until `condition` is true. Fails with `what` after `timeoutMs`. */
+const PAUSE_MS_MIN = 5;
+const PAUSE_MS_MAX = 50;
+
+/**
+ * Waits until `condition` is true. Fails with `what` after `timeoutMs`. It asks less often the longer it
+ * has waited: asking takes the cores from what it waits for.
+ */
 export async function eventually(
   what: string | (() => string),
   condition: () => boolean | Promise<boolean>,
   timeoutMs = 60_000,
 ): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
+  const beganMs = performance.now();
   while (!(await condition())) {
-    if (performance.now() > deadline) {
+    const waitedMs = performance.now() - beganMs;
+    if (waitedMs > timeoutMs) {
       throw new Error(`not within ${timeoutMs} ms: ${typeof what === 'string' ? what : what()}`);
     }
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    const pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, waitedMs / 20));
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
