@@ -11,6 +11,7 @@
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { GarbageWatch } from './garbage-watch.ts';
 
 /** Percent of what there was between the last collection and the limit. */
 const SOFT_TRIGGER = 80;
@@ -34,14 +35,14 @@ export function markLate(): void {
  * Also ends the growth of the young generation at `YOUNG_HEAP_BYTES`. Like every flag of V8 that holds for all threads,
  * so that of the worker stays small, too.
  */
-export function collectEarly(garbageBytes: number): void {
+export function collectEarly(garbageBytes: number, isShort: boolean): void {
   const young = Math.max(2, Math.floor(garbageBytes / 2 / YOUNG_BUFFERS_PER_FLAG / MIB));
   setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${young}`);
   // V8 gives its collector to contexts that are made while the flag is set.
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   setFlagsFromString('--no-expose-gc');
-  let leastBytes = Number.POSITIVE_INFINITY;
+  const watch = new GarbageWatch(garbageBytes / 2, isShort);
   let growth = 2;
   const observer = new PerformanceObserver(() => {
     // Why each time: V8 makes it smaller in a quiet time, and then it has to grow again.
@@ -50,10 +51,10 @@ export function collectEarly(garbageBytes: number): void {
     growth = nextGrowth;
     // Without shared memory: a memtable that grows is no garbage.
     const { external: heldBytes } = process.memoryUsage();
-    leastBytes = Math.min(leastBytes, heldBytes);
-    if (heldBytes < leastBytes + garbageBytes / 2) return;
+    const nowMs = performance.now();
+    if (!watch.isDue(heldBytes, nowMs)) return;
     collect();
-    leastBytes = Number.POSITIVE_INFINITY;
+    watch.collected(nowMs, performance.now());
   });
   observer.observe({ entryTypes: ['gc'] });
 }

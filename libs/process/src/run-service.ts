@@ -59,7 +59,7 @@ export function runService(
     const odd = oddFolderNotice(config.dataDir);
     if (odd !== undefined) log.event('warn', odd);
     if (memory.warning !== undefined) log.event('warn', memory.warning);
-    if (memory.garbageBytes !== undefined) collectEarly(memory.garbageBytes);
+    if (memory.garbageBytes !== undefined) collectEarly(memory.garbageBytes, memory.isShort);
     const shutdown = new Shutdown({ log });
     shutdown.onSignals();
     await start({ config, memory, log, shutdown });
