@@ -10,6 +10,7 @@ import {
 } from '@kvstore/config';
 import { KvLogger } from '@kvstore/logs';
 import { Shutdown, runMain } from '@kvstore/lifecycle';
+import { compileEarly } from './compile-early.ts';
 import { collectEarly, markLate } from './heap.ts';
 import { startLean } from './lean-start.ts';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory-budget.ts';
@@ -63,6 +64,7 @@ export function runService(
     const shutdown = new Shutdown({ log });
     shutdown.onSignals();
     await start({ config, memory, log, shutdown });
+    compileEarly();
   });
 }
 

@@ -1,0 +1,19 @@
+/**
+ * When V8 compiles a function to optimized code.
+ *
+ * Most of the write path runs once for each entry of the log, a few hundred times a second. With V8's
+ * thresholds it stays unoptimized for the first ten thousand entries, and takes twice the time.
+ * Only the quick compiler (Maglev) comes sooner: the slow one would take the cores that serve (ADR 16).
+ */
+import { setFlagsFromString } from 'node:v8';
+
+const FLAGS = [
+  '--invocation-count-for-maglev=40',
+  '--invocation-count-for-maglev-with-delay=60',
+  '--minimum-invocations-after-ic-update=50',
+];
+
+/** For all threads of this process. Call it after the start, whose code runs only once. */
+export function compileEarly(): void {
+  for (const flag of FLAGS) setFlagsFromString(flag);
+}
