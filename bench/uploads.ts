@@ -21,6 +21,7 @@ const ALONE_MS = 30_000;
 
 interface Phase extends SmallRequests {
   readonly residentMB: number;
+  readonly residentMBOf: Readonly<Record<string, number>>;
 }
 
 export async function benchUploads(args: readonly string[]): Promise<unknown> {
@@ -74,8 +75,9 @@ async function measure(
   until: Promise<unknown>,
 ): Promise<Phase> {
   const requests = await smallRequests(caller, name, until);
-  const residentMB = sum(system.processes().map(({ pid }) => memory(pid).residentMB));
-  return { ...requests, residentMB };
+  const each = system.processes().map(({ name, pid }) => [name, memory(pid).residentMB] as const);
+  const residentMBOf = Object.fromEntries(each);
+  return { ...requests, residentMB: sum(Object.values(residentMBOf)), residentMBOf };
 }
 
 function print(phases: readonly Phase[]): void {

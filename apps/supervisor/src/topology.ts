@@ -243,6 +243,9 @@ function servicePlan(
     environment: {
       // Of glibc: large allocations in huge pages; a memtable is read at random all the time.
       GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1',
+      // As under `npm start`: otherwise it keeps the memory of large values for good.
+      MALLOC_MMAP_THRESHOLD_: '131072',
+      MALLOC_ARENA_MAX: '2',
       ...inherited(environment),
       ...secretOf('KVSTORE_CLUSTER_SECRET', environment, () => directory.clusterSecret()),
       ...secretOf('KVSTORE_CLUSTER_SECRET_ALSO', environment, () => directory.secondSecret()),
