@@ -10,11 +10,12 @@ import { promisify } from 'node:util';
 import { restCaller } from './load/calls.ts';
 import { fill } from './load/fill.ts';
 import { filesBelow } from './measure/disk-use.ts';
+import { useOver } from './measure/measurement.ts';
 import { SMALL_KEY, type SmallRequests, smallRequests } from './measure/small-requests.ts';
 import { round, sum } from './measure/statistics.ts';
 import { parseOptions, positiveInteger } from './options.ts';
 import { machine } from './report/machine.ts';
-import { cell, printTable, progress } from './report/table.ts';
+import { cell, printTable, progress, warn } from './report/table.ts';
 import { etcdDialect } from './systems/etcd-dialect.ts';
 import { type EtcdBinary, findEtcd, startSingleEtcd } from './systems/etcd.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
@@ -24,6 +25,9 @@ import { Teardown } from './teardown.ts';
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
 const ALONE_MS = 20_000;
+/** Of one core. */
+const IDLE_PERCENT = 10;
+const SETTLE_SECONDS_MAX = 300;
 /** The default quota of its database is 2 GiB. */
 const ETCD_MIB_MAX = 1_500;
 const COMMAND = join(import.meta.dirname, '../dist/cli/main.js');
@@ -115,6 +119,7 @@ async function ofEtcd(
 async function measured(system: System, mib: number, make: () => Promise<unknown>) {
   progress(`${system.name}: fill`);
   await fill(system, Math.ceil((mib * MIB) / VALUE_BYTES), VALUE_BYTES);
+  await settle(system);
   const caller = await restCaller(system, 64);
   try {
     await caller.call('put', SMALL_KEY);
@@ -126,6 +131,14 @@ async function measured(system: System, mib: number, make: () => Promise<unknown
   } finally {
     caller.close();
   }
+}
+
+/** What the fill has left to do would count as the usual latency, which is several times shorter. */
+async function settle(system: System): Promise<void> {
+  for (let second = 0; second < SETTLE_SECONDS_MAX; second++) {
+    if ((await useOver(system, 1_000)).percent < IDLE_PERCENT) return;
+  }
+  warn(`${system.name} is still busy: the latency alone is too high`);
 }
 
 async function seconds(name: string, work: () => unknown): Promise<number> {
