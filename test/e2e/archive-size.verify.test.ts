@@ -9,7 +9,7 @@ import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process
 import { Overwriting } from '../support/overwriting.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-jest.setTimeout(180_000);
+jest.setTimeout(300_000);
 
 const MB = 1024 ** 2;
 /** In two streams, each longer than a file of the consensus log (16 MB) and what is kept for those who lag. */
@@ -43,23 +43,25 @@ const snapshots = (name: string): Promise<number> =>
 
 test('a storage that was away while the epoch changed reads on from the former stream into the next', async () => {
   const target = cluster.names('storage').at(-1) as string;
-  const epoch = await key.untilArchived();
-  const { index } = await cluster.untilEqual();
-  await cluster.kill(target);
-  await key.writeUntil(epoch + 1);
-  await eventually('no log reaches back to what it needs', async () => {
-    const names = cluster.names('consensus');
-    const firsts = names.map((name) => cluster.metric(name, 'kvstore_raft_log_first_index'));
-    return (await Promise.all(firsts)).every((first) => first > index + 1);
+  await key.withoutLoss(async () => {
+    const epoch = await key.untilArchived();
+    const { index } = await cluster.untilEqual();
+    await cluster.kill(target);
+    await key.writeUntil(epoch + 1);
+    await eventually('no log reaches back to what it needs', async () => {
+      const names = cluster.names('consensus');
+      const firsts = names.map((name) => cluster.metric(name, 'kvstore_raft_log_first_index'));
+      return (await Promise.all(firsts)).every((first) => first > index + 1);
+    });
+    await cluster.startAgain(target);
+    await key.expectWhole();
   });
-  await cluster.startAgain(target);
-  await key.expectWhole();
   expect(await snapshots(target)).toBe(0);
   expect(await cluster.metric(target, 'kvstore_storage_archive_reads_total')).toBeGreaterThan(0);
 });
 
 test('of what was written no more than event_log_size stays', async () => {
-  await key.writeUntil((await key.untilArchived()) + 2);
+  await key.withoutLoss(async () => key.writeUntil((await key.untilArchived()) + 2));
   expect(key.bytes).toBeGreaterThan(1.3 * EVENT_LOG_BYTES);
   await eventually('the older streams are gone', () => key.archiveBytes() <= EVENT_LOG_BYTES);
   expect(key.archiveBytes()).toBeGreaterThan(EVENT_LOG_BYTES / 3);

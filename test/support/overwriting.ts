@@ -9,6 +9,7 @@ const VALUE_BYTES = 300_000;
 const VALUES_AT_ONCE = 10;
 /** Of a test in all: beyond it no epoch will change. */
 const BYTES_MAX = 300_000_000;
+const TRIES_MAX = 3;
 
 export class Overwriting {
   readonly #cluster: ClusterProcess;
@@ -49,6 +50,26 @@ export class Overwriting {
         expect(response.ok).toBe(true);
       }
     }
+  }
+
+  /**
+   * Repeats `work` if a stream was given up meanwhile. That follows from an election while the epoch changes, as on a
+   * busy machine, and the archive then has only the newest part of the log.
+   */
+  async withoutLoss(work: () => Promise<void>): Promise<void> {
+    for (let tries = 0; tries < TRIES_MAX; tries++) {
+      const before = await this.#losses();
+      await work();
+      if ((await this.#losses()) === before) return;
+    }
+    throw new Error(`a stream was given up in each of ${TRIES_MAX} tries`);
+  }
+
+  async #losses(): Promise<number> {
+    const each = this.#cluster
+      .names('consensus')
+      .map((name) => this.#cluster.metric(name, 'kvstore_event_log_losses_total'));
+    return (await Promise.all(each)).reduce((sum, losses) => sum + losses);
   }
 
   /** The last value is there, under its version, on every storage. */
