@@ -9,17 +9,11 @@ import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Config, STANDALONE } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
+import { readTokens } from '@kvstore/gateway';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
 import { secretReceiver, writePeers } from '@kvstore/process';
-import {
-  decodeLine,
-  isLoopback,
-  isNodeId,
-  parseHostPort,
-  reachableHost,
-  withoutBrackets,
-} from '@kvstore/std';
+import { isLoopback, isNodeId, parseHostPort, reachableHost, withoutBrackets } from '@kvstore/std';
 import { ownPlace } from './own-place.ts';
 
 interface Invitation {
@@ -155,9 +149,9 @@ function detailOf(body: string, status: number): string {
 }
 
 /** Status 0: there was no answer, for the reason in `body`. */
-function ask(config: Config, address: string, publicKey: string): Promise<Answer> {
+async function ask(config: Config, address: string, publicKey: string): Promise<Answer> {
   const { authTokenFile, tlsCaFile } = config;
-  const token = authTokenFile && decodeLine(readFileSync(resolve(authTokenFile)));
+  const [token] = authTokenFile ? await readTokens(resolve(authTokenFile)) : [];
   const body = JSON.stringify({ public_key: publicKey });
   const options = {
     method: 'POST',
