@@ -44,3 +44,11 @@ test.each([
   await file.close();
   expect((await readPeers(disk)).places.size).toBe(0);
 });
+
+test('a file that is no text names nothing', async () => {
+  const disk = new MemoryDisk();
+  const file = await disk.create('peers.json');
+  await file.write(0, Uint8Array.of(0x7b, 0xc3, 0x28, 0x7d));
+  await file.close();
+  expect((await readPeers(disk)).places.size).toBe(0);
+});

@@ -7,6 +7,7 @@
 import type { LinkPlace, MeshPeers } from '@kvstore/bus';
 import type { EventLog } from '@kvstore/logs';
 import {
+  DecodeError,
   decodeText,
   type Disk,
   DiskError,
@@ -88,7 +89,8 @@ async function stored(disk: Disk): Promise<{ cluster?: unknown; nodes?: object }
       await file.close();
     }
   } catch (error) {
-    if (error instanceof DiskError || error instanceof SyntaxError) return {};
+    const isDamaged = error instanceof DecodeError || error instanceof SyntaxError;
+    if (isDamaged || error instanceof DiskError) return {};
     throw error;
   }
 }
