@@ -56,16 +56,23 @@ export function testGrpc(store: Store): void {
     },
   );
 
-  (python === undefined ? test.skip : test)('and its watch', () => {
-    const code = codeOf(MANUAL, 'Quick start', 'python') + codeOf(MANUAL, 'Watching', 'python');
-    expect(run(python, code).split('\n').at(-2)).toMatch(/^\d+ put light\/hall b'on'$/);
-  });
+  (python === undefined ? test.skip : test)(
+    'and its watch (python3 with grpcio, or PYTHON)',
+    () => {
+      const code = codeOf(MANUAL, 'Quick start', 'python') + codeOf(MANUAL, 'Watching', 'python');
+      expect(run(python, code).split('\n').at(-2)).toMatch(/^\d+ put light\/hall b'on'$/);
+    },
+  );
 
-  (python === undefined ? test.skip : test)('and its large values', () => {
-    const code = codeOf(MANUAL, 'Quick start', 'python') + codeOf(MANUAL, 'Large values', 'python');
-    const patient = code.replaceAll('timeout=5', 'timeout=60');
-    expect(run(python, patient).split('\n').at(-2)).toBe('16777216');
-  });
+  (python === undefined ? test.skip : test)(
+    'and its large values (python3 with grpcio, or PYTHON)',
+    () => {
+      const code =
+        codeOf(MANUAL, 'Quick start', 'python') + codeOf(MANUAL, 'Large values', 'python');
+      const patient = code.replaceAll('timeout=5', 'timeout=60');
+      expect(run(python, patient).split('\n').at(-2)).toBe('16777216');
+    },
+  );
 
   (python === undefined ? test.skip : test)(
     'a thousand watchers, and reflection both ways (python3 with grpcio, or PYTHON)',
