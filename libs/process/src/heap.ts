@@ -31,6 +31,7 @@ export function markLate(): void {
 /**
  * Keeps what has been let go of, outside the heap, at about `garbageBytes`. Half of it is young; for the rest every
  * scavenge looks how much has come together since the last full collection. Nothing wakes an idle process.
+ * Unless memory `isShort`, `GarbageWatch` limits the time of these collections, so a burst leaves more for a while.
  *
  * Also ends the growth of the young generation at `YOUNG_HEAP_BYTES`. Like every flag of V8 that holds for all threads,
  * so that of the worker stays small, too.
