@@ -1,7 +1,10 @@
 /** What becomes of a group when the disk of one of its replicas fails, stands still or has lost something. */
 import { DiskError, logIndex, type NodeId } from '@kvstore/std';
-import { eventually, MemoryLogStore, realClock } from '@kvstore/testing';
+import { eventually, MemoryLogStore } from '@kvstore/testing';
 import { Group, n1, n2, n3, nodes } from './sequencer-group.test-support.ts';
+import { steadyTime } from './sequencer.test-support.ts';
+
+const ELECTION_MS_MAX = 60;
 
 let group: Group;
 
@@ -90,9 +93,7 @@ test('with two damaged logs of three no leader is elected: acknowledged entries 
     terms.push(hardStates.recovered.term);
     await group.start(node, new MemoryLogStore(left.slice(0, 5)), hardStates);
   }
-  const beganAtMs = realClock.monotonicMs();
-  const passed = (): boolean => realClock.monotonicMs() - beganAtMs > 600;
-  await eventually('ten election timeouts have passed', passed);
+  await steadyTime.pass(10 * ELECTION_MS_MAX);
   expect(group.leader).toBeUndefined();
   expect(group.of(n3).sequencer.isUnderRepair).toBe(true);
   expect(group.of(n3).sequencer.status().term).toBe(Math.max(...terms));
@@ -128,10 +129,7 @@ describe('full disks', () => {
     const before = group.leader?.status().term;
     for (const node of nodes) group.of(node).log.setCapacity(0);
     group.leader?.archive.beginEpoch();
-    const beganAtMs = realClock.monotonicMs();
-    await eventually('30 election timeouts have passed', () => {
-      return realClock.monotonicMs() - beganAtMs > 30 * 30;
-    });
+    await steadyTime.pass(15 * ELECTION_MS_MAX);
     expect(nodes.map((node) => group.of(node).sequencer.status().term)).toEqual(
       nodes.map(() => before),
     );

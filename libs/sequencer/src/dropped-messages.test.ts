@@ -9,13 +9,14 @@ import {
 } from '@kvstore/contract';
 import type { Message } from '@kvstore/raft';
 import { chain, logIndex, type LogIndex, nodeId, term, type Term } from '@kvstore/std';
-import { eventually, realClock } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { encodeMessage } from './raft-codec.ts';
 import {
   CLUSTER,
   CLUSTER_TAG,
   identity,
   makeSequencer,
+  steadyTime,
   subjects,
 } from './sequencer.test-support.ts';
 
@@ -58,7 +59,7 @@ async function send(incarnation: number, told: Told): Promise<void> {
     term: term(sequencer.status().term),
   };
   const body = encodeMessage(
-    { clusterTag: CLUSTER_TAG, wallMs: realClock.wallMs(), restMs: 0 },
+    { clusterTag: CLUSTER_TAG, wallMs: steadyTime.wallMs(), restMs: 0 },
     message,
   );
   const frame = new FrameCodec({ ...identity, sender }).seal(FrameKind.raft, term(1), body);
@@ -77,7 +78,7 @@ function beacon(): void {
     chain: chain(0),
     nextDue: undefined,
     healthy: true,
-    wallMs: realClock.wallMs(),
+    wallMs: steadyTime.wallMs(),
   });
   const frames = new FrameCodec({ ...identity, sender });
   bus.publish(subjects.beacon, frames.seal(FrameKind.beacon, term(0), body));

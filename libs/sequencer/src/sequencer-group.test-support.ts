@@ -15,7 +15,7 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
-import { eventually, MemoryHardState, MemoryLogStore, realClock } from '@kvstore/testing';
+import { eventually, MemoryHardState, MemoryLogStore } from '@kvstore/testing';
 import type { Sequencer } from './sequencer.ts';
 import type { SequencerConfig } from './sequencer-options.ts';
 import type { SequencerNotice } from './sequencer-report.ts';
@@ -24,6 +24,7 @@ import {
   CLUSTER_TAG,
   identity,
   makeSequencer,
+  steadyTime,
   subjects,
 } from './sequencer.test-support.ts';
 
@@ -117,7 +118,7 @@ export class Group {
       chain: chain(0),
       nextDue: undefined,
       healthy: true,
-      wallMs: realClock.wallMs(),
+      wallMs: steadyTime.wallMs(),
       ...more,
     };
     const frame = new FrameCodec({ ...identity, sender });
@@ -150,7 +151,7 @@ export class Group {
     const answer = await this.bus.request(
       subjects.consensus(node, ConsensusOperation.pull),
       frames.seal(FrameKind.pull, term(0), pull),
-      1_000,
+      60_000,
     );
     return frames.receive(answer, FrameKind.pullReply, decodePullReply)?.body as PullReply;
   }

@@ -1,8 +1,8 @@
-/** A sequencer over the memory bus, on memory stores and the real clock. */
+/** A sequencer over the memory bus, on memory stores and a time that load does not disturb. */
 import type { MemoryBus } from '@kvstore/bus';
 import { clusterTagOf, Subjects } from '@kvstore/contract';
 import { SeededRandom } from '@kvstore/std';
-import { MemoryHardState, MemoryLogStore, realClock, realTimers } from '@kvstore/testing';
+import { MemoryHardState, MemoryLogStore, SteadyTime } from '@kvstore/testing';
 import { Sequencer } from './sequencer.ts';
 import type { SequencerOptions } from './sequencer-options.ts';
 
@@ -10,6 +10,7 @@ export const CLUSTER = '7e57c1a5-0000-4000-8000-000000000000';
 export const CLUSTER_TAG = clusterTagOf(CLUSTER);
 export const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(7) };
 export const subjects = new Subjects(identity.cluster, identity.group);
+export const steadyTime = new SteadyTime();
 
 type Chosen = Pick<SequencerOptions, 'node' | 'voters' | 'onFatal'>;
 
@@ -24,8 +25,8 @@ export function makeSequencer(
     lanes: { data: bus, control: bus },
     log: new MemoryLogStore(),
     hardStates: new MemoryHardState(),
-    clock: realClock,
-    timers: realTimers,
+    clock: steadyTime,
+    timers: steadyTime,
     random: new SeededRandom(incarnation),
     config: { tickMs: 5 },
     ...options,

@@ -13,12 +13,13 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import { chain, logIndex, logTimeMs, nodeId, term } from '@kvstore/std';
-import { eventually, realClock, VirtualTime } from '@kvstore/testing';
+import { eventually, VirtualTime } from '@kvstore/testing';
 import {
   CLUSTER,
   CLUSTER_TAG,
   identity,
   makeSequencer,
+  steadyTime,
   subjects,
 } from './sequencer.test-support.ts';
 
@@ -61,7 +62,7 @@ describe('the cut point of marks', () => {
       applied: beacon.durable,
       chain: chain(0),
       nextDue: undefined,
-      wallMs: realClock.wallMs(),
+      wallMs: steadyTime.wallMs(),
     });
     bus.publish(subjects.beacon, storage.seal(FrameKind.beacon, term(0), body));
   }

@@ -17,6 +17,10 @@ export class VirtualTime implements Clock, Timers {
     this.nowMs = nowMs;
   }
 
+  get hasTimers(): boolean {
+    return this.#pending.size > 0;
+  }
+
   monotonicMs(): number {
     return this.nowMs;
   }
