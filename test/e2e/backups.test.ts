@@ -76,6 +76,9 @@ test('one node backs itself up, encrypted, and goes on after a start', async () 
       /^kvstore_backup_archive_lag_entries 0$/m.test(page) && /archived_index [1-9]/.test(page)
     );
   });
+  expect(await (await fetch(node.metrics)).text()).toMatch(
+    /^nodejs_eventloop_utilization_ratio{thread="backup"} /m,
+  );
   const listed = backup(node.rest, 'list');
   expect(listed.rows.map((each) => each.id)).toContain(id);
   expect(listed.rows.find((each) => each.id === id)?.verified).not.toBe('');

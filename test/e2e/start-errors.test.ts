@@ -43,6 +43,11 @@ describe('a node that cannot start', () => {
     expect(await refusal({ args: ['--memtable-size', 'much'] })).toContain('memtable');
   });
 
+  test('because of settings that its backup service cannot use names them', async () => {
+    const env = { KVSTORE_BACKUP_FOLDER: directory.path, KVSTORE_BACKUP_KEY: 'A'.repeat(16) };
+    expect(await refusal({ env })).toContain('backup_key has 12 bytes, and needs 32');
+  });
+
   test('because a port is in use names the port', async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');

@@ -1,9 +1,14 @@
-/** Loaded by `main.ts` after the compile cache is on, so that the large imports use it. */
+/**
+ * The backup service as a process, or as a thread of a node. Loaded by `main.ts` after the compile cache is on, so that the
+ * large imports use it.
+ */
 import { flushCompileCache } from 'node:module';
+import { isMainThread } from 'node:worker_threads';
+import { runMain } from '@kvstore/lifecycle';
 import { runService } from '@kvstore/process';
+import { serveInThread } from './serve-in-thread.ts';
 import { startBackup } from './start-backup.ts';
 
-await runService('node apps/backup/dist/main.js', [], async (context) => {
-  await startBackup(context);
-  flushCompileCache();
-});
+if (isMainThread) await runService('node apps/backup/dist/main.js', [], startBackup);
+else await runMain(serveInThread);
+flushCompileCache();

@@ -30,7 +30,7 @@ import { BackupModule } from './backup.module.ts';
 import { BACKUPS } from './backup-tokens.ts';
 import { openService, type OpenedService } from './open-service.ts';
 
-const GROUP = 'g0';
+export const GROUP = 'g0';
 const ROLE = 'backup';
 const ASK_MS = 1_000;
 
@@ -41,6 +41,8 @@ export async function startBackup(start: ServiceStart): Promise<void> {
   await serveBackup(start, {
     seat,
     outside: lanes.control,
+    nodes: initialNodes(config),
+    dataPath: join(resolve(config.dataDir), config.backupName),
     archive: (frames) =>
       new StreamArchive({
         connection: lanes.data.connection,
@@ -52,22 +54,26 @@ export async function startBackup(start: ServiceStart): Promise<void> {
   });
 }
 
-export interface BackupPlace {
+interface BackupPlace {
   /** Its frames are those of the backup service. */
   readonly seat: Omit<ServiceSeat, 'lanes'> & { readonly lanes: Lanes };
   /** Past this process: whether another one has the same name. */
   readonly outside: Bus;
   /** Read if no consensus process has an entry any more. Absent: there is no archive. */
   readonly archive?: (frames: FrameCodec) => EntryArchive;
-  readonly opened?: () => Promise<unknown>;
-  /** Absent: the folder of its name in the data directory. */
-  readonly dataPath?: string;
+  /** The members that it asks first. */
+  readonly nodes: readonly NodeId[];
+  /** Absent: they are asked for it. */
+  readonly clusterId?: string | undefined;
+  /** Called when it takes requests. Its work begins when this resolves. */
+  readonly opened: () => Promise<unknown>;
+  readonly dataPath: string;
 }
 
-/** The same in a process that has more. Throws `StartError`. */
+/** Of a process, or of a thread in a node. Throws `StartError`. */
 export async function serveBackup(start: ServiceStart, place: BackupPlace): Promise<void> {
   const { config, log, shutdown } = start;
-  const { seat, outside } = place;
+  const { seat, outside, nodes, dataPath } = place;
   const settings = backupSettings(config);
   if (settings === undefined) {
     throw new StartError(
@@ -77,7 +83,6 @@ export async function serveBackup(start: ServiceStart, place: BackupPlace): Prom
     );
   }
   const name = config.backupName;
-  const nodes = initialNodes(config);
   const { secret, lanes, metrics, subjects } = seat;
   // Why the time: it stores nothing of its own, so it cannot count its starts.
   const incarnation = Date.now();
@@ -95,9 +100,9 @@ export async function serveBackup(start: ServiceStart, place: BackupPlace): Prom
     openService(settings, {
       ...{ ...shared, frames, subjects, nodes, archive, client, version, log, shutdown },
       cluster: config.cluster,
-      clusterId: await clusterIdFrom(seat, frames, nodes),
+      clusterId: place.clusterId ?? (await clusterIdFrom(seat, frames, nodes)),
       bus: lanes.data,
-      dataPath: place.dataPath ?? join(resolve(config.dataDir), name),
+      dataPath,
     });
   const services = { [ROLE]: { name, frames } };
   const transport = new ControlTransport({ bus: lanes.control, subjects, services, log });
@@ -107,7 +112,7 @@ export async function serveBackup(start: ServiceStart, place: BackupPlace): Prom
   observeBackups(metrics, service);
   const codecs = [frames, client.frames];
   watchFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
-  await place.opened?.();
+  await place.opened();
   await claimName(outside, frames, subjects, self);
   client.start();
   shutdown.add('client', async () => client.stop());

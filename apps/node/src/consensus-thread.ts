@@ -9,35 +9,32 @@ import { JoinedBus, MemoryBus, PortServer } from '@kvstore/bus';
 import { serveConsensus } from '@kvstore/consensus';
 import { type Lanes, LeaseBoard } from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
-import { runMain, sharedClock, Shutdown, systemTimers } from '@kvstore/lifecycle';
-import { KvLogger } from '@kvstore/logs';
+import { runMain, sharedClock, systemTimers } from '@kvstore/lifecycle';
 import { observeThread } from '@kvstore/metrics';
-import { type NatsLanes, stopOn } from '@kvstore/process';
+import {
+  type NatsLanes,
+  stopOn,
+  type ThreadAnswer,
+  threadStart,
+  type ToEveryThread,
+} from '@kvstore/process';
 import { assert } from '@kvstore/std';
 import { joinNodes } from './join-nodes.ts';
 import { MainWatch } from './main-watch.ts';
-import type { FromThread, ThreadData, ToThread } from './thread-messages.ts';
+import type { ConsensusThreadData, FromThread, ToThread } from './thread-messages.ts';
 
 const GROUP = 'g0';
 const THREAD = 'consensus';
 
 assert(parentPort !== null, 'this module runs in a thread of its own');
 const main = parentPort;
-const tell = (message: FromThread): void => main.postMessage(message, []);
+const tell = (message: FromThread | ThreadAnswer): void => main.postMessage(message, []);
 
 await runMain(async () => {
-  const { config, memory, ports, leases } = workerData as ThreadData;
-  const log = new KvLogger(config.logLevel);
-  process.on('uncaughtException', stopOn(log));
-  // Why not all of it: the main thread says that the process stops.
-  const faults = {
-    event: (...[level, ...line]: Parameters<typeof log.event>) => {
-      if (level !== 'info') log.event(level, ...line);
-    },
-  };
-  // Ends this thread, and nothing else.
-  const shutdown = new Shutdown({ log: faults, exit: (code) => process.exit(code) });
-  const start = { config, memory, log, shutdown };
+  const given = workerData as ConsensusThreadData;
+  const { ports, leases } = given;
+  const start = threadStart(given);
+  const { config, log, shutdown } = start;
   const servers: PortServer[] = [];
   const onStatus = (): void => {
     for (const each of servers) each.tellStatus();
@@ -73,7 +70,7 @@ await runMain(async () => {
       process.kill(process.pid, 'SIGKILL');
     },
   });
-  main.on('message', (message: ToThread) => {
+  main.on('message', (message: ToThread | ToEveryThread) => {
     switch (message.kind) {
       case 'pong':
         watch.answered();
@@ -83,15 +80,15 @@ await runMain(async () => {
         void shutdown.run('the node stops', 0);
         return;
       case 'metrics':
-        tell({ kind: 'metrics', id: message.id, result: metrics.families() });
+        tell({ kind: 'answer', id: message.id, result: metrics.families() });
         return;
       case 'nodes':
-        tell({ kind: 'nodes', id: message.id, result: known() });
+        tell({ kind: 'answer', id: message.id, result: known() });
         return;
       case 'archive': {
         const { epoch, from, maxBytes } = message.read;
         const read = archive?.read(epoch, from, maxBytes) ?? Promise.resolve([]);
-        read.then((result) => tell({ kind: 'archive', id: message.id, result }), stopOn(log));
+        read.then((result) => tell({ kind: 'answer', id: message.id, result }), stopOn(log));
       }
     }
   });

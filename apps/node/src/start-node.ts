@@ -1,10 +1,9 @@
 /**
  * Starts one node of a cluster in one process. Gateway and storage are on this thread; the consensus has one of its own
- * (`consensus-process.ts`), with the connections to the other nodes. Parts are stopped in the reverse order.
+ * (`consensus-process.ts`), with the connections to the other nodes, and so has a backup service. Parts are stopped in the reverse order.
  */
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { ClusterClient } from '@kvstore/cluster-client';
-import type { Config } from '@kvstore/config';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import {
@@ -17,12 +16,14 @@ import {
   observeClient,
   publicPorts,
 } from '@kvstore/gateway';
-import { MetricRegistry } from '@kvstore/metrics';
+import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, Self } from '@kvstore/nest-kit';
 import {
   type Addresses,
   addressesOf,
+  BackupThread,
   clusterSecrets,
+  hasBackups,
   HealthRegistry,
   initialNodes,
   nodeIdOf,
@@ -46,7 +47,6 @@ import {
 import { becomeMember } from './become-member.ts';
 import { ConsensusProcess } from './consensus-process.ts';
 import { inviting } from './invitations.ts';
-import { joinMetrics } from './join-metrics.ts';
 
 const GROUP = 'g0';
 const CLOSE_GRACE_MS = 5_000;
@@ -154,8 +154,12 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   ] as const) {
     watchFrames({ codecs, metrics, part, labels, log, shutdown });
   }
+  let backups: BackupThread | undefined;
   const source = {
-    families: async () => joinMetrics(metrics.families(), await consensus.families()),
+    families: async () => {
+      const others = await Promise.all([consensus.families(), backups?.families() ?? []]);
+      return others.reduce(joinMetrics, metrics.families());
+    },
   };
   const metricsPort = await serveMetrics(source, config, shutdown, health);
 
@@ -171,20 +175,13 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   shutdown.add('gateway', () => gateway.close(CLOSE_GRACE_MS));
   // Why also without `join`: it may have ended before it was added.
   if (isStarted(process.env)) becomeMember(client, node, log).catch(context.onFatal);
-  if (makesBackups(config)) {
-    const backup = await import('@kvstore/backup-service');
-    const frames = (incarnation: number): FrameCodec =>
-      framesOf(SenderRole.backup, config.backupName, incarnation);
-    const seat = { secret, lanes, metrics, subjects, frames };
+  // With nats-servers, the backup service is a process of its own.
+  if (config.peers !== undefined && hasBackups(config)) {
+    const host = { nodes: initialNodes(config), clusterId: undefined, outside: outside.control };
+    backups = new BackupThread(start, { ...context, ...host });
     // Why not awaited: it waits for the cluster to be founded.
-    const dataPath = join(context.dataPath, 'backup');
-    backup.serveBackup(start, { seat, outside: outside.control, dataPath }).catch(context.onFatal);
+    void backups.begin();
   }
   log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });
   return addressesOf(config, gateway, metricsPort, tls !== undefined);
-}
-
-/** With nats-servers, the backup service is a process of its own. */
-function makesBackups({ peers, backupType, backupFolder, backupBucket }: Config): boolean {
-  return peers !== undefined && (backupType ?? backupFolder ?? backupBucket) !== undefined;
 }

@@ -1,12 +1,11 @@
 /** What the main thread and that of the consensus tell each other beside the bus. */
 import type { PortEnd } from '@kvstore/bus';
-import type { Lanes, LogEntry } from '@kvstore/contract';
-import type { MetricFamily } from '@kvstore/metrics';
-import type { ServiceStart } from '@kvstore/process';
+import type { Lanes } from '@kvstore/contract';
+import type { ThreadData } from '@kvstore/process';
 import type { LogIndex } from '@kvstore/std';
 
 /** Given to the thread with its start. */
-export interface ThreadData extends Pick<ServiceStart, 'config' | 'memory'> {
+export interface ConsensusThreadData extends ThreadData {
   readonly ports: Readonly<Record<keyof Lanes, PortEnd>>;
   /** Of the `LeaseBoard`. */
   readonly leases: SharedArrayBuffer;
@@ -33,17 +32,13 @@ export interface KnownNodes {
 }
 
 export type ToThread =
-  | { readonly kind: 'stop' }
   /** The answer to `ping`. */
   | { readonly kind: 'pong' }
-  | { readonly kind: 'metrics'; readonly id: number }
+  /** Answered with `KnownNodes`, if it has any. */
   | { readonly kind: 'nodes'; readonly id: number }
+  /** Answered with entries of the log. */
   | { readonly kind: 'archive'; readonly id: number; readonly read: ArchiveRead };
 
 export type FromThread =
   /** The cluster's bus is there, and the lanes work. */
-  | { readonly kind: 'joined'; readonly nats: NatsState | null }
-  | { readonly kind: 'ping' }
-  | { readonly kind: 'metrics'; readonly id: number; readonly result: readonly MetricFamily[] }
-  | { readonly kind: 'nodes'; readonly id: number; readonly result: KnownNodes | undefined }
-  | { readonly kind: 'archive'; readonly id: number; readonly result: readonly LogEntry[] };
+  { readonly kind: 'joined'; readonly nats: NatsState | null } | { readonly kind: 'ping' };

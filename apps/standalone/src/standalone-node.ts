@@ -1,10 +1,8 @@
 /**
  * One durable node in one process: the consensus, storage and gateway services of a cluster over
  * the in-process bus. It opens the data directory, connects the services, and starts the lower ones
- * first. They are stopped in the reverse order.
+ * first. They are stopped in the reverse order. The backup service has a thread of its own.
  */
-import { join } from 'node:path';
-import type { BackupModule, OpenedService } from '@kvstore/backup-service';
 import { MemoryBus } from '@kvstore/bus';
 import { ClusterClient } from '@kvstore/cluster-client';
 import {
@@ -34,12 +32,14 @@ import {
 import type { Config } from '@kvstore/config';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
-import { MetricRegistry } from '@kvstore/metrics';
+import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
 import { ControlTransport, Self } from '@kvstore/nest-kit';
 import {
   type Addresses,
   addressesOf,
+  BackupThread,
   clusterSecret,
+  hasBackups,
   HealthRegistry,
   type NodeContext,
   nodeIdOf,
@@ -92,7 +92,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     sentBytesMax: sentBytes,
     backup: config.backupName,
   });
-  const backups = await openBackups(context, client, start);
+  const backups = await openBackups(start, context);
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown });
   let isNew = false;
   let ports: Ports | undefined;
@@ -110,14 +110,13 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     access,
     tls,
     self: new Self('gateway', GATEWAY),
-    control: controlTransport(context, config.backupName, log),
+    control: controlTransport(context, log),
     metrics,
     health,
     log,
     imports: [
       ConsensusModule.register(context, sequencerConfig(config, memory), log),
       StorageModule.register(context, { memory, config }, log),
-      ...(backups === undefined ? [] : [backups.module]),
     ],
     client: {
       inject: [CONSENSUS, REPLICA],
@@ -142,20 +141,16 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     },
   });
   shutdown.add('gateway', () => gateway.close(CLOSE_GRACE_MS));
-  const metricsPort = await serveMetrics(metrics, config, shutdown, health);
+  const source = {
+    families: async () => joinMetrics(metrics.families(), (await backups?.families()) ?? []),
+  };
+  const metricsPort = await serveMetrics(source, config, shutdown, health);
   ports = { http: gateway.httpPort, grpc: gateway.grpcPort, metrics: metricsPort };
   await Promise.race([untilReady(client), lateNotice(client, log)]);
   // Why only for new data: older data keeps its feature level until a request needs the next one.
   // Until then the earlier version can still open it.
   if (isNew) await client.raiseLevel(RAISE_TIMEOUT_MS);
-  if (backups !== undefined) {
-    backups.observe(metrics);
-    const { service, restores } = backups.opened;
-    service.start();
-    shutdown.add('backup', () => service.stop());
-    await restores.start();
-    shutdown.add('restore', () => restores.stop());
-  }
+  await backups?.begin();
   return addressesOf(config, gateway, metricsPort, tls !== undefined);
 }
 
@@ -202,51 +197,21 @@ function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | u
   };
 }
 
-interface Backups {
-  readonly opened: OpenedService;
-  readonly module: ReturnType<typeof BackupModule.register>;
-  readonly observe: (metrics: MetricRegistry) => void;
-}
-
 /** Undefined: the configuration names no place for backups. */
 async function openBackups(
+  start: ServiceStart,
   context: NodeContext,
-  client: ClusterClient,
-  { config, log, shutdown }: ServiceStart,
-): Promise<Backups | undefined> {
-  const { backupType, backupFolder, backupBucket, backupName } = config;
-  if ((backupType ?? backupFolder ?? backupBucket) === undefined) return undefined;
-  // Why here: most nodes have none, and it costs start time and memory.
-  const backup = await import('@kvstore/backup-service');
-  const settings = backup.backupSettings(config);
-  assert(settings !== undefined, 'a place for backups is named');
-  const { cluster, group, node, incarnation, secret, lanes, directory } = context;
-  const { clusterId } = directory.identity;
-  assert(clusterId !== undefined, 'one node founds its cluster when it opens');
-  const sender = { role: SenderRole.backup, name: backupName, incarnation };
-  const opened = await backup.openService(settings, {
-    ...context,
-    clusterId,
-    version,
-    bus: lanes.data,
-    frames: new FrameCodec({ cluster, group, secret, sender }),
-    subjects: new Subjects(cluster, group),
-    nodes: [node],
-    archive: undefined,
-    client,
-    dataPath: join(context.dataPath, 'backup'),
-    log,
-    shutdown,
-  });
-  return {
-    opened,
-    module: backup.BackupModule.register(() => opened, new Self('backup', backupName)),
-    observe: (metrics) => backup.observeBackups(metrics, opened.service),
-  };
+): Promise<BackupThread | undefined> {
+  if (!hasBackups(start.config)) return undefined;
+  const { clusterId } = context.directory.identity;
+  // Nothing listens outside: this node is the only process.
+  const backups = new BackupThread(start, { ...context, clusterId, outside: new MemoryBus() });
+  await backups.untilOpened();
+  return backups;
 }
 
-/** Serves all roles of this process. */
-function controlTransport(context: NodeContext, backup: string, log: KvLogger): ControlTransport {
+/** Serves all roles of this thread. */
+function controlTransport(context: NodeContext, log: KvLogger): ControlTransport {
   const { cluster, group, node, incarnation, secret, lanes } = context;
   const service = (role: SenderRole, name: string) => ({
     name,
@@ -259,7 +224,6 @@ function controlTransport(context: NodeContext, backup: string, log: KvLogger): 
       [SenderRole.consensus]: service(SenderRole.consensus, node),
       [SenderRole.storage]: service(SenderRole.storage, node),
       [SenderRole.gateway]: service(SenderRole.gateway, GATEWAY),
-      [SenderRole.backup]: service(SenderRole.backup, backup),
     },
     log,
   });

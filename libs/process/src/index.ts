@@ -1,4 +1,6 @@
 /** process: what every process of a cluster has before its own part begins: memory, data directory, secret, lanes to NATS. */
+export { BackupThread, hasBackups } from './backup-thread.ts';
+export type { BackupThreadData, FromBackupThread, ToBackupThread } from './backup-thread.ts';
 export { followFiles } from './follow-files.ts';
 export { STANDALONE } from '@kvstore/config';
 export { DataDirectory, clusterSecret, clusterSecrets } from './data-directory.ts';
@@ -23,6 +25,8 @@ export type { LinkedLanes, LinksOptions } from './open-links.ts';
 export { openMember, systemRandom } from './open-member.ts';
 export { runService, version } from './run-service.ts';
 export type { ServiceStart } from './run-service.ts';
+export { ServiceThread, threadStart } from './service-thread.ts';
+export type { ThreadAnswer, ThreadData, ToEveryThread } from './service-thread.ts';
 export { stopOn } from './stop-on.ts';
 export { tellCut } from './tell-cut.ts';
 export { watchDisk } from './watch-disk.ts';

@@ -2,7 +2,7 @@
  * The metrics of two threads as those of one process. What both measure under the same labels is of the whole process:
  * counters add up, and of gauges the larger one counts.
  */
-import type { MetricFamily } from '@kvstore/metrics';
+import type { MetricFamily } from './metric-registry.ts';
 
 type Series = MetricFamily['series'][number];
 

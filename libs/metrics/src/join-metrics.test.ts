@@ -1,5 +1,5 @@
-import { MetricRegistry } from '@kvstore/metrics';
 import { joinMetrics } from './join-metrics.ts';
+import { MetricRegistry } from './metric-registry.ts';
 
 function registry(free: number, refused: number, thread: string): MetricRegistry {
   const metrics = new MetricRegistry();

@@ -1,0 +1,51 @@
+/** The backup service as a thread of a node. `BackupThread` starts it, and serves the buses of that node to it. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { PortBus } from '@kvstore/bus';
+import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
+import { MetricRegistry, observeThread } from '@kvstore/metrics';
+import {
+  type BackupThreadData,
+  type FromBackupThread,
+  type ThreadAnswer,
+  threadStart,
+  type ToBackupThread,
+  type ToEveryThread,
+} from '@kvstore/process';
+import { assert } from '@kvstore/std';
+import { GROUP, serveBackup } from './start-backup.ts';
+
+/** Resolves when the service works. Throws `StartError`. */
+export async function serveInThread(): Promise<void> {
+  assert(parentPort !== null, 'this runs in a thread of its own');
+  const main = parentPort;
+  const tell = (message: FromBackupThread | ThreadAnswer): void => main.postMessage(message, []);
+  const data = workerData as BackupThreadData;
+  const { ports, secret, nodes, clusterId, dataPath } = data;
+  const start = threadStart(data);
+  const { cluster, backupName: name } = start.config;
+  const metrics = new MetricRegistry();
+  observeThread(metrics, { thread: 'backup' });
+  const begun = Promise.withResolvers<void>();
+  main.on('message', (message: ToBackupThread | ToEveryThread) => {
+    if (message.kind === 'begin') begun.resolve();
+    else if (message.kind === 'stop') void start.shutdown.run('the node stops', 0);
+    else tell({ kind: 'answer', id: message.id, result: metrics.families() });
+  });
+  const frames = (incarnation: number): FrameCodec => {
+    const sender = { role: SenderRole.backup, name, incarnation };
+    return new FrameCodec({ cluster, group: GROUP, secret, sender });
+  };
+  const lanes = { data: new PortBus(ports.data), control: new PortBus(ports.control) };
+  await serveBackup(start, {
+    seat: { secret, lanes, metrics, subjects: new Subjects(cluster, GROUP), frames },
+    outside: new PortBus(ports.outside),
+    nodes,
+    clusterId,
+    dataPath,
+    opened: () => {
+      tell({ kind: 'opened' });
+      return begun.promise;
+    },
+  });
+  tell({ kind: 'serves' });
+}

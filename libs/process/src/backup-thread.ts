@@ -1,0 +1,89 @@
+/**
+ * The backup service in a process that serves requests: the main thread's side of its thread. That thread runs the program
+ * of the backup service, so a process without backups loads nothing of it.
+ *
+ * Why a thread: a backup or a restore passes all data through large buffers. On the thread that serves they cause a full
+ * collection several times a second.
+ */
+import { join } from 'node:path';
+import { openPort, type PortEnd, PortServer } from '@kvstore/bus';
+import type { Config } from '@kvstore/config';
+import type { Bus, FrameSecret } from '@kvstore/contract';
+import type { MetricFamily } from '@kvstore/metrics';
+import type { NodeId } from '@kvstore/std';
+import type { NodeContext } from './node-context.ts';
+import type { ServiceStart } from './run-service.ts';
+import { ServiceThread, type ThreadData } from './service-thread.ts';
+
+export interface BackupThreadData extends ThreadData {
+  readonly ports: Readonly<Record<'data' | 'control' | 'outside', PortEnd>>;
+  readonly secret: FrameSecret;
+  readonly nodes: readonly NodeId[];
+  /** Undefined: the members are asked for it. */
+  readonly clusterId: string | undefined;
+  readonly dataPath: string;
+}
+
+export type ToBackupThread = { readonly kind: 'begin' };
+export type FromBackupThread = { readonly kind: 'opened' | 'serves' };
+
+export interface BackupHost extends Pick<NodeContext, 'secret' | 'nodes' | 'lanes' | 'dataPath'> {
+  readonly clusterId: string | undefined;
+  /** Past this process: whether another one has the name of the service. */
+  readonly outside: Bus;
+}
+
+/** Whether the configuration names a place for backups. */
+export function hasBackups({ backupType, backupFolder, backupBucket }: Config): boolean {
+  return (backupType ?? backupFolder ?? backupBucket) !== undefined;
+}
+
+export class BackupThread {
+  readonly #start: ServiceStart;
+  readonly #thread: ServiceThread<ToBackupThread, FromBackupThread>;
+  readonly #steps = {
+    opened: Promise.withResolvers<void>(),
+    serves: Promise.withResolvers<void>(),
+  };
+
+  /** A setting that the service cannot use ends the process, with the line that says why. */
+  constructor(start: ServiceStart, host: BackupHost) {
+    const { config, memory } = start;
+    const { secret, nodes, clusterId, lanes, outside } = host;
+    const ports = {
+      data: served(lanes.data),
+      control: served(lanes.control),
+      outside: served(outside),
+    };
+    const dataPath = join(host.dataPath, 'backup');
+    const data: BackupThreadData = { config, memory, ports, secret, nodes, clusterId, dataPath };
+    const program = new URL('../../../dist/backup/main.js', import.meta.url);
+    this.#start = start;
+    this.#thread = new ServiceThread('backup', program, data, ({ kind }) =>
+      this.#steps[kind].resolve(),
+    );
+  }
+
+  /** Resolves when the service has its target and takes requests. */
+  untilOpened(): Promise<void> {
+    return this.#steps.opened.promise;
+  }
+
+  /** Lets the service do its work, and resolves when it does. Stopping it is registered with the shutdown. */
+  begin(): Promise<void> {
+    this.#thread.tell({ kind: 'begin' });
+    this.#start.shutdown.add('backup', () => this.#thread.stop());
+    return this.#steps.serves.promise;
+  }
+
+  families(): Promise<readonly MetricFamily[]> {
+    return this.#thread.families();
+  }
+}
+
+/** The end for the other thread. The server lives as long as its port. */
+function served(bus: Bus): PortEnd {
+  const [here, there] = openPort();
+  new PortServer(here, bus).tellStatus();
+  return there;
+}

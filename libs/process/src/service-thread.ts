@@ -1,0 +1,105 @@
+/**
+ * A service in a thread of its own: `ServiceThread` is the main thread's side, `threadStart` the other one.
+ *
+ * Invariant: neither thread lives without the other. When that of the service ends by itself, the process ends with its
+ * exit code; it is never started again alone.
+ */
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import type { PortEnd } from '@kvstore/bus';
+import { Shutdown } from '@kvstore/lifecycle';
+import { KvLogger } from '@kvstore/logs';
+import type { MetricFamily } from '@kvstore/metrics';
+import type { ServiceStart } from './run-service.ts';
+import { stopOn } from './stop-on.ts';
+
+/** Given to every such thread with its start. */
+export interface ThreadData extends Pick<ServiceStart, 'config' | 'memory'> {
+  readonly ports: Readonly<Record<string, PortEnd>>;
+}
+
+/** What every such thread is told. */
+export type ToEveryThread =
+  { readonly kind: 'stop' } | { readonly kind: 'metrics'; readonly id: number };
+
+/** To a message with this `id`. */
+export interface ThreadAnswer {
+  readonly kind: 'answer';
+  readonly id: number;
+  readonly result: unknown;
+}
+
+/** For what the thread knows without asking others. */
+const AT_ONCE_MS = 1_000;
+
+export class ServiceThread<To, From extends { readonly kind: string }> {
+  readonly #name: string;
+  readonly #worker: Worker;
+  readonly #asked = new Map<number, (result: unknown) => void>();
+  #lastId = 0;
+  #isStopping = false;
+
+  constructor(name: string, program: URL, data: ThreadData, hear: (message: From) => void) {
+    this.#name = name;
+    const transferList = Object.values(data.ports).map(({ port }) => port);
+    this.#worker = new Worker(program, { workerData: data, transferList });
+    this.#worker.on('message', (message: From | ThreadAnswer) => {
+      if (isAnswer(message)) this.#asked.get(message.id)?.(message.result);
+      else hear(message);
+    });
+    this.#worker.on('exit', (code) => {
+      if (!this.#isStopping) process.exit(code === 0 ? 1 : code);
+    });
+  }
+
+  tell(message: To | ToEveryThread): void {
+    this.#worker.postMessage(message, []);
+  }
+
+  /** Undefined when the thread does not answer in time. */
+  ask(question: (id: number) => To | ToEveryThread, timeoutMs = AT_ONCE_MS): Promise<unknown> {
+    return new Promise((resolve) => {
+      const id = ++this.#lastId;
+      const settle = (result: unknown): void => {
+        clearTimeout(timer);
+        this.#asked.delete(id);
+        resolve(result);
+      };
+      const timer = setTimeout(() => settle(undefined), timeoutMs);
+      this.#asked.set(id, settle);
+      this.tell(question(id));
+    });
+  }
+
+  /** Nothing when the thread does not answer soon. */
+  async families(): Promise<readonly MetricFamily[]> {
+    const families = await this.ask((id) => ({ kind: 'metrics', id }));
+    return (families as readonly MetricFamily[] | undefined) ?? [];
+  }
+
+  /** Throws when a step of its shutdown failed. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    const ended = once(this.#worker, 'exit') as Promise<[number]>;
+    this.tell({ kind: 'stop' });
+    const [code] = await ended;
+    if (code !== 0) throw new Error(`the ${this.#name} thread ended with code ${code}`);
+  }
+}
+
+function isAnswer(message: { readonly kind: string }): message is ThreadAnswer {
+  return message.kind === 'answer';
+}
+
+/** Called in the thread of the service. Its shutdown ends that thread, and nothing else. */
+export function threadStart({ config, memory }: ThreadData): ServiceStart {
+  const log = new KvLogger(config.logLevel);
+  process.on('uncaughtException', stopOn(log));
+  // Why not all of it: the main thread says that the process stops.
+  const faults = {
+    event: (...[level, ...line]: Parameters<typeof log.event>) => {
+      if (level !== 'info') log.event(level, ...line);
+    },
+  };
+  return { config, memory, log, shutdown: new Shutdown({ log: faults }) };
+}
