@@ -50,6 +50,8 @@ export const NO_DOCUMENT: AccessDocument = { roles: [], users: [] };
 const ROLE = /^[A-Za-z0-9][\w.-]{0,62}$/;
 /** Principals that no user can have. */
 const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
+/** In `Authorization: Basic`, the first colon ends the name. */
+const BY_PASSWORD: readonly AuthMethod[] = ['password', 'ldap'];
 const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
 
 /** Why the document cannot be used. Undefined if it can. */
@@ -92,6 +94,9 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
   const foreign = namespaces.find((each) => checkNamespace(each) !== undefined);
   if (foreign !== undefined) return `has ${shown(foreign)} in namespaces, which cannot be one`;
   if (method === 'password' && hash === undefined) return 'has no password';
+  if (BY_PASSWORD.includes(method) && username.includes(':')) {
+    return `has a colon in its name, which cannot be sent with auth_method ${method}`;
+  }
   if (method !== 'password' && hash !== undefined) {
     return `has a password, and auth_method ${method}`;
   }

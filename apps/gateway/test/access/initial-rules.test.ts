@@ -25,6 +25,11 @@ test.each([
   ['no administrator', { users: [{ ...ann, roles: [] }] }, 'cluster:access'],
   ['no certificates', { tlsClientAuth: 'no_client_cert' }, 'without tls.client_auth'],
   ['no issuer', { users: [{ ...ann, auth_method: 'jwt' }] }, 'without jwt.issuer'],
+  [
+    'a name that no login can carry',
+    { users: [{ ...ann, username: 'a:b', auth_method: 'ldap' }] },
+    'has a colon',
+  ],
   ['no directory', { users: [{ ...ann, auth_method: 'ldap' }] }, 'without ldap.url'],
 ] as const)('%s', (_what, change, message) => {
   const given = { ...base, roles: [ADMIN], users: [ann], ...change };
