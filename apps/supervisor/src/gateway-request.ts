@@ -81,6 +81,7 @@ function authorizationOfUser(env = process.env): Readonly<Record<string, string>
   if (!user) return {};
   try {
     const password = file ? decodeLine(readFileSync(file)) : text;
+    if (password === undefined) return {};
     return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` };
   } catch {
     return {};
