@@ -9,6 +9,8 @@ import { OFFLINE_AWS } from './offline-aws.ts';
 
 export const root = join(import.meta.dirname, '..', '..');
 const MAIN = join(root, 'dist/standalone/main.js');
+/** A line that a busy machine alone causes. */
+const STOOD_STILL = /^.*"msg":"this process stood still.*\n/gm;
 
 const running = new Set<ChildProcess>();
 
@@ -61,8 +63,8 @@ export class NodeProcess {
     options: NodeOptions,
   ): Promise<{ readonly code: number | null; readonly output: string }> {
     const { child, output } = launch(options);
-    const [code] = (await once(child, 'exit')) as [number | null];
-    return { code, output: output.text };
+    const [code] = (await once(child, 'close')) as [number | null];
+    return { code, output: output.text.replaceAll(STOOD_STILL, '') };
   }
 
   get output(): string {

@@ -10,6 +10,9 @@ import { inspect } from './inspection.ts';
 import { CLUSTER, framesOf, GROUP, Harness, TestLog } from './log-archive.test-support.ts';
 import { LogStreams } from './log-streams.ts';
 
+/** An archiver whose inspection gets no answer appends nothing. */
+const NO_INSPECTION = { inspectPeriodMs: 3_600_000 };
+
 let harness: Harness;
 
 afterEach(async () => {
@@ -88,7 +91,7 @@ describe('with JetStream', () => {
   test('a leader killed between a publish and its acknowledgement leaves no duplicate', async () => {
     const log = new TestLog();
     const proxy = await TcpProxy.start(harness.server.port);
-    const running = await harness.archive(log.elect(), { url: proxy.url });
+    const running = await harness.archive(log.elect(), { url: proxy.url, config: NO_INSPECTION });
     await harness.level(running, log);
     proxy.blackHole('to-client');
     log.append(30);
@@ -105,7 +108,7 @@ describe('with JetStream', () => {
     const proxy = await TcpProxy.start(harness.server.port);
     const running = await harness.archive(log.elect(), {
       url: proxy.url,
-      config: { callTimeoutMs: 100 },
+      config: NO_INSPECTION,
     });
     await harness.level(running, log);
     proxy.blackHole('to-client');
