@@ -8,7 +8,7 @@ scalar DateTime
 enum Consistency {
   "The newest state: every write that was answered before is seen."
   LINEARIZABLE
-  "Served as LINEARIZABLE for now."
+  "Linearizable while clocks run evenly. A gateway in the leader's process does not ask it while its lease is valid."
   LEASE
   "At least as new as minRevision, which it needs."
   SESSION
