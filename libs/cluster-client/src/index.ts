@@ -12,6 +12,7 @@ export { boundsOf } from './watch/watch-range.ts';
 export type { WatchRange } from './watch/watch-range.ts';
 export type { WatchedRevision } from './watch/watched-revision.ts';
 export type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
+export { LINEARIZABLE } from './kv-client.ts';
 export type {
   Consistency,
   DeleteRequest,

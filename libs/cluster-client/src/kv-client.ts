@@ -80,6 +80,12 @@ export interface QueryOptions {
   readonly minRevision: Revision | undefined;
 }
 
+/** A read that sees every write which was acknowledged before. */
+export const LINEARIZABLE: QueryOptions = {
+  consistency: { kind: 'linearizable' },
+  minRevision: undefined,
+};
+
 export type QueryAnswer<Asked extends Query> =
   | {
       readonly kind: 'answered';

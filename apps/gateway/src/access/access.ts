@@ -3,14 +3,18 @@
  * answer or refusal shows that there are newer ones waits until they are here (`AccessView`). So a
  * gateway that knows nothing yet lets nothing through that the rules forbid.
  */
-import type { AccessView, GetRequest, KvClient } from '@kvstore/cluster-client';
+import {
+  type AccessView,
+  type GetRequest,
+  type KvClient,
+  LINEARIZABLE,
+} from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/logs';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { type AccessDocument, encodeDocument } from './access-document.ts';
 import { NO_RULES, Rules } from './rules.ts';
 
-const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
 const GLANCE_MS = 1_000;
 const READ_MS = 2_000;

@@ -7,17 +7,18 @@
  *
  * Invariant: nothing is written or told that the rules forbid which were in force when it was.
  */
-import type {
-  GetRequest,
-  GetResult,
-  KvClient,
-  NodeStatus,
-  QueryAnswer,
-  QueryOptions,
-  Watch,
-  WatchRequest,
-  WatchSink,
-  WriteResult,
+import {
+  type GetRequest,
+  type GetResult,
+  type KvClient,
+  type NodeStatus,
+  type QueryAnswer,
+  type QueryOptions,
+  type Watch,
+  type WatchRequest,
+  type WatchSink,
+  type WriteResult,
+  LINEARIZABLE,
 } from '@kvstore/cluster-client';
 import {
   type BackupReport,
@@ -65,7 +66,6 @@ export interface Standing {
 type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
 type LeaseRevocation = Extract<WriteRequest, { readonly kind: 'lease-revoke' }>;
 
-const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
 const RETRY_AFTER_MS = 1_000;
 /** Rules are changed by hand. */
 const CHANGES_MAX = 10;

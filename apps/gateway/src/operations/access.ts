@@ -3,6 +3,7 @@
  * that was read. So a change is never lost, and no state in between is in force.
  */
 import type { Draft, RequestOf, User as ShownUser } from '@kvstore/api';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
 import { ACCESS_DOCUMENT_BYTES_MAX, RejectCode } from '@kvstore/state-machine';
 import {
@@ -20,7 +21,6 @@ import { refuseField } from './fields.ts';
 import type { Handlers, OperationContext } from './operation.ts';
 import { TimeLeft } from './time-left.ts';
 
-const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
 const TRIES_MAX = 10;
 const CONFLICT = 409;
 const RETRY_AFTER_MS = 1_000;

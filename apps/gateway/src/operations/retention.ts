@@ -3,6 +3,7 @@
  * history now.
  */
 import type { Draft, RetentionResponse } from '@kvstore/api';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { HISTORY_AGE_MS_MIN, type Retained } from '@kvstore/state-machine';
 import { isCount } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
@@ -12,7 +13,6 @@ import { QueryRun } from './query-run.ts';
 
 /** Fields that every write must have, but that have no meaning here. */
 const write = { namespace: DEFAULT_NAMESPACE, idempotencyKey: undefined } as const;
-const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
 
 export const retention: Handler<'Retention'> = async (_request, { client, timeoutMs }) =>
   retentionReply(await new QueryRun(client, LINEARIZABLE, timeoutMs).ask({ kind: 'retention' }));

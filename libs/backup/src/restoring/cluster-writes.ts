@@ -1,5 +1,5 @@
 /** Single steps of a restore in a cluster. Answers that are no success are `BackupError`. */
-import type { KvClient } from '@kvstore/cluster-client';
+import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import {
   CHUNK_BYTES_MAX,
@@ -25,7 +25,6 @@ type Decided<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
 /** The principal of these writes, in histories. */
 const PRINCIPAL = 'restore';
 const TIMEOUT_MS = 10_000;
-const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
 const CHUNKS_AT_ONCE = 4;
 /** A chunked value is uploaded again when its upload has ended meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
