@@ -43,7 +43,7 @@ export function collectEarly(garbageBytes: number, isShort: boolean): void {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   setFlagsFromString('--no-expose-gc');
-  const watch = new GarbageWatch(garbageBytes / 2, isShort);
+  const watch = new GarbageWatch(garbageBytes, isShort);
   let growth = 2;
   const observer = new PerformanceObserver(() => {
     // Why each time: V8 makes it smaller in a quiet time, and then it has to grow again.
