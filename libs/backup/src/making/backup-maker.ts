@@ -45,13 +45,17 @@ export class BackupMaker {
   /** Throws `BackupError`. Then the target has no backup more than before. */
   async make(): Promise<MadeBackup> {
     const minIndex = logIndex(Math.max(1, this.#options.marked()?.commitIndex ?? 0));
-    const outcomes: string[] = [];
-    for (const source of await this.#sources(minIndex)) {
-      const made = await this.#makeFrom(source, minIndex);
-      if (typeof made !== 'string') return made;
-      outcomes.push(`${source}: ${made}`);
+    const outcomes = new Map<NodeId, ReceiveOutcome>();
+    for (let round = 0; round < ROUNDS_MAX; round++) {
+      outcomes.clear();
+      for (const source of await this.#sources(minIndex)) {
+        const made = await this.#makeFrom(source, minIndex);
+        if (typeof made !== 'string') return made;
+        outcomes.set(source, made);
+      }
+      if (![...outcomes.values()].includes(ReceiveOutcome.behind)) break;
     }
-    const tried = outcomes.length === 0 ? 'none serves' : outcomes.join(', ');
+    const tried = [...outcomes].map((each) => each.join(': ')).join(', ') || 'none serves';
     throw new BackupError(
       'NO_SOURCE',
       `no storage could give its data (${tried})`,
@@ -115,6 +119,8 @@ export class BackupMaker {
 }
 
 const NOTHING = logIndex(0);
+/** A storage waits five seconds for its flush before it says that it is behind. On a busy disk that flush takes longer. */
+const ROUNDS_MAX = 6;
 const SECOND_MS = 1_000;
 const SET_BACK_MS = 60_000;
 /** An idle storage sends a beacon within this time. */

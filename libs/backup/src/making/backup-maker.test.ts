@@ -1,0 +1,65 @@
+import {
+  type Bus,
+  encodeSnapshotReply,
+  FrameCodec,
+  FrameKind,
+  SenderRole,
+  SnapshotRefusal,
+  Subjects,
+} from '@kvstore/contract';
+import type { ConsensusPulls, StoragePeers } from '@kvstore/replica';
+import { nodeId, term } from '@kvstore/std';
+import { SteadyTime } from '@kvstore/testing';
+import type { Repository } from '../repository/repository.ts';
+import { BackupMaker } from './backup-maker.ts';
+
+const NODE = nodeId('node-1');
+
+function framesOf(role: SenderRole, name: string): FrameCodec {
+  const sender = { role, name, incarnation: 1 };
+  return new FrameCodec({ cluster: 'test', group: 'g0', secret: new Uint8Array(32), sender });
+}
+
+/** Of a backup whose only storage gives these refusals in turn, and the last one from then on. */
+async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
+  const storage = framesOf(SenderRole.storage, NODE);
+  let asked = 0;
+  const request: Bus['request'] = async () => {
+    const reason = reasons[Math.min(asked++, reasons.length - 1)] as SnapshotRefusal;
+    const reply = encodeSnapshotReply({ kind: 'refused', reason });
+    return storage.seal(FrameKind.snapshotReply, term(0), reply);
+  };
+  const time = new SteadyTime();
+  const maker = new BackupMaker({
+    bus: { request } as Bus,
+    frames: framesOf(SenderRole.backup, 'backup-1'),
+    subjects: new Subjects('test', 'g0'),
+    storages: { sources: () => [NODE] } as unknown as StoragePeers,
+    // No transfer is opened, so these two are not used.
+    pulls: {} as ConsensusPulls,
+    repository: {} as Repository,
+    marked: () => undefined,
+    clock: time,
+    timers: time,
+    cluster: { id: 'id', name: 'test' },
+    clusterTag: 1,
+    version: 'test',
+  });
+  const error = await maker.make().catch((thrown: unknown) => thrown);
+  return { asked, error };
+}
+
+test('a storage whose flush takes long is asked again', async () => {
+  const { behind, unavailable } = SnapshotRefusal;
+  expect(await refusedBy(behind, behind, unavailable)).toMatchObject({
+    asked: 3,
+    error: { code: 'NO_SOURCE', message: 'no storage could give its data (node-1: lost)' },
+  });
+});
+
+test('but not for ever', async () => {
+  expect(await refusedBy(SnapshotRefusal.behind)).toMatchObject({
+    asked: 6,
+    error: { code: 'NO_SOURCE', message: 'no storage could give its data (node-1: behind)' },
+  });
+});
