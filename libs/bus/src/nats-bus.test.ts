@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { type AddressInfo, connect as dial, createServer } from 'node:net';
 import { busConformance, eventually, NatsServer, Stopwatch, TcpProxy } from '@kvstore/testing';
+import { untilAnswered } from './nats-connect.test-support.ts';
 import { type BusEvent, NatsBus, type NatsBusOptions } from './nats-bus.ts';
 
 const X = Buffer.from('x');
@@ -192,8 +193,11 @@ describe('a lost connection', () => {
     const ticking = setInterval(() => other.publish('tick', X), 100);
     const request = bus.request('void', X, 30_000);
     const refused = expect(request).rejects.toMatchObject({ code: 'NO_RESPONDERS' });
-    await eventually('2.5 s of messages', () => ticks.length >= 25);
+    // Longer than a silent connection lasts, and shorter than one that is open in one direction.
+    const endMs = performance.now() + 2_000;
+    await eventually('2 s of messages', () => performance.now() > endMs);
     clearInterval(ticking);
+    expect(ticks.length).toBeGreaterThan(0);
     proxy.heal();
     await refused;
     expect(events).toEqual([]);
@@ -350,7 +354,7 @@ describe('the first connection', () => {
   test('wrong credentials are refused at once, however short the time is', async () => {
     const own = await NatsServer.start({ config: 'authorization: { user: u, password: p }' });
     for (const wrong of [{}, { user: 'u', password: 'wrong' }, { connectTimeoutMs: 300 }]) {
-      await expect(connect(own.url, wrong)).rejects.toMatchObject({
+      await expect(untilAnswered(() => connect(own.url, wrong))).rejects.toMatchObject({
         name: 'BusConnectError',
         code: 'AUTHORIZATION',
         retryable: false,

@@ -180,7 +180,9 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
     } catch (error) {
       const wasRefused = refusal !== undefined;
       cause = error;
-      refusal = await refusalOf(error, options);
+      // Why kept: a dial that the deadline has cut short says nothing against the refusal before it.
+      refusal =
+        (await refusalOf(error, options)) ?? (error instanceof TimeIsUp ? refusal : undefined);
       if (refusal !== undefined && wasRefused) break;
     }
     const wait = reconnectWait();
@@ -209,11 +211,13 @@ async function refusalOf(
   return fault && new BusConnectError(fault.code, fault.message, error);
 }
 
+class TimeIsUp extends Error {}
+
 /** Rejects after the time-out. A later connection is closed. */
 function within(round: Promise<NatsConnection>, timeoutMs: number): Promise<NatsConnection> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      reject(new Error('no answer in time'));
+      reject(new TimeIsUp('no answer in time'));
       round.then((late) => late.close()).catch(() => undefined);
     }, timeoutMs);
     round.then(resolve, reject).finally(() => clearTimeout(timer));

@@ -7,6 +7,7 @@ import { Authority } from '@kvstore/authority';
 import { busConformance, eventually, NatsServer } from '@kvstore/testing';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { NatsBus } from './nats-bus.ts';
+import { untilAnswered } from './nats-connect.test-support.ts';
 import type { NatsTls } from './nats-tls.ts';
 
 const folder = temporaryDirectory();
@@ -87,7 +88,7 @@ test.each<[string, string, NatsTls | undefined]>([
   ['SERVER_NOT_TRUSTED', 'is refused', { ...shownBy(own), ca: foreign.cert }],
 ])('%s: the server %s', async (code, message, tls) => {
   // Why so short: a refused certificate is looked for when the time is up.
-  const refused = connect(server.url, tls && (() => tls), 500);
+  const refused = untilAnswered(() => connect(server.url, tls && (() => tls), 500));
   const said = `^.*the nats-server at 127.0.0.1:${server.port} ${message}`;
   await expect(refused).rejects.toMatchObject({
     ...{ name: 'BusConnectError', code },
