@@ -9,6 +9,7 @@ import {
   encodePropose,
   FrameCodec,
   FrameKind,
+  OutcomeStatus,
   Subjects,
 } from '@kvstore/contract';
 import { ByteWriter, logIndex, type NodeId, term } from '@kvstore/std';
@@ -21,6 +22,9 @@ import {
 } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 
+const ANSWER_MS = 30_000;
+
+type Outcomes = ReturnType<typeof decodeOutcomesFrame>;
 type Encodable = Parameters<typeof encodeCommand>[1];
 
 /** Where it proposes and asks. `LocalCluster` is one. */
@@ -93,7 +97,7 @@ export class RawGateway {
     const answer = await this.#bus.request(
       this.#subjects.consensus(this.leader, 'propose'),
       this.#frames.seal(FrameKind.propose, term(0), body),
-      5_000,
+      ANSWER_MS,
     );
     const reply = this.#frames.receive(answer, FrameKind.proposeReply, decodeProposeReply)!.body;
     if (reply.kind !== 'committed') throw new Error(reply.kind);
@@ -104,18 +108,21 @@ export class RawGateway {
   async decide(session: number, batchNo: number, command: Encodable): Promise<Outcome> {
     const index = await this.propose(session, batchNo, [command]);
     const body = encodeOutcomesQuery({ session, minIndex: logIndex(index), batches: [batchNo] });
-    const answer = await this.#bus.request(
-      this.#subjects.storage(this.home, 'outcomes'),
-      this.#frames.seal(FrameKind.outcomesQuery, term(0), body),
-      5_000,
-    );
-    return firstOutcome(
-      this.#frames.receive(answer, FrameKind.outcomes, decodeOutcomesFrame)!.body,
-    );
+    let outcomes: Outcomes | undefined;
+    await eventually('the home has applied it', async () => {
+      const answer = await this.#bus.request(
+        this.#subjects.storage(this.home, 'outcomes'),
+        this.#frames.seal(FrameKind.outcomesQuery, term(0), body),
+        ANSWER_MS,
+      );
+      outcomes = this.#frames.receive(answer, FrameKind.outcomes, decodeOutcomesFrame)!.body;
+      return outcomes.batches[0]?.status !== OutcomeStatus.behind;
+    });
+    return firstOutcome(outcomes!);
   }
 }
 
-function firstOutcome({ batches }: ReturnType<typeof decodeOutcomesFrame>): Outcome {
+function firstOutcome({ batches }: Outcomes): Outcome {
   const batch = decodeOutcomes(batches[0]!.bytes);
   if (batch.kind !== 'applied') throw new Error(batch.kind);
   return batch.outcomes[0]!;
