@@ -5,16 +5,11 @@
  * buffers each, so one would be due several times a second. Where there is memory, V8's own
  * collections take over then: they mark beside the program, and let more lie about.
  *
- * It is asked after each scavenge. The young buffers which that has found dead, up to half of the garbage, may still count
- * as held: another thread frees them.
- *
- * Invariants, unless memory is short
- *   1. Forced collections take at most a fiftieth of the time.
- *   2. Buffers that die young force none.
+ * Invariant: unless memory is short, forced collections take at most a twentieth of the time.
  */
 
 /** After a collection, in units of the time that it took. */
-const REST = 49;
+const REST = 19;
 
 export class GarbageWatch {
   readonly #growthBytes: number;
@@ -22,9 +17,9 @@ export class GarbageWatch {
   #leastBytes = Number.POSITIVE_INFINITY;
   #restsUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** `garbageBytes`: young and old together, above the least that was held since the last collection. */
-  constructor(garbageBytes: number, isShort: boolean) {
-    this.#growthBytes = isShort ? garbageBytes / 2 : garbageBytes;
+  /** `growthBytes`: above the least that was held since the last collection. */
+  constructor(growthBytes: number, isShort: boolean) {
+    this.#growthBytes = growthBytes;
     this.#rest = isShort ? 0 : REST;
   }
 

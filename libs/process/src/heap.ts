@@ -11,13 +11,17 @@
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { GarbageWatch } from './garbage-watch.ts';
+import { lookAfterScavenge } from './look-after-scavenge.ts';
 
 /** Percent of what there was between the last collection and the limit. */
 const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;
 /** V8 scavenges when new buffers hold four times what this flag says. */
 const YOUNG_BUFFERS_PER_FLAG = 4;
+/** Smaller ones stand within the heap. */
+const BUFFER_BYTES = 128;
 const MIB = 1024 ** 2;
 /** Of the young generation in the heap, which otherwise takes 128 MiB under load, most of it empty. */
 const YOUNG_HEAP_BYTES = 32 * MIB;
@@ -43,21 +47,25 @@ export function collectEarly(garbageBytes: number, isShort: boolean): void {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   setFlagsFromString('--no-expose-gc');
-  const watch = new GarbageWatch(garbageBytes, isShort);
+  const watch = new GarbageWatch(garbageBytes / 2, isShort);
+  const collector = { clock: systemClock, timers: systemTimers, heldBytes, collect };
+  const onScavenge = lookAfterScavenge(watch, collector, isShort);
   let growth = 2;
   const observer = new PerformanceObserver(() => {
     // Why each time: V8 makes it smaller in a quiet time, and then it has to grow again.
     const nextGrowth = youngHeapBytes() < YOUNG_HEAP_BYTES ? 2 : 1;
     if (nextGrowth !== growth) setFlagsFromString(`--semi-space-growth-factor=${nextGrowth}`);
     growth = nextGrowth;
-    // Without shared memory: a memtable that grows is no garbage.
-    const { external: heldBytes } = process.memoryUsage();
-    const nowMs = performance.now();
-    if (!watch.isDue(heldBytes, nowMs)) return;
-    collect();
-    watch.collected(nowMs, performance.now());
+    onScavenge();
   });
   observer.observe({ entryTypes: ['gc'] });
+}
+
+/** Without shared memory: a memtable that grows is no garbage. */
+function heldBytes(): number {
+  // Why: V8 takes note of what was freed when the next buffer is made.
+  Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  return process.memoryUsage().external;
 }
 
 function youngHeapBytes(): number {
