@@ -1,5 +1,5 @@
 /**
- * The bus of another thread. `PortServer` serves one there; what this one publishes does not come back to it.
+ * The bus of another thread. `PortServer` serves one there, which decides whether this one hears what it publishes.
  *
  * Invariant: a request is answered at most once, and given up after its time here, also when the other thread stands
  * still.

@@ -14,7 +14,7 @@ export class PortServer {
   readonly #open = new Map<number, BusMessage>();
   #lastToken = 0;
 
-  /** What the other side publishes must not come back on `bus`. */
+  /** The other side gets back what it publishes if `bus` hears itself. Behind a `JoinedBus` it must not. */
   constructor(end: PortEnd, bus: Bus) {
     this.#bus = bus;
     this.#channel = new PortChannel(end, (operation) => this.#serve(operation));

@@ -81,9 +81,12 @@ export class BackupThread {
   }
 }
 
-/** The end for the other thread. The server lives as long as its port. */
+/**
+ * The end for the other thread. The server lives as long as its port. It tells the status of the bus once: the backup
+ * service does not read it.
+ */
 function served(bus: Bus): PortEnd {
   const [here, there] = openPort();
-  new PortServer(here, bus).tellStatus();
+  void new PortServer(here, bus);
   return there;
 }
