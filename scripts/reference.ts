@@ -104,6 +104,7 @@ lists them, and [a file for Prometheus](cluster.md#prometheus) names them. Under
 NATS, \`kvstore_bus_…\` and \`kvstore_event_log_…\`. What to alarm on: [operating](../operating.md#what-to-watch).
 
 The label \`lane\` is one of the two connections of a process to NATS: \`control\` for votes and heartbeats, \`data\` for the rest.
+In a node, \`nodejs_…\` metrics of its other threads have the label \`thread\`: \`consensus\` or \`backup\`.
 \`kvstore_request_duration_seconds\` counts a GraphQL document once for each operation that it asks for;
 \`op="document"\` counts documents that were refused as a whole.
 
