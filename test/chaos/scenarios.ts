@@ -57,6 +57,10 @@ const each =
   (cluster, trial) =>
     Promise.resolve(inTurn(cluster.processesOf(app), trial));
 
+/** In a cluster of nodes, that of the leader would take the leader with it, which has scenarios of its own. */
+const storage: Victims = (cluster, trial) =>
+  (cluster.names('node').length > 0 ? follower : each('storage'))(cluster, trial);
+
 const everyMember: Victims = (cluster) =>
   Promise.resolve(cluster.processesOf('consensus', 'storage'));
 
@@ -98,7 +102,7 @@ const kills: readonly Scenario[] = [
     fault: killed('when-served'),
     trials: 9,
     bounds: UNNOTICED,
-    victims: each('storage'),
+    victims: storage,
   },
   {
     name: 'kill-gateway',
@@ -145,7 +149,7 @@ const STOPS: readonly (readonly [string, number, Victims, Bounds])[] = [
   ['leader', 5_000, leader, { gapMsMax: FAILOVER_MS_MAX }],
   ...[1_000, 5_000].flatMap((forMs): (readonly [string, number, Victims, Bounds])[] => [
     ['follower', forMs, follower, UNNOTICED],
-    ['storage', forMs, each('storage'), UNNOTICED],
+    ['storage', forMs, storage, UNNOTICED],
     ['gateway', forMs, each('gateway'), { gapMsMax: forMs + 1_000 }],
     ['nats', forMs, each('nats'), { gapMsMax: forMs + FAILOVER_MS_MAX }],
   ]),
@@ -156,6 +160,7 @@ const stops: readonly Scenario[] = STOPS.map(([part, forMs, victims, bounds]) =>
   fault: stopped(forMs),
   trials: part === 'leader' || part === 'storage' ? 6 : 3,
   bounds,
+  clientsElsewhere: bounds === UNNOTICED,
   victims,
 }));
 
@@ -190,6 +195,8 @@ const planned: readonly Scenario[] = [
     fault: { kind: 'membership', leadersKilled: false },
     trials: 4,
     bounds: { gapMsMax: 1_000, failedMax: 0 },
+    // A node that is removed closes the connections of its clients, which do not ask `/readyz`.
+    boundsOfNodes: { gapMsMax: 1_000, failedMax: 16 },
     victims: follower,
   },
   {
@@ -214,6 +221,7 @@ const planned: readonly Scenario[] = [
     trials: 6,
     bounds: UNNOTICED,
     keepsTerm: true,
+    clientsElsewhere: true,
     victims: wholeFollower,
   },
 ];
