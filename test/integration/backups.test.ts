@@ -123,6 +123,7 @@ test('20 random revisions since the first backup are restored as they were ackno
   const maker = new BackupMaker({
     ...shared,
     ...{ repository, pulls, storages, marked, clusterTag, version: 'test' },
+    committed: async () => 0,
     cluster: { id: CLUSTER_ID, name: 'test' },
   });
   const [before, first] = await Promise.all([write(1), maker.make()]);

@@ -16,6 +16,7 @@ import {
   type RestoreServiceOptions,
   withRestored,
 } from '@kvstore/backup';
+import type { ClusterClient } from '@kvstore/cluster-client';
 import { type Bus, clusterTagOf, type FrameCodec, type Subjects } from '@kvstore/contract';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
@@ -35,7 +36,7 @@ export interface ServiceContext {
   /** Read if no consensus process has an entry any more. */
   readonly archive: EntryArchive | undefined;
   /** Reads what a backup is compared with, and writes what is restored. */
-  readonly client: RestoreServiceOptions['client'];
+  readonly client: RestoreServiceOptions['client'] & Pick<ClusterClient, 'status'>;
   /** Of this process. Backups are restored below it. */
   readonly dataPath: string;
   readonly clock: Clock;
@@ -52,6 +53,9 @@ export interface OpenedService {
   /** For messages. */
   readonly target: string;
 }
+
+/** A member that does not answer delays a backup by as much. */
+const STATUS_MS = 2_000;
 
 /** Throws `BackupError` if the settings name no target. Closing is registered with `shutdown`. */
 export async function openService(
@@ -80,6 +84,10 @@ export async function openService(
     archive: context.archive,
     maker: new BackupMaker({
       ...{ ...shared, bus, frames, subjects, storages, clusterTag, version },
+      committed: async () => {
+        const nodes = await context.client.status(STATUS_MS);
+        return Math.max(0, ...nodes.map(({ consensus }) => consensus?.commitIndex ?? 0));
+      },
       cluster: { id: clusterId, name: context.cluster },
     }),
     schedule,

@@ -3,6 +3,7 @@ import {
   encodeSnapshotReply,
   FrameCodec,
   FrameKind,
+  type Mark,
   SenderRole,
   SnapshotRefusal,
   Subjects,
@@ -24,6 +25,7 @@ function framesOf(role: SenderRole, name: string): FrameCodec {
 async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
   const storage = framesOf(SenderRole.storage, NODE);
   let asked = 0;
+  const wanted: number[] = [];
   const request: Bus['request'] = async () => {
     const reason = reasons[Math.min(asked++, reasons.length - 1)] as SnapshotRefusal;
     const reply = encodeSnapshotReply({ kind: 'refused', reason });
@@ -34,11 +36,14 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
     bus: { request } as Bus,
     frames: framesOf(SenderRole.backup, 'backup-1'),
     subjects: new Subjects('test', 'g0'),
-    storages: { sources: () => [NODE] } as unknown as StoragePeers,
+    storages: {
+      sources: (index: number) => wanted.push(index) && [NODE],
+    } as unknown as StoragePeers,
     // No transfer is opened, so these two are not used.
     pulls: {} as ConsensusPulls,
     repository: {} as Repository,
-    marked: () => undefined,
+    marked: () => ({ commitIndex: 4 }) as Mark,
+    committed: async () => 5,
     clock: time,
     timers: time,
     cluster: { id: 'id', name: 'test' },
@@ -46,8 +51,12 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
     version: 'test',
   });
   const error = await maker.make().catch((thrown: unknown) => thrown);
-  return { asked, error };
+  return { asked, wanted, error };
 }
+
+test('a backup waits for what was committed since the last mark', async () => {
+  expect(await refusedBy(SnapshotRefusal.unavailable)).toMatchObject({ wanted: [5] });
+});
 
 test('a storage whose flush takes long is asked again', async () => {
   const { behind, unavailable } = SnapshotRefusal;

@@ -19,6 +19,8 @@ export interface BackupMakerOptions extends Pick<
 > {
   readonly repository: Repository;
   readonly storages: StoragePeers;
+  /** Asks the members for their commit index; 0 if none answers. A mark may be older than the last write. */
+  readonly committed: () => Promise<number>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly cluster: BackupRecord['cluster'];
@@ -44,7 +46,8 @@ export class BackupMaker {
 
   /** Throws `BackupError`. Then the target has no backup more than before. */
   async make(): Promise<MadeBackup> {
-    const minIndex = logIndex(Math.max(1, this.#options.marked()?.commitIndex ?? 0));
+    const { committed, marked } = this.#options;
+    const minIndex = logIndex(Math.max(1, await committed(), marked()?.commitIndex ?? 0));
     const outcomes = new Map<NodeId, ReceiveOutcome>();
     for (let round = 0; round < ROUNDS_MAX; round++) {
       outcomes.clear();
