@@ -3,7 +3,8 @@
  * new ones form one cluster while it is upgraded, and until it is taken back.
  *
  * The three services and the single node share most of their modules, so that one file, `dist/all/serve.js`, holds all
- * of them; packages with compiled addons come from this project's `node_modules`.
+ * of them; packages with compiled addons come from this project's `node_modules`. `supervisor.tar.gz` beside it has the
+ * `npm run cluster` of the release, also as one file.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +27,7 @@ export interface UpgradeStatus {
 type Build = 'released' | 'current';
 
 /** Where its processes are: `dist/consensus/main.js` and so on below it. */
-function releasedBuild(): string {
+export function releasedBuild(): string {
   if (existsSync(BUILD)) return BUILD;
   mkdirSync(dirname(BUILD), { recursive: true });
   const unpacked = mkdtempSync(`${BUILD}-`);

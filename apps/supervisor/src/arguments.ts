@@ -71,6 +71,7 @@ export type Command =
   | MemberCommand
   | GatewayCommand
   | WaitCommand
+  | UpgradeCommand
   | { readonly kind: 'status' | 'members' | 'adopt'; readonly dataDir: string }
   | { readonly kind: 'help' };
 
@@ -78,6 +79,13 @@ export interface WaitCommand {
   readonly kind: 'wait';
   /** Of nodes and processes; none: the whole cluster. */
   readonly names: readonly string[];
+  readonly timeoutMs: number;
+  readonly dataDir: string;
+}
+
+export interface UpgradeCommand {
+  readonly kind: 'upgrade';
+  /** For each step. */
   readonly timeoutMs: number;
   readonly dataDir: string;
 }
@@ -120,6 +128,7 @@ const COMMANDS = [
   'replace',
   'transfer',
   'priority',
+  'upgrade',
 ] as const;
 export const VALUE_FLAGS = [
   '--layout',
@@ -150,20 +159,21 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   const settings = new Settings(values, env);
   const [command, name, ...more] = words;
   if (command === undefined) {
-    if (values.has('--timeout')) throw new CommandError('--timeout is a flag of `wait`');
+    if (values.has('--timeout'))
+      throw new CommandError('--timeout is a flag of `wait` and `upgrade`');
     return { kind: 'run', options: clusterOptions(settings, switches) };
   }
   const known = COMMANDS.find((each) => each === command);
   if (known === undefined) throw unknown('command', command, COMMANDS);
   refuseOtherFlags(known, values, switches);
   const dataDir = settings.dataDir();
-  if (known === 'wait') {
-    const seconds = settings.integer('--timeout', TIMEOUT_S_DEFAULT, 0, TIMEOUT_S_MAX);
-    return { kind: known, names: words.slice(1), timeoutMs: 1_000 * seconds, dataDir };
-  }
-  const takesName = known !== 'status' && known !== 'members' && known !== 'adopt';
+  const timeoutMs = 1_000 * settings.integer('--timeout', TIMEOUT_S_DEFAULT, 0, TIMEOUT_S_MAX);
+  if (known === 'wait') return { kind: known, names: words.slice(1), timeoutMs, dataDir };
+  const takesName =
+    known !== 'status' && known !== 'members' && known !== 'adopt' && known !== 'upgrade';
   const excess = takesName ? more[known === 'priority' ? 1 : 0] : name;
   if (excess !== undefined) throw new CommandError(`unexpected argument "${excess}"`);
+  if (known === 'upgrade') return { kind: known, timeoutMs, dataDir };
   if (!takesName) return { kind: known, dataDir };
   if (known === 'add' && name === 'gateway') {
     return { kind: 'add-gateway', name: undefined, dataDir };
@@ -251,7 +261,8 @@ function refuseOtherFlags(
   values: ReadonlyMap<ValueFlag, string>,
   switches: ReadonlySet<string>,
 ): void {
-  const own = command === 'wait' ? ['--data-dir', '--timeout'] : ['--data-dir'];
+  const own =
+    command === 'wait' || command === 'upgrade' ? ['--data-dir', '--timeout'] : ['--data-dir'];
   const other = [...values.keys(), ...switches].find((flag) => !own.includes(flag));
   if (other === undefined) return;
   throw new CommandError(`${command} takes no flag ${other}, only ${own.join(' and ')}`);

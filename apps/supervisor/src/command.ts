@@ -14,11 +14,12 @@ import {
   type GatewayCommand,
   type MemberCommand,
   parseCommand,
+  type UpgradeCommand,
   VALUE_FLAGS,
   type WaitCommand,
 } from './arguments.ts';
 import type { ClusterDirectory } from './cluster-directory.ts';
-import type { ClusterState } from './cluster-file.ts';
+import { App, type ClusterState } from './cluster-file.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { CommandError } from './command-error.ts';
 import {
@@ -32,6 +33,7 @@ import { addGateway, type GatewayCommands, removeGateway } from './gateway-comma
 import { helpOf } from './help.ts';
 import {
   addMember,
+  insist,
   listMembers,
   type MemberCommands,
   removeMember,
@@ -72,6 +74,9 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
       return 0;
     case 'wait':
       return wait(command);
+    case 'upgrade':
+      await upgrade(command);
+      return 0;
     case 'members':
       process.stdout.write(await listMembers(await admin(command.dataDir)));
       return 0;
@@ -127,6 +132,37 @@ async function wait({ names, timeoutMs, dataDir }: WaitCommand): Promise<number>
     default:
       return assertNever(outcome);
   }
+}
+
+async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
+  const [{ upgradeCluster }, { waitUntilReady }] = await Promise.all([
+    import('./upgrade-command.ts'),
+    import('./wait.ts'),
+  ]);
+  const { processes, gateways } = await ask(dataDir, { kind: 'status' });
+  const services = processes.filter(({ app }) => app !== App.nats);
+  const names = services.filter(({ app }) => app !== App.backup).map(({ name }) => name);
+  const admin = new AdminClient(gateways);
+  await upgradeCluster({
+    async takeBuild() {
+      const request = { kind: 'take-build', node: process.execPath, root: ROOT } as const;
+      const reply = await askSupervisor(join(dataDir, 'cluster'), request);
+      if (reply?.kind === 'done') return services.filter(({ name }) => reply.older?.includes(name));
+      // The supervisor of the release keeps no copy: it starts what is built in its checkout.
+      if (reply?.reason === NOT_UNDERSTOOD.reason) return services;
+      throw new CommandError(reply?.reason ?? 'the cluster has ended');
+    },
+    async untilReady() {
+      const outcome = await waitUntilReady({ names, timeoutMs }, () => runningCluster(dataDir));
+      if (outcome.kind === 'no-cluster') return ['it has ended'];
+      return outcome.kind === 'late' ? outcome.missing : [];
+    },
+    status: () => insist(() => admin.status()),
+    transfer: (node) => insist(() => admin.transfer(node)),
+    stop: (name) => ask(dataDir, { kind: 'stop', name }),
+    start: (name) => ask(dataDir, { kind: 'start', name }),
+    progress: (line) => process.stdout.write(`${line}\n`),
+  });
 }
 
 /** Undefined when there is none, or it is just ending. */
@@ -217,18 +253,21 @@ async function control(dataDir: string, request: ControlRequest): Promise<Done> 
 type Done = Extract<ControlReply, { kind: 'done' }>;
 
 async function runInForeground(options: ClusterOptions, env: Environment): Promise<number> {
-  const [{ runCluster }, { keepBuild }, { withConfigFile }, { findNatsServer }] = await Promise.all(
-    [
+  const [{ runCluster }, { keepBuild, keepNewerBuild }, { withConfigFile }, { findNatsServer }] =
+    await Promise.all([
       import('./run-cluster.ts'),
       import('./kept-build.ts'),
       import('./config-file.ts'),
       import('./nats-binary.ts'),
-    ],
-  );
+    ]);
   const notice = (line: string) => process.stderr.write(`kvstore: ${line}\n`);
   const batch = (program: Program): Program => batchScheduled(program, env['PATH']);
-  const findPrograms = async ({ path }: ClusterDirectory): Promise<Programs> => {
-    const build = await keepBuild(ROOT, path, notice);
+  let kept: Build | undefined;
+  const findPrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
+    const build = await (newer && kept
+      ? keepNewerBuild(newer, kept, path)
+      : keepBuild(ROOT, path, notice));
+    kept = build;
     return {
       consensus: batch(app('consensus', build)),
       storage: batch(app('storage', build)),

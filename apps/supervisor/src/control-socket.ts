@@ -11,6 +11,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { ClusterState } from './cluster-file.ts';
 import { CommandError } from './command-error.ts';
+import type { Build } from './copy-build.ts';
 
 const NAMED = [
   'start',
@@ -32,6 +33,8 @@ export type ControlRequest =
       readonly name: string | undefined;
       readonly replaces: string | undefined;
     }
+  /** Processes that are started from now on are of this build. */
+  | ({ readonly kind: 'take-build' } & Build)
   | { readonly kind: 'status' };
 
 export type ControlReply =
@@ -43,6 +46,8 @@ export type ControlReply =
       readonly gateway?: string;
       /** Where the data of a removed one is, in words. An earlier supervisor does not say it. */
       readonly data?: string;
+      /** Processes that run, and are not of the build that was taken. */
+      readonly older?: readonly string[];
     }
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -124,8 +129,15 @@ export const NOT_UNDERSTOOD = {
 
 function parseRequest(line: string): ControlRequest | undefined {
   try {
-    const { kind, name, replaces } = JSON.parse(line) as Readonly<Record<string, unknown>>;
+    const { kind, name, replaces, node, root } = JSON.parse(line) as Readonly<
+      Record<string, unknown>
+    >;
     if (kind === 'status') return { kind };
+    if (kind === 'take-build') {
+      return typeof node === 'string' && typeof root === 'string'
+        ? { kind, node, root }
+        : undefined;
+    }
     if (kind === 'add-node') {
       return isTextOrNone(name) && isTextOrNone(replaces) ? { kind, name, replaces } : undefined;
     }

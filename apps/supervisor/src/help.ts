@@ -16,6 +16,7 @@ const COMMANDS = [
   ['replace NODE', 'a new member for one that is lost'],
   ['transfer NODE', 'that member leads'],
   ['priority NODE N', 'the member with the highest one leads, once it has kept up for 30 s'],
+  ['upgrade', 'its processes are replaced by those of this version, one after another'],
 ] as const;
 
 export function helpOf(env: Environment): string {
@@ -37,7 +38,7 @@ export function helpOf(env: Environment): string {
   --metrics-port P  KVSTORE_METRICS_PORT, likewise; consensus and storage follow (2112)
   --nats-port P     of the first nats-server (4222)
 
-  --timeout S       of wait, in seconds (120)
+  --timeout S       of wait, and of each step of upgrade, in seconds (120)
 
 A port of 0 gives every process a free one; cluster.json in the data directory has them all.
 The other options of ${programLine(env, 'start')} go to every process as variables, e.g. KVSTORE_CORS_ORIGINS.

@@ -5,10 +5,19 @@
  * Of a checkout a copy is `dist/running/<n>`, locked by the supervisor that runs it. The next one takes the first that is
  * free, and copies again only when there is another build: at the same place, V8 finds the code that it has compiled before.
  * Of the installed package it is `cluster/running` in the data directory: npm replaces the folder of the package, which may
- * belong to another user.
+ * belong to another user. Each upgrade makes a further copy, since processes of the build before still run.
  */
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import { CommandError } from './command-error.ts';
 import { type Build, BUILT_APPS, copyCheckout, copyPackage, isPackage } from './copy-build.ts';
 import { isExecutable } from './executables.ts';
 
@@ -24,26 +33,46 @@ export async function keepBuild(
   notice: (line: string) => void,
 ): Promise<Build> {
   const from = { node: process.execPath, root };
-  const isInstalled = isPackage(root);
   try {
-    const place = isInstalled
-      ? placeIn(join(folder, 'running'))
-      : await freePlace(join(root, 'dist/running'));
-    const [build, note] = [join(place, 'build'), join(place, 'state')];
-    const state = stateOf(from);
-    if (textOf(note) !== state) {
-      rmSync(note, { force: true });
-      rmSync(build, { recursive: true, force: true });
-      copy(isInstalled ? copyPackage : copyCheckout, from, build);
-      writeFileSync(note, state);
-    }
-    const node = join(build, 'node');
-    return { node: isExecutable(node) ? node : process.execPath, root: build };
+    for (const name of upgradesIn(folder)) rmSync(join(folder, name), { recursive: true });
+    return await keep(from, join(folder, 'running'));
   } catch (error) {
-    const what = `what is ${isInstalled ? 'installed' : 'built'} while the cluster runs`;
+    const what = `what is ${isPackage(root) ? 'installed' : 'built'} while the cluster runs`;
     notice(`${what} changes its processes when they start again: ${String(error)}`);
     return from;
   }
+}
+
+/** For an upgrade. It is `present` if that is a copy of `from` already. Rejects with `CommandError`. */
+export async function keepNewerBuild(from: Build, present: Build, folder: string): Promise<Build> {
+  try {
+    if (textOf(join(present.root, '../state')) === stateOf(from)) return present;
+    return await keep(from, join(folder, `running-${upgradesIn(folder).length + 1}`));
+  } catch (error) {
+    throw new CommandError(
+      `this version cannot be copied for the cluster, so nothing was changed: ${String(error)}`,
+    );
+  }
+}
+
+function upgradesIn(folder: string): readonly string[] {
+  return existsSync(folder) ? readdirSync(folder).filter((name) => /^running-\d+$/.test(name)) : [];
+}
+
+/** `ofPackage`: where an installed package goes. */
+async function keep(from: Build, ofPackage: string): Promise<Build> {
+  const isInstalled = isPackage(from.root);
+  const place = isInstalled ? placeIn(ofPackage) : await freePlace(join(from.root, 'dist/running'));
+  const [build, note] = [join(place, 'build'), join(place, 'state')];
+  const state = stateOf(from);
+  if (textOf(note) !== state) {
+    rmSync(note, { force: true });
+    rmSync(build, { recursive: true, force: true });
+    copy(isInstalled ? copyPackage : copyCheckout, from, build);
+    writeFileSync(note, state);
+  }
+  const node = join(build, 'node');
+  return { node: isExecutable(node) ? node : from.node, root: build };
 }
 
 /** A part of a copy would only take room. */
@@ -89,7 +118,7 @@ function stateOf({ node, root }: Build): string {
     node,
     join(root, 'node_modules/.package-lock.json'),
     ...BUILT_APPS.flatMap((app) =>
-      ['main.js', 'serve.js'].map((file) => join(root, 'dist', app, file)),
+      ['main.js', 'serve.js', 'packages.json'].map((file) => join(root, 'dist', app, file)),
     ),
     ...libs.map((lib) => join(root, 'libs', lib, 'dist/.tsbuildinfo')),
   ];

@@ -151,7 +151,7 @@ function healthOf({ healthy }: Member, faults: readonly string[]): string {
 }
 
 /** Again, while what is in the way passes by itself: every request says what shall be so. */
-async function insist<T>(request: () => Promise<T>): Promise<T> {
+export async function insist<T>(request: () => Promise<T>): Promise<T> {
   const beganAt = performance.now();
   for (;;) {
     try {

@@ -1,5 +1,5 @@
 /**
- * What `npm run cluster` runs. It builds before a cluster is started, and only then: a command about one that runs
+ * What `npm run cluster` runs. It builds before a cluster is started or upgraded, and only then: any other command
  * leaves the checkout as it is.
  */
 import { spawnSync } from 'node:child_process';
@@ -9,9 +9,9 @@ import { join } from 'node:path';
 enableCompileCache();
 const { parseCommand } = await import('./arguments.ts');
 
-function startsCluster(): boolean {
+function needsBuild(): boolean {
   try {
-    return parseCommand(process.argv.slice(2), process.env).kind === 'run';
+    return ['run', 'upgrade'].includes(parseCommand(process.argv.slice(2), process.env).kind);
   } catch {
     // It is told by the command itself, and needs no build.
     return false;
@@ -32,5 +32,5 @@ function build(): void {
   }
 }
 
-if (startsCluster()) build();
+if (needsBuild()) build();
 await import('./main.ts');

@@ -11,6 +11,7 @@ import { ClusterDirectory } from './cluster-directory.ts';
 import { lockCluster } from './cluster-lock.ts';
 import { CommandError } from './command-error.ts';
 import { type ControlReply, type ControlRequest, ControlServer } from './control-socket.ts';
+import type { Build } from './copy-build.ts';
 import { firstGateways } from './gateway-list.ts';
 import { killLeftovers } from './leftovers.ts';
 import { fileStoreBytes } from './file-store.ts';
@@ -38,12 +39,12 @@ const MISSING_NOTICE_MS = 10_000;
 
 /**
  * Resolves with the exit code when everything has ended. Rejects with `CommandError`. `findPrograms` may write to the directory:
- * neither a process of an earlier start nor another supervisor uses it then.
+ * neither a process of an earlier start nor another supervisor uses it then. With `newer` it is called for an upgrade.
  */
 export async function runCluster(
   options: ClusterOptions,
   environment: Environment,
-  findPrograms: (directory: ClusterDirectory) => Promise<Programs>,
+  findPrograms: (directory: ClusterDirectory, newer?: Build) => Promise<Programs>,
   terminal: Terminal,
 ): Promise<number> {
   const beganAt = performance.now();
@@ -71,7 +72,7 @@ export async function runCluster(
   const supervisor = new Supervisor({ plan, programs, restart, notice: terminal.notice });
   const cluster = new RunningCluster(input, supervisor);
   const control = await ControlServer.listen(directory.path, (request) =>
-    answer(cluster, request, terminal.notice),
+    answer(cluster, request, terminal.notice, (newer) => findPrograms(directory, newer)),
   );
   let killed = false;
   const stopAsked = new Promise<void>((begin) =>
@@ -117,6 +118,7 @@ async function answer(
   cluster: RunningCluster,
   request: ControlRequest,
   notice: Terminal['notice'],
+  programsOf: (build: Build) => Promise<Programs>,
 ): Promise<ControlReply> {
   const { supervisor } = cluster;
   try {
@@ -148,6 +150,10 @@ async function answer(
       case 'remove-gateway':
         await cluster.removeGateway(request.name);
         break;
+      case 'take-build': {
+        const older = supervisor.reprogram(await programsOf(request));
+        return { kind: 'done', state: supervisor.state, older };
+      }
       case 'status':
         break;
       default:

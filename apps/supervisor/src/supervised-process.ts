@@ -30,6 +30,7 @@ export interface SupervisedProcessOptions {
 
 interface Run {
   readonly child: ChildProcess;
+  readonly program: Program;
   readonly startedAt: number;
   /** Where its output begins in the log. */
   readonly logOffset: number;
@@ -40,6 +41,7 @@ const KILLED = 'a command killed it, or the system when memory ran out (dmesg te
 
 export class SupervisedProcess {
   #plan: ProcessPlan;
+  #program: Program;
   readonly #options: SupervisedProcessOptions;
   readonly #backoff = new Backoff();
   #run: Run | undefined;
@@ -51,6 +53,7 @@ export class SupervisedProcess {
 
   constructor(options: SupervisedProcessOptions) {
     this.#plan = options.plan;
+    this.#program = options.program;
     this.#options = options;
   }
 
@@ -61,6 +64,16 @@ export class SupervisedProcess {
   /** For its next start. */
   replan(plan: ProcessPlan): void {
     this.#plan = plan;
+  }
+
+  /** For its next start. */
+  reprogram(program: Program): void {
+    this.#program = program;
+  }
+
+  /** It runs another program than its next start would. */
+  get isOlder(): boolean {
+    return this.#run !== undefined && this.#run.program.join() !== this.#program.join();
   }
 
   /** Undefined unless it runs. */
@@ -139,7 +152,7 @@ export class SupervisedProcess {
       child.once('error', (error) => this.#failed(error.message));
       return;
     }
-    const run = { child, startedAt: performance.now(), logOffset };
+    const run = { child, program: this.#program, startedAt: performance.now(), logOffset };
     this.#run = run;
     this.#lastPid = child.pid;
     this.#exit = null;
@@ -148,7 +161,7 @@ export class SupervisedProcess {
   }
 
   #launch(): Pick<Run, 'child' | 'logOffset'> {
-    const [command, ...first] = this.#options.program;
+    const [command, ...first] = this.#program;
     const { plan } = this;
     turnIdleLog(plan.log);
     const log = openSync(plan.log, 'a', 0o600);

@@ -38,6 +38,7 @@ const LOGS_LOOK_MS = 5_000;
 export class Supervisor {
   readonly #options: SupervisorOptions;
   #plan: ClusterPlan;
+  #programs: Programs;
   #processes: readonly SupervisedProcess[];
   readonly #sentinel = new Sentinel();
   #starting = false;
@@ -50,13 +51,14 @@ export class Supervisor {
   constructor(options: SupervisorOptions) {
     this.#options = options;
     this.#plan = options.plan;
+    this.#programs = options.programs;
     this.#processes = options.plan.processes.map((each) => this.#supervised(each));
     this.#logs = setInterval(() => this.#turnLogs(), LOGS_LOOK_MS).unref();
   }
 
   #supervised(plan: ProcessPlan): SupervisedProcess {
-    const { programs, restart, notice } = this.#options;
-    const program = programs[plan.app];
+    const { restart, notice } = this.#options;
+    const program = this.#programs[plan.app];
     return new SupervisedProcess({
       plan,
       program,
@@ -103,6 +105,13 @@ export class Supervisor {
       return process ?? this.#supervised(each);
     });
     this.#changed();
+  }
+
+  /** For all that is started from now on. Returns the names of the processes that still run another program. */
+  reprogram(programs: Programs): readonly string[] {
+    this.#programs = programs;
+    for (const each of this.#processes) each.reprogram(programs[each.plan.app]);
+    return this.#processes.filter(({ isOlder }) => isOlder).map(({ plan }) => plan.name);
   }
 
   /** Resolves when the processes of a node have ended; they stay so. */

@@ -1,0 +1,85 @@
+/** `npm run cluster -- upgrade` while clients write: of a cluster that the release has started, and of one of this version. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
+import { eventually } from '@kvstore/testing';
+import { copyCheckout } from '../../apps/supervisor/src/copy-build.ts';
+import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { root } from '../support/node-process.ts';
+import { NumberedWriters } from '../support/numbered-writers.ts';
+import { releasedBuild } from '../support/released-processes.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+jest.setTimeout(300_000);
+
+const directory = temporaryDirectory();
+/** Below `dist`, so that packages of the project are found from it. */
+let checkout: string;
+
+beforeEach(() => {
+  checkout = mkdtempSync(join(root, 'dist/checkout-'));
+});
+afterEach(async () => {
+  await killLeftoverClusters();
+  rmSync(checkout, { recursive: true });
+});
+afterAll(() => directory.remove());
+
+const pidsOf = (cluster: ClusterProcess): ReadonlyMap<string, number> =>
+  new Map(cluster.file.processes.map(({ name, pid }) => [name, pid]));
+
+/** Returns the processes that were not replaced. */
+async function upgradeUnderLoad(cluster: ClusterProcess): Promise<readonly string[]> {
+  const before = pidsOf(cluster);
+  const writers = new NumberedWriters(cluster);
+  expect(await cluster.command('upgrade')).toEqual({
+    code: 0,
+    output: expect.stringContaining('every process is of this version\n'),
+  });
+  await writers.stop();
+  await cluster.untilEqual();
+  cluster.expectAllRun();
+  return [...pidsOf(cluster)].flatMap(([name, pid]) => (before.get(name) === pid ? name : []));
+}
+
+test('from the release, under its own supervisor: nothing is lost or applied twice', async () => {
+  const archive = join(root, 'testdata/release-66b2b92/supervisor.tar.gz');
+  execFileSync('tar', ['-xzf', archive, '-C', checkout]);
+  const dist = join(checkout, 'dist');
+  symlinkSync(join(releasedBuild(), 'dist'), dist);
+  const main = join(checkout, 'scripts/cluster/main.js');
+  const cluster = await ClusterProcess.start({ dataDir: join(directory.path, 'released'), main });
+  expect(await cluster.status()).not.toHaveProperty('feature_level');
+  // As `git pull` and a build do.
+  rmSync(dist);
+  symlinkSync(join(root, 'dist'), dist);
+
+  expect(await upgradeUnderLoad(cluster)).toEqual(['nats-1']);
+  const isRaised = async (): Promise<boolean> =>
+    ((await cluster.status()) as { feature_level?: number }).feature_level === FEATURE_LEVEL;
+  await eventually('the level rises', isRaised, 120_000);
+  expect((await fetch(`${cluster.http[0]}/api/v1/keys`)).status).toBe(200);
+});
+
+test('from another build of nodes: it waits for a whole cluster, and a second time does nothing', async () => {
+  copyCheckout({ node: process.execPath, root }, checkout);
+  execFileSync('cp', ['-r', join(root, 'dist/supervisor'), join(checkout, 'dist')]);
+  const cluster = await ClusterProcess.start({
+    ...{ dataDir: join(directory.path, 'nodes'), args: ['--layout', 'nodes'] },
+    main: join(checkout, 'dist/supervisor/main.js'),
+  });
+  await cluster.command('stop', 'node-3');
+  expect(await cluster.command('upgrade', '--timeout', '0')).toEqual({
+    code: 1,
+    output: expect.stringMatching(/nothing was changed: .*node-3 does not run/),
+  });
+  await cluster.startAgain('node-3');
+
+  expect(await upgradeUnderLoad(cluster)).toEqual([]);
+  const upgraded = pidsOf(cluster);
+  expect((await cluster.command('upgrade')).output).toBe(
+    'every process is of this version already\n',
+  );
+  expect(pidsOf(cluster)).toEqual(upgraded);
+});
