@@ -8,7 +8,7 @@ const layers = [
   ['backup'],
   ['http1', 'logs'],
   ['lifecycle'],
-  ['authority', 'config', 'identity', 'metrics', 'tls'],
+  ['authority', 'config', 'identity', 'metrics', 'tls', 'tracing'],
   ['process'],
   ['nest-kit'],
 ];
@@ -30,7 +30,13 @@ const noUpwardLayer = layers.flatMap((libs, layer) =>
 module.exports = {
   forbidden: [
     { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
-    { name: 'not-resolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
+    {
+      name: 'not-resolvable',
+      severity: 'error',
+      from: {},
+      // It has types alone, which the compiler finds.
+      to: { couldNotResolve: true, pathNot: '^kubernetes-types/' },
+    },
     ...noUpwardLayer,
     {
       name: 'core-is-pure',
@@ -121,7 +127,7 @@ module.exports = {
     enhancedResolveOptions: {
       exportsFields: ['exports'],
       conditionNames: ['kvstore-source', 'import', 'node', 'default', 'types'],
-      extensions: ['.ts', '.js', '.json'],
+      extensions: ['.ts', '.tsx', '.js', '.json'],
     },
   },
 };

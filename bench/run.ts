@@ -12,6 +12,7 @@ import { benchRest } from './rest.ts';
 import { benchSoak } from './soak.ts';
 import { benchSpec } from './spec.ts';
 import { benchStart } from './start.ts';
+import { benchTraces } from './traces.ts';
 import { benchUploads } from './uploads.ts';
 import { benchWatch } from './watch.ts';
 
@@ -30,6 +31,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   soak: benchSoak,
   uploads: benchUploads,
   backup: benchBackup,
+  traces: benchTraces,
 };
 
 const [name, ...args] = process.argv.slice(2);

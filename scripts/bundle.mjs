@@ -5,12 +5,21 @@
  * `main.js` stands beside it as it is: it turns the compile cache on for what it imports. `packages.json` names the
  * packages in it.
  *
+ * An app with a gateway brings two more: `dist/console`, for browsers, and `dist/tracing`, which only a process with traces reads.
+ *
  * Modules keep the place that they came from (`import.meta.url`, `__dirname`): they find their files beside it. Why no
  * chunks that apps share: esbuild does not keep the order in which their modules are evaluated.
  *
  * Every start runs this: plain JavaScript, and nothing loaded before there is something to do.
  */
-import { copyFileSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
@@ -82,16 +91,33 @@ const placesIn = (out, lazy) => ({
 /** @param {string} app */
 async function bundle(app) {
   const { build } = await import('esbuild');
-  const from = join(root, 'apps', app, 'dist');
+  const from = join(root, app === 'tracing' ? 'libs' : 'apps', app, 'dist');
   const out = join(root, 'dist', app);
   const { metafile } = await build({
+    ...{ metafile: true, absWorkingDir: root, outdir: out, bundle: true },
+    ...{ legalComments: 'none', logLevel: 'warning' },
+    ...(app === 'console' ? FOR_BROWSERS : forNode(app, from, out)),
+  });
+  const used = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
+  const packages = used.flatMap((path) => PACKAGE.exec(path)?.[0] ?? []);
+  if (existsSync(join(from, 'main.js'))) copyFileSync(join(from, 'main.js'), join(out, 'main.js'));
+  writeFileSync(join(out, 'packages.json'), JSON.stringify([...new Set(packages)].sort()));
+}
+
+/** @type {import('esbuild').BuildOptions} */
+const FOR_BROWSERS = {
+  entryPoints: { console: 'apps/console/src/main.tsx' },
+  conditions: ['kvstore-source'],
+  target: 'es2023',
+  minify: true,
+};
+
+/** @type {(app: string, from: string, out: string) => import('esbuild').BuildOptions} */
+function forNode(app, from, out) {
+  return {
     entryPoints: readdirSync(from)
       .filter((file) => file === 'serve.js' || file.endsWith('-thread.js'))
       .map((file) => join(from, file)),
-    metafile: true,
-    absWorkingDir: root,
-    outdir: out,
-    bundle: true,
     format: 'esm',
     platform: 'node',
     target: 'node24',
@@ -99,16 +125,10 @@ async function bundle(app) {
     // Why not identifiers: stack traces would tell nothing.
     minifyWhitespace: true,
     minifySyntax: true,
-    legalComments: 'none',
     external: EXTERNAL,
     plugins: [placesIn(out, lazyIn(app))],
     banner: { js: PRELUDE },
-    logLevel: 'warning',
-  });
-  const used = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
-  const packages = used.flatMap((path) => PACKAGE.exec(path)?.[0] ?? []);
-  writeFileSync(join(out, 'packages.json'), JSON.stringify([...new Set(packages)].sort()));
-  copyFileSync(join(from, 'main.js'), join(out, 'main.js'));
+  };
 }
 
 /** @param {string} file */
@@ -118,7 +138,15 @@ const parts = ['libs', 'apps', 'clients'].flatMap((kind) =>
   readdirSync(join(root, kind)).map((part) => `${kind}/${part}/dist/.tsbuildinfo`),
 );
 const newestMs = Math.max(
-  ...[...parts, 'node_modules/.package-lock.json', 'scripts/bundle.mjs'].map(madeMs),
+  ...[
+    ...parts,
+    'apps/console/src/console.css',
+    'node_modules/.package-lock.json',
+    'scripts/bundle.mjs',
+  ].map(madeMs),
 );
-const stale = process.argv.slice(2).filter((app) => madeMs(`dist/${app}/main.js`) <= newestMs);
+const asked = process.argv.slice(2);
+const hasGateway = asked.some((app) => ['gateway', 'node', 'standalone'].includes(app));
+const apps = hasGateway ? [...asked, 'console', 'tracing'] : asked;
+const stale = apps.filter((app) => madeMs(`dist/${app}/packages.json`) <= newestMs);
 await Promise.all(stale.map(bundle));

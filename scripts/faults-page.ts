@@ -13,7 +13,7 @@ ${generated}
 
 For each fault, the first line that tells it, the log that has the line, and a metric. A test brings all of them about on a real
 cluster and waits for both. Words in capitals stand for what differs. What a fault costs clients is in
-[chaos](chaos.md); which metrics to watch, in [operating](operating.md#what-to-watch).
+[chaos](chaos.md); which metrics to watch, in [the runbook](runbook.md).
 
 \`npm run cluster\` tells of processes that end on its terminal, and keeps the log of each process in
 \`data/logs\`. The field \`remedy\` of a line says what to do; a line of the level \`info\` needs nothing to be done.

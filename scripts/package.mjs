@@ -35,7 +35,7 @@ function write(path, text) {
 
 function copyBundle(app) {
   for (const file of readdirSync(join(root, 'dist', app))) {
-    if (!file.endsWith('.js')) continue;
+    if (!/[.](js|css)$/.test(file)) continue;
     const text = read(`dist/${app}/${file}`)
       .replaceAll('"../../node_modules/', `"../../${MODULES}/`)
       .replaceAll(`from"${DRIVER}"`, `from"../../${DRIVER_ENTRY}"`);
@@ -82,7 +82,7 @@ function licences(apps) {
   return texts.join(`\n\n${'-'.repeat(80)}\n\n`);
 }
 
-const apps = ['cli', ...process.argv.slice(2)];
+const apps = ['cli', 'console', 'tracing', ...process.argv.slice(2)];
 rmSync(out, { recursive: true, force: true });
 apps.forEach(copyBundle);
 await bundleWorker();

@@ -61,8 +61,8 @@ function configurationPage(): string {
 
 ${GENERATED}
 
-Flags over environment variables over \`kvstore.yaml\` (in the working directory, or the file named by
-\`--config\` or \`KVSTORE_CONFIG\`) over defaults. Secrets come from \`…_FILE\` variables or files, never
+Flags over environment variables over \`kvstore.yaml\` (the file named by \`--config\` or \`KVSTORE_CONFIG\`, else that of
+the working directory, else \`/etc/kvstore/kvstore.yaml\`) over defaults. Secrets come from \`…_FILE\` variables or files, never
 from a flag. An unknown key, flag or \`KVSTORE_\` variable is an error that names the nearest known one.
 Variables that Kubernetes adds for a Service (\`KVSTORE_GATEWAY_SERVICE_HOST\`, \`KVSTORE_GATEWAY_PORT_8080_TCP\`) and
 Docker for a link are ignored. A Service called \`kvstore-http\`, \`-grpc\`, \`-metrics\` or \`-link\` sets one of the ports
@@ -101,12 +101,12 @@ ${GENERATED}
 
 Prometheus text on the metrics port, path \`/metrics\`. In a cluster each process has its own port: \`npm run cluster -- status\`
 lists them, and [a file for Prometheus](cluster.md#prometheus) names them. Under \`npm start\` one port has all metrics but those of
-NATS, \`kvstore_bus_…\` and \`kvstore_event_log_…\`. What to alarm on: [operating](../operating.md#what-to-watch).
+NATS, \`kvstore_bus_…\` and \`kvstore_event_log_…\`. What to alarm on: [the runbook](../runbook.md).
 
 The label \`lane\` is one of the two connections of a process to NATS: \`control\` for votes and heartbeats, \`data\` for the rest.
 In a node, \`nodejs_…\` metrics of its other threads have the label \`thread\`: \`consensus\` or \`backup\`.
 \`kvstore_request_duration_seconds\` counts a GraphQL document once for each operation that it asks for;
-\`op="document"\` counts documents that were refused as a whole.
+\`op="document"\` counts documents that were refused as a whole. A GET with \`?wait=\` is \`op="wait"\`.
 
 ${sections.join('\n\n')}
 `;

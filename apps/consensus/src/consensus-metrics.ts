@@ -1,5 +1,6 @@
 /** Metrics of the sequencer. They are read at each scrape. */
-import type { MetricRegistry } from '@kvstore/metrics';
+import type { ConsensusUsage } from '@kvstore/contract';
+import { type Labels, type MetricRegistry, MinuteHistogram, MinuteWindow } from '@kvstore/metrics';
 import type { Sequencer } from '@kvstore/sequencer';
 
 /** From a log on fast memory up to one on a disk that hangs. */
@@ -7,11 +8,12 @@ const SYNC_SECONDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
+/** Returns what tells the figures of the last minute. */
 export function observeConsensus(
   metrics: MetricRegistry,
   sequencer: Sequencer,
   group: string,
-): void {
+): () => ConsensusUsage {
   const labels = { group };
   const { counters } = sequencer;
   const gauge = (name: string, help: string, read: () => number): void =>
@@ -100,13 +102,6 @@ export function observeConsensus(
       }));
     },
   );
-  const syncs = metrics.histogram(
-    'kvstore_raft_log_fsync_seconds',
-    'Time that the disk takes to make a write to the log durable.',
-    SYNC_SECONDS,
-    labels,
-  );
-  sequencer.log.onSynced = (seconds) => syncs.record(seconds);
   gauge('log_bytes', 'Bytes of all log files on disk.', () => sequencer.log.sizeBytes);
   gauge('log_first_index', 'First entry of the log.', () => sequencer.status().logFirstIndex);
   gauge('log_under_repair', '1 while this node does not vote, because its log was damaged.', () =>
@@ -177,4 +172,38 @@ export function observeConsensus(
         value,
       })),
   );
+  return observeDurations(metrics, sequencer, labels);
+}
+
+function observeDurations(
+  metrics: MetricRegistry,
+  sequencer: Sequencer,
+  labels: Labels,
+): () => ConsensusUsage {
+  const durations = (name: string, help: string) => {
+    const all = metrics.histogram(`kvstore_raft_${name}_seconds`, help, SYNC_SECONDS, labels);
+    const recent = new MinuteHistogram();
+    return {
+      record: (seconds: number): void => {
+        all.record(seconds);
+        recent.record(seconds * 1_000, performance.now());
+      },
+      p99Us: () => recent.lastMinute(performance.now()).quantileUs(0.99),
+    };
+  };
+  const syncs = durations(
+    'log_fsync',
+    'Time that the disk takes to make a write to the log durable.',
+  );
+  const commits = durations(
+    'commit',
+    'Time from the arrival of writes at this node, as leader, until a majority has them on disk.',
+  );
+  sequencer.log.onSynced = syncs.record;
+  sequencer.commits.onCommitted = commits.record;
+  const window = new MinuteWindow(() => ({ electionsWon: sequencer.counters.electionsWon }));
+  return () => {
+    const { of, process } = window.growth();
+    return { process, ...of, commitP99Us: commits.p99Us(), syncP99Us: syncs.p99Us() };
+  };
 }

@@ -36,7 +36,11 @@ export class ConsensusController {
 
   @MessagePattern(controlPattern('consensus', 'status'))
   status(@Payload() request: StatusRequest): ConsensusStatus {
-    return this.#board.answer(request, this.#consensus.status());
+    const { sequencer, usage } = this.#consensus;
+    const { timesOf } = request;
+    const status = this.#consensus.status();
+    if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
+    return { ...this.#board.answer(request, status), usage: usage?.() };
   }
 
   @MessagePattern(controlPattern('consensus', 'members'))

@@ -7,7 +7,7 @@
  * begins without a configuration, and takes part only if the log admits it.
  */
 import { randomBytes } from 'node:crypto';
-import type { ConsensusStatus, DiskStart, StartMark } from '@kvstore/contract';
+import type { ConsensusStatus, ConsensusUsage, DiskStart, StartMark } from '@kvstore/contract';
 import { openHardState, openSegmentedLog, openStarts } from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
@@ -33,6 +33,8 @@ interface Stores {
 const TOKEN_BYTES = 8;
 
 export class Consensus {
+  /** Set once its sequencer is measured. */
+  usage: (() => ConsensusUsage) | undefined;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;

@@ -129,7 +129,7 @@ export async function serveConsensus(
   const sequencer = consensus.begin();
   // Why only now: the sequencer receives nothing before it starts.
   codecs.push(sequencer.frames);
-  observeConsensus(metrics, sequencer, GROUP);
+  consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   const writers = [() => sequencer.log.spaceError];
   watchDisk({ path: context.dataPath, writers, metrics, log, shutdown });
   const { cut } = sequencer.log.recovered;

@@ -21,11 +21,12 @@ import { OpenApiController } from './edges/openapi/openapi.controller.ts';
 import { GatewayController } from './gateway.controller.ts';
 import { GATEWAY_IDENTITY, GATEWAY_SELF, GRAPHQL_SERVICES, KV_CLIENT } from './gateway-tokens.ts';
 import { KvApi } from './kv/kv-api.ts';
+import { clusterTracer } from './observe/cluster-spans.ts';
+import type { RequestWatch } from './observe/request-watch.ts';
 import { Operations } from './operations/operations.ts';
 import { KeyRoutes } from './rest/key-routes.ts';
 import { KeysController } from './rest/keys.controller.ts';
 import { StartController } from './rest/start.controller.ts';
-import { UnimplementedController } from './rest/unimplemented.controller.ts';
 import { WatchController } from './edges/watch/watch.controller.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
 import { Watches } from './watch/watches.ts';
@@ -41,6 +42,7 @@ export interface GatewayModuleOptions {
   readonly access: Access;
   readonly self: Self;
   readonly metrics: MetricRegistry;
+  readonly requests: RequestWatch;
   readonly health: HealthRegistry;
   readonly log: EventLog;
 }
@@ -59,15 +61,18 @@ export class GatewayModule {
         ProtoSetController,
         StartController,
         WatchController,
-        operationRoutes(options.metrics),
-        UnimplementedController,
+        operationRoutes(options.requests),
       ],
       providers: [
         { provide: KV_CLIENT, ...options.client },
         {
           provide: KvApi,
           inject: [KV_CLIENT],
-          useFactory: (client: KvClient) => new KvApi(client),
+          useFactory(client: KvClient) {
+            const { tracer } = options.requests;
+            if (tracer !== undefined) client.tracer = clusterTracer(tracer);
+            return new KvApi(client);
+          },
         },
         {
           provide: Stores,
@@ -91,7 +96,7 @@ export class GatewayModule {
           provide: KeyRoutes,
           inject: [Stores],
           useFactory: (stores: Stores) =>
-            new KeyRoutes(stores, options.gate, options.metrics, options.log),
+            new KeyRoutes(stores, options.gate, options.requests, options.log),
         },
         {
           provide: GRAPHQL_SERVICES,
@@ -100,7 +105,7 @@ export class GatewayModule {
             gate: options.gate,
             operations,
             watches,
-            metrics: options.metrics,
+            requests: options.requests,
             log: options.log,
           }),
         },

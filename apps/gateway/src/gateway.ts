@@ -31,7 +31,7 @@ import { Watches } from './watch/watches.ts';
 
 export interface GatewayOptions extends Pick<
   GatewayModuleOptions,
-  'client' | 'imports' | 'self' | 'gate' | 'access'
+  'client' | 'imports' | 'self' | 'gate' | 'access' | 'requests'
 > {
   readonly host: string;
   /** 0 chooses a free port. */
@@ -83,10 +83,10 @@ export class Gateway {
   /** Resolves when the gateway serves. Throws `StartError` if a port is not available. */
   static async start(options: GatewayOptions): Promise<Gateway> {
     const { client, imports = [], identity, gate, access, self, metrics, health, log } = options;
-    const { bodiesBytesMax, tls } = options;
+    const { bodiesBytesMax, tls, requests } = options;
     const http: HttpApp = await HttpApp.create(
       GatewayModule.register({
-        ...{ client, imports, identity, gate, access, self, metrics, health, log },
+        ...{ client, imports, identity, gate, access, self, metrics, requests, health, log },
       }),
       {
         log,
@@ -118,7 +118,7 @@ export class Gateway {
     const watches = http.get(Watches);
     const stores = http.get(Stores);
     const grpc = new GrpcServer({
-      ...{ kv, stores, gate, operations, watches, metrics, log, bodiesBytesMax },
+      ...{ kv, stores, gate, operations, watches, requests, log, bodiesBytesMax },
     });
     if (tls !== undefined) serveBehind(tls, http, grpc);
     try {

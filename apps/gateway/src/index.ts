@@ -7,6 +7,7 @@ export { readTokens } from './auth/token-file.ts';
 export { observeClient } from './client-metrics.ts';
 export { Gateway } from './gateway.ts';
 export type { GatewayOptions } from './gateway.ts';
+export { openRequestWatch } from './observe/open-watch.ts';
 export { leaveOnSignal, publicPorts } from './public-side.ts';
 export { GatewayTls } from './tls/gateway-tls.ts';
 export { GatewayModule } from './gateway.module.ts';

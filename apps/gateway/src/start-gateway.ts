@@ -23,6 +23,7 @@ import { initialRules } from './access/initial-rules.ts';
 import { gateOf } from './auth/open-gate.ts';
 import { observeClient } from './client-metrics.ts';
 import { Gateway } from './gateway.ts';
+import { openRequestWatch } from './observe/open-watch.ts';
 import { leaveOnSignal, publicPorts } from './public-side.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
 
@@ -63,6 +64,7 @@ export async function startGateway(start: ServiceStart): Promise<void> {
   const health = new HealthRegistry();
   const gateway = await Gateway.start({
     ...publicPorts(start),
+    requests: openRequestWatch(start, metrics, name),
     identity: {
       cluster: config.cluster,
       group: GROUP,

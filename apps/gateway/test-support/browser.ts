@@ -29,6 +29,8 @@ const FLAGS = [
   '--remote-debugging-port=0',
 ];
 
+const KEY_CODES = { Tab: 9, Enter: 13, Escape: 27 } as const;
+
 interface Message {
   readonly id?: number;
   readonly method?: string;
@@ -103,6 +105,43 @@ export class Browser {
     });
     if (exceptionDetails !== undefined) throw new Error(JSON.stringify(exceptionDetails));
     return (result as { readonly value?: unknown }).value;
+  }
+
+  /** With the mouse, in the middle of the element that an expression gives. */
+  async click(element: string): Promise<void> {
+    const middle = await this.evaluate(`{
+      const element = ${element};
+      element.scrollIntoView({ block: 'center' });
+      const { x, y, width, height } = element.getBoundingClientRect();
+      ({ x: x + width / 2, y: y + height / 2 });
+    }`);
+    for (const type of ['mousePressed', 'mouseReleased']) {
+      const event = { type, ...(middle as object), button: 'left', clickCount: 1 };
+      await this.#call('Input.dispatchMouseEvent', event);
+    }
+  }
+
+  /** Into what has the focus. */
+  async type(text: string): Promise<void> {
+    await this.#call('Input.insertText', { text });
+  }
+
+  async press(key: keyof typeof KEY_CODES): Promise<void> {
+    const event = { key, code: key, windowsVirtualKeyCode: KEY_CODES[key] };
+    const text = key === 'Enter' ? '\r' : undefined;
+    await this.#call('Input.dispatchKeyEvent', { type: 'keyDown', ...event, text });
+    await this.#call('Input.dispatchKeyEvent', { type: 'keyUp', ...event });
+  }
+
+  async resize(width: number, height: number): Promise<void> {
+    const size = { width, height, deviceScaleFactor: 1, mobile: false };
+    await this.#call('Emulation.setDeviceMetricsOverride', size);
+  }
+
+  /** Of the whole page, as PNG. */
+  async screenshot(): Promise<Buffer> {
+    const { data } = await this.#call('Page.captureScreenshot', { captureBeyondViewport: true });
+    return Buffer.from(String(data), 'base64');
   }
 
   async close(): Promise<void> {

@@ -13,6 +13,7 @@ import { HealthRegistry } from '@kvstore/process';
 import { Access } from '../src/access/access.ts';
 import { type Gate, OPEN_GATE } from '../src/auth/gate.ts';
 import { Gateway } from '../src/gateway.ts';
+import { RequestWatch } from '../src/observe/request-watch.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
 import { MemoryKvClient } from './memory-kv-client.ts';
 
@@ -32,6 +33,8 @@ export class GatewayHarness {
   readonly access = new Access(this.log);
   /** Set it before `start`. */
   tls: GatewayTls | undefined;
+  /** Set it before `start`. */
+  requests = new RequestWatch(this.metrics);
   #gateway: Gateway | undefined;
 
   async start(
@@ -64,6 +67,7 @@ export class GatewayHarness {
       self: new Self('gateway', 'gateway-1'),
       control: testControl(this.log),
       metrics: this.metrics,
+      requests: this.requests,
       health: this.health,
       log: this.log,
       httpLimits,

@@ -13,5 +13,11 @@ export function openOperations(client: MemoryKvClient, log = new KvLogger('fatal
     ...{ cluster: 'dev', group: 'g0', gateway: 'g', version: '0.1.0' },
     nats: () => null,
   };
-  return new Operations({ stores, identity, gate: OPEN_GATE, log });
+  return new Operations({
+    stores,
+    identity,
+    gate: OPEN_GATE,
+    requests: { recent: new Map() },
+    log,
+  });
 }

@@ -14,6 +14,7 @@ import {
   initialRules,
   leaveOnSignal,
   observeClient,
+  openRequestWatch,
   publicPorts,
 } from '@kvstore/gateway';
 import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
@@ -105,6 +106,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown });
   const gateway = await Gateway.start({
     ...publicPorts(start),
+    requests: openRequestWatch(start, metrics, gatewayName),
     identity: {
       cluster,
       group: GROUP,
@@ -132,7 +134,9 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     metrics,
     health,
     log,
-    imports: [StorageModule.register(context, { memory, config, archive: consensus.archive }, log)],
+    imports: [
+      StorageModule.register(context, { memory, config, metrics, archive: consensus.archive }, log),
+    ],
     client: {
       inject: [REPLICA, STORAGE_SELF],
       useFactory: (replica: Replica, storageSelf: Self) => {
@@ -176,7 +180,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   // Why also without `join`: it may have ended before it was added.
   if (isStarted(process.env)) becomeMember(client, node, log).catch(context.onFatal);
   // With nats-servers, the backup service is a process of its own.
-  if (config.peers !== undefined && hasBackups(config)) {
+  if (config.peers !== undefined && hasBackups(config) && (config.backupNode ?? node) === node) {
     const host = { nodes: initialNodes(config), clusterId: undefined, outside: outside.control };
     backups = new BackupThread(start, { ...context, ...host });
     // Why not awaited: it waits for the cluster to be founded.

@@ -27,6 +27,7 @@ import {
   gateOf,
   initialRules,
   observeClient,
+  openRequestWatch,
   publicPorts,
 } from '@kvstore/gateway';
 import type { Config } from '@kvstore/config';
@@ -98,6 +99,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   let ports: Ports | undefined;
   const gateway = await Gateway.start({
     ...publicPorts(start),
+    requests: openRequestWatch(start, metrics, GATEWAY),
     identity: {
       cluster: config.cluster,
       group: GROUP,
@@ -116,7 +118,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     log,
     imports: [
       ConsensusModule.register(context, sequencerConfig(config, memory), log),
-      StorageModule.register(context, { memory, config }, log),
+      StorageModule.register(context, { memory, config, metrics }, log),
     ],
     client: {
       inject: [CONSENSUS, REPLICA],
@@ -124,7 +126,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
         const sequencer = consensus.begin();
         isNew = sequencer.log.recovered.last.index === 0;
         await startServices(context, { sequencer, replica, client }, log, shutdown);
-        observeConsensus(metrics, sequencer, GROUP);
+        consensus.usage = observeConsensus(metrics, sequencer, GROUP);
         observeStorage(metrics, replica, GROUP);
         observeClient(metrics, client, GATEWAY);
         const writers = [() => sequencer.log.spaceError, () => replica.status().flushError];

@@ -51,7 +51,7 @@ export async function startStorage(start: ServiceStart): Promise<void> {
     group: GROUP,
     frames,
   });
-  const module = StorageModule.register(context, { memory, config, archive }, log);
+  const module = StorageModule.register(context, { memory, config, metrics, archive }, log);
   const app = await ServiceApp.start(module, transport, log);
   shutdown.add('control', () => app.close());
   const replica = app.get<Replica>(REPLICA);

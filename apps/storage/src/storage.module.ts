@@ -2,11 +2,13 @@
  * The storage service of a node: a replica of group g0 over the LSM engine with SQLite segments,
  * and its control plane. The module opens the engine and connects the parts.
  */
+import { join } from 'node:path';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { clusterTagOf } from '@kvstore/contract';
 import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
 import { Self } from '@kvstore/nest-kit';
 import type { MemoryBudget, NodeContext, ServiceStart } from '@kvstore/process';
 import {
@@ -17,6 +19,8 @@ import {
 } from '@kvstore/replica';
 import { openLsmStore } from '@kvstore/sqlite';
 import { FeatureLevelError, KEY_RULES, RELEASED_LEVEL } from '@kvstore/state-machine';
+import { observeCapacity } from './capacity/capacity-metrics.ts';
+import { UsageWatch } from './capacity/usage-watch.ts';
 import { sealShare } from './seal-share.ts';
 import { StorageController } from './storage.controller.ts';
 import { REPLICA, STORAGE_SELF } from './storage-tokens.ts';
@@ -26,6 +30,7 @@ const REMEDY_OF_NEWER = 'Start that version, or this one on a copy from before t
 export interface StorageOptions {
   readonly memory: MemoryBudget;
   readonly config: ServiceStart['config'];
+  readonly metrics: MetricRegistry;
   /** Read if no consensus process has an entry any more. */
   readonly archive?: EntryArchive;
 }
@@ -38,6 +43,17 @@ export class StorageModule {
       controllers: [StorageController],
       providers: [
         { provide: REPLICA, useFactory: () => openReplica(context, options, log) },
+        {
+          provide: UsageWatch,
+          inject: [REPLICA],
+          async useFactory(replica: Replica) {
+            const { config, metrics } = options;
+            const directory = join(context.dataPath, 'storage');
+            const watch = await UsageWatch.open({ replica, directory, config, log });
+            observeCapacity(metrics, () => watch.capacity());
+            return watch;
+          },
+        },
         { provide: STORAGE_SELF, useValue: new Self('storage', context.node) },
       ],
       exports: [REPLICA, STORAGE_SELF],

@@ -19,6 +19,7 @@ export function banner(plan: ClusterPlan, { cluster }: ClusterOptions, seconds: 
         `  ${node}  REST ${http}  gRPC ${grpc}  metrics ${metricsOf.get(node) ?? '-'}`,
     ),
     ...nats.map(({ name, url }) => `  ${name}     ${url}`),
+    `  console    ${first?.http}/`,
     `  try        curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(first?.ca_file ?? first?.cert_file)}${clientOption(first?.client)}${tokenOption(first?.auth_token_file)}${shellWord(`${first?.http}/api/v1/keys/greeting`)}`,
     `  processes  ${clusterCommand(dataDir, 'status')} (also: start NAME, stop NAME, members, add, remove NODE, add gateway, replace NODE, transfer NODE, priority NODE N)`,
     '  stop       Ctrl-C',

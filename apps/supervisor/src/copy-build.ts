@@ -18,7 +18,16 @@ export interface Build {
   readonly root: string;
 }
 
-export const BUILT_APPS = ['consensus', 'storage', 'gateway', 'node', 'backup'] as const;
+/** Folders of `dist`: the apps, and what gateways read. */
+export const BUILT_APPS = [
+  'consensus',
+  'storage',
+  'gateway',
+  'node',
+  'backup',
+  'console',
+  'tracing',
+];
 /** What the bundles of a checkout read or load beside themselves; `npm ci` deletes packages before it installs them. */
 const PACKAGES = [
   'better-sqlite3/package.json',

@@ -30,6 +30,7 @@ import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore
 import { type AccessView, TrustedAccess } from './access-view.ts';
 import { advanceRevision } from './advance-revision.ts';
 import { BackupClient } from './backup-client.ts';
+import type { CallTracer, WriteRoute } from './call-tracer.ts';
 import type {
   GetRequest,
   GetResult,
@@ -46,6 +47,7 @@ import { Routing } from './routing.ts';
 import { ChangeRequests } from './change-requests.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
+import { WriteWays } from './write-ways.ts';
 import { Writer } from './writer.ts';
 
 export interface ClusterClientOptions {
@@ -100,11 +102,13 @@ const BACKUP = 'backup-1';
 
 export class ClusterClient implements KvClient {
   onDecided?: NonNullable<KvClient['onDecided']>;
+  tracer?: CallTracer;
   readonly #options: ClusterClientOptions;
   readonly #frames: FrameCodec;
   readonly #subjects: Subjects;
   readonly #routing: Routing;
   readonly #writer: Writer;
+  readonly #ways: WriteWays;
   readonly #reader: Reader;
   readonly #members: MemberClient;
   readonly #backups: BackupClient;
@@ -167,6 +171,12 @@ export class ClusterClient implements KvClient {
       featureLevel: () => this.#features.level,
       onLevel: (level) => this.#features.learned(level),
       onSession: () => this.#features.sessionBegan(),
+    });
+    this.#ways = new WriteWays({
+      ask: (...question) => this.#ask(...question),
+      clock,
+      timers,
+      onFatal,
     });
     this.#reader = new Reader({
       ...shared,
@@ -239,6 +249,7 @@ export class ClusterClient implements KvClient {
     this.#features.stop();
     this.#hub.stop(failure('UNAVAILABLE', 'the gateway is stopping'));
     this.#writer.stop();
+    this.#ways.stop();
     this.#reader.stop();
     this.#routing.stop();
   }
@@ -254,14 +265,25 @@ export class ClusterClient implements KvClient {
     return this.#writer.refusal ?? 'the session is not registered yet';
   }
 
-  async write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult> {
+  write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult> {
+    const tell = this.tracer?.ofWrite();
+    if (tell === undefined) return this.#write(request, timeoutMs, allowedBy);
+    return this.#ways.follow((route) => this.#write(request, timeoutMs, allowedBy, route), tell);
+  }
+
+  async #write(
+    request: WriteRequest,
+    timeoutMs: number,
+    allowedBy?: number,
+    route?: WriteRoute,
+  ): Promise<WriteResult> {
     const { clock } = this.#options;
     const sentMs = clock.monotonicMs();
     const deadlineMs = sentMs + timeoutMs;
     for (let leftMs = timeoutMs; ;) {
       const revision = allowedBy ?? this.#access.revision;
       const result = await this.#atLevel(levelOf(request), leftMs, (ms) =>
-        this.#writer.write(request, ms, revision),
+        this.#writer.write(request, ms, revision, route),
       );
       if (result.kind === 'failure') return result;
       if (result.kind !== 'rejected' || result.code !== RejectCode.accessChanged) {
@@ -284,7 +306,7 @@ export class ClusterClient implements KvClient {
   }
 
   get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
-    return this.#reader.get(request, timeoutMs);
+    return this.#traced(request, this.#reader.get(request, timeoutMs));
   }
 
   query<Asked extends Query>(
@@ -295,7 +317,8 @@ export class ClusterClient implements KvClient {
     // Why not when it is alone: a query writes nothing that the previous version could not read.
     const needed = LEVELS[query.kind] ?? QUERIES_LEVEL;
     const level = this.#options.isAlone === true ? 0 : needed;
-    return this.#atLevel(level, timeoutMs, (leftMs) => this.#reader.query(query, options, leftMs));
+    const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
+    return this.#traced(options, this.#atLevel(level, timeoutMs, ask));
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
@@ -316,6 +339,11 @@ export class ClusterClient implements KvClient {
 
   backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
     return this.#backups.request(request, timeoutMs);
+  }
+
+  #traced<Answer>({ consistency }: QueryOptions, read: Promise<Answer>): Promise<Answer> {
+    const end = this.tracer?.ofRead(consistency.kind);
+    return end === undefined ? read : read.finally(end);
   }
 
   /** What this gateway tells the other processes about itself. */
@@ -352,16 +380,21 @@ export class ClusterClient implements KvClient {
   }
 
   async #nodeStatus(node: NodeId, timeoutMs: number): Promise<NodeStatus> {
+    const request = { gateway: this.#claim };
     const [consensus, storage] = await Promise.all([
-      this.#ask<ConsensusStatus>(SenderRole.consensus, node, timeoutMs),
-      this.#ask<StorageStatus>(SenderRole.storage, node, timeoutMs),
+      this.#ask<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
+      this.#ask<StorageStatus>(SenderRole.storage, node, request, timeoutMs),
     ]);
     return { node, consensus, storage };
   }
 
-  #ask<Status>(role: SenderRole, node: NodeId, timeoutMs: number): Promise<Status | undefined> {
+  #ask<Status>(
+    role: SenderRole,
+    node: NodeId,
+    request: StatusRequest,
+    timeoutMs: number,
+  ): Promise<Status | undefined> {
     const subject = this.#subjects.control(role, node, ControlOperation.status);
-    const request: StatusRequest = { gateway: this.#claim };
     return askControl(this.#options.lanes.control, this.#frames, subject, request, timeoutMs);
   }
 }

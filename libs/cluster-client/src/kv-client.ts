@@ -23,6 +23,7 @@ import type {
   WriteRequest,
 } from '@kvstore/state-machine';
 
+import type { CallTracer } from './call-tracer.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
 
 export type PutRequest = Omit<PutCommand, 'digest'>;
@@ -105,6 +106,8 @@ export interface NodeStatus {
 export interface KvClient {
   /** Called after each write that was decided, with its times by the client's monotonic clock. */
   onDecided?: (request: WriteRequest, sentMs: number, answeredMs: number) => void;
+  /** Set by a gateway that traces requests. */
+  tracer?: CallTracer;
   /**
    * Bytes in the request are the client's until it answers. `allowedBy`: revision of the access rules
    * by which the caller has judged it; if others are in force, it is rejected. Without it, it is a

@@ -5,6 +5,7 @@
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { Encodable, Outcome } from '@kvstore/state-machine';
 import type { Failure } from '@kvstore/contract';
+import type { WriteRoute } from './call-tracer.ts';
 
 /** One write on its way. */
 export interface PendingWrite {
@@ -14,6 +15,8 @@ export interface PendingWrite {
   /** Upper bound of its encoded size. */
   readonly bytesMax: number;
   readonly deadlineMs: number;
+  /** Of a write that is traced. */
+  readonly route?: WriteRoute | undefined;
   /** Called exactly once. */
   readonly settle: (result: Outcome | Failure) => void;
 }
@@ -23,6 +26,8 @@ export interface OutstandingBatch {
   readonly bytes: Uint8Array;
   /** One per command, in order. Undefined once it is answered. */
   readonly waiting: (PendingWrite | undefined)[];
+  /** Of those that are traced. */
+  readonly routes: readonly WriteRoute[];
   /** Sum over its writes. */
   readonly bytesMax: number;
   readonly earliestDeadlineMs: number;
@@ -49,5 +54,20 @@ export function settleAll(
     if (waiting === undefined) continue;
     batch.waiting[place] = undefined;
     waiting.settle(result(place));
+  }
+}
+
+export function routesOf(writes: readonly PendingWrite[]): readonly WriteRoute[] {
+  const routes: WriteRoute[] = [];
+  for (const { route } of writes) if (route !== undefined) routes.push(route);
+  return routes;
+}
+
+/** A copy of the batch was handed to the bus. */
+export function noteAttempt({ routes }: OutstandingBatch, home: NodeId, nowMs: number): void {
+  for (const route of routes) {
+    const { firstMs = nowMs, attempts = 0 } = route.sent ?? {};
+    route.sent = { firstMs, lastMs: nowMs, attempts: attempts + 1 };
+    route.home = home;
   }
 }

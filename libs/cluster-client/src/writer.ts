@@ -49,8 +49,15 @@ import {
   type RaiseLevelCommand,
   type WriteRequest,
 } from '@kvstore/state-machine';
+import type { WriteRoute } from './call-tracer.ts';
 import { Gathering } from './gathering.ts';
-import { type OutstandingBatch, type PendingWrite, settleAll } from './outstanding-batch.ts';
+import {
+  noteAttempt,
+  type OutstandingBatch,
+  type PendingWrite,
+  routesOf,
+  settleAll,
+} from './outstanding-batch.ts';
 import { Registration } from './registration.ts';
 import type { Routing } from './routing.ts';
 import { Session } from './session.ts';
@@ -161,6 +168,7 @@ export class Writer {
     request: WriteRequest | RaiseLevelCommand,
     timeoutMs: number,
     allowedBy = 0,
+    route?: WriteRoute,
   ): Promise<Outcome | Failure> {
     const bytesMax = commandBytesMax(request);
     if (
@@ -172,7 +180,7 @@ export class Writer {
     if (this.#stopped) return Promise.resolve(failure('UNAVAILABLE', 'the gateway is stopping'));
     return new Promise((settle) => {
       const deadlineMs = this.#options.clock.monotonicMs() + timeoutMs;
-      this.#queue.push({ command: request, allowedBy, bytesMax, deadlineMs, settle });
+      this.#queue.push({ command: request, allowedBy, bytesMax, deadlineMs, route, settle });
       this.#heldBytes += bytesMax;
       this.#sweeper.wake();
       this.#gathering.begin();
@@ -218,6 +226,7 @@ export class Writer {
       batchNo,
       bytes,
       waiting: requests.slice(),
+      routes: routesOf(requests),
       bytesMax: bytesOf(requests),
       earliestDeadlineMs: Math.min(...deadlines),
       latestDeadlineMs: Math.max(...deadlines),
@@ -250,6 +259,7 @@ export class Writer {
     batch.copies += 1;
     batch.home = home;
     batch.nextActionMs = now + this.#backOff(batch.attempts);
+    noteAttempt(batch, home, now);
     this.#noteSent();
     this.#requestProposal(leader, home, batch).then(
       (reply) => this.#onReply(batch, leader, reply),
@@ -290,6 +300,9 @@ export class Writer {
     leader: NodeId,
     reply: ProposeReply | 'not-sent' | 'no-answer',
   ): void {
+    if (typeof reply === 'object' && reply.kind === 'committed') {
+      for (const route of batch.routes) route.committed ??= { leader, index: reply.index };
+    }
     // Why by identity: a later session counts its batches from 1 again.
     if (this.#outstanding.get(batch.batchNo) !== batch || reply === 'no-answer') return;
     const now = this.#options.clock.monotonicMs();

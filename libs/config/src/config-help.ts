@@ -2,6 +2,7 @@
 import { describeConfig } from './config-table.ts';
 
 const PREAMBLE = `Options: flags > environment > kvstore.yaml (or --config FILE, KVSTORE_CONFIG) > defaults.
+kvstore.yaml is looked for in the working directory, then in /etc/kvstore.
 A secret is given as a file: --cluster-secret-file, KVSTORE_CLUSTER_SECRET_FILE, or the variable itself.
 `;
 

@@ -32,6 +32,12 @@ async function failure(inputs: Inputs): Promise<StartError> {
 
 test('defaults apply when nothing is given', async () => {
   expect(await load({})).toEqual({
+    capacityMetrics: expect.any(Object),
+    capacityRequests: 10_000,
+    requestLog: 'off',
+    requestLogSlow: 100,
+    tracingProtocol: 'http/protobuf',
+    tracingSampleRate: 0.01,
     backupName: 'backup-1',
     backupSchedule: '0 2 * * *',
     backupTimeZone: 'UTC',

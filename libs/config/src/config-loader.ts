@@ -7,7 +7,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { DecodeError, decodeLine, decodeText, nearestName } from '@kvstore/std';
+import { DecodeError, decodeLine, decodeText, nearestName, parseHostPort } from '@kvstore/std';
 import { StartError, errorCode } from '@kvstore/lifecycle';
 import {
   configTable,
@@ -33,8 +33,14 @@ export interface ConfigSources extends PathSources {
 }
 
 export type ConfigOutcome =
-  /** `set`: what was written somewhere, be it the default. */
-  | { readonly kind: 'config'; readonly config: Config; readonly set: ReadonlySet<ConfigField> }
+  | {
+      readonly kind: 'config';
+      readonly config: Config;
+      /** What was written somewhere, be it the default. */
+      readonly set: ReadonlySet<ConfigField>;
+      /** The file of the whole machine, if that was read. */
+      readonly systemFile?: string;
+    }
   | { readonly kind: 'help' }
   | { readonly kind: 'version' };
 
@@ -46,7 +52,9 @@ interface Setting {
 
 type Settings = Map<ConfigField, Setting>;
 
-const DEFAULT_FILE = 'kvstore.yaml';
+const SYSTEM_FILE = '/etc/kvstore/kvstore.yaml';
+/** The first one that exists is read. */
+const DEFAULT_FILES = ['kvstore.yaml', SYSTEM_FILE];
 const fields = Object.keys(configTable) as readonly ConfigField[];
 
 export function processSources(): ConfigSources {
@@ -59,11 +67,13 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   const flags = readFlags(sources);
   if (flags.kind !== 'flags') return flags;
   const environment = readEnvironment(sources);
-  const file = await readConfigFile(sources, configPath(sources, flags.configPath));
+  const named = configPath(sources, flags.configPath);
+  const found = findConfigFile(sources, named);
+  const file = found && (await settingsIn(sources, found));
   const values: Partial<Record<ConfigField, unknown>> = {};
   const set = new Set<ConfigField>();
   for (const field of fields) {
-    const setting = flags.settings.get(field) ?? environment.get(field) ?? file.get(field);
+    const setting = flags.settings.get(field) ?? environment.get(field) ?? file?.get(field);
     const option: OptionRow<unknown> = configTable[field];
     if (setting !== undefined) {
       values[field] = parse(option, setting, sources);
@@ -72,10 +82,27 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
       values[field] = parse(option, { value: option.default, origin: 'the default' }, sources);
     } else values[field] = undefined;
   }
-  return { kind: 'config', config: values as Config, set };
+  if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
+  const isOfSystem = named === undefined && found?.path === SYSTEM_FILE;
+  const config = values as Config;
+  return { kind: 'config', config, set, ...(isOfSystem && { systemFile: SYSTEM_FILE }) };
 }
 
-/** Undefined: the default file, if it is there. */
+/** So nodes can share their whole configuration, as the pods of a StatefulSet do. */
+function nodeAtOwnAddress({ nodeId, peers, linkAddress }: Config): string {
+  if (peers === undefined || linkAddress === undefined) return nodeId;
+  const places = peers.map((each) => each.split('='));
+  const own = places.filter(([, place = '']) => parseHostPort(place)?.host === linkAddress);
+  const name = own[0]?.[0];
+  if (name !== undefined && own.length === 1) return name;
+  throw new StartError(
+    'CONFIGURATION',
+    `peers has ${own.length === 0 ? 'no node' : 'several nodes'} at link_address ${linkAddress}`,
+    'Name this node in peers, or set node_id.',
+  );
+}
+
+/** Undefined: a default file, if there is one. */
 function configPath(sources: ConfigSources, flag: string | undefined): string | undefined {
   if (flag !== undefined) return wholePath(flag, 'flag --config', sources);
   const variable = sources.env['KVSTORE_CONFIG'] ?? '';
@@ -158,20 +185,31 @@ function readEnvironment(sources: ConfigSources): Settings {
   return settings;
 }
 
-async function readConfigFile(sources: ConfigSources, path: string | undefined): Promise<Settings> {
-  const settings: Settings = new Map();
-  const content = readFile(sources, path ?? DEFAULT_FILE, decodeText);
-  if (content === undefined) {
-    if (path === undefined) return settings;
-    throw configurationError(`there is no configuration file ${path}`);
+interface ConfigFile {
+  readonly path: string;
+  readonly content: string;
+}
+
+function findConfigFile(sources: ConfigSources, named: string | undefined): ConfigFile | undefined {
+  for (const path of named === undefined ? DEFAULT_FILES : [named]) {
+    const content = readFile(sources, path, decodeText);
+    if (content !== undefined) return { path, content };
   }
+  if (named === undefined) return undefined;
+  throw configurationError(`there is no configuration file ${named}`);
+}
+
+async function settingsIn(
+  sources: ConfigSources,
+  { path, content }: ConfigFile,
+): Promise<Settings> {
+  const settings: Settings = new Map();
   const byPath = new Map(fields.map((field) => [yamlPath(configTable[field]), field]));
   const sections = new Set(fields.map((field) => configTable[field].section));
-  for (const [key, value] of await yamlLeaves(content, path ?? DEFAULT_FILE, sections)) {
+  for (const [key, value] of await yamlLeaves(content, path, sections)) {
     const field = byPath.get(key);
-    if (field === undefined)
-      throw unknownName(`key of ${path ?? DEFAULT_FILE}`, key, byPath.keys());
-    settings.set(field, settingOf(sources, field, value, `${key} in ${path ?? DEFAULT_FILE}`));
+    if (field === undefined) throw unknownName(`key of ${path}`, key, byPath.keys());
+    settings.set(field, settingOf(sources, field, value, `${key} in ${path}`));
   }
   return settings;
 }

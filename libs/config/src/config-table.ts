@@ -3,12 +3,14 @@
  * file paths, validation, `--help` and the reference page are derived from this table. An option
  * stands here only when something uses it.
  */
+import { capacityPlan } from './capacity-plan.ts';
 import {
   alwaysTrue,
   byteSize,
   CIPHER_SUITES,
   cipherSuites,
   documents,
+  duration,
   host,
   integer,
   name,
@@ -20,6 +22,7 @@ import {
   origins,
   path,
   port,
+  receiverUrl,
   secret,
   secretOrNone,
   share,
@@ -69,7 +72,12 @@ export const configTable = {
     ),
     type: secretOrNone,
   },
-  nodeId: row('node_id', name, 'node-1', 'Name of this member, unique in the cluster.'),
+  nodeId: row(
+    'node_id',
+    name,
+    'node-1',
+    'Name of this member, unique in the cluster. Where `peers` and `link_address` are set, it is by default the node that `peers` has at this address.',
+  ),
   gatewayName: row(
     'gateway_name',
     name,
@@ -276,6 +284,62 @@ export const configTable = {
     'info',
     'Least severe level that is logged.',
   ),
+  requestLog: row(
+    'request_log',
+    oneOf(['off', 'slow_and_failed', 'all']),
+    'off',
+    'Which requests a gateway logs, a line for each. A line never has a value.',
+  ),
+  requestLogSlow: row(
+    'request_log_slow',
+    duration,
+    '100ms',
+    'From when on a request counts as slow there.',
+  ),
+  tracingEndpoint: {
+    ...optionalRow(
+      'tracing_endpoint',
+      receiverUrl,
+      'Receiver of traces (OTLP), such as http://127.0.0.1:4318; unset: nothing is traced. Only gateways need it.',
+    ),
+    ...within('tracing', 'endpoint'),
+  },
+  tracingProtocol: {
+    ...row(
+      'tracing_protocol',
+      oneOf(['http/protobuf', 'grpc']),
+      'http/protobuf',
+      'What that receiver speaks.',
+    ),
+    ...within('tracing', 'protocol'),
+  },
+  tracingSampleRate: {
+    ...row(
+      'tracing_sample_rate',
+      share,
+      '0.01',
+      'Part of the requests without a `traceparent` that is traced. With one, the caller decides.',
+    ),
+    ...within('tracing', 'sample_rate'),
+  },
+  capacityRequests: {
+    ...row(
+      'capacity_requests',
+      integer('integer', 1, 100_000_000),
+      '10000',
+      'Reads and writes that a node can serve in a second: what the thresholds of the request rate are parts of. It limits nothing.',
+    ),
+    ...within('capacity_planning', 'requests_per_second'),
+  },
+  capacityMetrics: {
+    ...row(
+      'capacity_metrics',
+      capacityPlan,
+      '[]',
+      'Thresholds, horizon and assumed growth of `storage_growth` and `request_rate_growth`, as a list.',
+    ),
+    ...within('capacity_planning', 'metrics'),
+  },
   logReserve: row(
     'log_reserve',
     byteSize(0, 1024 * GiB),
@@ -376,6 +440,14 @@ export const configTable = {
   backupName: {
     ...row('backup_name', name, 'backup-1', 'Name of the backup service; a cluster has one.'),
     ...within('backup', 'name'),
+  },
+  backupNode: {
+    ...optionalRow(
+      'backup_node',
+      name,
+      'For nodes with `peers` that share their configuration: the one that runs the backup service. Unset: a node runs it if it names a place for backups.',
+    ),
+    ...within('backup', 'node'),
   },
   backupSchedule: {
     ...row(
@@ -526,7 +598,9 @@ type OptionalField =
   | 'tlsCertFile'
   | 'tlsKeyFile'
   | 'tlsCaFile'
+  | 'tracingEndpoint'
   | 'memoryLimit'
+  | 'backupNode'
   | 'backupType'
   | 'backupFolder'
   | 'backupBucket'

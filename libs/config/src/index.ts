@@ -1,4 +1,5 @@
 /** config: the options of every service in one table: flags, variables and `kvstore.yaml`. */
+export type { GrowthPlan } from './capacity-plan.ts';
 export { configHelp } from './config-help.ts';
 export { loadConfig, processSources } from './config-loader.ts';
 export type { ConfigOutcome } from './config-loader.ts';

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { isNodeId, parseHostPort } from '@kvstore/std';
-import { parseByteSize } from './units.ts';
+import { parseByteSize, parseDuration } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
 
 export interface OptionType<T> {
@@ -21,7 +21,7 @@ const scalar = z
   })
   .transform((value) => String(value));
 
-function optionType<T>(
+export function optionType<T>(
   label: string,
   expected: string,
   parse: (text: string) => T | undefined,
@@ -101,6 +101,9 @@ export function byteSize(min: number, max: number): OptionType<number> {
   });
 }
 
+/** In milliseconds. */
+export const duration = optionType('duration', 'a duration such as 250ms or 2s', parseDuration);
+
 export function oneOf<const T extends string>(choices: readonly T[]): OptionType<T> {
   return optionType(choices.join('|'), `one of ${choices.join(', ')}`, (value) =>
     choices.find((choice) => choice === value),
@@ -152,6 +155,13 @@ export const gatewayUrl = optionType(
     if (!/^https?:\/\/[^/?#@\\]+\/?$/i.test(value) || !URL.canParse(value)) return undefined;
     return new URL(value).origin;
   },
+);
+
+/** Of a receiver of OTLP. A user and password in it would end up in logs. */
+export const receiverUrl = optionType(
+  'url',
+  'an address like http://127.0.0.1:4318, without user and password',
+  (value) => (/^https?:\/\/[^/@]+(\/|$)/i.test(value) && URL.canParse(value) ? value : undefined),
 );
 
 /** `nats://host:port`, one or more; a user and password in them would end up in logs. */

@@ -1,5 +1,6 @@
 /** What a gateway answers about the cluster. The supervisor of a local cluster reads it, too. */
 import type { HeldBack } from './members.ts';
+import type { Capacity } from './usage.ts';
 
 export interface NatsAnswer {
   readonly version: string;
@@ -38,6 +39,19 @@ export interface GroupStatus {
   readonly members: readonly MemberStatus[];
 }
 
+/** What is null is not known yet, or not within the horizon. */
+export interface CapacityStatus extends Pick<Capacity, 'resource' | 'level' | 'used' | 'limit'> {
+  readonly node: string;
+  readonly used_percent: number;
+  readonly warning_percent: number;
+  readonly critical_percent: number;
+  readonly growth: string | null;
+  readonly horizon_days: number;
+  readonly projected: number | null;
+  readonly warning_in_days: number | null;
+  readonly critical_in_days: number | null;
+}
+
 export interface ClusterStatus {
   /** Null while no consensus process answers, or none belongs to a founded cluster. */
   readonly cluster_id: string | null;
@@ -58,6 +72,7 @@ export interface ClusterStatus {
     readonly age_seconds: number;
     readonly revisions: number;
   } | null;
+  readonly capacity: readonly CapacityStatus[];
 }
 
 export interface MembersDocument {

@@ -6,6 +6,7 @@
 export { openAnswer, sealAnswer } from './access-answer.ts';
 export type { OpenedAnswer } from './access-answer.ts';
 export type {
+  CapacityStatus,
   ClusterStatus,
   GroupStatus,
   MembersDocument,
@@ -160,3 +161,12 @@ export {
   Subjects,
 } from './subjects.ts';
 export type { BusIdentity } from './subjects.ts';
+export { RecentTimes, TIMES_ASKED_MAX } from './usage.ts';
+export type {
+  ApplyTimes,
+  Capacity,
+  CommitTimes,
+  ConsensusUsage,
+  ProcessUsage,
+  StorageUsage,
+} from './usage.ts';

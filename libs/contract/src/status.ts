@@ -3,6 +3,8 @@
  * is unknown to processes of feature level 1: they neither read nor say it.
  */
 
+import type { ApplyTimes, Capacity, CommitTimes, ConsensusUsage, StorageUsage } from './usage.ts';
+
 /** What a process of this build says that it knows. */
 export { FEATURE_LEVEL } from '@kvstore/state-machine';
 
@@ -18,6 +20,8 @@ export interface GatewayClaim {
 export interface StatusRequest {
   /** Of the gateway that asks, once it has a session. */
   readonly gateway?: GatewayClaim | undefined;
+  /** Indexes of entries whose times a trace needs. */
+  readonly timesOf?: readonly number[];
 }
 
 export interface ConsensusStatus {
@@ -47,6 +51,9 @@ export interface ConsensusStatus {
     /** Its disk gives its log no more space. */
     readonly isDiskFull?: boolean;
   }[];
+  readonly usage?: ConsensusUsage | undefined;
+  /** Of the entries that were asked for. */
+  readonly times?: readonly CommitTimes[] | undefined;
 }
 
 export interface LiveSession {
@@ -88,6 +95,10 @@ export interface StorageStatus {
   readonly healthy: boolean;
   /** Set while flushing fails and is retried. */
   readonly flushError: string | undefined;
+  readonly usage?: StorageUsage;
+  readonly capacity?: readonly Capacity[];
+  /** Of the entries that were asked for. */
+  readonly times?: readonly ApplyTimes[];
 }
 
 /** What is wrong with a member, from what `/api/v1/admin/status` says of it; empty when nothing is. */

@@ -28,6 +28,10 @@ export const logFields = {
   backups: 'ids of several',
   keys: 'number of keys',
   operation: 'what was asked for',
+  protocol: 'of a request: `rest`, `grpc` or `graphql`',
+  target: 'path of a REST request, without its query',
+  client: 'address that a request came from',
+  trace_id: 'id of the trace of a request',
   request_id: 'id of the request, as in the answer to the client',
 } as const;
 

@@ -2,7 +2,7 @@
  * Logging by pino: JSON lines, or short readable ones on a terminal, to
  * standard error, so that standard output carries only what a command prints on purpose.
  *
- * No line is written per request. Nest's own start-up lines (routes, modules) are `debug`.
+ * No line is written per request, unless the request log is on. Nest's own start-up lines (routes, modules) are `debug`.
  */
 import { pino, type DestinationStream, type Level, type Logger as Pino } from 'pino';
 import type { KnownFields, LogField } from './log-fields.ts';

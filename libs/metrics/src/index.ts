@@ -5,6 +5,8 @@ export { MetricRegistry } from './metric-registry.ts';
 export type { Labels, MetricFamily } from './metric-registry.ts';
 export { MetricsServer } from './metrics-server.ts';
 export type { MetricSource } from './metrics-server.ts';
+export { Durations, MINUTE_SECONDS, MinuteHistogram, secondOf } from './minute-histogram.ts';
+export { MinuteWindow } from './minute-window.ts';
 export { watchOpenFiles } from './open-files.ts';
 export { OperationMetrics } from './request-metrics.ts';
 export type { RequestCode } from './request-metrics.ts';

@@ -23,12 +23,12 @@ export class OperationMetrics {
   }
 
   /** `startedMs` as `performance.now()` gave it. */
-  record(code: RequestCode, startedMs: number): void {
+  record(code: RequestCode, startedMs: number, nowMs = performance.now()): void {
     let histogram = this.#byCode.get(code);
     if (histogram === undefined) {
       histogram = this.#create(code);
       this.#byCode.set(code, histogram);
     }
-    histogram.record((performance.now() - startedMs) / 1000);
+    histogram.record((nowMs - startedMs) / 1000);
   }
 }

@@ -4,12 +4,14 @@
  * what anything that arrives may have to wait; so nothing wakes an idle process to measure it.
  */
 import { monitorEventLoopDelay, performance as runtime } from 'node:perf_hooks';
+import { observeIo } from './io-metrics.ts';
 import type { Labels, MetricRegistry } from './metric-registry.ts';
 import { RecentQuantiles } from './recent-quantiles.ts';
 
 /** Of a process and its main thread. Returns the function that stops the sampling. */
 export function observeRuntime(registry: MetricRegistry): () => void {
   observeProcess(registry);
+  observeIo(registry);
   return observeThread(registry);
 }
 

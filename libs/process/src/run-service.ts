@@ -57,6 +57,8 @@ export function runService(
     const log = new KvLogger(config.logLevel);
     // Why: otherwise Node prints the line that threw, and in a bundle that is a file.
     process.on('uncaughtException', stopOn(log));
+    const { systemFile } = outcome;
+    if (systemFile !== undefined) log.event('info', `the configuration is that of ${systemFile}`);
     const odd = oddFolderNotice(config.dataDir);
     if (odd !== undefined) log.event('warn', odd);
     if (memory.warning !== undefined) log.event('warn', memory.warning);

@@ -39,6 +39,7 @@ export function startBanner(addresses: Addresses, config: Config): string {
   return [
     `kvstore ${version} serves: ${nodeId} of cluster ${cluster}, data in ${resolve(dataDir)}`,
     `  REST     ${addresses.rest}`,
+    `  console  ${addresses.nearRest}/`,
     `  gRPC     ${addresses.grpc}`,
     `  metrics  ${addresses.metrics}`,
     `  try      curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(certFile && resolve(certFile))}${tokenOption(authTokenFile && resolve(authTokenFile))}${shellWord(`${addresses.nearRest}/api/v1/keys/greeting`)}`,

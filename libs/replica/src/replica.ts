@@ -15,17 +15,20 @@
  *      of another cluster it serves nothing.
  */
 import {
+  type ApplyTimes,
   type BusMessage,
   type BusSubscription,
   claimedKind,
   CLUSTER_FORGOTTEN_MS,
   decodeBeacon,
+  decodeEntryHeader,
   decodeLive,
   decodeMark,
   encodeOutcomesFrame,
   FrameCodec,
   FrameKind,
   FrameRefusal,
+  RecentTimes,
   type LogEntry,
   FEATURE_LEVEL,
   type Mark,
@@ -59,10 +62,13 @@ import { NoMajorityError } from './standing.ts';
 import { type Awaited, Waiters } from './waiters.ts';
 
 const SESSIONS_MAX = 1_024;
+const RECENT_MS = 60_000;
 
 export interface ReplicaCounters {
   entriesApplied: number;
   batchesApplied: number;
+  /** Commands that were applied within a minute of their stamp: the load of now, without what is replayed. */
+  recentCommands: number;
   /** Entries that were not applied because they did not continue the chain. */
   entriesRefused: number;
   /** Times that it fenced itself. */
@@ -73,9 +79,12 @@ export class Replica {
   readonly counters: ReplicaCounters = {
     entriesApplied: 0,
     batchesApplied: 0,
+    recentCommands: 0,
     entriesRefused: 0,
     fences: 0,
   };
+  /** How long the newest entries took, for traces. */
+  readonly times = new RecentTimes<ApplyTimes>();
   readonly #options: ReplicaOptions;
   readonly #frames: FrameCodec;
   readonly #subjects: Subjects;
@@ -469,6 +478,7 @@ export class Replica {
   /** `node` is set if the entry was pulled from its consensus. */
   #apply({ entry, routes }: Arrived, node?: NodeId): void {
     const { featureLevel } = this.#stateMachine;
+    const startMs = this.#options.clock.monotonicMs();
     let applied: Applied;
     try {
       applied = this.#pace.apply(entry, (content) => this.#applier.apply(entry, content));
@@ -477,14 +487,22 @@ export class Replica {
       else this.failed(error);
       return;
     }
-    this.counters.entriesApplied += 1;
-    this.counters.batchesApplied += applied.batches.length;
+    this.#count(entry, applied, startMs);
     if (featureLevel < FEATURE_LEVEL) this.#heedLevel(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
     else this.#pulled.keep(entry, applied);
     this.#waiters.reached(this.#reached());
     if (this.#stateMachine.isBehind) this.#beacons.behind();
     this.#whenCaughtUp();
+  }
+
+  #count({ index, body }: LogEntry, { batches }: Applied, startMs: number): void {
+    const { clock } = this.#options;
+    this.times.put({ index, applyMs: clock.monotonicMs() - startMs });
+    this.counters.entriesApplied += 1;
+    this.counters.batchesApplied += batches.length;
+    if (clock.wallMs() - decodeEntryHeader(body).stamp > RECENT_MS) return;
+    for (const { commands } of batches) this.counters.recentCommands += commands.length;
   }
 
   /** Reports a higher feature level. Not called any more once the state has the level of this build. */

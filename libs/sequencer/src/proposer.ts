@@ -20,6 +20,7 @@ import { type RaftNode, Role, type SoftState } from '@kvstore/raft';
 import { Alarm, type Clock, type LogIndex, logIndex, logTimeMs, type Timers } from '@kvstore/std';
 import type { ClockWatch } from './clock-watch.ts';
 import type { ClusterClock } from './cluster-clock.ts';
+import type { CommitTimer } from './commit-timer.ts';
 import type { EntryHeaders } from './entry-headers.ts';
 import { LogRoom, RECORD_OVERHEAD_BYTES } from './log-room.ts';
 import type { LogStore } from './log-store.ts';
@@ -45,6 +46,7 @@ export interface ProposingSequencer {
   readonly timers: Timers;
   readonly config: SequencerConfig;
   readonly counters: SequencerCounters;
+  readonly commitTimer: CommitTimer;
   /** Role and leader, as the core has last handed them out. */
   soft(): SoftState;
   commitIndex(): LogIndex;
@@ -56,6 +58,8 @@ export class Proposer {
   readonly #of: ProposingSequencer;
   readonly #room: LogRoom;
   readonly #proposals: Proposals;
+  /** When the first batch of the queue came. */
+  #queuedAtMs = 0;
   #lastClockEntry: LogIndex = logIndex(0);
   #lastClockEntryAtMs = 0;
   readonly #nextClockEntry: Alarm;
@@ -74,7 +78,7 @@ export class Proposer {
 
   /** Takes a batch into the entry of this turn. */
   take(propose: Propose, respond: (reply: ProposeReply) => void): void {
-    const { counters, timers } = this.#of;
+    const { counters, clock, timers } = this.#of;
     const answer = (reply: ProposeReply): void => {
       if (reply.kind === 'refused') counters.proposalsRefused += 1;
       respond(reply);
@@ -84,11 +88,14 @@ export class Proposer {
       return;
     }
     const first = this.#proposals.take({ ...propose, answer });
-    if (first) timers.endOfTurn(() => this.#propose());
+    if (!first) return;
+    this.#queuedAtMs = clock.monotonicMs();
+    timers.endOfTurn(() => this.#propose());
   }
 
   /** Answers the proposers of the entry at `index`. Returns the routes of its batches, for the live lane. */
   committed(index: LogIndex): readonly OutcomeRoute[] {
+    this.#of.commitTimer.committed(index);
     return this.#proposals.committed(index);
   }
 
@@ -100,6 +107,7 @@ export class Proposer {
   /** Leadership was lost, or the node stops. Pending proposals are answered with 'unknown'. */
   abandon(): void {
     this.#nextClockEntry.cancel();
+    this.#of.commitTimer.abandon();
     this.#proposals.abandon();
   }
 
@@ -194,6 +202,7 @@ export class Proposer {
     if (proposed.kind === 'appended') {
       counters.batchesProposed += proposals.length;
       this.#proposals.appended(proposed.index, proposals);
+      this.#of.commitTimer.proposed(proposed.index, this.#queuedAtMs);
       return bytes;
     }
     answerAll(proposals, refusalOf(proposed));

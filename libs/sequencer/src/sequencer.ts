@@ -37,6 +37,7 @@ import type { ArchiveSource, ArchiveState } from './archive-source.ts';
 import { ClockWatch } from './clock-watch.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { ClusterWatch } from './cluster-watch.ts';
+import { CommitTimer } from './commit-timer.ts';
 import { CommittedLog } from './committed-log.ts';
 import { createCore } from './create-core.ts';
 import { EntryHeaders } from './entry-headers.ts';
@@ -96,6 +97,7 @@ export class Sequencer {
   readonly #headers: EntryHeaders;
   readonly #committedLog: CommittedLog;
   readonly #proposer: Proposer;
+  readonly #commitTimer: CommitTimer;
   readonly #storages: Storages;
   readonly #cutter: LogCutter;
   readonly #watch: LeaderWatch;
@@ -150,6 +152,7 @@ export class Sequencer {
     this.#storages = new Storages(this.#members);
     this.#silenceWatch = this.#newSilenceWatch();
     this.#clockWatch = this.#newClockWatch(clusterClock);
+    this.#commitTimer = new CommitTimer(clock);
     this.#proposer = this.#newProposer(clusterClock);
     this.#memberRequests = this.#newMemberRequests();
     this.#committedLog = new CommittedLog(options.log, this.#raft);
@@ -157,7 +160,7 @@ export class Sequencer {
     this.#writer = new LogWriter(
       this.#raft,
       { log: options.log, hardStates: options.hardStates },
-      { onDurable: () => this.#advance(), onFatal: options.onFatal },
+      { onDurable: () => this.#onDurable(), onFatal: options.onFatal },
     );
     const { role, term, leader, isUnderRepair } = this.#raft.status();
     this.#soft = { role, term, leader };
@@ -168,6 +171,11 @@ export class Sequencer {
   /** What recovery found, the size of the log on disk, and why it cannot grow, while it cannot. */
   get log(): Pick<LogStore, 'recovered' | 'sizeBytes' | 'spaceError' | 'onSynced'> {
     return this.#options.log;
+  }
+
+  /** How long the entries take that this node proposes. */
+  get commits(): Pick<CommitTimer, 'onCommitted' | 'timesOf'> {
+    return this.#commitTimer;
   }
 
   /** The log was damaged, and entries that may be lost are not back yet. See `RestoredState.repairTerm`. */
@@ -329,6 +337,7 @@ export class Sequencer {
       timers,
       config: this.#config,
       counters: this.counters,
+      commitTimer: this.#commitTimer,
       soft: () => this.#soft,
       commitIndex: () => this.#commitIndex,
       advance: () => this.#advance(),
@@ -440,6 +449,11 @@ export class Sequencer {
     if (!this.#isUnderRepair || this.#raft.status().isUnderRepair) return;
     this.#isUnderRepair = false;
     this.#options.onNotice?.({ kind: 'log-repaired' });
+  }
+
+  #onDurable(): void {
+    this.#commitTimer.durable(this.#raft.durableIndex);
+    this.#advance();
   }
 
   #carryOut(ready: Ready): void {

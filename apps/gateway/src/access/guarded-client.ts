@@ -61,6 +61,8 @@ export interface Standing {
   readonly roles: readonly string[];
   readonly permissions: readonly string[];
   readonly everything_allowed: boolean;
+  readonly namespace_prefix: string | undefined;
+  readonly namespaces: readonly string[] | undefined;
 }
 
 type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
@@ -233,7 +235,8 @@ export class GuardedClient implements KvClient {
     const user = this.#known;
     const { principal } = this.#caller;
     const { roles, allowed: permissions } = user ?? { roles: [], allowed: [] };
-    return { principal, everything_allowed: user === undefined, roles, permissions };
+    const within = { namespace_prefix: user?.namespace_prefix, namespaces: user?.namespaces };
+    return { principal, everything_allowed: user === undefined, roles, permissions, ...within };
   }
 
   #refusal<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Failure | undefined {

@@ -56,7 +56,6 @@ describe.each(['hot', 'node'] as const)('REST at the %s edge', (edge) => {
     ...documented.filter(([, path]) => !OPEN.includes(path)),
     ['GET', '/api/v1/keys/'],
     ['GET', '/api/v1/watch'],
-    ['GET', '/api/v1/admin/metrics'],
     ['GET', '/kvstore.protoset'],
     ['GET', '/readyz?verbose'],
     ['GET', '/livez/'],

@@ -196,6 +196,7 @@ test('a port in use is a start error that names the option, and frees what was b
     control: testControl(log),
     identity,
     metrics,
+    requests: gateway.requests,
     health,
     log,
   };

@@ -23,7 +23,7 @@ import {
 } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/logs';
-import { OperationMetrics, type MetricRegistry, type RequestCode } from '@kvstore/metrics';
+import type { RequestCode } from '@kvstore/metrics';
 import { FailureException, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { DecodeError } from '@kvstore/std';
 import type { SecureDoor } from '@kvstore/tls';
@@ -33,10 +33,12 @@ import type { Caller, Credentials, Gate } from '../auth/gate.ts';
 import { declaredMethod } from '../edges/grpc/declared-method.ts';
 import { watchMethod } from '../edges/grpc/watch-method.ts';
 import type { KvApi } from '../kv/kv-api.ts';
+import { type RequestWatch, TRACE_RESPONSE } from '../observe/request-watch.ts';
 import type { Operations } from '../operations/operations.ts';
 import { isApart, type OutgoingValue } from '../values/value-parts.ts';
 import type { GatewayTls } from '../tls/gateway-tls.ts';
 import type { Watches } from '../watch/watches.ts';
+import { CallFacts } from './call-facts.ts';
 import { decodeDelete, decodeGet, decodePut } from './decode.ts';
 import { encodeDeleted, encodeFound, encodeFoundBefore, encodePut } from './encode.ts';
 import { grpcFailure } from './grpc-failure.ts';
@@ -50,7 +52,7 @@ export interface GrpcServerOptions {
   readonly gate: Gate;
   readonly operations: Operations;
   readonly watches: Watches;
-  readonly metrics: MetricRegistry;
+  readonly requests: RequestWatch;
   readonly log: EventLog;
   /** Size limit for messages that are arriving or not answered yet. */
   readonly bodiesBytesMax?: number | undefined;
@@ -74,6 +76,13 @@ type Method = (
   caller: Caller,
 ) => Promise<Uint8Array | LongAnswer | Failure>;
 
+type Serve = (
+  message: Buffer,
+  timeoutMs: number,
+  credentials: Credentials,
+  facts: CallFacts,
+) => ReturnType<Method>;
+
 const SERVICE_NAME = 'kvstore.v1.KVStore';
 /** The part of a caller's deadline that is reserved for sending the answer. */
 const ANSWER_MS_MAX = 50;
@@ -86,7 +95,7 @@ export class GrpcServer {
   readonly #gate: Gate;
   readonly #operations: Operations;
   readonly #watches: Watches;
-  readonly #metrics: MetricRegistry;
+  readonly #requests: RequestWatch;
   readonly #log: EventLog;
   readonly #health = new HealthService([SERVICE_NAME]);
   readonly #server: RpcServer;
@@ -98,7 +107,7 @@ export class GrpcServer {
     this.#gate = options.gate;
     this.#operations = options.operations;
     this.#watches = options.watches;
-    this.#metrics = options.metrics;
+    this.#requests = options.requests;
     this.#log = options.log;
     this.#server = new RpcServer({
       refusalOf: (metadata, socket) => this.#refusalOf(metadata, socket),
@@ -177,63 +186,64 @@ export class GrpcServer {
   };
 
   #declared(op: string, name: OperationName): UnaryHandler {
-    const metrics = new OperationMetrics(this.#metrics, 'grpc', op);
     const method = declaredMethod(name, this.#operations);
-    return async (message, call) => {
-      const requestId = requestIdOfCall(call);
-      const answer = await this.#answer(message, call, (bytes, timeoutMs, credentials) =>
-        method(bytes, { credentials, timeoutMs, requestId, hasLeft: () => call.cancelled }),
-      );
-      finish(answer, call, metrics, requestId);
-    };
+    return this.#watched(op, (message, timeoutMs, credentials, { call, requestId }) =>
+      method(message, { credentials, timeoutMs, requestId, hasLeft: () => call.cancelled }),
+    );
   }
 
   #unary(op: string, method: Method): UnaryHandler {
-    const metrics = new OperationMetrics(this.#metrics, 'grpc', op);
+    return this.#watched(op, (message, timeoutMs, credentials) => {
+      const caller = this.#gate.admit(credentials);
+      if (caller.kind === 'failure') return Promise.resolve(caller);
+      const store = this.#stores.enter(caller);
+      return 'code' in store
+        ? Promise.resolve(store)
+        : method(message, timeoutMs, store.kv, caller);
+    });
+  }
+
+  #watched(op: string, serve: Serve): UnaryHandler {
+    const requests = this.#requests;
+    const watched = requests.operation('grpc', op);
     return async (message, call) => {
-      const answer = await this.#answer(message, call, (bytes, timeoutMs, credentials) => {
-        const caller = this.#gate.admit(credentials);
-        if (caller.kind === 'failure') return Promise.resolve(caller);
-        const store = this.#stores.enter(caller);
-        return 'code' in store
-          ? Promise.resolve(store)
-          : method(bytes, timeoutMs, store.kv, caller);
-      });
-      if ('kind' in answer && answer.kind === 'long') {
-        metrics.record(await this.#sendLong(answer, call), call.arrivedMs);
-      } else finish(answer, call, metrics);
+      const facts = new CallFacts(call);
+      const trace = requests.trace(facts);
+      if (trace !== undefined) call.trailing = { [TRACE_RESPONSE]: trace.response };
+      const answer = await requests.within(trace, () => this.#answer(message, facts, serve));
+      let code: RequestCode = 'OK';
+      if (answer instanceof Uint8Array) call.respond(answer);
+      else if (answer.kind === 'long') code = await this.#sendLong(answer, facts);
+      else {
+        ({ code } = answer);
+        call.fail(grpcFailure(answer, facts.requestId));
+      }
+      watched.record(code, call.arrivedMs, facts, trace);
     };
   }
 
-  async #sendLong({ before, value }: LongAnswer, call: UnaryCall): Promise<RequestCode> {
-    const message = call.stream();
+  async #sendLong({ before, value }: LongAnswer, facts: CallFacts): Promise<RequestCode> {
+    const message = facts.call.stream();
     try {
       await message.writeInParts(before.length + value.bytes, joined(before, value.parts));
       return 'OK';
     } catch (error) {
       // A caller does not use a message whose status is an error.
       const why = this.#failureOf(error);
-      message.end(grpcFailure(why, requestIdOfCall(call)));
+      message.end(grpcFailure(why, facts.requestId));
       return why.code;
     }
   }
 
-  async #answer<Good>(
-    message: Buffer,
-    call: UnaryCall,
-    method: (
-      message: Buffer,
-      timeoutMs: number,
-      credentials: Credentials,
-    ) => Promise<Good | Failure>,
-  ): Promise<Good | Failure> {
+  async #answer(message: Buffer, facts: CallFacts, serve: Serve): ReturnType<Method> {
+    const { call } = facts;
     const timeoutMs = timeoutOf(call);
     if (timeoutMs < 1) return failure('DEADLINE_EXCEEDED', 'The deadline has passed.');
     try {
       const credentials = credentialsOfCall(call);
       const proving = this.#gate.prove(credentials);
       if (proving !== undefined) await proving;
-      return await method(message, timeoutMs, credentials);
+      return await serve(message, timeoutMs, credentials, facts);
     } catch (error) {
       return this.#failureOf(error);
     }
@@ -265,18 +275,6 @@ export class GrpcServer {
   }
 }
 
-function finish(
-  answer: Uint8Array | Failure,
-  call: UnaryCall,
-  metrics: OperationMetrics,
-  requestId?: string,
-): void {
-  const good = answer instanceof Uint8Array;
-  metrics.record(good ? 'OK' : answer.code, call.arrivedMs);
-  if (good) call.respond(answer);
-  else call.fail(grpcFailure(answer, requestId ?? requestIdOfCall(call)));
-}
-
 async function* joined(
   before: Uint8Array,
   parts: AsyncIterable<Uint8Array>,
@@ -286,10 +284,6 @@ async function* joined(
     yield isFirst ? Buffer.concat([before, part]) : part;
     isFirst = false;
   }
-}
-
-function requestIdOfCall(call: UnaryCall): string {
-  return requestIdOf(call.metadata.get(REQUEST_ID_HEADER));
 }
 
 /**

@@ -6,11 +6,14 @@
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import type { Store } from '../access/stores.ts';
+import type { RequestWatch } from '../observe/request-watch.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 
 /** `kv` has the operations on one key, with all checks of the contract. */
 export interface OperationContext extends Store {
   readonly identity: GatewayIdentity;
+  /** The requests of this gateway within the last minute. */
+  readonly recent: RequestWatch['recent'];
   /** The principal of the request. */
   readonly principal: string;
   /** The request has the token of the store. */

@@ -9,6 +9,7 @@ import { FailureException } from '@kvstore/nest-kit';
 import type { Stores } from '../access/stores.ts';
 import type { Credentials, Gate } from '../auth/gate.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
+import type { RequestWatch } from '../observe/request-watch.ts';
 import { accessHandlers } from './access.ts';
 import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
@@ -22,6 +23,7 @@ import { listAll, type WholeListing } from './list-all.ts';
 import { list } from './list.ts';
 import { lockHandlers } from './locks.ts';
 import { memberHandlers } from './members.ts';
+import { metrics } from './metrics.ts';
 import { namespaces } from './namespaces.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { Handler, Handlers, OperationContext } from './operation.ts';
@@ -39,6 +41,7 @@ const handlers: Handlers = {
   History: history,
   Namespaces: namespaces,
   Status: status,
+  Metrics: metrics,
   SetTtl: setTtl,
   DeleteRange: deleteRange,
   BatchPut: batchPut,
@@ -75,6 +78,7 @@ export interface OperationParts {
   readonly stores: Stores;
   readonly identity: GatewayIdentity;
   readonly gate: Gate;
+  readonly requests: Pick<RequestWatch, 'recent'>;
   readonly log: EventLog;
 }
 
@@ -105,7 +109,7 @@ export class Operations {
     { credentials, timeoutMs, requestId, hasLeft = () => false, holdValue }: CallOptions,
     work: (context: OperationContext) => Promise<Answer | Failure>,
   ): Promise<Answer | Failure> {
-    const { gate, stores, identity, log } = this.#parts;
+    const { gate, stores, identity, requests, log } = this.#parts;
     const caller = gate.admit(credentials);
     if (caller.kind === 'failure') return caller;
     try {
@@ -113,7 +117,7 @@ export class Operations {
       const call = { principal, isOwner, timeoutMs, hasLeft, ...(holdValue && { holdValue }) };
       const store = stores.enter(caller);
       if ('code' in store) return store;
-      const context = { ...store, identity, ...call };
+      const context = { ...store, identity, recent: requests.recent, ...call };
       return checkTimeout(timeoutMs) ?? (await work(context));
     } catch (error) {
       if (error instanceof FailureException) return error.failure;

@@ -330,7 +330,6 @@ const cases: Case[] = [
     { method: 'PUT' },
   ],
   ['a listing deleted whole', '/api/v1/keys', 'INVALID_ARGUMENT', /prefix/, { method: 'DELETE' }],
-  ['GET admin/metrics', '/api/v1/admin/metrics', 'UNIMPLEMENTED', /not offer/],
 ];
 
 const statusOf: Partial<Record<ErrorCode, number>> = {
@@ -341,7 +340,6 @@ const statusOf: Partial<Record<ErrorCode, number>> = {
   METHOD_NOT_ALLOWED: 405,
   NOT_ACCEPTABLE: 406,
   VALUE_TOO_LARGE: 413,
-  UNIMPLEMENTED: 501,
 };
 
 // Why mapped: if a case has no fifth element, jest would pass its own callback instead.

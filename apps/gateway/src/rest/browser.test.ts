@@ -27,30 +27,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await gateway.close();
   });
 
-  /** Presses a button of the start page and waits for the result. */
-  const press = (action: string): Promise<unknown> =>
-    browser.evaluate(`new Promise((resolve) => {
-      const result = document.getElementById('result');
-      new MutationObserver(() => resolve(result.textContent)).observe(result, { childList: true });
-      document.querySelector('button[value=${action}]').click();
-    })`);
-
-  test('the start page writes, reads and deletes a key', async () => {
-    await browser.open(`${origin}/`);
-    const value = `document.getElementById('value').value`;
-    await browser.evaluate(`document.getElementById('key').value = 'a/b?c#\u00e9'`);
-    await browser.evaluate(`${value} = '<b>hi</b>'`);
-    expect(await press('write')).toMatch(/^Written: version 1/);
-    const stored = await gateway.request('/api/v1/keys/a/b%3Fc%23%C3%A9');
-    expect(stored.text).toBe('<b>hi</b>');
-    await browser.evaluate(`${value} = ''`);
-    expect(await press('read')).toMatch(/^Version 1, .*text\/plain/);
-    expect(await browser.evaluate(value)).toBe('<b>hi</b>');
-    expect(await press('delete')).toBe('Deleted.');
-    expect(await press('read')).toMatch(/no such key/);
-  });
-
-  test('the pages ask for a token when the store does, and go on with it', async () => {
+  test('the page of GraphQL asks for a token when the store does, and goes on with it', async () => {
     const token = 'first-token-0123456789';
     const locked = await new GatewayHarness().start({}, [], new TokenGate([token]));
     const enter = `(() => {
@@ -61,10 +38,6 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     const isAsked = (): Promise<boolean> =>
       browser.evaluate(`!document.getElementById('access').hidden`) as Promise<boolean>;
     try {
-      await browser.open(`http://127.0.0.1:${locked.gateway.httpPort}/`);
-      await eventually('the start page asks for the token', isAsked);
-      await browser.evaluate(enter);
-      expect(await press('write')).toMatch(/^Written: version 1/);
       await browser.open(`http://127.0.0.1:${locked.gateway.httpPort}/graphql`);
       await eventually('the page of GraphQL asks for the token', isAsked);
       await browser.evaluate(enter);
@@ -77,7 +50,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     }
   });
 
-  test('a user logs in with its password on the pages', async () => {
+  test('a user logs in with its password on that page', async () => {
     const password = 'wörd for ann';
     const store = new GatewayHarness();
     const gate = userGate(store, { password: async (_user, given) => given === password });
@@ -91,10 +64,6 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       field.dispatchEvent(new Event('change'));
     }`;
     try {
-      await browser.open(`http://127.0.0.1:${store.gateway.httpPort}/`);
-      await browser.evaluate(enter);
-      expect(await press('write')).toMatch(/^Written: version 1/);
-      expect(store.client.lastWrite?.principal).toBe('ann');
       await browser.open(`http://127.0.0.1:${store.gateway.httpPort}/graphql`);
       await browser.evaluate(enter);
       await eventually(

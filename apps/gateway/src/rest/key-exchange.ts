@@ -21,6 +21,8 @@ export const KEY_FIELDS = [
   'if-match',
   'if-none-match',
   'if-unmodified-since',
+  'traceparent',
+  'tracestate',
   'x-request-id',
 ] as const;
 export type KeyField = (typeof KEY_FIELDS)[number];
@@ -39,6 +41,8 @@ export interface KeyExchange extends KeyFields {
   readonly arrivedMs: number;
   /** Of its connection. */
   readonly socket: Socket;
+  /** Header lines that the answer has, whatever it is. Each ends with CRLF. */
+  moreFields: string;
   /** Reads the body. May be called once. */
   readValue(): ReadValue | Promise<ReadValue>;
   /**
@@ -68,6 +72,7 @@ export function fieldsIn({ headers }: IncomingMessage): KeyFields {
 export class NodeExchange implements KeyExchange {
   readonly requestId: string;
   readonly arrivedMs = performance.now();
+  moreFields = '';
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
 
@@ -100,7 +105,7 @@ export class NodeExchange implements KeyExchange {
   }
 
   respond(status: number, fields: string, body: string | Uint8Array | undefined): void {
-    const headers = fields.split('\r\n').flatMap(nameAndValue);
+    const headers = (fields + this.moreFields).split('\r\n').flatMap(nameAndValue);
     if (body !== undefined) headers.push('content-length', String(body.length));
     this.#response.writeHead(status, headers);
     if (typeof body === 'string') this.#response.end(body, 'latin1');
@@ -113,7 +118,7 @@ export class NodeExchange implements KeyExchange {
     { bytes, parts }: OutgoingValue,
   ): Promise<void> {
     const response = this.#response;
-    const headers = fields.split('\r\n').flatMap(nameAndValue);
+    const headers = (fields + this.moreFields).split('\r\n').flatMap(nameAndValue);
     response.writeHead(status, [...headers, 'content-length', String(bytes)]);
     try {
       for await (const part of parts) {
@@ -153,6 +158,7 @@ function nameAndValue(line: string): string[] {
 /** For the hot routes of `HttpApp`. The body has arrived and is not chunked. */
 export class HotExchange implements KeyExchange {
   readonly requestId: string;
+  moreFields = '';
   readonly #request: Http1Request;
 
   constructor(request: Http1Request) {
@@ -185,10 +191,10 @@ export class HotExchange implements KeyExchange {
   }
 
   respond(status: number, fields: string, body: string | Uint8Array | undefined): void {
-    this.#request.respond(status, fields, body);
+    this.#request.respond(status, fields + this.moreFields, body);
   }
 
   respondParts(status: number, fields: string, { bytes, parts }: OutgoingValue): Promise<void> {
-    return this.#request.respondParts(status, fields, bytes, parts);
+    return this.#request.respondParts(status, fields + this.moreFields, bytes, parts);
   }
 }

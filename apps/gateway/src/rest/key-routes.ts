@@ -5,13 +5,19 @@
 import type { DeleteRequest, GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/logs';
-import { OperationMetrics, type MetricRegistry, type RequestCode } from '@kvstore/metrics';
+import type { RequestCode } from '@kvstore/metrics';
 import { FailureException } from '@kvstore/nest-kit';
 import { credentialsOn } from '../auth/client-certificate.ts';
 import type { Caller, Gate } from '../auth/gate.ts';
 import type { Stores } from '../access/stores.ts';
 import type { Found, KvApi } from '../kv/kv-api.ts';
 import { DEFAULT_CONTENT_TYPE } from '../kv/kv-input.ts';
+import { WAIT } from '../observe/operation-kinds.ts';
+import {
+  type RequestWatch,
+  TRACE_RESPONSE,
+  type WatchedOperation,
+} from '../observe/request-watch.ts';
 import { wantsEntry } from './accept.ts';
 import { evaluateRead, readConditions, writeConditions } from './conditions.ts';
 import { isApart, lengthOf } from '../values/value-parts.ts';
@@ -64,6 +70,8 @@ export const DELETE_PARAMETERS: ParameterTable = {
   timeout: 'single',
 };
 
+const HAS_WAIT = /^[^?]*\?(.*&)?wait=/;
+
 /** Sends the answer and returns its code, or throws. */
 type Handler = (exchange: KeyExchange, kv: KvApi, caller: Caller) => Promise<RequestCode>;
 
@@ -71,34 +79,36 @@ export class KeyRoutes {
   readonly #stores: Stores;
   readonly #gate: Gate;
   readonly #log: EventLog;
-  readonly #putMetrics: OperationMetrics;
-  readonly #getMetrics: OperationMetrics;
-  readonly #deleteMetrics: OperationMetrics;
+  readonly #requests: RequestWatch;
+  readonly #watched: Readonly<Record<'put' | 'get' | 'wait' | 'delete', WatchedOperation>>;
 
-  constructor(stores: Stores, gate: Gate, metrics: MetricRegistry, log: EventLog) {
+  constructor(stores: Stores, gate: Gate, requests: RequestWatch, log: EventLog) {
     this.#stores = stores;
     this.#gate = gate;
     this.#log = log;
-    this.#putMetrics = new OperationMetrics(metrics, 'rest', 'put');
-    this.#getMetrics = new OperationMetrics(metrics, 'rest', 'get');
-    this.#deleteMetrics = new OperationMetrics(metrics, 'rest', 'delete');
+    this.#requests = requests;
+    const of = (op: string): WatchedOperation => requests.operation('rest', op);
+    this.#watched = { put: of('put'), get: of('get'), wait: of(WAIT), delete: of('delete') };
   }
 
   /** Always sends an answer. */
-  async put(exchange: KeyExchange): Promise<void> {
-    await this.#serve(exchange, this.#putMetrics, this.#onPut);
+  put(exchange: KeyExchange): Promise<void> {
+    return this.#serve(exchange, this.#watched.put, this.#onPut);
   }
 
   /** Also serves HEAD. */
-  async get(exchange: KeyExchange): Promise<void> {
-    await this.#serve(exchange, this.#getMetrics, this.#onGet);
+  get(exchange: KeyExchange): Promise<void> {
+    const { get, wait } = this.#watched;
+    return this.#serve(exchange, HAS_WAIT.test(exchange.target) ? wait : get, this.#onGet);
   }
 
-  async delete(exchange: KeyExchange): Promise<void> {
-    await this.#serve(exchange, this.#deleteMetrics, this.#onDelete);
+  delete(exchange: KeyExchange): Promise<void> {
+    return this.#serve(exchange, this.#watched.delete, this.#onDelete);
   }
 
-  async #serve(exchange: KeyExchange, metrics: OperationMetrics, handler: Handler): Promise<void> {
+  async #serve(exchange: KeyExchange, watched: WatchedOperation, handler: Handler): Promise<void> {
+    const trace = this.#requests.trace(exchange);
+    if (trace !== undefined) exchange.moreFields = `${TRACE_RESPONSE}: ${trace.response}\r\n`;
     let code: RequestCode;
     try {
       const credentials = credentialsOn(exchange.socket, exchange.field('authorization'));
@@ -107,13 +117,16 @@ export class KeyRoutes {
       const caller = this.#gate.admit(credentials);
       const store = caller.kind === 'failure' ? caller : this.#stores.enter(caller);
       if ('code' in store) code = answerFailure(exchange, store);
-      else code = await handler(exchange, store.kv, caller as Caller);
+      else
+        code = await this.#requests.within(trace, () =>
+          handler(exchange, store.kv, caller as Caller),
+        );
     } catch (error) {
       const answer = this.#failureOf(error, exchange.requestId);
       answerFailure(exchange, answer);
       code = answer.code;
     }
-    metrics.record(code, exchange.arrivedMs);
+    watched.record(code, exchange.arrivedMs, exchange, trace);
   }
 
   #failureOf(error: unknown, requestId: string): Failure {

@@ -1,4 +1,5 @@
 import 'reflect-metadata';
+import { gunzipSync } from 'node:zlib';
 import { BROWSER_ACCEPT, GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
 
 let gateway: GatewayHarness;
@@ -17,12 +18,11 @@ test.each([BROWSER_ACCEPT, 'text/html', 'application/json;q=0.5, text/html'])(
     expect(page.headers).toMatchObject({
       'content-type': 'text/html; charset=utf-8',
       'x-content-type-options': 'nosniff',
-      vary: 'Accept',
+      vary: 'Accept, Accept-Encoding',
     });
     expect(page.headers['x-request-id']).toBeDefined();
     const links = Array.from(page.text.matchAll(/<a [^>]*href="(.*?)"/g), ([, link]) => link);
-    expect(links).toContain('api/v1/keys/greeting');
-    await gateway.put('/api/v1/keys/greeting');
+    expect(links).toContain('api/v1/admin/status');
     const headers = { accept: BROWSER_ACCEPT };
     for (const link of links) {
       const { status } = await gateway.request(`/${link}`, { headers });
@@ -37,6 +37,13 @@ test('the page runs nothing but its own script, and loads nothing from elsewhere
     /^default-src 'none'; style-src 'sha256-[^']*'; script-src 'sha256-[^']*'; connect-src 'self'/,
   );
   expect(text).not.toMatch(/(src|href)="(https?:)?\/\//);
+});
+
+test('the page has less than 64 KB on its way', async () => {
+  const headers = { accept: 'text/html', 'accept-encoding': 'gzip' };
+  const { body } = await gateway.request('/', { headers });
+  expect(body.length).toBeLessThan(64 * 1024);
+  expect(gunzipSync(body).toString()).toMatch(/^<!doctype html>/);
 });
 
 test.each(['application/json', 'application/json, text/plain, */*'])(

@@ -1,29 +1,32 @@
 /**
- * `/`: the entry point for new users. A browser gets a page, and a program that asks for JSON gets
- * the same in short form. All others get ROUTE_NOT_FOUND, as probes of released versions expect.
+ * `/`: the entry point for new users. A browser gets the console, and a program that asks for JSON gets
+ * links. All others get ROUTE_NOT_FOUND, as probes of released versions expect.
  */
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';
 import { failure } from '@kvstore/contract';
 import { FailureException, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
 import { GATEWAY_IDENTITY } from '../gateway-tokens.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
-import { namedType } from './accept.ts';
+import { acceptsToken, namedType } from './accept.ts';
+import { type ConsolePage, consolePage } from './console-page.ts';
 import { answerBytes, answerDocument } from './json-answer.ts';
-import { START_PAGE_POLICY, startDocument, startPage } from './start-page.ts';
 
 @Controller()
 export class StartController {
   readonly #identity: GatewayIdentity;
+  /** Read when a browser first asks for it. */
+  #page: ConsolePage | undefined;
 
   constructor(@Inject(GATEWAY_IDENTITY) identity: GatewayIdentity) {
     this.#identity = identity;
   }
 
   @Get('/')
-  start(@Req() request: HttpRequest, @Res() reply: HttpReply): void {
+  async start(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
     switch (namedType(request.raw.headers.accept, ['text/html', 'application/json'])) {
       case 'text/html':
-        return answerPage(request, reply, startPage(this.#identity));
+        this.#page ??= await consolePage(this.#identity);
+        return answerPage(request, reply, this.#page);
       case 'application/json':
         return answerDocument(request, reply, startDocument(this.#identity), { vary: 'Accept' });
       default:
@@ -38,13 +41,34 @@ export class StartController {
   }
 }
 
-function answerPage(request: HttpRequest, reply: HttpReply, page: string): void {
-  answerBytes(request, reply, Buffer.from(page), {
+function startDocument({ cluster, gateway, version }: GatewayIdentity): object {
+  return {
+    name: 'kvstore',
+    version,
+    cluster,
+    gateway,
+    links: {
+      key: '/api/v1/keys/{key}',
+      docs: '/docs',
+      openapi: '/openapi.json',
+      graphql: '/graphql',
+      status: '/api/v1/admin/status',
+      metrics: '/api/v1/admin/metrics',
+      ready: '/readyz?verbose',
+      live: '/livez',
+    },
+  };
+}
+
+function answerPage(request: HttpRequest, reply: HttpReply, page: ConsolePage): void {
+  const isPacked = acceptsToken(request.raw.headers['accept-encoding'], 'gzip');
+  answerBytes(request, reply, isPacked ? page.packed : page.plain, {
+    ...(isPacked && { 'content-encoding': 'gzip' }),
     'content-type': 'text/html; charset=utf-8',
-    'content-security-policy': START_PAGE_POLICY,
+    'content-security-policy': page.policy,
     'cache-control': 'no-cache',
     'referrer-policy': 'no-referrer',
     'x-content-type-options': 'nosniff',
-    vary: 'Accept',
+    vary: 'Accept, Accept-Encoding',
   });
 }

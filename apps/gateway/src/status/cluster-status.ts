@@ -6,6 +6,7 @@ import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
 import type { NodeId } from '@kvstore/std';
 import type { Failure } from '@kvstore/contract';
 import type { ClusterStatus, GroupStatus, MemberStatus, NatsAnswer } from '@kvstore/contract';
+import { capacityStatus } from './capacity-status.ts';
 
 export interface GatewayIdentity {
   readonly cluster: string;
@@ -46,6 +47,7 @@ export function clusterStatus(
     feature_level: highest(nodes.map(({ storage }) => storage && (storage.featureLevel ?? 1))),
     upgrade_pending: upgradePending,
     history: historyStatus(nodes),
+    capacity: capacityStatus(nodes),
   };
 }
 

@@ -22,6 +22,7 @@ type Elsewhere =
   | 'Get'
   | 'Delete'
   | 'Status'
+  | 'Metrics'
   | 'LeaderTransfer'
   | 'Invite'
   | 'WhoAmI'

@@ -103,6 +103,9 @@ type KVStoreClient interface {
 	// Shows the state of the cluster: members, leader, revision and sizes.
 	// Example: {}
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
+	// Shows the last minute: the requests of the gateway that answers, and what each node has done.
+	// Example: {}
+	Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsResponse, error)
 	// Shows how much history is kept, and from when on there is some.
 	// Example: {}
 	Retention(ctx context.Context, in *RetentionRequest, opts ...grpc.CallOption) (*RetentionResponse, error)
@@ -396,6 +399,15 @@ func (c *kVStoreClient) LeaseRevoke(ctx context.Context, in *LeaseRevokeRequest,
 func (c *kVStoreClient) Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error) {
 	out := new(StatusResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Status", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsResponse, error) {
+	out := new(MetricsResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Metrics", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -699,6 +711,9 @@ type KVStoreServer interface {
 	// Shows the state of the cluster: members, leader, revision and sizes.
 	// Example: {}
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
+	// Shows the last minute: the requests of the gateway that answers, and what each node has done.
+	// Example: {}
+	Metrics(context.Context, *MetricsRequest) (*MetricsResponse, error)
 	// Shows how much history is kept, and from when on there is some.
 	// Example: {}
 	Retention(context.Context, *RetentionRequest) (*RetentionResponse, error)
@@ -845,6 +860,9 @@ func (UnimplementedKVStoreServer) LeaseRevoke(context.Context, *LeaseRevokeReque
 }
 func (UnimplementedKVStoreServer) Status(context.Context, *StatusRequest) (*StatusResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Status not implemented")
+}
+func (UnimplementedKVStoreServer) Metrics(context.Context, *MetricsRequest) (*MetricsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Metrics not implemented")
 }
 func (UnimplementedKVStoreServer) Retention(context.Context, *RetentionRequest) (*RetentionResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Retention not implemented")
@@ -1305,6 +1323,24 @@ func _KVStore_Status_Handler(srv interface{}, ctx context.Context, dec func(inte
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).Status(ctx, req.(*StatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_Metrics_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MetricsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Metrics(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Metrics",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Metrics(ctx, req.(*MetricsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1806,6 +1842,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Status",
 			Handler:    _KVStore_Status_Handler,
+		},
+		{
+			MethodName: "Metrics",
+			Handler:    _KVStore_Metrics_Handler,
 		},
 		{
 			MethodName: "Retention",

@@ -584,6 +584,29 @@ export interface HistoryStatus {
   readonly revisions?: number;
 }
 
+/** One resource of a node: how much of it is used, and how much will be. */
+export interface Capacity {
+  readonly node?: string;
+  /** "storage", in bytes of its disk, or "requests", in a second. */
+  readonly resource?: string;
+  /** "ok", "warning" or "critical": the highest threshold that is reached. */
+  readonly level?: string;
+  readonly used?: number;
+  readonly limit?: number;
+  readonly used_percent?: number;
+  readonly warning_percent?: number;
+  readonly critical_percent?: number;
+  /** As "10GB/month" or "15%/quarter"; unset while it is not known. */
+  readonly growth?: string;
+  /** How far the projection goes. */
+  readonly horizon_days?: number;
+  /** What is used then; unset while growth is not known. */
+  readonly projected?: number;
+  /** Unset if that is not known, or after the horizon. */
+  readonly warning_in_days?: number;
+  readonly critical_in_days?: number;
+}
+
 /** What a node did not tell is unset. */
 export interface StatusResponse {
   readonly cluster_id?: string;
@@ -604,6 +627,85 @@ export interface StatusResponse {
   readonly upgrade_pending?: readonly string[];
   /** How much history there is, and by which rule it is dropped. */
   readonly history?: HistoryStatus;
+  /** Of each node that answers: its disk, and its requests. */
+  readonly capacity?: readonly Capacity[];
+}
+
+export interface MetricsRequest {}
+
+/** Durations are in microseconds, within a tenth, and unset without requests. */
+export interface RequestFigures {
+  readonly count?: number;
+  /** Those that failed by a fault of the store, or because it was overloaded. */
+  readonly errors?: number;
+  readonly p50_us?: number;
+  readonly p95_us?: number;
+  readonly p99_us?: number;
+  readonly max_us?: number;
+}
+
+/** See RequestFigures. */
+export interface OperationFigures {
+  /** As in the metric kvstore_request_duration_seconds. */
+  readonly op?: string;
+  readonly count?: number;
+  readonly errors?: number;
+  readonly p50_us?: number;
+  readonly p95_us?: number;
+  readonly p99_us?: number;
+  readonly max_us?: number;
+}
+
+/** See RequestFigures. */
+export interface SecondFigures {
+  /** Its beginning. */
+  readonly at?: string;
+  readonly count?: number;
+  readonly errors?: number;
+  readonly p50_us?: number;
+  readonly p95_us?: number;
+  readonly p99_us?: number;
+  readonly max_us?: number;
+}
+
+/** What a node did not tell, or had nothing to measure of, is unset. */
+export interface NodeFigures {
+  readonly node?: string;
+  /** That it has won. */
+  readonly elections?: number;
+  /** Committed entries that its log lacks now. */
+  readonly log_lag?: number;
+  /** While it led: from the arrival of writes until a majority had them on disk. */
+  readonly commit_p99_us?: number;
+  /** What its disk took to make the log durable. */
+  readonly fsync_p99_us?: number;
+  /** Committed entries that its storage has not applied now. */
+  readonly apply_lag?: number;
+  /** Commands that its storage has applied. */
+  readonly writes?: number;
+  /** Reads that its storage has answered. */
+  readonly reads?: number;
+  /** Of the cache of blocks. */
+  readonly cache_hit_percent?: number;
+  readonly compactions?: number;
+  /** Of its consensus and storage; 100 is one core. */
+  readonly cpu_percent?: number;
+  /** Of these processes, now. */
+  readonly memory_bytes?: number;
+}
+
+export interface MetricsResponse {
+  /** The gateway whose requests these are. */
+  readonly gateway?: string;
+  /** The end of the minute. */
+  readonly at?: string;
+  /** All of them, but for administrative ones and those that wait for other clients. */
+  readonly requests?: RequestFigures;
+  /** Each operation that was asked for. */
+  readonly operations?: readonly OperationFigures[];
+  /** The same as requests for each of the last 60 whole seconds, the oldest first. */
+  readonly seconds?: readonly SecondFigures[];
+  readonly nodes?: readonly NodeFigures[];
 }
 
 export interface RetentionRequest {}
@@ -885,6 +987,10 @@ export interface WhoAmIResponse {
   readonly permissions?: readonly string[];
   /** It has the token of the store, or the store has no users. */
   readonly everything_allowed?: boolean;
+  /** Its roles hold for keys that begin with this alone. */
+  readonly namespace_prefix?: string;
+  /** Its roles hold in these namespaces alone. None: in all. */
+  readonly namespaces?: readonly string[];
 }
 
 export interface RoleListRequest {}
@@ -1035,6 +1141,8 @@ export interface Operations {
   readonly LeaseRevoke: { readonly request: LeaseRevokeRequest; readonly reply: LeaseRevokeResponse };
   /** Shows the state of the cluster: members, leader, revision and sizes. */
   readonly Status: { readonly request: StatusRequest; readonly reply: StatusResponse };
+  /** Shows the last minute: the requests of the gateway that answers, and what each node has done. */
+  readonly Metrics: { readonly request: MetricsRequest; readonly reply: MetricsResponse };
   /** Shows how much history is kept, and from when on there is some. */
   readonly Retention: { readonly request: RetentionRequest; readonly reply: RetentionResponse };
   /** Sets how much history is kept. The cluster drops by itself what the rule does not keep. */
@@ -1124,6 +1232,7 @@ export const routes = {
   LockRelease: {"method":"DELETE","path":"/api/v1/locks/{name=**}","body":"","answer":"","once":false,"namespaced":true},
   LeaseRevoke: {"method":"DELETE","path":"/api/v1/leases/{lease}","body":"","answer":"","once":true,"namespaced":true},
   Status: {"method":"GET","path":"/api/v1/admin/status","body":"","answer":"","once":false,"namespaced":false},
+  Metrics: {"method":"GET","path":"/api/v1/admin/metrics","body":"","answer":"","once":false,"namespaced":false},
   Retention: {"method":"GET","path":"/api/v1/admin/retention","body":"","answer":"","once":false,"namespaced":false},
   SetRetention: {"method":"PUT","path":"/api/v1/admin/retention","body":"*","answer":"","once":false,"namespaced":false},
   Compact: {"method":"POST","path":"/api/v1/admin/compact","body":"*","answer":"","once":false,"namespaced":false},

@@ -610,6 +610,29 @@ export interface HistoryStatus {
   readonly revisions: number;
 }
 
+/** One resource of a node: how much of it is used, and how much will be. */
+export interface Capacity {
+  readonly node: string;
+  /** "storage", in bytes of its disk, or "requests", in a second. */
+  readonly resource: string;
+  /** "ok", "warning" or "critical": the highest threshold that is reached. */
+  readonly level: string;
+  readonly used: number;
+  readonly limit: number;
+  readonly used_percent: number;
+  readonly warning_percent: number;
+  readonly critical_percent: number;
+  /** As "10GB/month" or "15%/quarter"; unset while it is not known. */
+  readonly growth: string | undefined;
+  /** How far the projection goes. */
+  readonly horizon_days: number;
+  /** What is used then; unset while growth is not known. */
+  readonly projected: number | undefined;
+  /** Unset if that is not known, or after the horizon. */
+  readonly warning_in_days: number | undefined;
+  readonly critical_in_days: number | undefined;
+}
+
 /** What a node did not tell is unset. */
 export interface StatusResponse {
   readonly cluster_id: string;
@@ -630,6 +653,85 @@ export interface StatusResponse {
   readonly upgrade_pending: readonly string[];
   /** How much history there is, and by which rule it is dropped. */
   readonly history: HistoryStatus | undefined;
+  /** Of each node that answers: its disk, and its requests. */
+  readonly capacity: readonly Capacity[];
+}
+
+export type MetricsRequest = Readonly<Record<never, never>>;
+
+/** Durations are in microseconds, within a tenth, and unset without requests. */
+export interface RequestFigures {
+  readonly count: number;
+  /** Those that failed by a fault of the store, or because it was overloaded. */
+  readonly errors: number;
+  readonly p50_us: number | undefined;
+  readonly p95_us: number | undefined;
+  readonly p99_us: number | undefined;
+  readonly max_us: number | undefined;
+}
+
+/** See RequestFigures. */
+export interface OperationFigures {
+  /** As in the metric kvstore_request_duration_seconds. */
+  readonly op: string;
+  readonly count: number;
+  readonly errors: number;
+  readonly p50_us: number | undefined;
+  readonly p95_us: number | undefined;
+  readonly p99_us: number | undefined;
+  readonly max_us: number | undefined;
+}
+
+/** See RequestFigures. */
+export interface SecondFigures {
+  /** Its beginning. */
+  readonly at: number | undefined;
+  readonly count: number;
+  readonly errors: number;
+  readonly p50_us: number | undefined;
+  readonly p95_us: number | undefined;
+  readonly p99_us: number | undefined;
+  readonly max_us: number | undefined;
+}
+
+/** What a node did not tell, or had nothing to measure of, is unset. */
+export interface NodeFigures {
+  readonly node: string;
+  /** That it has won. */
+  readonly elections: number | undefined;
+  /** Committed entries that its log lacks now. */
+  readonly log_lag: number | undefined;
+  /** While it led: from the arrival of writes until a majority had them on disk. */
+  readonly commit_p99_us: number | undefined;
+  /** What its disk took to make the log durable. */
+  readonly fsync_p99_us: number | undefined;
+  /** Committed entries that its storage has not applied now. */
+  readonly apply_lag: number | undefined;
+  /** Commands that its storage has applied. */
+  readonly writes: number | undefined;
+  /** Reads that its storage has answered. */
+  readonly reads: number | undefined;
+  /** Of the cache of blocks. */
+  readonly cache_hit_percent: number | undefined;
+  readonly compactions: number | undefined;
+  /** Of its consensus and storage; 100 is one core. */
+  readonly cpu_percent: number | undefined;
+  /** Of these processes, now. */
+  readonly memory_bytes: number | undefined;
+}
+
+export interface MetricsResponse {
+  /** The gateway whose requests these are. */
+  readonly gateway: string;
+  /** The end of the minute. */
+  readonly at: number | undefined;
+  /** All of them, but for administrative ones and those that wait for other clients. */
+  readonly requests: RequestFigures | undefined;
+  /** Each operation that was asked for. */
+  readonly operations: readonly OperationFigures[];
+  /** The same as requests for each of the last 60 whole seconds, the oldest first. */
+  readonly seconds: readonly SecondFigures[];
+  readonly nodes: readonly NodeFigures[];
 }
 
 export type RetentionRequest = Readonly<Record<never, never>>;
@@ -911,6 +1013,10 @@ export interface WhoAmIResponse {
   readonly permissions: readonly string[];
   /** It has the token of the store, or the store has no users. */
   readonly everything_allowed: boolean;
+  /** Its roles hold for keys that begin with this alone. */
+  readonly namespace_prefix: string | undefined;
+  /** Its roles hold in these namespaces alone. None: in all. */
+  readonly namespaces: readonly string[];
 }
 
 export type RoleListRequest = Readonly<Record<never, never>>;

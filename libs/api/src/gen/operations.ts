@@ -430,6 +430,21 @@ const HistoryStatus = message('HistoryStatus', [
   ['age_seconds', 3, 'int64', 'one'],
   ['revisions', 4, 'uint64', 'one'],
 ]);
+const Capacity = message('Capacity', [
+  ['node', 1, 'text', 'one'],
+  ['resource', 2, 'text', 'one'],
+  ['level', 3, 'text', 'one'],
+  ['used', 4, 'uint64', 'one'],
+  ['limit', 5, 'uint64', 'one'],
+  ['used_percent', 6, 'uint32', 'one'],
+  ['warning_percent', 7, 'uint32', 'one'],
+  ['critical_percent', 8, 'uint32', 'one'],
+  ['growth', 9, 'text', 'optional'],
+  ['horizon_days', 10, 'uint32', 'one'],
+  ['projected', 11, 'uint64', 'optional'],
+  ['warning_in_days', 12, 'uint32', 'optional'],
+  ['critical_in_days', 13, 'uint32', 'optional'],
+]);
 const StatusResponse = message('StatusResponse', [
   ['cluster_id', 1, 'text', 'one'],
   ['cluster', 2, 'text', 'one'],
@@ -442,6 +457,56 @@ const StatusResponse = message('StatusResponse', [
   ['feature_level', 9, 'uint32', 'optional'],
   ['upgrade_pending', 10, 'text', 'list'],
   ['history', 11, HistoryStatus, 'optional'],
+  ['capacity', 12, Capacity, 'list'],
+]);
+const MetricsRequest = message('MetricsRequest', []);
+const RequestFigures = message('RequestFigures', [
+  ['count', 1, 'uint64', 'one'],
+  ['errors', 2, 'uint64', 'one'],
+  ['p50_us', 3, 'uint64', 'optional'],
+  ['p95_us', 4, 'uint64', 'optional'],
+  ['p99_us', 5, 'uint64', 'optional'],
+  ['max_us', 6, 'uint64', 'optional'],
+]);
+const OperationFigures = message('OperationFigures', [
+  ['op', 1, 'text', 'one'],
+  ['count', 2, 'uint64', 'one'],
+  ['errors', 3, 'uint64', 'one'],
+  ['p50_us', 4, 'uint64', 'optional'],
+  ['p95_us', 5, 'uint64', 'optional'],
+  ['p99_us', 6, 'uint64', 'optional'],
+  ['max_us', 7, 'uint64', 'optional'],
+]);
+const SecondFigures = message('SecondFigures', [
+  ['at', 1, 'time', 'optional'],
+  ['count', 2, 'uint64', 'one'],
+  ['errors', 3, 'uint64', 'one'],
+  ['p50_us', 4, 'uint64', 'optional'],
+  ['p95_us', 5, 'uint64', 'optional'],
+  ['p99_us', 6, 'uint64', 'optional'],
+  ['max_us', 7, 'uint64', 'optional'],
+]);
+const NodeFigures = message('NodeFigures', [
+  ['node', 1, 'text', 'one'],
+  ['elections', 2, 'uint64', 'optional'],
+  ['log_lag', 3, 'uint64', 'optional'],
+  ['commit_p99_us', 4, 'uint64', 'optional'],
+  ['fsync_p99_us', 5, 'uint64', 'optional'],
+  ['apply_lag', 6, 'uint64', 'optional'],
+  ['writes', 7, 'uint64', 'optional'],
+  ['reads', 8, 'uint64', 'optional'],
+  ['cache_hit_percent', 9, 'uint32', 'optional'],
+  ['compactions', 10, 'uint64', 'optional'],
+  ['cpu_percent', 11, 'uint32', 'optional'],
+  ['memory_bytes', 12, 'uint64', 'optional'],
+]);
+const MetricsResponse = message('MetricsResponse', [
+  ['gateway', 1, 'text', 'one'],
+  ['at', 2, 'time', 'optional'],
+  ['requests', 3, RequestFigures, 'optional'],
+  ['operations', 4, OperationFigures, 'list'],
+  ['seconds', 5, SecondFigures, 'list'],
+  ['nodes', 6, NodeFigures, 'list'],
 ]);
 const RetentionRequest = message('RetentionRequest', []);
 const RetentionResponse = message('RetentionResponse', [
@@ -622,6 +687,8 @@ const WhoAmIResponse = message('WhoAmIResponse', [
   ['roles', 2, 'text', 'list'],
   ['permissions', 3, 'text', 'list'],
   ['everything_allowed', 4, 'bool', 'one'],
+  ['namespace_prefix', 5, 'text', 'optional'],
+  ['namespaces', 6, 'text', 'list'],
 ]);
 const RoleListRequest = message('RoleListRequest', []);
 const RoleListResponse = message('RoleListResponse', [
@@ -864,6 +931,14 @@ export const operations = {
     request: StatusRequest,
     reply: StatusResponse,
   } as Operation<messages.StatusRequest, messages.StatusResponse>,
+  /** Shows the last minute: the requests of the gateway that answers, and what each node has done. */
+  Metrics: {
+    name: 'Metrics',
+    path: '/kvstore.v1.KVStore/Metrics',
+    routes: [{"method":"GET","path":"/api/v1/admin/metrics","body":"","answer":""}],
+    request: MetricsRequest,
+    reply: MetricsResponse,
+  } as Operation<messages.MetricsRequest, messages.MetricsResponse>,
   /** Shows how much history is kept, and from when on there is some. */
   Retention: {
     name: 'Retention',

@@ -20,8 +20,9 @@ import {
   onlyTrailers,
   PREFIX_BYTES,
   RESPONSE_HEADERS,
+  trailers,
 } from './response.ts';
-import type { Status } from './status.ts';
+import { type ResponseMetadata, type Status, StatusCode } from './status.ts';
 import { StreamCall } from './stream-call.ts';
 import type { PackedCall } from './unpack.ts';
 
@@ -33,6 +34,8 @@ export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
 
 export class UnaryCall implements StreamReceiver, MessageSink, PackedCall {
   readonly endsSoon = true;
+  /** Sent with the status of `respond` and `fail`. */
+  trailing: ResponseMetadata | undefined;
   readonly #stream: Http2Stream;
   readonly #details: CallDetails;
   readonly #handler: UnaryHandler;
@@ -90,12 +93,15 @@ export class UnaryCall implements StreamReceiver, MessageSink, PackedCall {
     }
     this.#answer();
     const prefix = messagePrefix(message.length);
-    this.#stream.answer(this.#headers, prefix, message, OK_TRAILERS);
+    const { trailing: metadata } = this;
+    const last = metadata ? trailers({ code: StatusCode.ok, message: '', metadata }) : OK_TRAILERS;
+    this.#stream.answer(this.#headers, prefix, message, last);
   }
 
   fail(status: Status): void {
     this.#answer();
-    this.#stream.sendHeaders(onlyTrailers(status), true);
+    const metadata = { ...status.metadata, ...this.trailing };
+    this.#stream.sendHeaders(onlyTrailers({ ...status, metadata }), true);
   }
 
   /**

@@ -7,9 +7,15 @@
  */
 import type { OperationName } from '@kvstore/api';
 import { failure } from '@kvstore/contract';
-import { OperationMetrics } from '@kvstore/metrics';
+import type { RequestCode } from '@kvstore/metrics';
 import { FailureException } from '@kvstore/nest-kit';
 import { getOperationAST, OperationTypeNode } from 'graphql';
+import {
+  endTrace,
+  TRACE_RESPONSE,
+  traceFieldsOf,
+  type WatchedOperation,
+} from '../../observe/request-watch.ts';
 import { namedType, requireJson, wantsPage } from '../../rest/accept.ts';
 import { decodeCall, type GraphqlCall } from './call.ts';
 import { parseWithinLimits } from './document-limits.ts';
@@ -24,6 +30,9 @@ import { QUERY_PAGE, QUERY_PAGE_POLICY } from './page/query-page.ts';
 /** Clients that distinguish a refused request from a failed server ask for the first type. */
 const TYPES = ['application/graphql-response+json', 'application/json'] as const;
 type AnswerType = (typeof TYPES)[number];
+
+/** With the code of its first error. */
+type CodedAnswer = GraphqlAnswer & { readonly code: RequestCode };
 
 const PAGE_ANSWER: GraphqlAnswer = {
   status: 200,
@@ -46,7 +55,7 @@ class Edge implements GraphqlEdge {
   readonly #services: GraphqlServices;
   readonly #engine: Engine;
   readonly speak: Speak;
-  readonly #metrics = new Map<string, OperationMetrics>();
+  readonly #watched = new Map<string, WatchedOperation>();
 
   constructor(services: GraphqlServices, engine: Engine) {
     this.#services = services;
@@ -59,6 +68,15 @@ class Edge implements GraphqlEdge {
   async answer(request: GraphqlRequest): Promise<GraphqlAnswer> {
     const accept = textOf(request.headers['accept']);
     if (request.method !== 'POST' && wantsPage(accept)) return PAGE_ANSWER;
+    const { requests } = this.#services;
+    const trace = requests.trace(traceFieldsOf(request.headers));
+    const { code, ...answer } = await requests.within(trace, () => this.#answer(request, accept));
+    if (trace === undefined) return answer;
+    endTrace(trace, 'graphql document', code, request.arrivedMs, request);
+    return { ...answer, headers: { ...answer.headers, [TRACE_RESPONSE]: trace.response } };
+  }
+
+  async #answer(request: GraphqlRequest, accept: string | undefined): Promise<CodedAnswer> {
     let type: AnswerType = 'application/json';
     try {
       type = typeOf(accept);
@@ -72,11 +90,8 @@ class Edge implements GraphqlEdge {
     await this.#engine.close();
   }
 
-  async #run(
-    call: GraphqlCall,
-    type: AnswerType,
-    { credentials, requestId, arrivedMs, hasLeft }: GraphqlRequest,
-  ): Promise<GraphqlAnswer> {
+  async #run(call: GraphqlCall, type: AnswerType, request: GraphqlRequest): Promise<CodedAnswer> {
+    const { credentials, requestId, arrivedMs, hasLeft } = request;
     const document = parseWithinLimits(call.document, call.variables);
     const operation = getOperationAST(document, call.operationName)?.operation;
     if (!call.mayWrite && operation === OperationTypeNode.MUTATION) {
@@ -89,12 +104,11 @@ class Edge implements GraphqlEdge {
       throw new FailureException(failure('INVALID_ARGUMENT', detail));
     }
     const { operations, log } = this.#services;
-    const metricsOf = (name: OperationName): OperationMetrics => this.#metricsOf(name);
     const deadlineMs = arrivedMs + call.timeoutMs;
     const context = new GraphqlContext({
       operations,
       credentials,
-      metricsOf,
+      record: (name, code, startedMs) => this.#record(name, code, startedMs, request),
       requestId,
       deadlineMs,
       hasLeft,
@@ -108,31 +122,34 @@ class Edge implements GraphqlEdge {
         call.operationName,
       );
       const told = errors && { errors: answeredErrors(errors, { requestId, log }) };
-      return { ...answerOf(200, type, { ...told, data }), sent };
+      const code = told?.errors[0]?.extensions.code ?? 'OK';
+      return { ...answerOf(200, type, { ...told, data }), sent, code };
     } catch (error) {
       sent();
       throw error;
     }
   }
 
-  #refusal(thrown: unknown, type: AnswerType, request: GraphqlRequest): GraphqlAnswer {
+  #refusal(thrown: unknown, type: AnswerType, request: GraphqlRequest): CodedAnswer {
     const { requestId, arrivedMs } = request;
     const errors = answeredErrors(causesOf(thrown), { requestId, log: this.#services.log });
     const { code, status } = errors[0]?.extensions ?? { code: 'INTERNAL' as const, status: 500 };
-    this.#metricsOf('document').record(code, arrivedMs);
+    this.#record('document', code, arrivedMs, request);
     const more = thrown instanceof FailureException ? thrown.headers : {};
-    return answerOf(Number(status), type, { errors }, more);
+    return { ...answerOf(Number(status), type, { errors }, more), code };
   }
 
   /** `document` counts requests that were refused as a whole. */
-  #metricsOf(name: OperationName | 'document'): OperationMetrics {
+  #record(
+    name: OperationName | 'document',
+    code: RequestCode,
+    startedMs: number,
+    { requestId, socket }: GraphqlRequest,
+  ): void {
     const op = name.toLowerCase();
-    let metrics = this.#metrics.get(op);
-    if (metrics === undefined) {
-      metrics = new OperationMetrics(this.#services.metrics, 'graphql', op);
-      this.#metrics.set(op, metrics);
-    }
-    return metrics;
+    const watched = this.#watched.get(op) ?? this.#services.requests.operation('graphql', op);
+    this.#watched.set(op, watched);
+    watched.record(code, startedMs, { requestId, socket });
   }
 }
 

@@ -2,9 +2,10 @@
  * The interface between the route, which always exists, and the edge, which is loaded with the
  * first request.
  */
+import type { Socket } from 'node:net';
 import type { EventLog } from '@kvstore/logs';
-import type { MetricRegistry } from '@kvstore/metrics';
 import type { Credentials, Gate } from '../../auth/gate.ts';
+import type { RequestWatch } from '../../observe/request-watch.ts';
 import type { Operations } from '../../operations/operations.ts';
 import type { Watches } from '../../watch/watches.ts';
 import type { Speak } from '../websocket/web-sockets.ts';
@@ -17,6 +18,7 @@ export interface GraphqlRequest {
   readonly credentials: Credentials;
   readonly body: Uint8Array;
   readonly requestId: string;
+  readonly socket: Socket;
   /** In the time of `performance.now()`. */
   readonly arrivedMs: number;
   readonly hasLeft: () => boolean;
@@ -34,7 +36,7 @@ export interface GraphqlServices {
   readonly gate: Gate;
   readonly operations: Pick<Operations, 'run'>;
   readonly watches: Watches;
-  readonly metrics: MetricRegistry;
+  readonly requests: RequestWatch;
   readonly log: EventLog;
 }
 

@@ -1,7 +1,7 @@
 /** The context of one running document. Resolvers use it to call the store. */
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import { failure, type Failure } from '@kvstore/contract';
-import type { OperationMetrics } from '@kvstore/metrics';
+import type { RequestCode } from '@kvstore/metrics';
 import { FailureException } from '@kvstore/nest-kit';
 import type { Credentials } from '../../auth/gate.ts';
 import { isFailure } from '../../operations/operations.ts';
@@ -15,7 +15,8 @@ const RUNNING_MAX = 16;
 const LATE = 'The time of the document was over before this field ran.';
 
 interface ContextOptions extends Pick<GraphqlServices, 'operations'> {
-  readonly metricsOf: (name: OperationName) => OperationMetrics;
+  /** Called when an operation has ended. */
+  readonly record: (name: OperationName, code: RequestCode, startedMs: number) => void;
   readonly credentials: Credentials;
   readonly requestId: string;
   /** In the time of `performance.now()`. */
@@ -49,7 +50,7 @@ export class GraphqlContext {
     const answer = await this.#ask(name, request, needsValue);
     this.#running--;
     this.#waiting.shift()?.();
-    this.#options.metricsOf(name).record(isFailure(answer) ? answer.code : 'OK', startedMs);
+    this.#options.record(name, isFailure(answer) ? answer.code : 'OK', startedMs);
     if (isFailure(answer)) throw new FailureException(answer);
     return answer;
   }

@@ -52,6 +52,7 @@ export class GraphqlController implements OnModuleDestroy {
       credentials: credentialsOfRequest(raw),
       body: body instanceof Uint8Array ? body : NO_BODY,
       requestId: id,
+      socket: raw.socket,
       arrivedMs,
       hasLeft: () => raw.socket.destroyed,
     });

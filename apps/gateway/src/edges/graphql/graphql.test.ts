@@ -1,6 +1,5 @@
 import 'reflect-metadata';
 import { failure } from '@kvstore/contract';
-import { OperationMetrics } from '@kvstore/metrics';
 import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
 import { ask } from '../../../test-support/graphql-client.ts';
 import { GraphqlContext } from './graphql-context.ts';
@@ -267,11 +266,10 @@ test('the timeout is that of the whole document', async () => {
 
 test('a field that begins after the time of its document asks for nothing', async () => {
   const run = jest.fn();
-  const metrics = new OperationMetrics(gateway.metrics, 'graphql', 'put');
   const context = new GraphqlContext({
     operations: { run },
     credentials: undefined,
-    metricsOf: () => metrics,
+    record: jest.fn(),
     requestId: 'one',
     deadlineMs: performance.now(),
     hasLeft: () => false,

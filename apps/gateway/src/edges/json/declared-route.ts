@@ -9,9 +9,10 @@ import {
   type Route,
 } from '@kvstore/api';
 import { failure, type Failure } from '@kvstore/contract';
-import { type MetricRegistry, OperationMetrics, type RequestCode } from '@kvstore/metrics';
+import type { RequestCode } from '@kvstore/metrics';
 import { FailureException, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
 import { credentialsOfRequest } from '../../auth/client-certificate.ts';
+import { type RequestWatch, TRACE_RESPONSE, traceFieldsOf } from '../../observe/request-watch.ts';
 import { isFailure, type Operations } from '../../operations/operations.ts';
 import { namedType, requireJson } from '../../rest/accept.ts';
 import { explainCondition, presentTag } from '../../rest/conditions.ts';
@@ -35,22 +36,25 @@ const OF_ONE_KEY = '/api/v1/keys/{key=**}';
 export function declaredRoute(
   name: OperationName,
   route: Route,
-  registry: MetricRegistry,
+  requests: RequestWatch,
 ): DeclaredRoute {
-  const metrics = new OperationMetrics(registry, 'rest', name.toLowerCase());
+  const watched = requests.operation('rest', name.toLowerCase());
   const documents = serveDocuments(name, route);
   const serve = name === 'List' ? serveStreamsToo(documents, route) : documents;
   return async (operations, request, reply) => {
     const startedMs = performance.now();
+    const { headers, socket, url: target } = request.raw;
+    const trace = requests.trace(traceFieldsOf(headers));
+    if (trace !== undefined) reply.raw.setHeader(TRACE_RESPONSE, trace.response);
     let code: RequestCode = 'INTERNAL';
     try {
-      code = await serve(operations, request, reply);
+      code = await requests.within(trace, () => serve(operations, request, reply));
     } catch (thrown) {
       const error = thrown instanceof FieldError ? refused(thrown) : thrown;
       if (error instanceof FailureException) ({ code } = error.failure);
       throw error;
     } finally {
-      metrics.record(code, startedMs);
+      watched.record(code, startedMs, { requestId: request.id, socket, target }, trace);
     }
   };
 }

@@ -15,8 +15,8 @@ import {
   type Type,
 } from '@nestjs/common';
 import { type OperationName, operationNames, operationOf } from '@kvstore/api';
-import type { MetricRegistry } from '@kvstore/metrics';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
+import type { RequestWatch } from '../../observe/request-watch.ts';
 import { Operations } from '../../operations/operations.ts';
 import { type DeclaredRoute, declaredRoute } from './declared-route.ts';
 
@@ -32,14 +32,14 @@ class OperationRoutes {
   }
 }
 
-export function operationRoutes(metrics: MetricRegistry): Type {
+export function operationRoutes(requests: RequestWatch): Type {
   class Routes extends OperationRoutes {}
   Inject(Operations)(Routes, undefined, 0);
   for (const name of operationNames) {
     if (OF_KEY_ROUTES.has(name)) continue;
     for (const [i, route] of operationOf(name).routes.entries()) {
       const decorate = METHODS[route.method](routerPath(route.path));
-      addRoute(Routes, `${name}${i}`, decorate, declaredRoute(name, route, metrics));
+      addRoute(Routes, `${name}${i}`, decorate, declaredRoute(name, route, requests));
     }
   }
   Controller()(Routes);

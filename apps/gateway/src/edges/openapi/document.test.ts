@@ -6,7 +6,6 @@ import type { NodeId } from '@kvstore/std';
 import { Documented } from '../../../test-support/documented.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
 import { GatewayModule, type GatewayModuleOptions } from '../../gateway.module.ts';
-import { UnimplementedController } from '../../rest/unimplemented.controller.ts';
 
 let gateway: GatewayHarness;
 let documented: Documented;
@@ -38,7 +37,6 @@ const PAGES =
 function servedRoutes(module: DynamicModule): readonly string[] {
   const inner = (module.imports ?? []).flatMap((each) => servedRoutes(each as DynamicModule));
   const own = (module.controllers ?? []).flatMap((controller: Type) => {
-    if (controller === UnimplementedController) return [];
     const base = textOf(Reflect.getMetadata('path', controller));
     const { prototype } = controller as { readonly prototype: object };
     return Object.getOwnPropertyNames(prototype).flatMap((name) => {
@@ -61,7 +59,8 @@ function servedRoutes(module: DynamicModule): readonly string[] {
 const textOf = (path: unknown): string => (typeof path === 'string' ? path : '');
 
 test('what is served is in the document, and what is in the document is served', () => {
-  const module = GatewayModule.register({ client: {} } as GatewayModuleOptions);
+  const { requests } = gateway;
+  const module = GatewayModule.register({ client: {}, requests } as GatewayModuleOptions);
   const served = servedRoutes(module);
   expect(served).toContain('PATCH /api/v1/keys/{key}');
   // Every GET route also serves HEAD. The document lists HEAD only where it is useful.

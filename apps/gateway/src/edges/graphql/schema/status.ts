@@ -25,6 +25,38 @@ type ClusterStatus {
   version: String!
   "How much history there is."
   history: HistoryStatus
+  "Of each node that answers: its disk, and its requests."
+  capacity: [Capacity!]!
+}
+
+"One resource of a node: how much of it is used, and how much will be."
+type Capacity {
+  "The name of the node."
+  node: String!
+  "storage, in bytes of its disk, or requests, in a second."
+  resource: String!
+  "ok, warning or critical: the highest threshold that is reached."
+  level: String!
+  "Now."
+  used: BigInt!
+  "What the node has."
+  limit: BigInt!
+  "Of the limit."
+  usedPercent: Int!
+  "The lower threshold."
+  warningPercent: Int!
+  "The higher one."
+  criticalPercent: Int!
+  "As 10GB/month or 15%/quarter; null while it is not known."
+  growth: String
+  "How far the projection goes."
+  horizonDays: Int!
+  "What is used then; null while growth is not known."
+  projected: BigInt
+  "Null if that is not known, or after the horizon."
+  warningInDays: Int
+  "Null if that is not known, or after the horizon."
+  criticalInDays: Int
 }
 
 "How much history there is, and by which rule it is dropped."

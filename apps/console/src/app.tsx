@@ -1,0 +1,144 @@
+/** Logs the user in, and shows the views that its roles allow. The address says which one. */
+import { KvError } from '@kvstore/client';
+import type { FunctionComponent } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { BackupsView } from './backups-view.tsx';
+import { ClusterView } from './cluster/cluster-view.tsx';
+import { KeysView } from './keys/keys-view.tsx';
+import { MembersView } from './members-view.tsx';
+import { Field, Form, Problem } from './parts/controls.tsx';
+import { useAction } from './parts/hooks.ts';
+import { may } from './permissions.ts';
+import { RolesView } from './roles-view.tsx';
+import { type Credentials, openSession, type Permission, type Session } from './session.ts';
+import { WatchView } from './watch-view.tsx';
+
+interface View {
+  readonly title: string;
+  /** One of them. */
+  readonly needs: readonly Permission[];
+  readonly Content: FunctionComponent<{ readonly session: Session }>;
+}
+
+const VIEWS: readonly View[] = [
+  { title: 'Cluster', needs: ['cluster:read'], Content: ClusterView },
+  { title: 'Keys', needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'], Content: KeysView },
+  { title: 'Watch', needs: ['kvstore:read'], Content: WatchView },
+  { title: 'Members', needs: ['cluster:read'], Content: MembersView },
+  { title: 'Backups', needs: ['backup:read'], Content: BackupsView },
+  { title: 'Roles', needs: ['cluster:access'], Content: RolesView },
+];
+/** Roles may change while the page is open. */
+const STANDING_MS = 5_000;
+
+const hashOf = ({ title }: View): string => `#${title.toLowerCase()}`;
+
+export function App() {
+  const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
+  const hash = useHash();
+  const [unreachable, setUnreachable] = useState<unknown>();
+  const known = typeof session === 'object' ? session : undefined;
+  useEffect(() => {
+    if (session === 'locked') return undefined;
+    let isCurrent = true;
+    const ask = async (): Promise<void> => {
+      try {
+        const next = known
+          ? { ...known, standing: await known.kv.call('WhoAmI', {}, { retry: false }) }
+          : await openSession();
+        if (isCurrent) setSession(next);
+        setUnreachable(undefined);
+      } catch (error) {
+        if (!KvError.is(error, 'UNAUTHENTICATED')) setUnreachable(error);
+        else if (isCurrent) setSession('locked');
+      }
+    };
+    if (known === undefined) void ask();
+    const timer = setInterval(ask, STANDING_MS);
+    return () => {
+      isCurrent = false;
+      clearInterval(timer);
+    };
+  }, [session]);
+  const views = VIEWS.filter(({ needs }) => known && needs.some((it) => may(known.standing, it)));
+  const view = views.find((each) => hashOf(each) === hash) ?? views[0];
+  const { cluster, gateway, version } = document.body.dataset;
+  return (
+    <>
+      <header>
+        <p class="brand">
+          <b>KVStore</b> {cluster}
+        </p>
+        <nav aria-label="Views">
+          {views.map((each) => (
+            <a href={hashOf(each)} aria-current={each === view ? 'page' : undefined}>
+              {each.title}
+            </a>
+          ))}
+        </nav>
+        {known?.credentials && (
+          <p>
+            {known.standing.principal} <button onClick={() => setSession('locked')}>Log out</button>
+          </p>
+        )}
+      </header>
+      <main>
+        {session === 'asking' && <Problem of={unreachable} />}
+        {session === 'locked' && <Login onSession={setSession} />}
+        {known && view && (
+          <Shown key={view.title} view={view} session={known} isAsked={hash !== ''} />
+        )}
+        {known && !view && <p>The roles of {known.standing.principal} allow nothing here.</p>}
+      </main>
+      <footer>
+        {gateway}, version {version} · <a href="docs">REST API</a> · <a href="graphql">GraphQL</a>
+      </footer>
+    </>
+  );
+}
+
+/** The keyboard goes on in a view that was asked for. */
+function Shown({ view, session, isAsked }: { view: View; session: Session; isAsked: boolean }) {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => {
+    if (isAsked) heading.current?.focus();
+  }, []);
+  return (
+    <>
+      <h1 ref={heading} tabIndex={-1}>
+        {view.title}
+      </h1>
+      <view.Content session={session} />
+    </>
+  );
+}
+
+function Login({ onSession }: { onSession: (session: Session) => void }) {
+  const action = useAction();
+  const logIn = (credentials: Credentials) =>
+    action.run(async () => onSession(await openSession(credentials)));
+  return (
+    <section class="narrow">
+      <h1>Log in</h1>
+      <Form
+        stacked
+        onSubmit={({ username = '', secret = '' }) => logIn({ username: username.trim(), secret })}
+      >
+        <Field label="User, unless you have a token" name="username" autocomplete="username" />
+        <Field label="Password or token" name="secret" type="password" required />
+        <button class="primary">Log in</button>
+      </Form>
+      <Problem of={action.error} />
+    </section>
+  );
+}
+
+function useHash(): string {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const follow = (): void => setHash(location.hash);
+    addEventListener('hashchange', follow);
+    return () => removeEventListener('hashchange', follow);
+  }, []);
+  return hash;
+}

@@ -1,0 +1,187 @@
+/** The cluster as it is now: what it needs, its nodes, the requests of this gateway, and its capacity. */
+import type { ReplyOf } from '@kvstore/client';
+import { Badge, Problem, Table } from '../parts/controls.tsx';
+import { byNode, bytes, count, micros, percent } from '../parts/format.ts';
+import { useLoaded } from '../parts/hooks.ts';
+import type { Session } from '../session.ts';
+import { faultOf, needsOf } from './needs.ts';
+import { Plot } from './plot.tsx';
+
+type Status = ReplyOf<'Status'>;
+type Metrics = ReplyOf<'Metrics'>;
+type Capacity = NonNullable<Status['capacity']>[number];
+
+const EVERY_MS = 1_000;
+/** A member that does not answer is waited for as long. */
+const CALL = { timeout: '2s', retry: false } as const;
+const [BLUE, ORANGE, RED] = ['#2f81f7', '#db8b1f', '#e5484d'];
+const RATES = [
+  { label: 'requests', colour: BLUE },
+  { label: 'errors', colour: RED },
+];
+const LATENCIES = [
+  { label: 'p50', colour: BLUE },
+  { label: 'p99', colour: ORANGE },
+];
+
+export function ClusterView({ session: { kv } }: { session: Session }) {
+  const { value, error } = useLoaded(
+    () => Promise.all([kv.call('Status', {}, CALL), kv.call('Metrics', {}, CALL)]),
+    [kv],
+    EVERY_MS,
+  );
+  if (value === undefined) return <Problem of={error} />;
+  const [status, metrics] = value;
+  return (
+    <>
+      <Problem of={error} />
+      <div class={error === undefined ? undefined : 'stale'}>
+        <div role="status">
+          {needsOf(status).map(({ level, text }) => (
+            <p class={`notice ${level}`}>{text}</p>
+          ))}
+        </div>
+        <Summary status={status} metrics={metrics} />
+        <Nodes status={status} metrics={metrics} />
+        <Requests metrics={metrics} />
+        <Capacities rows={byNode(status.capacity)} />
+      </div>
+    </>
+  );
+}
+
+function Summary({ status, metrics }: { status: Status; metrics: Metrics }) {
+  const { leader, term, members = [] } = status.groups?.[0] ?? {};
+  const facts = {
+    Leader: leader ?? 'none',
+    Healthy: `${members.filter((each) => faultOf(each) === undefined).length} of ${members.length}`,
+    Term: count(term),
+    Revision: count(status.revision),
+    Keys: count(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
+    'Requests a second': count(metrics.seconds?.at(-1)?.count),
+  };
+  return (
+    <dl class="facts">
+      {Object.entries(facts).map(([name, fact]) => (
+        <div>
+          <dt>{name}</dt>
+          <dd>{fact ?? '–'}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {
+  const rows = byNode(status.groups?.[0]?.members)?.map((member) => ({
+    member,
+    ...metrics.nodes?.find(({ node }) => node === member.node),
+    disk: status.capacity?.find((it) => it.node === member.node && it.resource === 'storage'),
+  }));
+  return (
+    <Table
+      title="Nodes"
+      rows={rows}
+      idOf={({ member }) => member.node}
+      columns={[
+        ['Node', ({ member }) => member.node],
+        ['Role', ({ member }) => (member.role === 'learner' ? member.role : member.raft_state)],
+        [
+          'State',
+          ({ member }) => (
+            <Badge level={faultOf(member) ? 'critical' : 'ok'}>
+              {faultOf(member) ?? 'healthy'}
+            </Badge>
+          ),
+        ],
+        ['#Log lag', (row) => count(row.log_lag)],
+        ['#Apply lag', (row) => count(row.apply_lag)],
+        ['#Fsync p99', (row) => micros(row.fsync_p99_us)],
+        ['#CPU', (row) => percent(row.cpu_percent)],
+        ['#Memory', (row) => bytes(row.memory_bytes)],
+        ['#Data', ({ member }) => bytes(member.storage?.bytes)],
+        ['Disk', ({ disk }) => disk && <Meter of={disk} />],
+      ]}
+    />
+  );
+}
+
+function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics: Metrics }) {
+  const times = seconds.map(({ at = '' }) => Date.parse(at) / 1_000);
+  const line = (name: 'count' | 'errors' | 'p50_us' | 'p99_us', scale = 1) =>
+    seconds.map(({ [name]: value }) => (typeof value === 'number' ? value * scale : null));
+  return (
+    <>
+      <div class="halves">
+        <Plot
+          title={`Requests a second at ${gateway}`}
+          lines={RATES}
+          data={[times, line('count'), line('errors')]}
+        />
+        <Plot
+          title="Latency in ms"
+          lines={LATENCIES}
+          data={[times, line('p50_us', 1e-3), line('p99_us', 1e-3)]}
+        />
+      </div>
+      <Table
+        title="Operations of the last minute"
+        rows={operations}
+        idOf={({ op }) => op}
+        empty="None."
+        columns={[
+          ['Operation', ({ op }) => op],
+          ['#Requests', (row) => count(row.count)],
+          ['#Errors', (row) => count(row.errors)],
+          ['#p50', (row) => micros(row.p50_us)],
+          ['#p95', (row) => micros(row.p95_us)],
+          ['#p99', (row) => micros(row.p99_us)],
+          ['#Longest', (row) => micros(row.max_us)],
+        ]}
+      />
+    </>
+  );
+}
+
+function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
+  const amount = ({ resource }: Capacity, of: number | undefined) =>
+    resource === 'storage' ? bytes(of) : count(of)?.concat('/s');
+  const due = (row: Capacity, share: number | undefined, days: number | undefined) => {
+    if (typeof days === 'number') return `${share} % ${days === 0 ? 'now' : `in ${days} days`}`;
+    return row.growth ? `${share} % not within ${row.horizon_days} days` : `${share} %`;
+  };
+  return (
+    <Table
+      title="Capacity"
+      rows={rows}
+      idOf={({ node, resource }) => `${node} ${resource}`}
+      empty="No node tells it."
+      columns={[
+        ['Node', ({ node }) => node],
+        ['Resource', ({ resource }) => resource],
+        ['#Used', (row) => `${amount(row, row.used)} of ${amount(row, row.limit)}`],
+        ['Share', (row) => <Meter of={row} />],
+        ['Growth', ({ growth }) => growth ?? 'not known yet'],
+        ['#Projected', (row) => amount(row, row.projected)?.concat(` in ${row.horizon_days} days`)],
+        ['Warning', (row) => due(row, row.warning_percent, row.warning_in_days)],
+        ['Critical', (row) => due(row, row.critical_percent, row.critical_in_days)],
+      ]}
+    />
+  );
+}
+
+function Meter({ of }: { of: Capacity }) {
+  return (
+    <>
+      <meter
+        aria-label={`${of.resource} of ${of.node}`}
+        max={100}
+        optimum={0}
+        low={of.warning_percent}
+        high={of.critical_percent}
+        value={of.used_percent}
+      />{' '}
+      {percent(of.used_percent)}
+    </>
+  );
+}

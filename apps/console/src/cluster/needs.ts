@@ -1,0 +1,68 @@
+/** What a cluster needs of its operator, the most urgent first. */
+import type { ReplyOf } from '@kvstore/client';
+
+export interface Need {
+  readonly level: 'warning' | 'critical';
+  readonly text: string;
+}
+
+type Status = ReplyOf<'Status'>;
+type Capacity = NonNullable<Status['capacity']>[number];
+export type Member = NonNullable<NonNullable<Status['groups']>[number]['members']>[number];
+
+/** A threshold that is so near is told before it is reached. */
+const SOON_DAYS = 30;
+
+export function faultOf({ raft_state: state, healthy, storage }: Member): string | undefined {
+  if (!state && !storage) return 'does not answer';
+  if (!state) return 'consensus does not answer';
+  if (!storage) return 'storage does not answer';
+  if (!healthy) return 'lags, or its disk is full';
+  return storage.healthy ? undefined : 'storage does not serve';
+}
+
+export function needsOf({
+  groups,
+  capacity = [],
+  upgrade_pending: pending = [],
+}: Status): readonly Need[] {
+  const { leader, members = [] } = groups?.[0] ?? {};
+  const needs: Need[] = [];
+  if (!leader) {
+    needs.push({
+      level: 'critical',
+      text: 'There is no leader, so nothing is written. More than half of the voters have to run.',
+    });
+  }
+  for (const member of members) {
+    const fault = faultOf(member);
+    if (fault !== undefined)
+      needs.push({ level: 'warning', text: `${member.node}: ${fault}. Look at its log.` });
+  }
+  needs.push(...capacity.flatMap((each) => needOf(each) ?? []));
+  if (pending.length > 0) {
+    needs.push({ level: 'warning', text: `The upgrade is not finished: ${pending.join(', ')}.` });
+  }
+  return needs.toSorted((a, b) => a.level.localeCompare(b.level));
+}
+
+function needOf({
+  node,
+  resource,
+  level,
+  used_percent: used,
+  warning_in_days: days,
+}: Capacity): Need | undefined {
+  const [what, remedy] =
+    resource === 'storage'
+      ? ['its disk', 'Enlarge it, or keep less history.']
+      : ['the requests that it can serve', 'Give it more CPU, or spread reads over more nodes.'];
+  if (level === 'warning' || level === 'critical') {
+    return { level, text: `${node} uses ${used} % of ${what}. ${remedy}` };
+  }
+  if (typeof days !== 'number' || days > SOON_DAYS) return undefined;
+  return {
+    level: 'warning',
+    text: `${node} will reach the warning for ${what} in ${days} days. ${remedy}`,
+  };
+}

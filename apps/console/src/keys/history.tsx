@@ -1,0 +1,66 @@
+/** The versions of a key, and the difference of any two. */
+import type { Entry } from '@kvstore/client';
+import { useState } from 'preact/hooks';
+import { Problem, Table } from '../parts/controls.tsx';
+import { time } from '../parts/format.ts';
+import { useAction, useLoaded } from '../parts/hooks.ts';
+import type { Session } from '../session.ts';
+import { Difference } from './difference.tsx';
+import { editableOf } from './editable.ts';
+import { type Place, type Versions, versionsOf } from './versions.ts';
+
+export function textOf(entry: Entry | undefined): string | undefined {
+  const editable = editableOf(entry?.removed === undefined ? entry : undefined);
+  return editable.kind === 'text' ? editable.text : undefined;
+}
+
+export function History({ session, place }: { session: Session; place: Place }) {
+  const first = useLoaded(() => versionsOf(session, place), []);
+  const [more, setMore] = useState<Versions>();
+  const [chosen, setChosen] = useState<{ from?: Entry; to?: Entry }>({});
+  const action = useAction();
+  const { entries, cursor } = more ?? first.value ?? {};
+  const { from = entries?.[1], to = entries?.[0] } = chosen;
+  const choice = (side: 'from' | 'to', entry: Entry) => (
+    <input
+      type="radio"
+      name={side}
+      aria-label={`Compare ${side} revision ${entry.revision}`}
+      checked={entry === { from, to }[side]}
+      onChange={() => setChosen({ ...chosen, [side]: entry })}
+    />
+  );
+  const showOlder = async (): Promise<void> => {
+    const page = await versionsOf(session, place, cursor);
+    setMore({ ...page, entries: [...(entries ?? []), ...page.entries] });
+  };
+  return (
+    <>
+      <Table
+        title="History"
+        rows={entries}
+        idOf={({ revision }) => revision}
+        empty="No version is kept."
+        columns={[
+          ['From', (entry) => choice('from', entry)],
+          ['To', (entry) => choice('to', entry)],
+          ['#Revision', ({ revision }) => revision],
+          ['Change', ({ removed, version }) => (removed ? `${removed}d` : `version ${version}`)],
+          ['Time', ({ updatedAt }) => time(updatedAt)],
+        ]}
+      />
+      {cursor !== undefined && (
+        <button onClick={() => action.run(showOlder)}>Older versions</button>
+      )}
+      <Problem of={first.error ?? action.error} />
+      {from && to && (
+        <section aria-label="Difference">
+          <h2>
+            From revision {from.revision} to {to.revision}
+          </h2>
+          <Difference from={textOf(from)} to={textOf(to)} />
+        </section>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+/** The history of a key, a page at a time. */
+import { Entry, KvError, type KvErrorCode } from '@kvstore/client';
+import { authorizationOf, type Session, STORE } from '../session.ts';
+import { isInUrl } from './editable.ts';
+
+export interface Place {
+  readonly namespace: string;
+  readonly key: string;
+}
+
+export interface Versions {
+  /** The newest first. */
+  readonly entries: readonly Entry[];
+  /** Undefined: there are no older ones. */
+  readonly cursor: string | undefined;
+}
+
+const PAGE = 20;
+const QUERY = `query ($namespace: String, $key: String!, $cursor: String) {
+  history(namespace: $namespace, key: $key, first: ${PAGE}, after: $cursor) {
+    nodes { key version mod_revision: modRevision updated_at: updatedAt removed text }
+    pageInfo { hasNextPage endCursor }
+  }
+}`;
+
+interface GraphqlAnswer {
+  readonly errors?: readonly { message: string; extensions: { code: KvErrorCode } }[];
+  readonly data: {
+    readonly history: {
+      readonly nodes: readonly { key: string; removed: string | null; text: string | null }[];
+      readonly pageInfo: { readonly hasNextPage: boolean; readonly endCursor: string };
+    };
+  };
+}
+
+export async function versionsOf(
+  session: Session,
+  place: Place,
+  cursor?: string,
+): Promise<Versions> {
+  if (!isInUrl(place.key)) return byGraphql(session, place, cursor);
+  const page = await session.kv.call('History', {
+    ...place,
+    limit: PAGE,
+    ...(cursor && { cursor }),
+  });
+  const entries = (page.entries ?? []).map((json) => new Entry({ ...json, key: place.key }));
+  return { entries, cursor: page.next_cursor };
+}
+
+async function byGraphql(session: Session, place: Place, cursor?: string): Promise<Versions> {
+  const answer = await fetch(`${STORE}graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...authorizationOf(session) },
+    body: JSON.stringify({ query: QUERY, variables: { ...place, cursor } }),
+  });
+  if (!answer.ok) throw new Error(`The history cannot be read: status ${answer.status}.`);
+  const { errors: [error] = [], data } = (await answer.json()) as GraphqlAnswer;
+  if (error !== undefined) throw new KvError(error.extensions.code, error.message);
+  const { nodes, pageInfo } = data.history;
+  const entries = nodes.map(({ removed, text, ...json }) => {
+    if (removed !== null) return new Entry({ ...json, removed: removed.toLowerCase() });
+    return new Entry({ ...json, ...(text === null ? { encoding: 'base64' } : { value: text }) });
+  });
+  return { entries, cursor: pageInfo.hasNextPage ? pageInfo.endCursor : undefined };
+}

@@ -1,0 +1,7 @@
+/** The console: a page at `/` of every gateway. It uses the public API alone, through the client library. */
+import 'uplot/dist/uPlot.min.css';
+import './console.css';
+import { render } from 'preact';
+import { App } from './app.tsx';
+
+render(<App />, document.body.appendChild(document.createElement('div')));

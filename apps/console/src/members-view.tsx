@@ -1,0 +1,117 @@
+/** The members as the leader knows them, and changes of them. */
+import { Badge, Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
+import { byNode, count } from './parts/format.ts';
+import { useAction, useLoaded } from './parts/hooks.ts';
+import { may } from './permissions.ts';
+import type { Session } from './session.ts';
+
+const EVERY_MS = 1_000;
+/** A change waits until it is committed. */
+const CHANGE = { timeout: '60s' } as const;
+
+export function MembersView({ session: { kv, standing } }: { session: Session }) {
+  const list = useLoaded(() => kv.call('MemberList', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const action = useAction(list.again);
+  const { leader, members } = list.value?.members ?? {};
+  const mayChange = may(standing, 'cluster:write');
+  const change = (call: () => Promise<unknown>, told: string): void =>
+    action.run(() => call().then(() => told));
+  return (
+    <>
+      <Problem of={list.error} />
+      <Table
+        title="Voters and learners"
+        rows={byNode(members)}
+        idOf={({ node }) => node}
+        columns={[
+          ['Node', ({ node }) => node],
+          ['Role', ({ role, change }) => (change ? `${role}, ${change}` : role)],
+          [
+            'Leads',
+            ({ node, leads_in_seconds: seconds, held_back: why }) => {
+              if (node === leader) return 'leader';
+              return typeof seconds === 'number' ? `in ${seconds} s` : why && `not yet: ${why}`;
+            },
+          ],
+          [
+            'State',
+            ({ healthy }) => (
+              <Badge level={healthy ? 'ok' : 'critical'}>
+                {healthy ? 'healthy' : 'behind or away'}
+              </Badge>
+            ),
+          ],
+          ['#Priority', ({ priority }) => priority],
+          ['#Log', (member) => count(member.match_index)],
+          mayChange && [
+            'Actions',
+            ({ node = '', role }) => (
+              <span class="row">
+                <Confirm
+                  label="Remove"
+                  question={`Remove ${node} for good? It can never come back under this name.`}
+                  onConfirm={() =>
+                    change(
+                      () => kv.call('MemberRemove', { node }, CHANGE),
+                      `${node} is no member any more. Stop its processes.`,
+                    )
+                  }
+                />
+                {role === 'voter' && node !== leader && (
+                  <button
+                    aria-label={`Make leader: ${node}`}
+                    onClick={() =>
+                      change(() => kv.call('LeaderTransfer', { node }, CHANGE), `${node} leads.`)
+                    }
+                  >
+                    Make leader
+                  </button>
+                )}
+              </span>
+            ),
+          ],
+        ]}
+      />
+      <Outcome of={action} />
+      {mayChange && (
+        <>
+          <h2>Priority</h2>
+          <p class="faint">The voter with the highest one leads, once it has kept up for 30 s.</p>
+          <Form
+            onSubmit={({ node = '', priority }) =>
+              change(
+                () => kv.call('MemberPriority', { node, priority: Number(priority) }),
+                `The priority of ${node} is ${priority}.`,
+              )
+            }
+          >
+            <Field
+              label="Node"
+              name="node"
+              required
+              choices={members?.map(({ node = '' }) => node)}
+            />
+            <Field label="Priority" name="priority" type="number" required />
+            <button>Set priority</button>
+          </Form>
+          <h2>A new member</h2>
+          <p class="faint">
+            Its processes have to run already. <code>kvstore cluster add</code> and{' '}
+            <code>kvstore start --join</code> do both steps.
+          </p>
+          <Form
+            onSubmit={({ added: node = '' }) =>
+              change(
+                () => kv.call('MemberAdd', { node }, CHANGE),
+                `${node} is added. It votes once it has caught up.`,
+              )
+            }
+          >
+            <Field label="Its name" name="added" required />
+            <button>Add</button>
+          </Form>
+        </>
+      )}
+    </>
+  );
+}

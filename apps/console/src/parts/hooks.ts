@@ -1,0 +1,69 @@
+/** Asking the store from a view. */
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+export interface Loaded<Value> {
+  /** The last one that came: it stays when a later question fails. */
+  readonly value: Value | undefined;
+  readonly error: unknown;
+  readonly again: () => void;
+}
+
+/** Asks whenever `inputs` change. With `everyMs` it asks again so long after each answer, while the page is visible. */
+export function useLoaded<Value>(
+  load: () => Promise<Value>,
+  inputs: readonly unknown[],
+  everyMs?: number,
+): Loaded<Value> {
+  const [state, setState] = useState<{ value?: Value | undefined; error?: unknown }>({});
+  const [round, setRound] = useState(0);
+  useEffect(() => {
+    let isCurrent = true;
+    let timer: number | undefined;
+    const ask = async (): Promise<void> => {
+      const next = await load().then(
+        (value) => ({ value, error: undefined }),
+        (error: unknown) => ({ error }),
+      );
+      if (!isCurrent) return;
+      setState((before) => ({ ...before, ...next }));
+      askLater();
+    };
+    const askLater = (): void => {
+      if (everyMs === undefined) return;
+      timer = setTimeout(() => (document.hidden ? askLater() : void ask()), everyMs);
+    };
+    void ask();
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [...inputs, round]);
+  return { value: state.value, error: state.error, again: () => setRound((it) => it + 1) };
+}
+
+export interface Action {
+  /** What came of the last one, in words. */
+  readonly told: string | undefined;
+  readonly error: unknown;
+  /** One at a time: a second click sends nothing. */
+  readonly run: (work: () => Promise<string | void>) => void;
+}
+
+/** `after` is called when one has ended, however. */
+export function useAction(after?: () => void): Action {
+  const [state, setState] = useState<{ told?: string | undefined; error?: unknown }>({});
+  const isRunning = useRef(false);
+  const run = async (work: () => Promise<string | void>): Promise<void> => {
+    if (isRunning.current) return;
+    isRunning.current = true;
+    setState({});
+    try {
+      setState({ told: (await work()) ?? undefined });
+    } catch (error) {
+      setState({ error });
+    }
+    isRunning.current = false;
+    after?.();
+  };
+  return { told: state.told, error: state.error, run: (work) => void run(work) };
+}

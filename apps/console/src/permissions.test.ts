@@ -1,0 +1,32 @@
+import { firstRange, may } from './permissions.ts';
+
+const shop = { permissions: ['kvstore:*:app:*', 'kvstore:read:conf', 'cluster:read'] };
+
+test.each([
+  ['kvstore:write', 'app:a', true],
+  ['kvstore:write', 'conf', false],
+  ['kvstore:read', 'conf', true],
+  ['kvstore:read', 'config', false],
+  ['kvstore:write', undefined, true],
+  ['cluster:read', undefined, true],
+  ['cluster:write', undefined, false],
+  ['backup:read', undefined, false],
+])('%s of %s: %s', (needed, key, isAllowed) => {
+  expect(may(shop, needed, key)).toBe(isAllowed);
+  expect(may({ everything_allowed: true }, needed, key)).toBe(true);
+});
+
+test('a listing begins where the user may list', () => {
+  const all = { permissions: [...shop.permissions, 'kvstore:list'] };
+  expect(firstRange(shop)).toEqual({ namespace: 'default', prefix: 'app:' });
+  expect(firstRange(all).prefix).toBe('');
+  expect(firstRange({ ...all, namespace_prefix: 'b', namespaces: ['eu'] })).toEqual({
+    namespace: 'eu',
+    prefix: 'b',
+  });
+  expect(firstRange({ ...shop, namespace_prefix: 'a' }).prefix).toBe('app:');
+});
+
+test('roles hold within the prefix of their user', () => {
+  expect(may({ ...shop, namespace_prefix: 'app:' }, 'kvstore:read', 'conf')).toBe(false);
+});

@@ -1,0 +1,41 @@
+/** What to offer a user. The store alone decides what is allowed. */
+
+interface Standing {
+  readonly everything_allowed?: boolean | undefined;
+  readonly permissions?: readonly string[] | undefined;
+  readonly namespace_prefix?: string | undefined;
+  readonly namespaces?: readonly string[] | undefined;
+}
+
+/** `needed` as `service:verb`. Without `key`: for some key at least. */
+export function may(standing: Standing, needed: string, key?: string): boolean {
+  if (standing.everything_allowed === true) return true;
+  if (key?.startsWith(standing.namespace_prefix ?? '') === false) return false;
+  return keysOf(standing, needed).some(
+    (keys) =>
+      key === undefined || (keys.endsWith('*') ? key.startsWith(keys.slice(0, -1)) : key === keys),
+  );
+}
+
+/** Keys that the user may list: those of the shortest prefix. */
+export function firstRange(standing: Standing): {
+  readonly namespace: string;
+  readonly prefix: string;
+} {
+  const own = standing.namespace_prefix ?? '';
+  const prefixes = keysOf(standing, 'kvstore:list')
+    .flatMap((keys) => (keys.endsWith('*') ? keys.slice(0, -1) : []))
+    .map((prefix) => (own.startsWith(prefix) ? own : prefix))
+    .filter((prefix) => prefix.startsWith(own));
+  const [prefix = own] = prefixes.toSorted((a, b) => a.length - b.length);
+  return { namespace: standing.namespaces?.[0] ?? 'default', prefix };
+}
+
+function keysOf({ permissions = [] }: Standing, needed: string): readonly string[] {
+  return permissions.flatMap((permission) => {
+    const [service, verb, ...keys] = permission.split(':');
+    const isNeeded =
+      verb === '*' ? needed.startsWith(`${service}:`) : needed === `${service}:${verb}`;
+    return isNeeded ? keys.join(':') || '*' : [];
+  });
+}

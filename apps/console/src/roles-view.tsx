@@ -1,0 +1,122 @@
+/** Roles and users. */
+import type { RequestOf } from '@kvstore/client';
+import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
+import { useAction, useLoaded } from './parts/hooks.ts';
+import type { Session } from './session.ts';
+
+const wordsOf = (text = ''): string[] => text.split(/\s+/).filter(Boolean);
+
+export function RolesView({ session: { kv } }: { session: Session }) {
+  const lists = useLoaded(
+    () => Promise.all([kv.call('RoleList', {}), kv.call('UserList', {})]),
+    [kv],
+  );
+  const action = useAction(lists.again);
+  const [{ roles } = {}, { users } = {}] = lists.value ?? [];
+  const change = (call: () => Promise<unknown>, told: string): void =>
+    action.run(() => call().then(() => told));
+  /** The store replaces a whole user, so what the form does not have is sent again. */
+  const setUser = async ({ username = '', roles, password }: Readonly<Record<string, string>>) => {
+    const before = (await kv.call('UserList', {})).users?.find(
+      (each) => each.username === username,
+    );
+    const kept = Object.fromEntries(
+      Object.entries(before ?? {}).filter(([, value]) => value !== null),
+    );
+    const user: RequestOf<'UserSet'> = {
+      ...kept,
+      username,
+      roles: wordsOf(roles),
+      ...(password && { password }),
+    };
+    await kv.call('UserSet', user);
+  };
+  return (
+    <>
+      <Problem of={lists.error} />
+      <Outcome of={action} />
+      <Table
+        title="Roles and their permissions"
+        rows={roles}
+        idOf={({ name }) => name}
+        empty="None."
+        columns={[
+          ['Role', ({ name }) => name],
+          [
+            'Permissions',
+            ({ permissions = [] }) => <span class="key">{permissions.join(' ')}</span>,
+          ],
+          [
+            'Actions',
+            ({ name: role = '' }) => (
+              <Confirm
+                label="Delete"
+                question={`Delete the role ${role}?`}
+                onConfirm={() =>
+                  change(() => kv.call('RoleDelete', { role }), `${role} is deleted.`)
+                }
+              />
+            ),
+          ],
+        ]}
+      />
+      <Form
+        onSubmit={({ role = '', permissions }) =>
+          change(
+            () => kv.call('RoleSet', { role, permissions: wordsOf(permissions) }),
+            `The role ${role} is saved.`,
+          )
+        }
+      >
+        <Field label="Role" name="role" required />
+        <Field
+          label="All of its permissions"
+          name="permissions"
+          placeholder="kvstore:* cluster:* backup:*"
+          required
+        />
+        <button>Save role</button>
+      </Form>
+      <Table
+        title="Users"
+        rows={users}
+        idOf={({ username }) => username}
+        empty="None. From the first one on, every request needs credentials. Give it a role with cluster:access."
+        columns={[
+          ['User', ({ username }) => username],
+          ['Roles', ({ roles = [] }) => roles.join(' ')],
+          ['Logs in by', (user) => user.auth_method],
+          ['Key prefix', (user) => user.namespace_prefix || undefined],
+          ['Namespaces', ({ namespaces = [] }) => namespaces.join(' ') || 'all'],
+          [
+            'Actions',
+            ({ username = '' }) => (
+              <Confirm
+                label="Delete"
+                question={`Delete the user ${username}?`}
+                onConfirm={() =>
+                  change(() => kv.call('UserDelete', { username }), `${username} is deleted.`)
+                }
+              />
+            ),
+          ],
+        ]}
+      />
+      <Form
+        onSubmit={(fields) =>
+          change(() => setUser(fields), `The user ${fields['username']} is saved.`)
+        }
+      >
+        <Field label="User" name="username" required />
+        <Field label="All of its roles" name="roles" required />
+        <Field
+          label="Password, if it is new"
+          name="password"
+          type="password"
+          autocomplete="new-password"
+        />
+        <button>Save user</button>
+      </Form>
+    </>
+  );
+}

@@ -1,0 +1,41 @@
+/** A user of the console: its client, and what its roles allow. Credentials stay in memory, and go with the page. */
+import { KvClient, type ReplyOf } from '@kvstore/client';
+
+export interface Credentials {
+  /** Empty: `secret` is a token. */
+  readonly username: string;
+  readonly secret: string;
+}
+
+export type Permission =
+  | `kvstore:${'read' | 'write' | 'list'}`
+  | `cluster:${'read' | 'write' | 'access'}`
+  | `backup:${'read' | 'write'}`;
+
+export interface Session {
+  readonly kv: KvClient;
+  readonly credentials: Credentials | undefined;
+  readonly standing: ReplyOf<'WhoAmI'>;
+}
+
+/** Also behind a proxy that serves the store below a path. */
+export const STORE = new URL('.', document.baseURI).href;
+
+/** Rejects with `UNAUTHENTICATED` if the store wants other credentials. */
+export async function openSession(credentials?: Credentials): Promise<Session> {
+  const { username = '', secret = '' } = credentials ?? {};
+  const kv = new KvClient(STORE, {
+    ...(username !== '' && { user: { username, password: secret } }),
+    ...(username === '' && secret !== '' && { token: secret.trim() }),
+  });
+  // Once: the store counts wrong passwords.
+  return { kv, credentials, standing: await kv.call('WhoAmI', {}, { retry: false }) };
+}
+
+export function authorizationOf({ credentials }: Session): Readonly<Record<string, string>> {
+  if (credentials === undefined) return {};
+  const { username, secret } = credentials;
+  if (username === '') return { authorization: `Bearer ${secret.trim()}` };
+  const bytes = new TextEncoder().encode(`${username}:${secret}`);
+  return { authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` };
+}

@@ -1,0 +1,15 @@
+/** Operations whose durations say nothing about how quick the store is, by their names in metrics. */
+import { operationNames, operationOf } from '@kvstore/api';
+
+/** A GET with `?wait=`. */
+export const WAIT = 'wait';
+
+/** They wait for other clients. */
+export const WAITING: ReadonlySet<string> = new Set([WAIT, 'lockacquire']);
+
+/** They are about the cluster, and wait for members that do not answer. */
+export const ADMINISTRATIVE: ReadonlySet<string> = new Set(
+  operationNames
+    .filter((name) => operationOf(name).routes[0]?.path.startsWith('/api/v1/admin/') === true)
+    .map((name) => name.toLowerCase()),
+);

@@ -1,0 +1,90 @@
+/**
+ * A line in the log for each request, or for each that is slow or has failed.
+ *
+ * Invariant: a line has no value, no credentials and no query. Of REST it has the path, and so the key.
+ */
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { EventLog } from '@kvstore/logs';
+import type { RequestCode } from '@kvstore/metrics';
+import { WAITING } from './operation-kinds.ts';
+
+export type Protocol = 'rest' | 'grpc' | 'graphql';
+
+/** They are read only when a request is logged or traced. */
+export interface RequestFacts {
+  readonly requestId: string;
+  readonly socket?: Duplex | undefined;
+  /** Path and query. */
+  readonly target?: string | undefined;
+}
+
+interface Answered {
+  readonly protocol: Protocol;
+  readonly op: string;
+  readonly code: RequestCode;
+  readonly durationMs: number;
+  readonly facts: RequestFacts;
+  readonly traceId: string | undefined;
+}
+
+export interface RequestLogOptions {
+  readonly which: 'slow_and_failed' | 'all';
+  readonly slowMs: number;
+}
+
+/** Answers that programs expect. */
+const ORDINARY: ReadonlySet<RequestCode> = new Set([
+  'OK',
+  'KEY_NOT_FOUND',
+  'LEASE_NOT_FOUND',
+  'CONDITION_FAILED',
+]);
+/** Of slow and failed requests: while the store is in trouble, all of them are. */
+const LINES_PER_SECOND_MAX = 100;
+const TARGET_MAX = 256;
+
+export class RequestLog {
+  readonly #options: RequestLogOptions;
+  readonly #log: EventLog;
+  /** Within the second that began with the first of them. */
+  #lines = 0;
+
+  constructor(options: RequestLogOptions, log: EventLog) {
+    this.#options = options;
+    this.#log = log;
+  }
+
+  wants(op: string, code: RequestCode, durationMs: number): boolean {
+    if (this.#options.which === 'all') return true;
+    if (this.#troubleOf(op, code, durationMs) === undefined) return false;
+    if (++this.#lines === 1) setTimeout(() => this.#endSecond(), 1_000).unref();
+    return this.#lines <= LINES_PER_SECOND_MAX;
+  }
+
+  write({ protocol, op, code, durationMs, facts, traceId }: Answered): void {
+    const trouble = this.#troubleOf(op, code, durationMs);
+    this.#log.event(trouble === undefined ? 'info' : 'warn', trouble ?? 'request', {
+      protocol,
+      operation: op,
+      target: facts.target?.replace(/\?.*$/s, '').slice(0, TARGET_MAX),
+      code,
+      duration_ms: Math.round(durationMs * 100) / 100,
+      client: (facts.socket as Socket | undefined)?.remoteAddress,
+      request_id: facts.requestId,
+      trace_id: traceId,
+    });
+  }
+
+  #troubleOf(op: string, code: RequestCode, durationMs: number): string | undefined {
+    if (!ORDINARY.has(code)) return 'failed request';
+    return durationMs >= this.#options.slowMs && !WAITING.has(op) ? 'slow request' : undefined;
+  }
+
+  #endSecond(): void {
+    const more = this.#lines - LINES_PER_SECOND_MAX;
+    this.#lines = 0;
+    if (more > 0)
+      this.#log.event('warn', `${more} more requests were slow or failed in this second`);
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * What a gateway notes of the requests of all protocols: metrics, the figures of the last minute, traces and the request log.
+ * An edge asks for a trace when a request begins, serves it within that trace, and records it when it is answered.
+ */
+import { errorRow } from '@kvstore/contract';
+import {
+  type MetricRegistry,
+  MinuteHistogram,
+  OperationMetrics,
+  type RequestCode,
+} from '@kvstore/metrics';
+import type { Trace, TraceFields, Tracer } from '@kvstore/tracing';
+import type { Protocol, RequestFacts, RequestLog } from './request-log.ts';
+
+/** The field of an answer that names its trace (W3C Trace Context, level 2). */
+export const TRACE_RESPONSE = 'traceresponse';
+
+export interface RequestWatchOptions {
+  /** Undefined: no request is traced. */
+  readonly tracer?: Tracer | undefined;
+  /** Undefined: no request is logged. */
+  readonly requestLog?: RequestLog | undefined;
+}
+
+/** One operation of one protocol. */
+export interface WatchedOperation {
+  /** `startedMs` as `performance.now()` gave it. `trace` ends with it. */
+  record(code: RequestCode, startedMs: number, facts: RequestFacts, trace?: Trace): void;
+}
+
+export class RequestWatch {
+  readonly tracer: Tracer | undefined;
+  readonly #metrics: MetricRegistry;
+  readonly #log: RequestLog | undefined;
+  readonly #recent = new Map<string, MinuteHistogram>();
+
+  constructor(metrics: MetricRegistry, { tracer, requestLog }: RequestWatchOptions = {}) {
+    this.#metrics = metrics;
+    this.tracer = tracer;
+    this.#log = requestLog;
+  }
+
+  /** By operation, of those that were asked for. */
+  get recent(): ReadonlyMap<string, MinuteHistogram> {
+    return this.#recent;
+  }
+
+  /** Undefined: the request is not traced. */
+  trace(request: TraceFields): Trace | undefined {
+    return this.tracer?.begin(request);
+  }
+
+  within<Result>(trace: Trace | undefined, work: () => Result): Result {
+    return this.tracer === undefined ? work() : this.tracer.within(trace, work);
+  }
+
+  operation(protocol: Protocol, op: string): WatchedOperation {
+    const metrics = new OperationMetrics(this.#metrics, protocol, op);
+    let recent: MinuteHistogram | undefined;
+    return {
+      record: (code, startedMs, facts, trace) => {
+        const nowMs = performance.now();
+        const durationMs = nowMs - startedMs;
+        metrics.record(code, startedMs, nowMs);
+        recent ??= this.#recentOf(op);
+        recent.record(durationMs, nowMs, isFault(code));
+        if (this.#log?.wants(op, code, durationMs) === true) {
+          const traceId = (trace ?? this.tracer?.current)?.traceId;
+          this.#log.write({ protocol, op, code, durationMs, facts, traceId });
+        }
+        if (trace !== undefined) endTrace(trace, `${protocol} ${op}`, code, startedMs, facts);
+      },
+    };
+  }
+
+  #recentOf(op: string): MinuteHistogram {
+    const recent = this.#recent.get(op) ?? new MinuteHistogram();
+    this.#recent.set(op, recent);
+    return recent;
+  }
+}
+
+/** A span has no key and no value: traces go to other people than the data. */
+export function endTrace(
+  trace: Trace,
+  name: string,
+  code: RequestCode,
+  startMs: number,
+  { requestId }: RequestFacts,
+): void {
+  const attributes = { 'kvstore.code': code, 'kvstore.request_id': requestId };
+  const error = isFault(code) ? code : undefined;
+  trace.end({ name, startMs, endMs: performance.now(), attributes, error });
+}
+
+/** Of the store, not of the caller. */
+function isFault(code: RequestCode): boolean {
+  return code !== 'OK' && (code === 'OVERLOADED' || errorRow(code).http >= 500);
+}
+
+/** Of a request that node:http has read. */
+export function traceFieldsOf(
+  headers: Readonly<Record<string, string | string[] | undefined>>,
+): TraceFields {
+  return { field: (name) => headers[name]?.toString() };
+}

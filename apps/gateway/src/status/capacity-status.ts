@@ -1,0 +1,27 @@
+/** The capacity of the nodes as the status shows it: whole numbers, and growth in the words of the specification. */
+import type { NodeStatus } from '@kvstore/cluster-client';
+import type { Capacity, CapacityStatus } from '@kvstore/contract';
+
+const UNITS = ['B', 'KB', 'MB', 'GB', 'TB'];
+
+export function capacityStatus(nodes: readonly NodeStatus[]): readonly CapacityStatus[] {
+  return nodes.flatMap(({ node, storage }) =>
+    (storage?.capacity ?? []).map(({ resource, used, limit, level, projection, ...plan }) => ({
+      ...{ node, resource, level, used, limit },
+      used_percent: Math.floor((100 * used) / limit),
+      warning_percent: Math.round(100 * plan.warning),
+      critical_percent: Math.round(100 * plan.critical),
+      growth: projection === undefined ? null : growthText(resource, projection.growth),
+      horizon_days: plan.horizonDays,
+      projected: projection?.used ?? null,
+      warning_in_days: projection?.warningInDays ?? null,
+      critical_in_days: projection?.criticalInDays ?? null,
+    })),
+  );
+}
+
+function growthText(resource: Capacity['resource'], growth: number): string {
+  if (resource === 'requests') return `${Math.round(100 * growth)}%/quarter`;
+  const power = Math.min(Math.floor(Math.log2(Math.abs(growth) || 1) / 10), UNITS.length - 1);
+  return `${Number((growth / 1024 ** power).toFixed(1))}${UNITS[power]}/month`;
+}

@@ -1,0 +1,118 @@
+/**
+ * Projects what a node uses, as the specification does: storage grows by so many bytes a month, requests by a part each
+ * quarter. Growth is the least-squares trend of the recorded days. Until there are enough of them, it is that of the plan.
+ */
+import type { GrowthPlan } from '@kvstore/config';
+import type { Capacity } from '@kvstore/contract';
+import { type Day, DAY_MS } from './usage-history.ts';
+
+const MONTH_DAYS = 365 / 12;
+const QUARTER_DAYS = 365 / 4;
+/** Days that a trend needs, and of how many it is taken at most. That of requests has to see weeks. */
+const STORAGE_DAYS = { min: 3, max: 30 };
+const REQUEST_DAYS = { min: 14, max: 91 };
+/** The projection of requests begins at the busiest minute of so many days. */
+const PEAK_DAYS = 7;
+
+export interface Usage {
+  readonly used: number;
+  readonly limit: number;
+  readonly days: readonly Day[];
+  readonly nowMs: number;
+}
+
+interface Curve {
+  readonly growth: number;
+  readonly start: number;
+  after(days: number): number;
+  /** Of a value above `start`, where the curve rises. */
+  daysUntil(value: number): number;
+}
+
+export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
+  const days = within(usage, STORAGE_DAYS.max);
+  const trend = days.length < STORAGE_DAYS.min ? undefined : slope(days, (day) => day.diskBytes);
+  const growth = trend === undefined ? plan.growth : Math.round(trend * MONTH_DAYS);
+  const start = Math.max(usage.used, plan.current);
+  const curve = (growth: number): Curve => ({
+    ...{ growth, start },
+    after: (days) => Math.max(0, start + (growth * days) / MONTH_DAYS),
+    daysUntil: (value) => ((value - start) / growth) * MONTH_DAYS,
+  });
+  const horizonDays = plan.periods * MONTH_DAYS;
+  return capacityOf(
+    'storage',
+    usage,
+    plan,
+    horizonDays,
+    growth === undefined ? growth : curve(growth),
+  );
+}
+
+export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
+  const today = Math.floor(usage.nowMs / DAY_MS);
+  // The busiest minute of today may be still to come. Idle days have no logarithm.
+  const days = within(usage, REQUEST_DAYS.max).filter(
+    ({ atMs, peakRate }) => peakRate > 0 && Math.floor(atMs / DAY_MS) < today,
+  );
+  const trend =
+    days.length < REQUEST_DAYS.min ? undefined : slope(days, (day) => Math.log(day.peakRate));
+  const growth = trend === undefined ? plan.growth : Math.expm1(trend * QUARTER_DAYS);
+  const peaks = within(usage, PEAK_DAYS).map(({ peakRate }) => peakRate);
+  const start = Math.max(usage.used, plan.current, ...peaks);
+  const curve = (growth: number): Curve => ({
+    ...{ growth, start },
+    after: (days) => start && start * (1 + growth) ** (days / QUARTER_DAYS),
+    daysUntil: (value) => (Math.log(value / start) / Math.log1p(growth)) * QUARTER_DAYS,
+  });
+  const horizonDays = plan.periods * QUARTER_DAYS;
+  return capacityOf(
+    'requests',
+    usage,
+    plan,
+    horizonDays,
+    growth === undefined ? growth : curve(growth),
+  );
+}
+
+function capacityOf(
+  resource: Capacity['resource'],
+  { used, limit }: Usage,
+  { warning, critical }: GrowthPlan,
+  horizonDays: number,
+  curve: Curve | undefined,
+): Capacity {
+  const level = used >= critical * limit ? 'critical' : used >= warning * limit ? 'warning' : 'ok';
+  const present = { resource, used, limit, level, warning, critical } as const;
+  if (curve === undefined) return { ...present, horizonDays: Math.round(horizonDays) };
+  const atHorizon = curve.after(horizonDays);
+  const daysUntil = (value: number): number | undefined => {
+    if (curve.start >= value) return 0;
+    return atHorizon >= value ? Math.floor(curve.daysUntil(value)) : undefined;
+  };
+  const [warningInDays, criticalInDays] = [daysUntil(warning * limit), daysUntil(critical * limit)];
+  return {
+    ...present,
+    horizonDays: Math.round(horizonDays),
+    projection: {
+      growth: curve.growth,
+      // A trend of a few steep days leaves every range.
+      used: Math.min(Math.round(atHorizon), Number.MAX_SAFE_INTEGER),
+      ...(warningInDays !== undefined && { warningInDays }),
+      ...(criticalInDays !== undefined && { criticalInDays }),
+    },
+  };
+}
+
+function within({ days, nowMs }: Usage, count: number): readonly Day[] {
+  return days.filter(({ atMs }) => atMs > nowMs - count * DAY_MS && atMs <= nowMs);
+}
+
+/** For each day. */
+function slope(days: readonly Day[], valueOf: (day: Day) => number): number {
+  const mean = (of: (day: Day) => number): number =>
+    days.reduce((sum, day) => sum + of(day), 0) / days.length;
+  const [meanMs, meanValue] = [mean(({ atMs }) => atMs), mean(valueOf)];
+  const offset = ({ atMs }: Day): number => (atMs - meanMs) / DAY_MS;
+  return mean((day) => offset(day) * (valueOf(day) - meanValue)) / mean((day) => offset(day) ** 2);
+}

@@ -1,0 +1,47 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { DAY_MS, UsageHistory } from './usage-history.ts';
+
+const directory = temporaryDirectory();
+const log = { event: jest.fn() };
+const open = (name: string) => UsageHistory.open(join(directory.path, name), log);
+
+afterEach(() => log.event.mockClear());
+afterAll(() => directory.remove());
+
+test('a day has its last size and its highest rate, also after a restart', async () => {
+  const history = await open('days');
+  history.note({ atMs: DAY_MS, diskBytes: 1, peakRate: 9 });
+  history.note({ atMs: DAY_MS + 5, diskBytes: 2, peakRate: 3 });
+  history.note({ atMs: 2 * DAY_MS, diskBytes: 4, peakRate: 1 });
+  await history.save();
+  expect((await open('days')).days).toEqual([
+    { atMs: DAY_MS + 5, diskBytes: 2, peakRate: 9 },
+    { atMs: 2 * DAY_MS, diskBytes: 4, peakRate: 1 },
+  ]);
+  expect(log.event).not.toHaveBeenCalled();
+});
+
+test('a hundred days are kept, and none of a clock that was ahead', async () => {
+  const history = await open('many');
+  for (let day = 1; day <= 150; day++)
+    history.note({ atMs: day * DAY_MS, diskBytes: 0, peakRate: 0 });
+  expect(history.days).toHaveLength(100);
+  history.note({ atMs: 60 * DAY_MS, diskBytes: 0, peakRate: 0 });
+  expect(history.days.map(({ atMs }) => atMs / DAY_MS).slice(-2)).toEqual([59, 60]);
+});
+
+const day = '{"at_ms": 5, "disk_bytes": 1, "peak_rate": 1}';
+test.each([
+  ...['', 'null', '{"format": 2, "days": []}', '{"format": 1, "days": [null]}'],
+  ...['{"format": 1, "days": [{"at_ms": "5"}]}', `{"format": 1, "days": [${day}, ${day}]}`],
+])('a file with %p is told, and the history begins anew', async (text) => {
+  writeFileSync(join(directory.path, 'bad'), text);
+  expect((await open('bad')).days).toEqual([]);
+  expect(log.event).toHaveBeenCalledWith(
+    'warn',
+    expect.stringContaining('anew'),
+    expect.anything(),
+  );
+});

@@ -1,0 +1,89 @@
+/**
+ * What a node has used, day by day: `capacity.json` beside its storage.
+ *
+ *   {"format": 1, "days": [{"at_ms": …, "disk_bytes": …, "peak_rate": …}]}
+ *
+ * Nothing but projections depends on it. A file that cannot be read is told, and the history begins anew.
+ */
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { errorCode } from '@kvstore/lifecycle';
+import type { EventLog } from '@kvstore/logs';
+
+export const DAY_MS = 86_400_000;
+const FORMAT = 1;
+const DAYS_MAX = 100;
+
+export interface Day {
+  /** Of the last measurement of that day, in UTC. */
+  readonly atMs: number;
+  readonly diskBytes: number;
+  /** Requests a second in its busiest minute. */
+  readonly peakRate: number;
+}
+
+export class UsageHistory {
+  readonly #path: string;
+  #days: readonly Day[];
+
+  private constructor(path: string, days: readonly Day[]) {
+    this.#path = path;
+    this.#days = days;
+  }
+
+  static async open(path: string, log: EventLog): Promise<UsageHistory> {
+    try {
+      return new UsageHistory(path, daysIn(await readFile(path, 'utf8')));
+    } catch (error) {
+      if (errorCode(error) !== 'ENOENT') {
+        log.event('warn', 'the history of usage cannot be read: it begins anew', {
+          path,
+          cause: error instanceof Error ? error.message : String(error),
+          consequence: 'growth is not known for some days',
+        });
+      }
+      return new UsageHistory(path, []);
+    }
+  }
+
+  /** The oldest first. */
+  get days(): readonly Day[] {
+    return this.#days;
+  }
+
+  /** Days after this one go: they were measured by a clock that was ahead. */
+  note(now: Day): void {
+    const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);
+    const same = this.#days.find((each) => dayOf(each) === dayOf(now));
+    const before = this.#days.filter((each) => dayOf(each) < dayOf(now));
+    const peakRate = Math.max(now.peakRate, same?.peakRate ?? 0);
+    this.#days = [...before.slice(1 - DAYS_MAX), { ...now, peakRate }];
+  }
+
+  async save(): Promise<void> {
+    const days = this.#days.map(({ atMs, diskBytes, peakRate }) => ({
+      at_ms: atMs,
+      disk_bytes: diskBytes,
+      peak_rate: peakRate,
+    }));
+    const next = `${this.#path}.new`;
+    await writeFile(next, `${JSON.stringify({ format: FORMAT, days })}\n`, { flush: true });
+    await rename(next, this.#path);
+  }
+}
+
+function daysIn(text: string): readonly Day[] {
+  const { format, days } = JSON.parse(text) as Readonly<Record<string, unknown>>;
+  if (format !== FORMAT || !Array.isArray(days)) throw new Error(`it has no format ${FORMAT}`);
+  let beforeMs = -DAY_MS;
+  return days.slice(-DAYS_MAX).map((day: Readonly<Record<string, unknown>>) => {
+    const atMs = amountOf(day['at_ms']);
+    if (atMs <= beforeMs) throw new Error('its days are not in order');
+    beforeMs = atMs;
+    return { atMs, diskBytes: amountOf(day['disk_bytes']), peakRate: amountOf(day['peak_rate']) };
+  });
+}
+
+function amountOf(value: unknown): number {
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
+  throw new Error(`${JSON.stringify(value)} is no amount`);
+}

@@ -1,0 +1,94 @@
+/** Measures what a storage uses, for the figures of the last minute and for the capacity of its node. */
+import { statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Config } from '@kvstore/config';
+import type { Capacity, StorageUsage } from '@kvstore/contract';
+import type { EventLog } from '@kvstore/logs';
+import { MINUTE_SECONDS, MinuteWindow } from '@kvstore/metrics';
+import type { Replica } from '@kvstore/replica';
+import { requestCapacity, storageCapacity } from './projection.ts';
+import { UsageHistory } from './usage-history.ts';
+
+export interface UsageWatchOptions {
+  readonly replica: Pick<Replica, 'counters' | 'readsServed' | 'storeStatistics'>;
+  /** Of the storage. */
+  readonly directory: string;
+  readonly config: Pick<Config, 'capacityMetrics' | 'capacityRequests'>;
+  readonly log: EventLog;
+}
+
+const SAVE_MS = 3_600_000;
+
+export class UsageWatch {
+  readonly #options: UsageWatchOptions;
+  readonly #history: UsageHistory;
+  readonly #window: MinuteWindow<'writes' | 'reads' | 'hits' | 'misses' | 'compactions'>;
+  /** As `df` counts it. Undefined: the system did not tell. */
+  #disk: { readonly used: number; readonly limit: number } | undefined;
+  #isMeasuring = false;
+  #savedAtMs = performance.now();
+
+  private constructor(options: UsageWatchOptions, history: UsageHistory) {
+    const { replica } = options;
+    this.#options = options;
+    this.#history = history;
+    const counters = () => {
+      const { blockCache, compaction } = replica.storeStatistics;
+      return {
+        writes: replica.counters.recentCommands,
+        reads: replica.readsServed,
+        hits: blockCache.hits,
+        misses: blockCache.misses,
+        compactions: compaction.count,
+      };
+    };
+    this.#window = new MinuteWindow(counters, () => void this.#measure());
+  }
+
+  static async open(options: UsageWatchOptions): Promise<UsageWatch> {
+    const history = await UsageHistory.open(join(options.directory, 'capacity.json'), options.log);
+    const watch = new UsageWatch(options, history);
+    await watch.#measure();
+    return watch;
+  }
+
+  usage(): StorageUsage {
+    const { of, process } = this.#window.growth();
+    const { writes, reads, hits, misses, compactions } = of;
+    const cacheHitPercent =
+      hits + misses === 0 ? undefined : Math.round((100 * hits) / (hits + misses));
+    return { process, writes, reads, cacheHitPercent, compactions };
+  }
+
+  capacity(): readonly Capacity[] {
+    const { capacityMetrics: plan, capacityRequests: limit } = this.#options.config;
+    const past = { days: this.#history.days, nowMs: Date.now() };
+    const requests = requestCapacity({ ...past, used: this.#rate(), limit }, plan.requests);
+    if (this.#disk === undefined) return [requests];
+    return [storageCapacity({ ...past, ...this.#disk }, plan.storage), requests];
+  }
+
+  #rate(): number {
+    const { writes, reads } = this.#window.growth().of;
+    return Math.ceil((writes + reads) / MINUTE_SECONDS);
+  }
+
+  /** In the background: a disk that stalls holds up no status. */
+  async #measure(): Promise<void> {
+    if (this.#isMeasuring) return;
+    this.#isMeasuring = true;
+    try {
+      const { blocks, bfree, bavail, bsize } = await statfs(this.#options.directory);
+      const used = (blocks - bfree) * bsize;
+      if (blocks > 0) this.#disk = { used, limit: used + bavail * bsize };
+      this.#history.note({ atMs: Date.now(), diskBytes: used, peakRate: this.#rate() });
+      if (performance.now() - this.#savedAtMs < SAVE_MS) return;
+      this.#savedAtMs = performance.now();
+      await this.#history.save();
+    } catch {
+      // What is wrong with the disk, the next write of the store tells.
+    } finally {
+      this.#isMeasuring = false;
+    }
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * Completes the ways of traced writes: asks leader and storage how long their entries took there. One question to each of
+ * them covers all writes that were answered within `GATHER_MS`. No write waits for it (ADR 24).
+ */
+import {
+  type ConsensusStatus,
+  SenderRole,
+  type StatusRequest,
+  type StorageStatus,
+  TIMES_ASKED_MAX,
+} from '@kvstore/contract';
+import type { Clock, NodeId, Timer, Timers } from '@kvstore/std';
+import type { WriteRoute, WriteWay } from './call-tracer.ts';
+
+export interface WriteWaysOptions {
+  /** Undefined: the process did not answer in time. */
+  readonly ask: <Status>(
+    role: SenderRole,
+    node: NodeId,
+    request: StatusRequest,
+    timeoutMs: number,
+  ) => Promise<Status | undefined>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly onFatal: (error: unknown) => void;
+}
+
+interface Answered {
+  /** The leader's answer may still come: it often does after the outcome. */
+  readonly route: WriteRoute;
+  readonly queuedMs: number;
+  readonly answeredMs: number;
+  readonly tell: (way: WriteWay) => void;
+}
+
+const GATHER_MS = 100;
+const ANSWER_MS = 1_000;
+
+export class WriteWays {
+  readonly #options: WriteWaysOptions;
+  /** Writes of this period, and those of the one before, whose leader has had time to answer. */
+  #newer: Answered[] = [];
+  #older: Answered[] = [];
+  #timer: Timer | undefined;
+
+  constructor(options: WriteWaysOptions) {
+    this.#options = options;
+  }
+
+  /** Runs a write, and tells its way later. */
+  async follow<Result>(
+    write: (route: WriteRoute) => Promise<Result>,
+    tell: (way: WriteWay) => void,
+  ): Promise<Result> {
+    const { clock } = this.#options;
+    const route: WriteRoute = {};
+    const queuedMs = clock.monotonicMs();
+    const result = await write(route);
+    const answered = { route, queuedMs, answeredMs: clock.monotonicMs(), tell };
+    if (this.#newer.length < TIMES_ASKED_MAX) this.#newer.push(answered);
+    else tell(wayOf(answered));
+    this.#wake();
+    return result;
+  }
+
+  /** What waits is told as far as it is known here. */
+  stop(): void {
+    this.#timer?.cancel();
+    for (const each of [...this.#older.splice(0), ...this.#newer.splice(0)]) each.tell(wayOf(each));
+  }
+
+  #wake(): void {
+    this.#timer ??= this.#options.timers.after(GATHER_MS, () => {
+      const due = this.#older;
+      [this.#older, this.#newer, this.#timer] = [this.#newer, [], undefined];
+      if (this.#older.length > 0) this.#wake();
+      this.#complete(due).catch(this.#options.onFatal);
+    });
+  }
+
+  async #complete(writes: readonly Answered[]): Promise<void> {
+    const routes = writes.map(({ route }) => route);
+    const [leaders, homes] = await Promise.all([
+      this.#askAll<ConsensusStatus>(SenderRole.consensus, routes, (it) => it.committed?.leader),
+      this.#askAll<StorageStatus>(SenderRole.storage, routes, (it) => it.home),
+    ]);
+    for (const each of writes) {
+      const { committed, home } = each.route;
+      const isOwn = ({ index }: { readonly index: number }): boolean => index === committed?.index;
+      const commit = leaders.get(committed?.leader)?.times?.find(isOwn);
+      each.tell({ ...wayOf(each), commit, apply: homes.get(home)?.times?.find(isOwn) });
+    }
+  }
+
+  async #askAll<Status>(
+    role: SenderRole,
+    routes: readonly WriteRoute[],
+    nodeOf: (route: WriteRoute) => NodeId | undefined,
+  ): Promise<ReadonlyMap<NodeId | undefined, Status | undefined>> {
+    const indexes = new Map<NodeId, Set<number>>();
+    for (const route of routes) {
+      const node = nodeOf(route);
+      if (node === undefined || route.committed === undefined) continue;
+      indexes.set(node, (indexes.get(node) ?? new Set<number>()).add(route.committed.index));
+    }
+    const answers = Array.from(indexes, async ([node, asked]) => {
+      const request = { timesOf: [...asked] };
+      return [node, await this.#options.ask<Status>(role, node, request, ANSWER_MS)] as const;
+    });
+    return new Map(await Promise.all(answers));
+  }
+}
+
+function wayOf({ route, queuedMs, answeredMs }: Answered): WriteWay {
+  return { ...route, queuedMs, answeredMs };
+}

@@ -1,0 +1,39 @@
+/** What a process reads from and writes to disks and the network. Linux tells it; elsewhere there are no series. */
+import { readFileSync } from 'node:fs';
+import type { MetricRegistry } from './metric-registry.ts';
+
+export function observeIo(registry: MetricRegistry): void {
+  const counter = (name: string, help: string, read: () => number | undefined): void =>
+    registry.observedCounter(`process_${name}_bytes_total`, help, read);
+  counter('disk_read', 'Bytes that the process has read from disks, not from their cache.', () =>
+    diskBytes('read_bytes'),
+  );
+  counter('disk_written', 'Bytes that the process has written to disks.', () =>
+    diskBytes('write_bytes'),
+  );
+  const whose = 'by the container of the process, or else by its whole machine.';
+  counter('network_receive', `Bytes received over IPv4 ${whose}`, () => networkBytes('InOctets'));
+  counter('network_transmit', `Bytes sent over IPv4 ${whose}`, () => networkBytes('OutOctets'));
+}
+
+function diskBytes(name: string): number | undefined {
+  const line = linesOf('/proc/self/io').find(([label]) => label === `${name}:`);
+  return line && Number(line[1]);
+}
+
+/** The file has a line of names, and below it one of their values. */
+function networkBytes(name: string): number | undefined {
+  const [names, values] = linesOf('/proc/self/net/netstat').filter(([of]) => of === 'IpExt:');
+  const value = values?.[names?.indexOf(name) ?? -1];
+  return value === undefined ? undefined : Number(value);
+}
+
+function linesOf(path: string): readonly (readonly string[])[] {
+  try {
+    return readFileSync(path, 'utf8')
+      .split('\n')
+      .map((line) => line.split(' '));
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Durations of the last minute, second by second, without a timer. Buckets grow by a fifth each, so a quantile is within a
+ * tenth of the true one. Times are those of `performance.now()`.
+ */
+
+export const MINUTE_SECONDS = 60;
+/** With the second that is not over yet. */
+const SLOTS = MINUTE_SECONDS + 1;
+const SHORTEST_MS = 0.016;
+const PER_DOUBLING = 4;
+/** Up to 67 s. */
+const BUCKETS = 22 * PER_DOUBLING;
+
+export function secondOf(nowMs: number): number {
+  return Math.floor(nowMs / 1_000);
+}
+
+/** Durations of some seconds, of one or several histograms. */
+export class Durations {
+  readonly buckets = new Float64Array(BUCKETS);
+  count = 0;
+  failed = 0;
+  maxMs = 0;
+
+  /** In microseconds. Undefined without durations. */
+  quantileUs(quantile: number): number | undefined {
+    if (this.count === 0) return undefined;
+    let left = Math.ceil(quantile * this.count);
+    const bucket = this.buckets.findIndex((count) => (left -= count) <= 0);
+    const middleMs = SHORTEST_MS * 2 ** ((bucket + 0.5) / PER_DOUBLING);
+    return Math.round(1_000 * Math.min(middleMs, this.maxMs));
+  }
+}
+
+export class MinuteHistogram {
+  /** Which second each slot holds. */
+  readonly #seconds = new Float64Array(SLOTS).fill(-1);
+  readonly #buckets = new Uint32Array(SLOTS * BUCKETS);
+  readonly #failed = new Uint32Array(SLOTS);
+  readonly #maxMs = new Float64Array(SLOTS);
+
+  record(durationMs: number, nowMs: number, hasFailed = false): void {
+    const second = secondOf(nowMs);
+    const slot = second % SLOTS;
+    if (this.#seconds[slot] !== second) this.#clear(slot, second);
+    const bucket = Math.floor(Math.log2(durationMs / SHORTEST_MS) * PER_DOUBLING);
+    const at = slot * BUCKETS + (bucket > 0 ? Math.min(bucket, BUCKETS - 1) : 0);
+    this.#buckets[at] = (this.#buckets[at] as number) + 1;
+    if (hasFailed) this.#failed[slot] = (this.#failed[slot] as number) + 1;
+    if (durationMs > (this.#maxMs[slot] as number)) this.#maxMs[slot] = durationMs;
+  }
+
+  /** Adds what was recorded from the second `first` to the second `last`. */
+  addTo(sum: Durations, first: number, last: number): Durations {
+    for (let second = Math.max(0, first); second <= last; second++) {
+      const slot = second % SLOTS;
+      if (this.#seconds[slot] !== second) continue;
+      for (let bucket = 0; bucket < BUCKETS; bucket++) {
+        const count = this.#buckets[slot * BUCKETS + bucket] as number;
+        sum.buckets[bucket] = (sum.buckets[bucket] as number) + count;
+        sum.count += count;
+      }
+      sum.failed += this.#failed[slot] as number;
+      sum.maxMs = Math.max(sum.maxMs, this.#maxMs[slot] as number);
+    }
+    return sum;
+  }
+
+  /** Adds the present second and the 59 before it. */
+  lastMinute(nowMs: number, sum = new Durations()): Durations {
+    const second = secondOf(nowMs);
+    return this.addTo(sum, second - MINUTE_SECONDS + 1, second);
+  }
+
+  #clear(slot: number, second: number): void {
+    this.#seconds[slot] = second;
+    this.#buckets.fill(0, slot * BUCKETS, (slot + 1) * BUCKETS);
+    this.#failed[slot] = 0;
+    this.#maxMs[slot] = 0;
+  }
+}

@@ -1,0 +1,51 @@
+/** By how much counters have grown within the last minute, and what the process has used in it. */
+import { hostname } from 'node:os';
+import type { ProcessUsage } from '@kvstore/contract';
+
+const SAMPLE_MS = 5_000;
+/** The oldest one is 55 to 60 s old. */
+const SAMPLES = 12;
+
+interface Sample<Name extends string> {
+  readonly atMs: number;
+  readonly cpuUs: number;
+  readonly counters: Readonly<Record<Name, number>>;
+}
+
+export class MinuteWindow<Name extends string> {
+  readonly #read: () => Readonly<Record<Name, number>>;
+  readonly #samples: Sample<Name>[];
+
+  /** Its timer keeps no process alive. `onSample` is called after each, for what is measured as often. */
+  constructor(read: () => Readonly<Record<Name, number>>, onSample?: () => void) {
+    this.#read = read;
+    this.#samples = [this.#sample()];
+    setInterval(() => {
+      if (this.#samples.push(this.#sample()) > SAMPLES) this.#samples.shift();
+      onSample?.();
+    }, SAMPLE_MS).unref();
+  }
+
+  /** A counter that began anew has not shrunk. */
+  growth(): { readonly of: Readonly<Record<Name, number>>; readonly process: ProcessUsage } {
+    const [before, now] = [this.#samples[0] as Sample<Name>, this.#sample()];
+    const of: Record<Name, number> = { ...now.counters };
+    for (const name of Object.keys(of) as Name[]) {
+      of[name] = Math.max(0, of[name] - before.counters[name]);
+    }
+    const elapsedMs = Math.max(1, now.atMs - before.atMs);
+    return {
+      of,
+      process: {
+        id: `${hostname()} ${process.pid}`,
+        cpuPercent: Math.round((now.cpuUs - before.cpuUs) / 10 / elapsedMs),
+        memoryBytes: process.memoryUsage.rss(),
+      },
+    };
+  }
+
+  #sample(): Sample<Name> {
+    const { user, system } = process.cpuUsage();
+    return { atMs: performance.now(), cpuUs: user + system, counters: this.#read() };
+  }
+}

@@ -1,0 +1,61 @@
+/** How long the entries take that this node proposes as leader: for the metric of commits, and for traces. */
+import { type CommitTimes, RecentTimes } from '@kvstore/contract';
+import type { Clock, LogIndex } from '@kvstore/std';
+
+interface Proposed {
+  readonly waitMs: number;
+  readonly atMs: number;
+  syncMs?: number;
+  commitMs?: number;
+}
+
+export class CommitTimer {
+  onCommitted: ((seconds: number) => void) | undefined;
+  readonly #clock: Clock;
+  /** Not both durable here and committed, in the order of the log. */
+  readonly #open = new Map<LogIndex, Proposed>();
+  readonly #recent = new RecentTimes<CommitTimes>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** `arrivedMs`: when the first of its batches came. */
+  proposed(index: LogIndex, arrivedMs: number): void {
+    const atMs = this.#clock.monotonicMs();
+    this.#open.set(index, { waitMs: atMs - arrivedMs, atMs });
+  }
+
+  /** This node has everything up to `durableIndex` on disk. */
+  durable(durableIndex: LogIndex): void {
+    for (const [index, entry] of this.#open) {
+      if (index > durableIndex) return;
+      entry.syncMs ??= this.#clock.monotonicMs() - entry.atMs;
+      this.#keep(index, entry);
+    }
+  }
+
+  committed(index: LogIndex): void {
+    const entry = this.#open.get(index);
+    if (entry === undefined) return;
+    entry.commitMs = this.#clock.monotonicMs() - entry.atMs;
+    this.onCommitted?.((entry.waitMs + entry.commitMs) / 1_000);
+    this.#keep(index, entry);
+  }
+
+  /** Leadership was lost: other entries may be committed at these indexes. */
+  abandon(): void {
+    this.#open.clear();
+  }
+
+  timesOf(indexes: readonly number[]): readonly CommitTimes[] {
+    return this.#recent.of(indexes);
+  }
+
+  #keep(index: LogIndex, { waitMs, syncMs, commitMs }: Proposed): void {
+    if (commitMs === undefined) return;
+    if (syncMs === undefined) return this.#recent.put({ index, waitMs, commitMs });
+    this.#recent.put({ index, waitMs, commitMs, syncMs });
+    this.#open.delete(index);
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * The serving thread's side of the export: it hands spans over in batches. A receiver that is slow or away, and even the end
+ * of the other thread, cost spans and nothing else.
+ */
+import { once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import { type EventLog, rarely } from '@kvstore/logs';
+import type { ExportSettings, FromExport, Span, ToExport } from './span.ts';
+
+const HAND_OVER_MS = 100;
+const STOP_MS = 3_000;
+
+export class SpanExport {
+  /** Spans that did not reach the receiver. */
+  lost = 0;
+  readonly #thread: Worker;
+  #spans: Span[] = [];
+  #hasEnded = false;
+
+  constructor(settings: ExportSettings, log: EventLog) {
+    const program = new URL('../../../dist/tracing/export-thread.js', import.meta.url);
+    this.#thread = new Worker(program, { workerData: settings });
+    let cause = '';
+    const tell = rarely(() => {
+      log.event('warn', `spans do not reach ${settings.endpoint}`, {
+        cause,
+        consequence: 'traces are incomplete; requests are served as always',
+        remedy: 'start the receiver, or correct tracing.endpoint and tracing.protocol',
+      });
+    });
+    this.#thread.on('message', (message: FromExport) => {
+      this.lost += message.lost;
+      ({ cause } = message);
+      tell();
+    });
+    this.#thread.on('error', (err) => log.event('error', 'traces are no longer exported', { err }));
+    this.#thread.on('exit', () => (this.#hasEnded = true));
+  }
+
+  readonly add = (span: Span): void => {
+    if (this.#hasEnded) this.lost += 1;
+    else if (this.#spans.push(span) === 1) setTimeout(() => this.#handOver(), HAND_OVER_MS);
+  };
+
+  /** Sends what is left, for a few seconds at most. */
+  async stop(): Promise<void> {
+    if (this.#hasEnded) return;
+    this.#handOver();
+    const ended = once(this.#thread, 'exit').catch(() => undefined);
+    this.#tell({ kind: 'stop' });
+    await Promise.race([ended, pause(STOP_MS, undefined, { ref: false })]);
+    await this.#thread.terminate();
+  }
+
+  #handOver(): void {
+    this.#tell({ kind: 'spans', spans: this.#spans });
+    this.#spans = [];
+  }
+
+  #tell(message: ToExport): void {
+    this.#thread.postMessage(message, []);
+  }
+}

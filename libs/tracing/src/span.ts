@@ -1,0 +1,36 @@
+/** A finished span as plain data, and what else passes between the serving thread and that of the export. */
+
+export interface Span {
+  readonly name: string;
+  /** `server`: a whole request. */
+  readonly kind: 'server' | 'internal';
+  readonly traceId: string;
+  readonly spanId: string;
+  /** Undefined: the trace begins with it. */
+  readonly parentId: string | undefined;
+  /** The caller's `tracestate`. */
+  readonly state: string | undefined;
+  /** Unix time, with fractions. */
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly attributes: Readonly<Record<string, string | number | undefined>>;
+  /** Why it failed. */
+  readonly error?: string | undefined;
+}
+
+export interface ExportSettings {
+  readonly endpoint: string;
+  readonly protocol: 'http/protobuf' | 'grpc';
+  readonly version: string;
+  readonly cluster: string;
+  readonly gateway: string;
+}
+
+export type ToExport =
+  { readonly kind: 'spans'; readonly spans: readonly Span[] } | { readonly kind: 'stop' };
+
+/** So many spans did not reach the receiver. */
+export interface FromExport {
+  readonly lost: number;
+  readonly cause: string;
+}

@@ -1,0 +1,74 @@
+import type { Span } from './span.ts';
+import { Tracer } from './tracer.ts';
+
+const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
+const PARENT = '00f067aa0ba902b7';
+const SPAN = { name: 'put', startMs: 1, endMs: 3, attributes: {} };
+
+const request = (traceparent?: string, tracestate?: string) => ({
+  field: (name: string) => (name === 'traceparent' ? traceparent : tracestate),
+});
+
+afterEach(() => void jest.useRealTimers());
+
+test('a sampled caller is followed whatever the rate, and its state goes on', () => {
+  const spans: Span[] = [];
+  const trace = new Tracer(0, (span) => spans.push(span)).begin(
+    request(`00-${TRACE}-${PARENT}-01`, 'shop=1'),
+  )!;
+  trace.add(SPAN);
+  trace.end(SPAN);
+  expect(spans).toMatchObject([
+    { kind: 'internal', traceId: TRACE, parentId: trace.spanId },
+    { kind: 'server', traceId: TRACE, parentId: PARENT, spanId: trace.spanId, state: 'shop=1' },
+  ]);
+  expect(trace.response).toBe(`00-${TRACE}-${trace.spanId}-01`);
+  expect(spans[0]!.endMs - spans[0]!.startMs).toBeCloseTo(2, 2);
+});
+
+test.each([
+  [`00-${TRACE}-${PARENT}-00`, false],
+  [`00-${TRACE}-${PARENT}-02`, false],
+  [`00-${TRACE}-${PARENT}-03`, true],
+  [`cc-${TRACE}-${PARENT}-01-more`, true],
+])('the caller decides by %s', (parent, isTraced) => {
+  for (const rate of [0, 1]) {
+    expect(new Tracer(rate, jest.fn()).begin(request(parent)) !== undefined).toBe(isTraced);
+  }
+});
+
+test.each([
+  ...['', 'nonsense', `ff-${TRACE}-${PARENT}-01`, `00-${TRACE}-${PARENT}-01-more`],
+  ...[`00-${'0'.repeat(32)}-${PARENT}-01`, `00-${TRACE}-${'0'.repeat(16)}-01`],
+  ...[`00-${TRACE.toUpperCase()}-${PARENT}-01`, `00-${TRACE}-${PARENT}-1`],
+])('%p counts as no parent', (parent) => {
+  expect(new Tracer(0, jest.fn()).begin(request(parent))).toBeUndefined();
+  const emit = jest.fn();
+  new Tracer(1, emit).begin(request(parent, 'shop=1'))!.end(SPAN);
+  expect(emit.mock.calls).toMatchObject([[{ parentId: undefined, state: undefined }]]);
+});
+
+test('callers cannot have more than a thousand traces a second', () => {
+  jest.useFakeTimers();
+  const tracer = new Tracer(0, jest.fn());
+  const ask = (): void => {
+    for (let i = 0; i < 1_500; i++) tracer.begin(request(`00-${TRACE}-${PARENT}-01`));
+  };
+  ask();
+  expect(tracer.traced).toBe(1_000);
+  jest.advanceTimersByTime(1_000);
+  ask();
+  expect(tracer.traced).toBe(2_000);
+});
+
+test('a trace is current in the work of its request alone, and until its end', async () => {
+  const tracer = new Tracer(1, jest.fn());
+  const trace = tracer.begin(request())!;
+  await tracer.within(trace, async () => {
+    await Promise.resolve();
+    expect(tracer.current).toBe(trace);
+    expect(tracer.within(undefined, () => tracer.current)).toBeUndefined();
+    trace.end(SPAN);
+    expect(tracer.current).toBeUndefined();
+  });
+});

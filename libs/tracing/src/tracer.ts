@@ -1,0 +1,133 @@
+/**
+ * Decides which requests are traced, by W3C Trace Context, and carries a trace through the calls of its request.
+ *
+ * Invariants
+ *   1. A request that is not traced allocates nothing here.
+ *   2. At most `TRACES_PER_SECOND_MAX` are traced in a second, whatever callers ask for.
+ *   3. A `traceparent` that is not valid counts as none. It never fails a request.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { randomBytes } from 'node:crypto';
+import type { Span } from './span.ts';
+
+const TRACES_PER_SECOND_MAX = 1_000;
+/** Later versions may have more after the flags. */
+const TRACEPARENT =
+  /^(?:00(?=.{53}$)|(?!00|ff)[\da-f]{2})-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?:-|$)/;
+/** The last digits of flags whose lowest bit, sampled, is set. */
+const SAMPLED = '13579bdf';
+const FLAGS_END = 54;
+const TRACESTATE_MAX = 512;
+
+export interface TraceFields {
+  field(name: 'traceparent' | 'tracestate'): string | undefined;
+}
+
+interface SpanOf extends Pick<Span, 'name' | 'attributes' | 'error'> {
+  /** In the time of `performance.now()`. */
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** Of one request. */
+export class Trace {
+  readonly traceId: string;
+  /** Of the span of the whole request. */
+  readonly spanId = idOf(8);
+  readonly #parentId: string | undefined;
+  readonly #state: string | undefined;
+  readonly #emit: (span: Span) => void;
+  /** Why for each trace: the monotonic clock stands still while a machine sleeps. */
+  readonly #originMs = originMs();
+  #isOver = false;
+
+  constructor(parent: string | undefined, state: string | undefined, emit: (span: Span) => void) {
+    this.traceId = parent?.slice(3, 35) ?? idOf(16);
+    this.#parentId = parent?.slice(36, 52);
+    this.#state = state;
+    this.#emit = emit;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** The value of `traceresponse`. */
+  get response(): string {
+    return `00-${this.traceId}-${this.spanId}-01`;
+  }
+
+  /** A part of the request, or of the span `parentId`. It may come after the end. Returns its id. */
+  add(span: SpanOf, parentId = this.spanId): string {
+    const spanId = idOf(8);
+    this.#finish(span, { kind: 'internal', spanId, parentId });
+    return spanId;
+  }
+
+  end(span: SpanOf): void {
+    this.#isOver = true;
+    this.#finish(span, { kind: 'server', spanId: this.spanId, parentId: this.#parentId });
+  }
+
+  #finish(span: SpanOf, place: Pick<Span, 'kind' | 'spanId' | 'parentId'>): void {
+    const [startMs, endMs] = [this.#originMs + span.startMs, this.#originMs + span.endMs];
+    this.#emit({ ...span, ...place, traceId: this.traceId, state: this.#state, startMs, endMs });
+  }
+}
+
+export class Tracer {
+  /** Requests that were traced. */
+  traced = 0;
+  readonly #sampleRate: number;
+  readonly #emit: (span: Span) => void;
+  readonly #context = new AsyncLocalStorage<Trace | undefined>();
+  #second = 0;
+  #inSecond = 0;
+
+  /** `sampleRate`: the part of the requests that is traced, of those whose callers have not decided it. */
+  constructor(sampleRate: number, emit: (span: Span) => void) {
+    this.#sampleRate = sampleRate;
+    this.#emit = emit;
+  }
+
+  /** The trace of the request that is being served. Work that outlives its request has none. */
+  get current(): Trace | undefined {
+    const trace = this.#context.getStore();
+    return trace?.isOver === false ? trace : undefined;
+  }
+
+  /** Undefined: the request is not traced. */
+  begin(request: TraceFields): Trace | undefined {
+    const given = request.field('traceparent');
+    const parent = given !== undefined && TRACEPARENT.test(given) ? given : undefined;
+    const isSampled =
+      parent === undefined
+        ? Math.random() < this.#sampleRate
+        : SAMPLED.includes(parent.charAt(FLAGS_END));
+    if (!isSampled || !this.#hasRoom()) return undefined;
+    this.traced += 1;
+    const state = parent && request.field('tracestate');
+    return new Trace(parent, (state?.length ?? 0) > TRACESTATE_MAX ? undefined : state, this.#emit);
+  }
+
+  /** Also for requests without a trace: one may begin while the one before it on its connection is answered. */
+  within<Result>(trace: Trace | undefined, work: () => Result): Result {
+    return trace === this.#context.getStore() ? work() : this.#context.run(trace, work);
+  }
+
+  #hasRoom(): boolean {
+    const second = Math.floor(performance.now() / 1_000);
+    if (second !== this.#second) [this.#second, this.#inSecond] = [second, 0];
+    return ++this.#inSecond <= TRACES_PER_SECOND_MAX;
+  }
+}
+
+function idOf(bytes: number): string {
+  return randomBytes(bytes).toString('hex');
+}
+
+/** `Date.now()` has whole milliseconds, so it is taken only when the precise time is off. */
+function originMs(): number {
+  const byWallClock = Date.now() - performance.now();
+  return Math.abs(byWallClock - performance.timeOrigin) < 2 ? performance.timeOrigin : byWallClock;
+}

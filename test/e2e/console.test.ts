@@ -1,0 +1,230 @@
+/** The console of a real cluster, in a real browser. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { KvClient } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
+import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
+import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ConsolePage } from '../support/console-page.ts';
+import { NumberedWriters } from '../support/numbered-writers.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const describeInBrowser = browserPath === undefined ? describe.skip : describe;
+const ANY_KEY = 'A key of default, or a new one';
+
+describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
+  const directory = temporaryDirectory();
+  let cluster: ClusterProcess;
+  let gateway: string;
+  let kv: KvClient;
+  let browser: Browser;
+  let page: ConsolePage;
+
+  beforeAll(async () => {
+    const backups = join(directory.path, 'backups');
+    mkdirSync(backups);
+    cluster = await ClusterProcess.start({
+      ...{ dataDir: join(directory.path, 'data'), args: ['--no-restart'] },
+      env: { KVSTORE_BACKUP_FOLDER: backups },
+    });
+    gateway = cluster.http[0]!;
+    kv = new KvClient(gateway, { timeout: '60s' });
+    browser = await Browser.start();
+    page = new ConsolePage(browser);
+  });
+  beforeEach(() => page.open(gateway));
+  afterEach(() => {
+    expect(
+      browser.requested.filter((url) => !url.startsWith(gateway) && !/^(data|about):/.test(url)),
+    ).toEqual([]);
+    expect(
+      browser.faults.filter((fault) => /exceptionDetails|Security Policy/.test(fault)),
+    ).toEqual([]);
+  });
+  afterAll(async () => {
+    await browser.close();
+    await killLeftoverClusters();
+    directory.remove();
+  });
+
+  async function openKey(key: string): Promise<void> {
+    await page.click('Keys');
+    await page.fill(ANY_KEY, key);
+    await page.click('Open');
+  }
+
+  test('the cluster is followed through the loss of its leader, with plots of its requests', async () => {
+    const writers = new NumberedWriters(cluster, 2);
+    await page.shows(/Leader node-\d Healthy 3 of 3/);
+    await page.shows(/ put [1-9]/);
+    const isDrawn = `[...document.querySelectorAll('.plot canvas')].map((canvas) =>
+      new Uint32Array(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.buffer)
+        .includes(0xfff7812f)).join()`;
+    await eventually(
+      'both plots have a blue line',
+      async () => (await browser.evaluate(isDrawn)) === 'true,true',
+    );
+    const leader = await cluster.leader();
+    const node = cluster.member(leader).node!;
+    await cluster.kill(leader);
+    await page.shows(
+      new RegExp(`${node}: consensus does not answer.* Leader (?!${node})node-\\d Healthy 2 of 3`),
+    );
+    await page.look('cluster');
+    await cluster.startAgain(leader);
+    await page.shows('Healthy 3 of 3');
+    await page.shows(/node-1 storage [\d.,]+ .B of [\d.,]+ .B \d+ % not known yet/);
+    await writers.stop();
+  });
+
+  test('a member is made the leader', async () => {
+    const leader = await cluster.leader();
+    const { node } = cluster.member(cluster.names('consensus').find((name) => name !== leader)!);
+    await page.click('Members');
+    await page.click(`Make leader: ${node}`);
+    await page.shows(`${node} leads.`);
+    await page.look('members');
+  });
+
+  test('an edit that meets another one changes nothing, until the user has seen that one', async () => {
+    const options = { tags: { team: 'blue' }, ttl: '1h', contentType: 'text/csv' } as const;
+    await kv.put('config', 'size,1\r\ncolour,red\r\n', options);
+    await openKey('config');
+    await page.fill('Value', 'size,2\ncolour,red\n');
+    await kv.put('config', 'size,1\r\ncolour,green\r\n', options);
+    const theirs = (await kv.get('config'))!;
+    await page.click('Save');
+    await page.shows(`written at revision ${theirs.revision} after you opened it`);
+    await page.shows('− size,1 − colour,green + size,2 + colour,red');
+    await page.look('conflict');
+    expect(await page.valueOf('Value')).toBe('size,2\ncolour,red\n');
+    expect(await kv.get('config')).toMatchObject({ version: 2 });
+
+    await page.click('Overwrite');
+    await page.shows('Saved as version 3');
+    expect(await kv.get('config')).toMatchObject({
+      ...{ value: 'size,2\r\ncolour,red\r\n', contentType: 'text/csv' },
+      ...{ tags: options.tags, expiresAt: theirs.expiresAt },
+    });
+    await page.shows(`From revision ${theirs.revision} to`);
+    await page.click(`Compare from revision ${theirs.createRevision}`);
+    await page.shows(/From revision \d+ to \d+ − size,1 \+ size,2 colour,red/);
+    await page.look('history');
+  });
+
+  test.each(['100%', 'a@b:c', '#x', 'a//b', '..', '.', '🙂', '<img src=x>', 'a b?c=d'])(
+    'the key %s is opened, changed and deleted by mouse',
+    async (key) => {
+      await kv.put(key, 'old');
+      await page.click('Keys');
+      await page.click(key);
+      expect(await page.valueOf('Value')).toBe('old');
+      await page.fill('Value', 'new');
+      await page.click('Save');
+      await page.shows(/Saved as version 2.*− old \+ new/);
+      expect(await kv.get(key)).toMatchObject({ value: 'new' });
+      await page.click('Delete');
+      await page.click('Yes, delete');
+      await page.shows(/Deleted\..* deleted .* version 2/);
+      expect(await kv.get(key)).toBeUndefined();
+    },
+  );
+
+  test('many keys come a page at a time', async () => {
+    const keys = Array.from({ length: 101 }, (_, i) => `many/${1_000 + i}`);
+    await Promise.all(keys.map((key) => kv.namespace('shop').put(key, '')));
+    await page.click('Keys');
+    await page.fill('Namespace', 'shop');
+    await page.click('List');
+    await page.shows('many/1099 Next keys');
+    await page.click('Next keys');
+    await page.shows('Open many/1100 Previous keys');
+  });
+
+  test('a key is made and deleted with the keyboard alone', async () => {
+    const enter = async (name: string): Promise<void> => {
+      await page.tabTo(name);
+      await browser.press('Enter');
+    };
+    await enter('Keys');
+    await page.tabTo(ANY_KEY);
+    await browser.type('typed');
+    await browser.press('Enter');
+    await page.tabTo('Value');
+    await browser.type('by keys');
+    await enter('Save');
+    await page.shows('Saved as version 1');
+    expect(await kv.get('typed')).toMatchObject({ value: 'by keys', contentType: 'text/plain' });
+    await enter('Delete');
+    await enter('Yes, delete');
+    await page.shows('Deleted.');
+  });
+
+  test('a watch shows changes as they come, and misses none while its gateway is away', async () => {
+    await page.click('Watch');
+    await page.fill('Prefix', 'live/');
+    await browser.press('Enter');
+    await page.shows('Watching after revision');
+    await kv.put('live/a', 'one');
+    await kv.put('other', 'two');
+    await page.shows('put live/a one');
+    await cluster.kill('gateway-1');
+    await cluster.startAgain('gateway-1');
+    await kv.delete('live/a');
+    await page.shows(/Value \d+ delete live\/a – \d+ put live\/a one gateway-1/);
+    await page.look('watch');
+  });
+
+  test('a backup is made', async () => {
+    await eventually('the first backup is over', async () => {
+      const { backups } = await kv.call('BackupList', {});
+      return backups?.backups?.length === 1 && !backups.running;
+    });
+    await page.click('Backups');
+    await page.click('Back up now');
+    await page.shows(/Z-\d+ .* Verify \d+T\d+Z-\d+/);
+    await page.look('backups');
+  });
+
+  // From here on the store has users.
+  test('users are made, and each sees what its roles allow', async () => {
+    const saveRole = async (role: string, permissions: string): Promise<void> => {
+      await page.fill('Role', role);
+      await page.fill('All of its permissions', permissions);
+      await page.click('Save role');
+      await page.shows(`The role ${role} is saved.`);
+    };
+    const logIn = async (user: string, password: string): Promise<void> => {
+      await page.fill('User, unless you have a token', user);
+      await page.fill('Password or token', password);
+      await page.click('Log in');
+    };
+    await kv.put('app:a', 'mine');
+    await page.click('Roles');
+    await saveRole('admin', 'kvstore:* cluster:* backup:*');
+    await saveRole('reader', 'kvstore:read kvstore:list');
+    await page.fill('User', 'ann');
+    await page.fill('All of its roles', 'admin');
+    await page.fill('Password, if it is new', 'wörd for ann');
+    await page.click('Save user');
+    await logIn('ann', 'a wrong password');
+    await page.shows('UNAUTHENTICATED');
+    await logIn('ann', 'wörd for ann');
+    await page.shows('ann admin password');
+    await page.look('roles');
+
+    const admin = new KvClient(gateway, { user: { username: 'ann', password: 'wörd for ann' } });
+    const shop = { username: 'shop', password: 'word for shop', namespace_prefix: 'app:' };
+    await admin.call('UserSet', { ...shop, roles: ['reader'] });
+    await page.click('Log out');
+    await logIn(shop.username, shop.password);
+    await page.shows('Keys Watch shop Log out');
+    await page.click('app:a');
+    expect(await page.valueOf('Value')).toBe('mine');
+    expect([await page.has('Save'), await page.has('Delete')]).toEqual([false, false]);
+    await admin.call('RoleSet', { role: 'reader', permissions: ['kvstore:*'] });
+    await eventually('the page follows the role', () => page.has('Save'));
+    await openKey('config');
+    await page.shows('PERMISSION_DENIED');
+  });
+});

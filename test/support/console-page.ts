@@ -1,0 +1,105 @@
+/** The console in a browser, used by what a person sees of it: the words on buttons, links and labels. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import type { Browser } from '../../apps/gateway/test-support/browser.ts';
+
+const SIZES = { wide: [1280, 800], narrow: [390, 844] } as const;
+const TABS_MAX = 100;
+
+/** Expressions that give an element. */
+const control = (name: string): string =>
+  `[...document.querySelectorAll('a, button, input')].find((each) => each.checkVisibility() &&
+    (each.ariaLabel ?? each.textContent) === ${JSON.stringify(name)})`;
+const field = (label: string): string =>
+  `[...document.querySelectorAll('label')].find((each) =>
+    each.firstChild.textContent === ${JSON.stringify(label)})?.control`;
+
+export class ConsolePage {
+  readonly #browser: Browser;
+
+  constructor(browser: Browser) {
+    this.#browser = browser;
+  }
+
+  async open(gateway: string): Promise<void> {
+    await this.#browser.resize(...SIZES.wide);
+    await this.#browser.open('about:blank');
+    await this.#browser.open(`${gateway}/`);
+  }
+
+  /** With single spaces. */
+  async text(): Promise<string> {
+    return String(await this.#browser.evaluate('document.body.innerText')).replaceAll(/\s+/g, ' ');
+  }
+
+  async shows(expected: string | RegExp): Promise<void> {
+    let text = '';
+    await eventually(
+      () => `the page shows ${String(expected)}: ${text}\n${this.#browser.faults.join('\n')}`,
+      async () => {
+        text = await this.text();
+        return typeof expected === 'string' ? text.includes(expected) : expected.test(text);
+      },
+    );
+  }
+
+  async has(name: string): Promise<boolean> {
+    return (await this.#browser.evaluate(`!!${control(name)}`)) === true;
+  }
+
+  async click(name: string): Promise<void> {
+    await this.#browser.click(await this.#present(control(name)));
+  }
+
+  async fill(label: string, text: string): Promise<void> {
+    await this.#browser.click(await this.#present(field(label)));
+    await this.#browser.evaluate('document.activeElement.select()');
+    await this.#browser.type(text);
+  }
+
+  async valueOf(label: string): Promise<unknown> {
+    return this.#browser.evaluate(`${await this.#present(field(label))}.value`);
+  }
+
+  /** Presses Tab until the button, link or field of this name has the focus. */
+  async tabTo(name: string): Promise<void> {
+    const element = await this.#present(`(${control(name)} ?? ${field(name)})`);
+    for (let tabs = 0; tabs < TABS_MAX; tabs++) {
+      if ((await this.#browser.evaluate(`document.activeElement === ${element}`)) === true) return;
+      await this.#browser.press('Tab');
+    }
+    throw new Error(`the keyboard does not reach ${name}`);
+  }
+
+  /** Expects the page to fit both sizes. `SCREENSHOTS` names a folder for pictures of them. */
+  async look(name: string): Promise<void> {
+    const folder = process.env['SCREENSHOTS'];
+    for (const size of ['narrow', 'wide'] as const) {
+      const [width, height] = SIZES[size];
+      await this.#browser.resize(width, height);
+      const fits = `innerWidth === ${width} && document.documentElement.scrollWidth <= ${width}`;
+      await eventually(
+        `${name} fits a ${size} window`,
+        async () => (await this.#browser.evaluate(fits)) === true,
+      );
+      await this.#browser.evaluate(
+        'new Promise((end) => requestAnimationFrame(() => requestAnimationFrame(end)))',
+      );
+      if (folder)
+        writeFileSync(join(folder, `${name}-${size}.png`), await this.#browser.screenshot());
+    }
+  }
+
+  async #present(element: string): Promise<string> {
+    let text = '';
+    await eventually(
+      () => `the page has ${element}: ${text}`,
+      async () => {
+        text = await this.text();
+        return (await this.#browser.evaluate(`!!${element}`)) === true;
+      },
+    );
+    return element;
+  }
+}
