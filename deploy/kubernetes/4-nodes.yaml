@@ -1,0 +1,100 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: kvstore
+  namespace: kvstore
+spec:
+  serviceName: kvstore
+  replicas: 3
+  # No node is ready without a majority, so none can wait for the one before it.
+  podManagementPolicy: Parallel
+  # Time for a node to catch up, before an update stops the next one.
+  minReadySeconds: 30
+  selector:
+    matchLabels: { app.kubernetes.io/name: kvstore }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: kvstore }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app.kubernetes.io/name: kvstore }
+      containers:
+        - name: kvstore
+          image: kvstore:latest
+          imagePullPolicy: IfNotPresent
+          args: [apps/node/dist/main.js]
+          env:
+            - name: KVSTORE_GATEWAY_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: KVSTORE_LINK_ADDRESS
+              value: $(KVSTORE_GATEWAY_NAME).kvstore
+          ports:
+            - { name: https, containerPort: 8080 }
+            - { name: grpc, containerPort: 9090 }
+            - { name: metrics, containerPort: 2112 }
+            - { name: links, containerPort: 4300 }
+          # At the metrics port, which needs no certificate and no token.
+          startupProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 2
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: { path: /livez, port: metrics }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: metrics }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # It serves on until the Service sends no more clients to it.
+            preStop: { exec: { command: [sleep, '5'] } }
+          resources:
+            requests: { cpu: '2', memory: 8Gi }
+            limits: { cpu: '4', memory: 16Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: config, mountPath: /etc/kvstore, readOnly: true }
+            - { name: secrets, mountPath: /run/kvstore/secrets, readOnly: true }
+            - { name: tls, mountPath: /run/kvstore/tls, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: config, configMap: { name: kvstore } }
+        - { name: secrets, secret: { secretName: kvstore } }
+        - { name: tls, secret: { secretName: kvstore-tls } }
+        - { name: tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        storageClassName: ssd
+        resources:
+          requests: { storage: 100Gi }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kvstore
+  namespace: kvstore
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: kvstore }
