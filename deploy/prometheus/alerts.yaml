@@ -1,0 +1,175 @@
+# Alerts for KVStore. The annotation `runbook` names the section of the manual that says what to do.
+# The job that scrapes the store needs `kvstore` in its name. Several clusters in one job need the label `cluster`.
+groups:
+  - name: kvstore
+    rules:
+      - alert: KVStoreNoLeader
+        expr: |
+          max by (job, cluster) (kvstore_raft_is_leader) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'The cluster has no leader, so nothing is written.'
+          runbook: docs/runbook.md#kvstorenoleader
+
+      - alert: KVStoreHighErrorRate
+        expr: |
+          sum by (job, cluster, instance) (rate(kvstore_request_duration_seconds_count{code=~"NO_LEADER|UNAVAILABLE|DEADLINE_EXCEEDED|COMMIT_UNKNOWN|OVERLOADED|INTERNAL", op!~"backup.*|restore"}[2m]))
+            / sum by (job, cluster, instance) (rate(kvstore_request_duration_seconds_count[2m])) > 0.05
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests.'
+          runbook: docs/runbook.md#kvstorehigherrorrate
+
+      - alert: KVStoreDiskFull
+        expr: |
+          kvstore_disk_refuses_writes == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} takes no more data.'
+          runbook: docs/runbook.md#kvstorediskfull
+
+      - alert: KVStoreCapacityCritical
+        expr: |
+          kvstore_capacity_level == 2
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has reached the critical threshold of {{ $labels.resource }}.'
+          runbook: docs/runbook.md#kvstorecapacitycritical
+
+      - alert: KVStoreCapacityWarning
+        expr: |
+          kvstore_capacity_level == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has reached the warning threshold of {{ $labels.resource }}.'
+          runbook: docs/runbook.md#kvstorecapacitywarning
+
+      - alert: KVStoreHighLatency
+        expr: |
+          histogram_quantile(0.95, sum by (job, cluster, instance, le) (
+            rate(kvstore_request_duration_seconds_bucket{op=~"put|get|delete|transaction|batch.*|lease.*|setttl"}[5m]))) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'One request in twenty takes {{ $value | humanizeDuration }} or more at {{ $labels.instance }}.'
+          runbook: docs/runbook.md#kvstorehighlatency
+
+      - alert: KVStoreSlowDisk
+        expr: |
+          rate(kvstore_raft_log_fsync_seconds_sum[2m]) / rate(kvstore_raft_log_fsync_seconds_count[2m]) > 0.1
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a write.'
+          runbook: docs/runbook.md#kvstoreslowdisk
+
+      - alert: KVStoreLeaderElection
+        expr: |
+          sum by (job, cluster) (increase(kvstore_leader_elections_total[5m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A leader was elected.'
+          runbook: docs/runbook.md#kvstoreleaderelection
+
+      - alert: KVStoreProcessDown
+        expr: |
+          up{job=~".*kvstore.*"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not answer.'
+          runbook: docs/runbook.md#kvstoreprocessdown
+
+      - alert: KVStoreRestarts
+        expr: |
+          changes(process_start_time_seconds{job=~".*kvstore.*"}[15m]) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has started {{ $value }} times within 15 minutes.'
+          runbook: docs/runbook.md#kvstorerestarts
+
+      - alert: KVStoreMemberSilent
+        expr: |
+          max by (job, cluster, member, part) (kvstore_raft_member_silent) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The leader hears nothing of the {{ $labels.part }} of {{ $labels.member }}.'
+          runbook: docs/runbook.md#kvstoremembersilent
+
+      - alert: KVStoreFollowerLags
+        expr: |
+          max by (job, cluster, follower) (kvstore_raft_follower_lag_entries) > 1000
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.follower }} lacks {{ $value }} entries of the log.'
+          runbook: docs/runbook.md#kvstorefollowerlags
+
+      - alert: KVStoreDataDamaged
+        expr: |
+          increase(kvstore_storage_fences_total[1h]) > 0 or kvstore_storage_fenced == 1
+            or increase(kvstore_raft_log_repairs_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} had damaged data, and is rebuilt from the others.'
+          runbook: docs/runbook.md#kvstoredatadamaged
+
+      - alert: KVStoreClockSkew
+        expr: |
+          max by (job, cluster, member) (abs(kvstore_raft_clock_ahead_seconds)) > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clock of {{ $labels.member }} is off by {{ $value | humanizeDuration }}.'
+          runbook: docs/runbook.md#kvstoreclockskew
+
+      - alert: KVStoreOpenFiles
+        expr: |
+          process_open_fds{job=~".*kvstore.*"} / process_max_fds > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.'
+          runbook: docs/runbook.md#kvstoreopenfiles
+
+      - alert: KVStoreBackupFails
+        expr: |
+          increase(kvstore_backup_failures_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'A backup or its verification has failed.'
+          runbook: docs/runbook.md#kvstorebackupfails
+
+      - alert: KVStoreBackupTooOld
+        expr: |
+          time() - kvstore_backup_newest_timestamp_seconds > 26 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The newest backup is {{ $value | humanizeDuration }} old.'
+          runbook: docs/runbook.md#kvstorebackuptooold
+
+      - alert: KVStoreBackupLogLags
+        expr: |
+          kvstore_backup_archive_lag_seconds > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Writes have waited {{ $value | humanizeDuration }} to be copied to the backups.'
+          runbook: docs/runbook.md#kvstorebackuploglags
+
+      - alert: KVStoreCertificateEnds
+        expr: |
+          kvstore_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.'
+          runbook: docs/runbook.md#kvstorecertificateends

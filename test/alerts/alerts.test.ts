@@ -1,0 +1,91 @@
+/** The alert rules on what `npm run alerts` has recorded of real clusters, and the dashboard. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { typeErrors } from '../deploy/type-errors.ts';
+import { root } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { fileOf, type Recording, SCRAPE_SECONDS } from './recording.ts';
+import { metricsIn, promtool, rules, RULES_FILE } from './rules.ts';
+import { scenarios } from './scenarios.ts';
+
+const PASSED = { code: 0, output: expect.stringContaining('SUCCESS') };
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+const dashboard = JSON.parse(read('deploy/grafana/kvstore.json')) as {
+  readonly panels: readonly { readonly targets?: readonly { readonly expr: string }[] }[];
+};
+const queries = dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
+const directory = temporaryDirectory();
+
+afterAll(() => directory.remove());
+
+/** JSON is YAML. */
+function fileWith(document: object): string {
+  const path = join(directory.path, 'document.yaml');
+  writeFileSync(path, JSON.stringify(document));
+  return path;
+}
+
+test('every alert has a run that causes it, and its section of the runbook', () => {
+  const alerts = rules.map(({ alert }) => alert);
+  const caused = Object.values(scenarios).flatMap(({ causes }) => causes);
+  expect(caused.map((name) => `KVStore${name}`).toSorted()).toEqual(alerts.toSorted());
+  expect(read('docs/runbook.md').match(/(?<=^## )KVStore\w+$/gm)).toEqual(alerts);
+  for (const { alert, annotations } of rules) {
+    expect(annotations.runbook).toBe(`docs/runbook.md#${alert.toLowerCase()}`);
+  }
+});
+
+test('rules and dashboard read metrics that are served', () => {
+  const served = read('docs/reference/metrics.md').match(/(?<=^\| `)\w+/gm) as string[];
+  const names = [...rules.map(({ expr }) => expr), ...queries].flatMap(metricsIn);
+  const families = names.map((name) => name.replace(/_(bucket|sum|count)$/, ''));
+  expect(families.filter((name) => !served.includes(name))).toEqual([]);
+});
+
+test('the dashboard has the types of Grafana, and a field that it lacks would be seen', () => {
+  const type = "import('@grafana/schema').Dashboard";
+  const documents = [dashboard, { ...dashboard, titel: '' }].map((value) => ({ type, value }));
+  expect(typeErrors(documents)).toEqual([expect.stringMatching(/^1: .*titel/)]);
+});
+
+(promtool('--version') ? describe : describe.skip)('by promtool (in PATH, or PROMTOOL)', () => {
+  test('the rules and the queries of the dashboard are valid', () => {
+    const asRules = queries.map((query, i) => ({
+      record: `query:${i}`,
+      expr: query.replaceAll('$__rate_interval', '1m'),
+    }));
+    const file = fileWith({ groups: [{ name: 'dashboard', rules: asRules }] });
+    expect(promtool('check', 'rules', RULES_FILE, file)).toEqual(PASSED);
+  });
+
+  test.each(Object.entries(scenarios))('%s fires its alerts', (name, { causes, minutes }) => {
+    const { scrapes, metrics, series } = JSON.parse(
+      readFileSync(fileOf(name), 'utf8'),
+    ) as Recording;
+    expect(metrics).toEqual(expect.arrayContaining(rules.flatMap(({ expr }) => metricsIn(expr))));
+    const seconds = (scrapes - 1) * SCRAPE_SECONDS;
+    expect(seconds).toBe(minutes * 60);
+    const alerts = causes.map((each) => `KVStore${each}`);
+    // A fault may fire further ones.
+    const firing = `ALERTS{alertstate="firing", alertname=~"${alerts.join('|') || '.+'}"}`;
+    const interval = `${SCRAPE_SECONDS}s`;
+    const file = fileWith({
+      rule_files: [RULES_FILE],
+      evaluation_interval: interval,
+      tests: [
+        {
+          interval,
+          input_series: Object.entries(series).map(([series, values]) => ({ series, values })),
+          promql_expr_test: [
+            {
+              expr: `max by (alertname) (max_over_time(${firing}[1h]))`,
+              eval_time: `${seconds}s`,
+              exp_samples: alerts.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
+            },
+          ],
+        },
+      ],
+    });
+    expect(promtool('test', 'rules', file)).toEqual(PASSED);
+  });
+});

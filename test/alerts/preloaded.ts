@@ -1,0 +1,30 @@
+/** Every process of a recorded cluster loads it first. Files in the folder `TEST_FAULTS` set its clock off, and slow its disk. */
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+
+const { TEST_FAULTS: folder, KVSTORE_NODE_ID: node } = process.env;
+
+/** Milliseconds; 0 without the file. */
+function setting(name: string): number {
+  const path = `${folder}/${name}`;
+  return fs.existsSync(path) ? Number(fs.readFileSync(path, 'utf8')) : 0;
+}
+
+const read = () => ({
+  clockMs: setting('clock') + setting(`clock-${node}`),
+  diskMs: setting('disk'),
+});
+let faults = read();
+setInterval(() => (faults = read()), 1_000).unref();
+
+const { now } = Date;
+Date.now = () => now() + faults.clockMs;
+
+const { write } = fs;
+const delayed = (...words: unknown[]): void => {
+  const begin = (): void => void Reflect.apply(write, fs, words);
+  if (faults.diskMs === 0) begin();
+  else setTimeout(begin, faults.diskMs);
+};
+Object.assign(fs, { write: delayed });
+syncBuiltinESMExports();

@@ -1,0 +1,72 @@
+/** What Prometheus would have scraped of a cluster, of the metrics that the rules read. */
+import { join } from 'node:path';
+import type { ClusterProcess } from '../support/cluster-process.ts';
+import { root } from '../support/node-process.ts';
+import { metricsIn, rules } from './rules.ts';
+
+export const SCRAPE_SECONDS = 15;
+
+/** Times are counted from the first scrape. */
+export interface Recording {
+  readonly scrapes: number;
+  /** What was looked for, also in vain. */
+  readonly metrics: readonly string[];
+  /** The values of each, as `promtool test rules` reads them. */
+  readonly series: Readonly<Record<string, string>>;
+}
+
+export const fileOf = (name: string): string => join(root, 'testdata/alerts', `${name}.json`);
+
+export class Recorder {
+  readonly #cluster: ClusterProcess;
+  readonly #metrics = new Set(rules.flatMap(({ expr }) => metricsIn(expr)));
+  readonly #series = new Map<string, (number | undefined)[]>();
+  readonly #beganSeconds = Date.now() / 1_000;
+  #scrapes = 0;
+
+  constructor(cluster: ClusterProcess) {
+    this.#cluster = cluster;
+  }
+
+  async scrape(): Promise<void> {
+    const place = this.#scrapes++;
+    const scrapes = this.#cluster.file.processes.map(async ({ name: instance, metrics }) => {
+      if (metrics === null) return;
+      const text = await fetch(metrics, { signal: AbortSignal.timeout(10_000) })
+        .then((answer) => answer.text())
+        .catch(() => undefined);
+      const lines = `up ${Number(text !== undefined)}\n${text ?? ''}`;
+      for (const [, name = '', labels, value] of lines.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
+        if (name !== 'up' && !this.#metrics.has(name)) continue;
+        const series = `${name}{job="kvstore",instance="${instance}"${labels ? `,${labels}` : ''}}`;
+        const values = this.#series.get(series) ?? [];
+        values[place] =
+          Number(value) - (name.endsWith('_timestamp_seconds') ? this.#beganSeconds : 0);
+        this.#series.set(series, values);
+      }
+    });
+    await Promise.all(scrapes);
+  }
+
+  get recording(): Recording {
+    const series = Array.from(
+      this.#series,
+      ([name, values]) => [name, this.#textOf(values)] as const,
+    );
+    return {
+      scrapes: this.#scrapes,
+      metrics: [...this.#metrics],
+      series: Object.fromEntries(series),
+    };
+  }
+
+  /** A series that a scrape lacks is stale from then on. */
+  #textOf(values: readonly (number | undefined)[]): string {
+    const words = Array.from({ length: this.#scrapes }, (_, i) => {
+      const value = values[i];
+      if (value !== undefined) return String(Number(value.toFixed(4)));
+      return values[i - 1] === undefined ? '_' : 'stale';
+    });
+    return words.join(' ');
+  }
+}

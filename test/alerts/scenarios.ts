@@ -1,0 +1,116 @@
+/** The runs that are recorded: each brings about faults in a real cluster, for as long as their alerts need. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Authority } from '@kvstore/authority';
+import type { ClusterProcess } from '../support/cluster-process.ts';
+import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
+
+export interface Scenario {
+  /** The alerts that have to fire, without `KVStore`. If there is none, no alert may. */
+  readonly causes: readonly string[];
+  readonly args: readonly string[];
+  readonly minutes: number;
+  /** Returns variables for the cluster. `folder` is empty; the data will be in `data` below it. */
+  readonly prepare?: (folder: string, later: (undo: () => void) => void) => Record<string, string>;
+  /** Called after half a minute without a fault. */
+  readonly strike?: (cluster: ClusterProcess, folder: string) => Promise<void> | void;
+}
+
+const DAY_MS = 86_400_000;
+const ONE = ['--layout', 'nodes', '--nodes', '1'];
+const THREE = ['--layout', 'nodes'];
+
+function withBackups(folder: string): Record<string, string> {
+  mkdirSync(join(folder, 'backups'));
+  return { KVSTORE_BACKUP_FOLDER: join(folder, 'backups') };
+}
+
+async function followers(cluster: ClusterProcess): Promise<readonly [string, string]> {
+  const leader = await cluster.leader();
+  return cluster.names('node').filter((name) => name !== leader) as [string, string];
+}
+
+export const scenarios: Readonly<Record<string, Scenario>> = {
+  quiet: { causes: [], args: [], minutes: 10, prepare: withBackups },
+  'slow-disk': {
+    ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },
+    strike: (_, folder) => writeFileSync(join(folder, 'disk'), '150'),
+  },
+  'lost-leader': {
+    causes: ['LeaderElection', 'ProcessDown', 'MemberSilent', 'FollowerLags'],
+    ...{ args: [...THREE, '--no-restart'], minutes: 8 },
+    strike: async (cluster) => cluster.kill(await cluster.leader()),
+  },
+  'lost-majority': {
+    ...{ causes: ['NoLeader', 'HighErrorRate'], args: [...THREE, '--no-restart'], minutes: 4 },
+    strike: async (cluster) => cluster.kill(...(await followers(cluster))),
+  },
+  'full-disk': {
+    ...{ causes: ['CapacityWarning', 'CapacityCritical', 'DiskFull'], args: ONE, minutes: 9 },
+    prepare(folder, later) {
+      const disk = join(folder, 'data/node-1');
+      mkdirSync(disk, { recursive: true });
+      later(mountTmpfs(disk, 'size=200m').unmount);
+      return {};
+    },
+    async strike(cluster, folder) {
+      const disk = join(folder, 'data/node-1');
+      const { blocks, bfree, bsize } = statfsSync(disk);
+      writeFileSync(
+        join(disk, 'ballast'),
+        Buffer.alloc((bfree - Math.floor(0.18 * blocks)) * bsize),
+      );
+      await pause(6 * 60_000);
+      fillDisk(join(disk, 'ballast'));
+      const put = { method: 'PUT', body: Buffer.alloc(300_000, 1) };
+      while ((await fetch(`${cluster.http[0]}/api/v1/keys/large`, put)).ok);
+    },
+  },
+  'bad-machines': {
+    ...{ causes: ['Restarts', 'DataDamaged', 'ClockSkew', 'OpenFiles'], args: THREE, minutes: 5 },
+    async strike(cluster, folder) {
+      const [crashing, other] = await followers(cluster);
+      writeFileSync(join(folder, `clock-${other}`), '3600000');
+      const { pid } = cluster.member(other);
+      const limit = readdirSync(`/proc/${pid}/fd`).length + 8;
+      execFileSync('prlimit', ['--pid', String(pid), `--nofile=${limit}`]);
+      await cluster.command('stop', crashing);
+      const manifest = join(cluster.dataDir, crashing, 'storage/g0/manifest.db');
+      writeFileSync(
+        manifest,
+        readFileSync(manifest).map((byte, i) => (i > 100 ? ~byte : byte)),
+      );
+      await cluster.startAgain(crashing);
+      for (let kills = 0; kills < 3; kills++) {
+        await pause(45_000);
+        await cluster.kill(crashing);
+      }
+    },
+  },
+  'lost-backups': {
+    ...{ causes: ['BackupFails', 'BackupTooOld', 'BackupLogLags'], args: ONE, minutes: 6.5 },
+    // The clock stands for two days without a backup: to Prometheus, the first one is as old.
+    prepare(folder) {
+      writeFileSync(join(folder, 'clock'), String(-2 * DAY_MS));
+      return withBackups(folder);
+    },
+    async strike(cluster, folder) {
+      rmSync(join(folder, 'backups'), { recursive: true, maxRetries: 5 });
+      writeFileSync(join(folder, 'backups'), '');
+      await fetch(`${cluster.http[0]}/api/v1/admin/backup`, { method: 'POST' });
+    },
+  },
+  'old-certificate': {
+    ...{ causes: ['CertificateEnds'], args: ONE, minutes: 2 },
+    prepare(folder) {
+      const authority = Authority.open(join(folder, 'tls'), 'old', Date.now() - 360 * DAY_MS);
+      const { certFile, keyFile } = authority.keep('server', {
+        name: 'server',
+        hosts: ['127.0.0.1'],
+      });
+      return { KVSTORE_TLS_CERT_FILE: certFile, KVSTORE_TLS_KEY_FILE: keyFile };
+    },
+  },
+};
