@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './node-process.ts';
 
-interface Block {
+export interface Block {
   readonly heading: string;
   readonly language: string;
   readonly code: string;
@@ -20,7 +20,7 @@ export function codeOf(page: string, heading: string, language: string): string 
   return block.code;
 }
 
-function blocksOf(markdown: string): readonly Block[] {
+export function blocksOf(markdown: string): readonly Block[] {
   const blocks: Block[] = [];
   let heading = '';
   let open: { readonly language: string; readonly lines: string[] } | undefined;

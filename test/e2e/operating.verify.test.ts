@@ -1,0 +1,66 @@
+/** Every command of docs/operating.md, word for word and in its order. Only the ports are free ones. */
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { eventually } from '@kvstore/testing';
+import type { ClusterFile } from '../support/cluster-process.ts';
+import { root } from '../support/node-process.ts';
+import { OFFLINE_AWS } from '../support/offline-aws.ts';
+import { blocksOf } from '../support/quick-start.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+jest.setTimeout(600_000);
+
+const directory = temporaryDirectory();
+const cwd = directory.path;
+let cluster: ChildProcess | undefined;
+
+afterAll(async () => {
+  if (cluster?.exitCode === null && cluster.kill('SIGTERM')) await once(cluster, 'exit');
+  directory.remove();
+});
+
+test('the first half hour', async () => {
+  const [start, ...steps] = blocksOf(readFileSync(join(root, 'docs/operating.md'), 'utf8'));
+  mkdirSync(join(cwd, 'bin'));
+  const program = `#!/bin/sh\nexec '${process.execPath}' '${root}/dist/cli/main.js' "$@"\n`;
+  writeFileSync(join(cwd, 'bin/kvstore'), program, { mode: 0o755 });
+  const env = {
+    ...OFFLINE_AWS,
+    PATH: `${cwd}/bin:${process.env['PATH']}`,
+    KVSTORE_NATS_BIN: process.env['KVSTORE_NATS_BIN'],
+  };
+  const ports = ['http', 'grpc', 'metrics', 'nats'].map((name) => `--${name}-port 0`).join(' ');
+  const script = start!.code.replace(/kvstore cluster$/m, `exec $& ${ports}`);
+  cluster = spawn('bash', ['-ec', script], { cwd, env });
+  let printed = '';
+  for (const stream of [cluster.stdout, cluster.stderr]) {
+    stream?.on('data', (chunk: Buffer) => (printed += chunk.toString()));
+  }
+  await eventually(
+    () => printed,
+    () => printed.includes('is ready'),
+  );
+  const { gateways } = JSON.parse(
+    readFileSync(join(cwd, 'data/cluster.json'), 'utf8'),
+  ) as ClusterFile;
+
+  const outputs: Record<string, string> = {};
+  for (const { heading, code } of steps) {
+    const options = { cwd, env: { ...env, KVSTORE_ENDPOINTS: gateways[0]!.http } };
+    const { stdout } = await promisify(execFile)('bash', ['-ec', code], options);
+    outputs[heading] = (outputs[heading] ?? '') + stdout;
+  }
+  expect(outputs).toEqual({
+    Start: expect.stringMatching(/node-3 +storage +(ok|warning|critical)/),
+    'Back up': expect.stringMatching(/\dZ-1\b/),
+    Restore: expect.stringMatching(/Restored 1 key[^]*\nblue$/),
+    Grow: expect.stringMatching(/node-4 +voter[^]*node-5 +voter/),
+    Shrink: expect.stringMatching(/node-5 has ended[^]*node-4 has ended/),
+    Replace: expect.stringContaining('node-6 stands in for node-3'),
+    Upgrade: 'every process is of this version already\n',
+    'Find the slow node': expect.stringMatching(/FSYNC_P99_US[^]*node-6 [^]*node-2 leads/),
+  });
+});
