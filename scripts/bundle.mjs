@@ -88,6 +88,20 @@ const placesIn = (out, lazy) => ({
   },
 });
 
+/**
+ * Why: as ES modules, OpenTelemetry's packages load gRPC by a `require` of their own, which no bundler follows.
+ * @type {import('esbuild').Plugin}
+ */
+const AS_COMMON_JS = {
+  name: 'as-common-js',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^@opentelemetry\// }, ({ path, kind, resolveDir }) =>
+      kind === 'require-call'
+        ? undefined
+        : bundler.resolve(path, { kind: 'require-call', resolveDir }),
+    ),
+};
+
 /** @param {string} app */
 async function bundle(app) {
   const { build } = await import('esbuild');
@@ -126,7 +140,7 @@ function forNode(app, from, out) {
     minifyWhitespace: true,
     minifySyntax: true,
     external: EXTERNAL,
-    plugins: [placesIn(out, lazyIn(app))],
+    plugins: [placesIn(out, lazyIn(app)), ...(app === 'tracing' ? [AS_COMMON_JS] : [])],
     banner: { js: PRELUDE },
   };
 }

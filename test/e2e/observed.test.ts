@@ -4,7 +4,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { type ReceivedSpan, startReceiver } from '../support/otlp-receiver.ts';
+import { type ReceivedSpan, startGrpcReceiver, startReceiver } from '../support/otlp-receiver.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const CALLER = '00f067aa0ba902b7';
@@ -26,8 +26,10 @@ describe.each(['one node', 'services', 'nodes'] as const)('%s', (layout) => {
   let metrics: () => Promise<string>;
 
   beforeAll(async () => {
-    receiver = await startReceiver();
+    const protocol = layout === 'services' ? 'grpc' : 'http/protobuf';
+    receiver = await (protocol === 'grpc' ? startGrpcReceiver() : startReceiver());
     const env = {
+      KVSTORE_TRACING_PROTOCOL: protocol,
       KVSTORE_TRACING_ENDPOINT: receiver.url,
       KVSTORE_TRACING_SAMPLE_RATE: '0',
       KVSTORE_CAPACITY_REQUESTS: '1',

@@ -1,10 +1,13 @@
-/** A receiver of traces over HTTP, with the fields of OTLP that the store sends. */
+/** A receiver of traces over HTTP and gRPC, with the fields of OTLP that the store sends. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { Server, ServerCredentials, type UntypedHandleCall } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 
+const EXPORT = '/opentelemetry.proto.collector.trace.v1.TraceService/Export';
 const REQUEST = protobuf
   .parse(
     `syntax = "proto3";
@@ -43,6 +46,25 @@ export async function startReceiver() {
   await once(server, 'listening');
   const close = (): void => server.close().closeAllConnections();
   return { spans, close, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+export async function startGrpcReceiver() {
+  const spans: ReceivedSpan[] = [];
+  const server = new Server();
+  const take = (
+    { request }: { request: Buffer },
+    answer: (error: null, reply: Buffer) => void,
+  ): void => {
+    spans.push(...spansIn(request));
+    answer(null, Buffer.alloc(0));
+  };
+  const same = (bytes: Buffer): Buffer => bytes;
+  server.register(EXPORT, take as UntypedHandleCall, same, same, 'unary');
+  const port = await promisify(server.bindAsync.bind(server))(
+    '127.0.0.1:0',
+    ServerCredentials.createInsecure(),
+  );
+  return { spans, close: () => server.forceShutdown(), url: `http://127.0.0.1:${port}` };
 }
 
 function spansIn(body: Buffer): readonly ReceivedSpan[] {
