@@ -3,7 +3,15 @@
  * the bundles of `cli` and of these apps, and the files that they look for, each at its place beside them. `npm pack`
  * packs it, the container image runs it.
  */
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 
@@ -67,16 +75,21 @@ const bundleWorker = () =>
     logLevel: 'warning',
   });
 
+/** Of a file, or of all files in a folder. */
+function textsAt(path) {
+  if (!statSync(join(root, path)).isDirectory()) return [read(path).trim()];
+  return readdirSync(join(root, path)).flatMap((name) => textsAt(`${path}/${name}`));
+}
+
 /** Every licence asks for its text beside what it covers. */
 function licences(apps) {
   const packages = new Set(apps.flatMap((app) => json(`dist/${app}/packages.json`)));
   packages.add(`node_modules/${DRIVER}`);
   const texts = [...packages].sort().map((folder) => {
     const { name, version, license } = json(`${folder}/package.json`);
-    const files = readdirSync(join(root, folder)).filter((file) =>
-      /^(licen[sc]e|notice)/i.test(file),
-    );
-    const own = files.map((file) => read(`${folder}/${file}`).trim());
+    const own = readdirSync(join(root, folder))
+      .filter((file) => /^(licen[sc]e|notice)/i.test(file))
+      .flatMap((file) => textsAt(`${folder}/${file}`));
     return [`${name} ${version} (${license})`, ...own].join('\n\n');
   });
   return texts.join(`\n\n${'-'.repeat(80)}\n\n`);
