@@ -155,7 +155,8 @@ test('a receiver that is away costs spans, which the log tells, and nothing else
   const receiver = await startReceiver();
   receiver.close();
   const env = {
-    ...{ KVSTORE_TRACING_ENDPOINT: receiver.url, KVSTORE_TRACING_SAMPLE_RATE: '1' },
+    KVSTORE_TRACING_ENDPOINT: `${receiver.url}/v1/traces?key=hidden`,
+    KVSTORE_TRACING_SAMPLE_RATE: '1',
     OTEL_EXPORTER_OTLP_TIMEOUT: '100',
   };
   const node = await NodeProcess.start({ dataDir: directory.path, env });
@@ -166,6 +167,7 @@ test('a receiver that is away costs spans, which the log tells, and nothing else
     );
     expect(await (await fetch(node.metrics)).text()).toMatch(/spans_lost_total\{.*\} [1-9]/);
     expect(await node.stop()).toBe(0);
+    expect(node.output).not.toContain('hidden');
   } finally {
     killLeftovers();
     directory.remove();

@@ -22,8 +22,10 @@ export class SpanExport {
     const program = new URL('../../../dist/tracing/export-thread.js', import.meta.url);
     this.#thread = new Worker(program, { workerData: settings });
     let cause = '';
+    // Why no query: it may hold a key of the receiver.
+    const [receiver] = settings.endpoint.split('?');
     const tell = rarely(() => {
-      log.event('warn', `spans do not reach ${settings.endpoint}`, {
+      log.event('warn', `spans do not reach ${receiver}`, {
         cause,
         consequence: 'traces are incomplete; requests are served as always',
         remedy: 'start the receiver, or correct tracing.endpoint and tracing.protocol',
