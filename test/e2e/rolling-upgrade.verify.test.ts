@@ -1,6 +1,6 @@
 /** `npm run cluster -- upgrade` while clients write: of a cluster that the release has started, and of one of this version. */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
@@ -28,6 +28,13 @@ afterAll(() => directory.remove());
 
 const pidsOf = (cluster: ClusterProcess): ReadonlyMap<string, number> =>
   new Map(cluster.file.processes.map(({ name, pid }) => [name, pid]));
+
+/** Returns its supervisor. */
+function anotherBuild(): string {
+  copyCheckout({ node: process.execPath, root }, checkout);
+  execFileSync('cp', ['-r', join(root, 'dist/supervisor'), join(checkout, 'dist')]);
+  return join(checkout, 'dist/supervisor/main.js');
+}
 
 /** Returns the processes that were not replaced. */
 async function upgradeUnderLoad(cluster: ClusterProcess): Promise<readonly string[]> {
@@ -63,11 +70,9 @@ test('from the release, under its own supervisor: nothing is lost or applied twi
 });
 
 test('from another build of nodes: it waits for a whole cluster, and a second time does nothing', async () => {
-  copyCheckout({ node: process.execPath, root }, checkout);
-  execFileSync('cp', ['-r', join(root, 'dist/supervisor'), join(checkout, 'dist')]);
   const cluster = await ClusterProcess.start({
     ...{ dataDir: join(directory.path, 'nodes'), args: ['--layout', 'nodes'] },
-    main: join(checkout, 'dist/supervisor/main.js'),
+    main: anotherBuild(),
   });
   await cluster.command('stop', 'node-3');
   expect(await cluster.command('upgrade', '--timeout', '0')).toEqual({
@@ -82,4 +87,22 @@ test('from another build of nodes: it waits for a whole cluster, and a second ti
     'every process is of this version already\n',
   );
   expect(pidsOf(cluster)).toEqual(upgraded);
+});
+
+test('a build that does not start reaches one node alone, and the next upgrade mends it', async () => {
+  const dataDir = join(directory.path, 'broken');
+  const cluster = await ClusterProcess.start({ dataDir });
+  const main = anotherBuild();
+  await cluster.untilEqual();
+  writeFileSync(join(checkout, 'dist/consensus/main.js'), 'process.exit(1);');
+  const args = [main, 'upgrade', '--data-dir', dataDir, '--timeout', '10'];
+  const { stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  const broken = /the upgrade stops after storage-\d and (consensus-\d)/.exec(stderr)?.[1];
+  expect([stderr, broken]).toEqual([stderr, expect.any(String)]);
+
+  const untouched = cluster.names('consensus').find((name) => name !== broken)!;
+  await cluster.command('stop', untouched);
+  await cluster.command('start', untouched);
+  expect(await cluster.command('wait', untouched)).toMatchObject({ code: 0 });
+  expect(await upgradeUnderLoad(cluster)).toEqual(['nats-1']);
 });

@@ -27,6 +27,7 @@ import {
   type ControlReply,
   type ControlRequest,
   NOT_UNDERSTOOD,
+  type Outdated,
 } from './control-socket.ts';
 import type { Build } from './copy-build.ts';
 import { addGateway, type GatewayCommands, removeGateway } from './gateway-commands.ts';
@@ -141,26 +142,32 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   ]);
   const { processes, gateways } = await ask(dataDir, { kind: 'status' });
   const services = processes.filter(({ app }) => app !== App.nats);
-  const names = services.filter(({ app }) => app !== App.backup).map(({ name }) => name);
   const admin = new AdminClient(gateways);
+  // It keeps no copy, and starts what is built in its checkout.
+  let isOfRelease = false;
   await upgradeCluster({
+    processes: services,
+    timeoutMs,
     async takeBuild() {
       const request = { kind: 'take-build', node: process.execPath, root: ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
-      if (reply?.kind === 'done') return services.filter(({ name }) => reply.older?.includes(name));
-      // The supervisor of the release keeps no copy: it starts what is built in its checkout.
-      if (reply?.reason === NOT_UNDERSTOOD.reason) return services;
+      if (reply?.kind === 'done') return reply.outdated as Outdated;
+      isOfRelease = reply?.reason === NOT_UNDERSTOOD.reason;
+      if (isOfRelease) return { older: services.map(({ name }) => name), last: [] };
       throw new CommandError(reply?.reason ?? 'the cluster has ended');
     },
-    async untilReady() {
-      const outcome = await waitUntilReady({ names, timeoutMs }, () => runningCluster(dataDir));
+    async untilReady(request) {
+      const outcome = await waitUntilReady(request, () => runningCluster(dataDir));
       if (outcome.kind === 'no-cluster') return ['it has ended'];
       return outcome.kind === 'late' ? outcome.missing : [];
     },
+    async renew(names) {
+      if (!isOfRelease) return void (await ask(dataDir, { kind: 'renew', names }));
+      for (const name of names) await ask(dataDir, { kind: 'stop', name });
+      for (const name of names.toReversed()) await ask(dataDir, { kind: 'start', name });
+    },
     status: () => insist(() => admin.status()),
     transfer: (node) => insist(() => admin.transfer(node)),
-    stop: (name) => ask(dataDir, { kind: 'stop', name }),
-    start: (name) => ask(dataDir, { kind: 'start', name }),
     progress: (line) => process.stdout.write(`${line}\n`),
   });
 }

@@ -33,9 +33,18 @@ export type ControlRequest =
       readonly name: string | undefined;
       readonly replaces: string | undefined;
     }
-  /** Processes that are started from now on are of this build. */
+  /** Processes that are added or renewed from now on are of this build. */
   | ({ readonly kind: 'take-build' } & Build)
+  /** Why one request: a command that is cut off between a stop and a start would leave them stopped. */
+  | { readonly kind: 'renew'; readonly names: readonly string[] }
   | { readonly kind: 'status' };
+
+export interface Outdated {
+  /** Processes that are not of the build that was taken. */
+  readonly older: readonly string[];
+  /** Those of them that were renewed last, by an earlier upgrade. */
+  readonly last: readonly string[];
+}
 
 export type ControlReply =
   | {
@@ -46,8 +55,7 @@ export type ControlReply =
       readonly gateway?: string;
       /** Where the data of a removed one is, in words. An earlier supervisor does not say it. */
       readonly data?: string;
-      /** Processes that run, and are not of the build that was taken. */
-      readonly older?: readonly string[];
+      readonly outdated?: Outdated;
     }
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -129,7 +137,7 @@ export const NOT_UNDERSTOOD = {
 
 function parseRequest(line: string): ControlRequest | undefined {
   try {
-    const { kind, name, replaces, node, root } = JSON.parse(line) as Readonly<
+    const { kind, name, names, replaces, node, root } = JSON.parse(line) as Readonly<
       Record<string, unknown>
     >;
     if (kind === 'status') return { kind };
@@ -137,6 +145,10 @@ function parseRequest(line: string): ControlRequest | undefined {
       return typeof node === 'string' && typeof root === 'string'
         ? { kind, node, root }
         : undefined;
+    }
+    if (kind === 'renew') {
+      const areNames = Array.isArray(names) && names.every((each) => typeof each === 'string');
+      return areNames ? { kind, names } : undefined;
     }
     if (kind === 'add-node') {
       return isTextOrNone(name) && isTextOrNone(replaces) ? { kind, name, replaces } : undefined;

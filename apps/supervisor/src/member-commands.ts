@@ -186,7 +186,7 @@ async function untilVoter({ admin, progress }: MemberCommands, node: string): Pr
     if (member !== undefined && member.match_index > reached) {
       reached = member.match_index;
       movedAt = performance.now();
-      progress(`${node} has the log up to entry ${reached}`);
+      if (reached > 0) progress(`${node} has the log up to entry ${reached}`);
     }
     if (performance.now() - movedAt > STILL_MS_MAX) {
       throw new CommandError(

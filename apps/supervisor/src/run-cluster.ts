@@ -151,9 +151,12 @@ async function answer(
         await cluster.removeGateway(request.name);
         break;
       case 'take-build': {
-        const older = supervisor.reprogram(await programsOf(request));
-        return { kind: 'done', state: supervisor.state, older };
+        const outdated = supervisor.take(await programsOf(request));
+        return { kind: 'done', state: supervisor.state, outdated };
       }
+      case 'renew':
+        await supervisor.renew(request.names);
+        break;
       case 'status':
         break;
       default:

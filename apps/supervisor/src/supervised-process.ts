@@ -30,7 +30,6 @@ export interface SupervisedProcessOptions {
 
 interface Run {
   readonly child: ChildProcess;
-  readonly program: Program;
   readonly startedAt: number;
   /** Where its output begins in the log. */
   readonly logOffset: number;
@@ -71,9 +70,8 @@ export class SupervisedProcess {
     this.#program = program;
   }
 
-  /** It runs another program than its next start would. */
-  get isOlder(): boolean {
-    return this.#run !== undefined && this.#run.program.join() !== this.#program.join();
+  get program(): Program {
+    return this.#program;
   }
 
   /** Undefined unless it runs. */
@@ -152,7 +150,7 @@ export class SupervisedProcess {
       child.once('error', (error) => this.#failed(error.message));
       return;
     }
-    const run = { child, program: this.#program, startedAt: performance.now(), logOffset };
+    const run = { child, startedAt: performance.now(), logOffset };
     this.#run = run;
     this.#lastPid = child.pid;
     this.#exit = null;

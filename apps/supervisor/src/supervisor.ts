@@ -9,6 +9,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { App, type ClusterState, writeClusterFile } from './cluster-file.ts';
 import { CommandError } from './command-error.ts';
+import type { Outdated } from './control-socket.ts';
 import { turnLog } from './log-rotation.ts';
 import { writeScrapeTargets } from './scrape-targets.ts';
 import { Sentinel } from './sentinel.ts';
@@ -39,6 +40,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   #plan: ClusterPlan;
   #programs: Programs;
+  #renewed: readonly string[] = [];
   #processes: readonly SupervisedProcess[];
   readonly #sentinel = new Sentinel();
   #starting = false;
@@ -107,11 +109,22 @@ export class Supervisor {
     this.#changed();
   }
 
-  /** For all that is started from now on. Returns the names of the processes that still run another program. */
-  reprogram(programs: Programs): readonly string[] {
+  /** For processes that are new or renewed. Each other one stays with its program, also when it is started again. */
+  take(programs: Programs): Outdated {
     this.#programs = programs;
-    for (const each of this.#processes) each.reprogram(programs[each.plan.app]);
-    return this.#processes.filter(({ isOlder }) => isOlder).map(({ plan }) => plan.name);
+    const older = this.#processes
+      .filter(({ plan, program }) => program.join() !== programs[plan.app].join())
+      .map(({ plan }) => plan.name);
+    return { older, last: this.#renewed.filter((name) => older.includes(name)) };
+  }
+
+  /** Stops them in this order, and starts them in the other with the programs that were taken. Rejects with `CommandError`. */
+  async renew(names: readonly string[]): Promise<void> {
+    const some = names.map((name) => this.#find(name));
+    this.#renewed = names;
+    for (const each of some) await each.stop(STOP_GRACE_MS);
+    for (const each of some) each.reprogram(this.#programs[each.plan.app]);
+    for (const name of names.toReversed()) this.startIdle(name);
   }
 
   /** Resolves when the processes of a node have ended; they stay so. */
