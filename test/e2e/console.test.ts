@@ -88,7 +88,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   test('an edit that meets another one changes nothing, until the user has seen that one', async () => {
     const options = { tags: { team: 'blue' }, ttl: '1h', contentType: 'text/csv' } as const;
-    await kv.put('config', 'size,1\r\ncolour,red\r\n', options);
+    await kv.put('config', 'size,1\r\ncolour,red\r\n', { ...options, contentType: 'text/plain' });
     await openKey('config');
     await page.fill('Value', 'size,2\ncolour,red\n');
     await kv.put('config', 'size,1\r\ncolour,green\r\n', options);
@@ -110,6 +110,39 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click(`Compare from revision ${theirs.createRevision}`);
     await page.shows(/From revision \d+ to \d+ − size,1 \+ size,2 colour,red/);
     await page.look('history');
+  });
+
+  test('a key that has ended meanwhile is made again only with a time to live that is typed', async () => {
+    await kv.put('brief', 'old', { ttl: '1h', tags: { team: 'blue' } });
+    await openKey('brief');
+    await page.fill('Value', 'new');
+    await kv.delete('brief');
+    await page.click('Save');
+    await page.click('Overwrite');
+    expect(await browser.evaluate('document.querySelector("[name=ttl]:invalid") !== null')).toBe(
+      true,
+    );
+    await page.fill('Time to live', '3600');
+    await page.click('Overwrite');
+    await page.shows('Saved as version 1');
+    expect(await kv.get('brief')).toMatchObject({
+      ...{ value: 'new', tags: { team: 'blue' } },
+      expiresAt: expect.any(Date),
+    });
+  });
+
+  test('nothing can be typed that a slow save would drop', async () => {
+    await openKey('slow');
+    await page.fill('Value', 'one');
+    cluster.signal('gateway-1', 'SIGSTOP');
+    try {
+      await page.click('Save');
+      await page.fill('Value', 'two');
+      expect(await page.valueOf('Value')).toBe('one');
+    } finally {
+      cluster.signal('gateway-1', 'SIGCONT');
+    }
+    await page.shows('Saved as version 1');
   });
 
   test.each(['100%', 'a@b:c', '#x', 'a//b', '..', '.', '🙂', '<img src=x>', 'a b?c=d'])(

@@ -49,11 +49,11 @@ export class ConsolePage {
   }
 
   async click(name: string): Promise<void> {
-    await this.#browser.click(await this.#present(control(name)));
+    await this.#hit(control(name));
   }
 
   async fill(label: string, text: string): Promise<void> {
-    await this.#browser.click(await this.#present(field(label)));
+    await this.#hit(field(label));
     await this.#browser.evaluate('document.activeElement.select()');
     await this.#browser.type(text);
   }
@@ -89,6 +89,25 @@ export class ConsolePage {
       if (folder)
         writeFileSync(join(folder, `${name}-${size}.png`), await this.#browser.screenshot());
     }
+  }
+
+  /** Why again: what the page loads can move the element between aim and click. A click that misses has no effect. */
+  async #hit(element: string): Promise<void> {
+    await eventually(`a click reaches ${element}`, async () => {
+      await this.#present(element);
+      await this.#browser.evaluate(`{
+        window.aim?.abort();
+        window.aim = new AbortController();
+        window.isHit = false;
+        addEventListener('click', (event) => {
+          aim.abort();
+          isHit = ${element}?.contains(event.target) === true;
+          if (!isHit) event.preventDefault(), event.stopPropagation();
+        }, { capture: true, signal: aim.signal });
+      }`);
+      await this.#browser.click(element);
+      return (await this.#browser.evaluate('isHit')) === true;
+    });
   }
 
   async #present(element: string): Promise<string> {

@@ -1,4 +1,4 @@
-import { firstRange, may } from './permissions.ts';
+import { firstRange, may, permissionsIn } from './permissions.ts';
 
 const shop = { permissions: ['kvstore:*:app:*', 'kvstore:read:conf', 'cluster:read'] };
 
@@ -29,4 +29,11 @@ test('a listing begins where the user may list', () => {
 
 test('roles hold within the prefix of their user', () => {
   expect(may({ ...shop, namespace_prefix: 'app:' }, 'kvstore:read', 'conf')).toBe(false);
+});
+
+test('a typed permission may have a space in its pattern', () => {
+  expect(permissionsIn(' kvstore:read:my docs/*  cluster:read ')).toEqual([
+    'kvstore:read:my docs/*',
+    'cluster:read',
+  ]);
 });

@@ -39,3 +39,8 @@ function keysOf({ permissions = [] }: Standing, needed: string): readonly string
     return isNeeded ? keys.join(':') || '*' : [];
   });
 }
+
+/** They are separated by spaces, which the pattern of one may have, too. */
+export function permissionsIn(text = ''): string[] {
+  return text.trim().split(/\s+(?=\w+:)/);
+}

@@ -2,6 +2,7 @@
 import type { RequestOf } from '@kvstore/client';
 import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
 import { useAction, useLoaded } from './parts/hooks.ts';
+import { permissionsIn } from './permissions.ts';
 import type { Session } from './session.ts';
 
 const wordsOf = (text = ''): string[] => text.split(/\s+/).filter(Boolean);
@@ -63,7 +64,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
       <Form
         onSubmit={({ role = '', permissions }) =>
           change(
-            () => kv.call('RoleSet', { role, permissions: wordsOf(permissions) }),
+            () => kv.call('RoleSet', { role, permissions: permissionsIn(permissions) }),
             `The role ${role} is saved.`,
           )
         }

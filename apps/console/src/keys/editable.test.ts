@@ -1,5 +1,5 @@
 import { Entry } from '@kvstore/client';
-import { bytesOf, editableOf, replacing } from './editable.ts';
+import { bytesOf, editableOf, needsTtl, replacing } from './editable.ts';
 
 test.each(['', 'a\nb\n', 'a\r\nb\r\n', 'a\rb', '\ufeff{"é": "🙂"}\r\n', 'a\0b'])(
   '%j comes back from the editor byte for byte',
@@ -15,18 +15,40 @@ test.each([
   { value: 'a\r\nb\n' },
   { value: '/w==', encoding: 'base64' as const },
   { value: 'a', content_encoding: 'br' },
+  { value: 'a', content_type: 'text/plain; charset=ISO-8859-1' },
   { omitted_bytes: 1_000_000 },
 ])('%j is not editable', (json) => {
   expect(editableOf(new Entry({ key: 'a', ...json })).kind).toBe('fixed');
 });
 
+const json = { key: 'a', mod_revision: 7, tags: { team: 'blue' } };
+const ending = { ...json, expires_at: '2030-01-01T00:00:00Z' };
+const kept = { ifRevision: 7, tags: json.tags };
+const unchanged = (of?: typeof json & { readonly lease?: number }) => {
+  const entry = of && new Entry(of);
+  return { opened: entry, base: entry };
+};
+
 test('a write names the revision that was read, and keeps tags, lease and end', () => {
-  const json = { key: 'a', mod_revision: 7, tags: { team: 'blue' } };
-  const ending = { ...json, expires_at: new Date(Date.now() + 1e9).toISOString() };
-  const kept = { ifRevision: 7, tags: json.tags };
-  expect(replacing(undefined)).toEqual({ ifRevision: 0 });
-  expect(replacing(new Entry(json))).toEqual(kept);
-  expect(replacing(new Entry(ending))).toEqual({ ...kept, ttl: 'keep' });
-  expect(replacing(new Entry({ ...ending, lease: 3 }))).toEqual({ ...kept, lease: 3 });
-  expect(replacing(new Entry({ ...ending, key: '..' })).ttl).toBeGreaterThan(990_000);
+  expect(replacing(unchanged(), '')).toEqual({ ifRevision: 0 });
+  expect(replacing(unchanged(json), '')).toEqual(kept);
+  expect(replacing(unchanged(ending), '')).toEqual({ ...kept, ttl: 'keep' });
+  expect(replacing(unchanged({ ...ending, lease: 3 }), '')).toEqual({ ...kept, lease: 3 });
+});
+
+test.each([
+  ['none', {}],
+  ['30', { ttl: 30 }],
+  ['30m', { ttl: '30m' }],
+])('the time to live %s replaces the end', (ttl, options) => {
+  expect(replacing(unchanged(ending), ttl)).toEqual({ ...kept, ...options });
+});
+
+test('an end that cannot be kept is asked for', () => {
+  const gone = { opened: new Entry(ending), base: undefined };
+  expect(replacing(gone, '1h')).toEqual({ ...kept, ifRevision: 0, ttl: '1h' });
+  expect(needsTtl(gone)).toBe(true);
+  expect(needsTtl({ opened: new Entry({ ...json, lease: 3 }), base: undefined })).toBe(true);
+  expect(needsTtl(unchanged({ ...ending, key: '..' }))).toBe(true);
+  expect([undefined, json, ending].map(unchanged).some(needsTtl)).toBe(false);
 });

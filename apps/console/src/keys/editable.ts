@@ -3,7 +3,7 @@
  *
  * Invariant: what is not changed in the editor is written as it was. A value for which that cannot hold is not editable.
  */
-import type { Entry, PutOptions } from '@kvstore/client';
+import type { Duration, Entry, PutOptions } from '@kvstore/client';
 
 export type Editable =
   /** `text` has line feeds alone, as a text area does. */
@@ -17,6 +17,8 @@ export function editableOf(entry: Entry | undefined): Editable {
     return { kind: 'fixed', why: `It is packed with ${entry.contentEncoding}.` };
   }
   if (entry.toJSON().encoding === 'base64') return { kind: 'fixed', why: 'It is no text.' };
+  const [, charset = 'utf-8'] = /;\s*charset="?([^";\s]+)/i.exec(entry.contentType) ?? [];
+  if (!/^utf-?8$/i.test(charset)) return { kind: 'fixed', why: `It is text in ${charset}.` };
   const stored = entry.text();
   const text = stored.replaceAll(/\r\n?/g, '\n');
   const lineEnd = ['\n', '\r\n', '\r'].find((end) => text.replaceAll('\n', end) === stored);
@@ -28,14 +30,26 @@ export function bytesOf(text: string, { lineEnd }: { readonly lineEnd: string })
   return new TextEncoder().encode(text.replaceAll('\n', lineEnd));
 }
 
-/** Of a write that replaces just this entry, and keeps its tags and its end. Undefined: of one that makes the key. */
-export function replacing(entry: Entry | undefined): PutOptions {
-  if (entry === undefined) return { ifRevision: 0 };
-  const { key, revision: ifRevision, tags, lease, expiresAt } = entry;
-  if (lease) return { ifRevision, tags, lease };
-  if (expiresAt === undefined) return { ifRevision, tags };
-  const leftSeconds = Math.max(1, Math.ceil((expiresAt.getTime() - Date.now()) / 1_000));
-  return { ifRevision, tags, ttl: isInUrl(key) ? 'keep' : leftSeconds };
+/** What the user has opened, and what a write would replace. They differ after a conflict. Undefined: there is no such key. */
+export interface Versions {
+  readonly opened: Entry | undefined;
+  readonly base: Entry | undefined;
+}
+
+/** Of a write that replaces just `base`, and keeps its tags. An empty `ttl` keeps its end, too. */
+export function replacing({ opened, base }: Versions, ttl: string): PutOptions {
+  const tags = (base ?? opened)?.tags;
+  const kept = { ifRevision: base?.revision ?? 0, ...(tags && { tags }) };
+  if (ttl === 'none') return kept;
+  if (ttl !== '') return { ...kept, ttl: /^\d+$/.test(ttl) ? Number(ttl) : (ttl as Duration) };
+  if (base?.lease) return { ...kept, lease: base.lease };
+  return base?.expiresAt ? { ...kept, ttl: 'keep' } : kept;
+}
+
+/** The key has or had an end that a write cannot keep, so the user has to name one. */
+export function needsTtl({ opened, base }: Versions): boolean {
+  if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);
+  return base.expiresAt !== undefined && !base.lease && !isInUrl(base.key);
 }
 
 /** A URL has no segments `.` and `..`, so some routes cannot name these keys. */

@@ -12,7 +12,7 @@ import { useAction, useLoaded } from '../parts/hooks.ts';
 import { may } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { Difference } from './difference.tsx';
-import { bytesOf, editableOf, replacing } from './editable.ts';
+import { bytesOf, editableOf, needsTtl, replacing } from './editable.ts';
 import { History, textOf } from './history.tsx';
 import type { Place } from './versions.ts';
 
@@ -77,14 +77,12 @@ function Editor({ session, place, onChanged, first }: EditorProps & { first: See
       }
     });
   const base = conflict === undefined ? entry : conflict.entry;
+  const versions = { opened: entry, base };
+  const isEndKept = (base?.expiresAt ?? base?.lease) && !needsTtl(versions);
   const text = editable.kind === 'text' ? (draft ?? editable.text) : undefined;
   const save = ({ contentType = '', ttl = '' }: Readonly<Record<string, string>>): void => {
     if (editable.kind !== 'text') return;
-    const options = {
-      ...replacing(base),
-      ...(contentType && { contentType }),
-      ...(ttl && { ttl: ttl as `${number}s` }),
-    };
+    const options = { ...replacing(versions, ttl.trim()), ...(contentType && { contentType }) };
     change(async () => {
       const { version, revision } = await kv.put(place.key, bytesOf(text ?? '', editable), options);
       return `Saved as version ${version}, at revision ${revision}.`;
@@ -104,7 +102,7 @@ function Editor({ session, place, onChanged, first }: EditorProps & { first: See
             <textarea
               rows={8}
               spellcheck={false}
-              readOnly={!mayWrite}
+              readOnly={!mayWrite || action.isRunning}
               value={text}
               onInput={({ currentTarget }) => setDraft(currentTarget.value)}
             />
@@ -117,12 +115,13 @@ function Editor({ session, place, onChanged, first }: EditorProps & { first: See
             <Field
               label="Content type"
               name="contentType"
-              defaultValue={entry?.contentType ?? 'text/plain'}
+              defaultValue={(base ?? entry)?.contentType ?? 'text/plain'}
             />
             <Field
               label="Time to live"
               name="ttl"
-              placeholder={entry?.expiresAt ? 'as it is' : 'none, or 30m'}
+              placeholder={isEndKept ? 'as it is' : 'none, or 30m'}
+              required={needsTtl(versions)}
             />
           </div>
         )}

@@ -45,6 +45,7 @@ export interface Action {
   /** What came of the last one, in words. */
   readonly told: string | undefined;
   readonly error: unknown;
+  readonly isRunning: boolean;
   /** One at a time: a second click sends nothing. */
   readonly run: (work: () => Promise<string | void>) => void;
 }
@@ -65,5 +66,6 @@ export function useAction(after?: () => void): Action {
     isRunning.current = false;
     after?.();
   };
-  return { told: state.told, error: state.error, run: (work) => void run(work) };
+  const { told, error } = state;
+  return { told, error, isRunning: isRunning.current, run: (work) => void run(work) };
 }
