@@ -5,6 +5,7 @@ import { callCommands } from './commands/calls.ts';
 import { declaredCommand } from './commands/declared.ts';
 import { keyCommands } from './commands/keys.ts';
 import { listingCommands } from './commands/listings.ts';
+import { overviewCommands } from './commands/overview.ts';
 import { programCommands } from './commands/programs.ts';
 import { restore } from './commands/restore.ts';
 import { transferCommands } from './commands/transfers.ts';
@@ -17,6 +18,7 @@ const written: readonly ClientCommand[] = [
   watch,
   ...programCommands,
   ...transferCommands,
+  ...overviewCommands,
   ...backupCommands,
   restore,
   ...callCommands,

@@ -1,0 +1,104 @@
+/** `status` and `metrics`: what a person looks for, within the width of a terminal. `-o json` has the whole answer. */
+import type { ReplyOf } from '@kvstore/client';
+import { faultsOf } from '@kvstore/contract';
+import type { ClientCommand } from '../client-command.ts';
+import type { Row } from '../output.ts';
+
+type Status = ReplyOf<'Status'>;
+type Member = NonNullable<NonNullable<Status['groups']>[number]['members']>[number];
+type Amount = number | null | undefined;
+
+const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
+const WHOLE = '-o json has all fields of the answer.';
+
+const status: ClientCommand = {
+  name: 'status',
+  usage: '',
+  operations: ['Status'],
+  details: WHOLE,
+  async run({ kv, output }) {
+    const reply = await kv.call('Status', {});
+    await output.document(output.isJson ? { ...reply } : statusRow(reply));
+  },
+};
+
+const metrics: ClientCommand = {
+  name: 'metrics',
+  usage: '',
+  operations: ['Metrics'],
+  details: WHOLE,
+  async run({ kv, output }) {
+    const reply = await kv.call('Metrics', {});
+    await output.document(output.isJson ? { ...reply } : metricsRow(reply));
+  },
+};
+
+export const overviewCommands: readonly ClientCommand[] = [status, metrics];
+
+export function statusRow(reply: Status): Row {
+  const { leader, term, commit_index, members = [] } = reply.groups?.[0] ?? {};
+  const { cluster, cluster_id, version, feature_level, revision, history } = reply;
+  const healthy = members.filter((each) => healthOf(each) === 'ok');
+  return {
+    ...{ cluster, cluster_id, version, feature_level },
+    ...(reply.upgrade_pending?.length && { upgrade_pending: reply.upgrade_pending.join(', ') }),
+    leader: leader || 'none, so nothing is written',
+    healthy: `${healthy.length} of ${members.length} members`,
+    ...{ term, commit_index, revision, oldest_revision: history?.oldest },
+    members: byNode(members).map((each) => ({
+      ...{ node: each.node, role: each.role, state: each.raft_state },
+      ...{ log_index: each.log?.last_index, applied_index: each.storage?.applied_index },
+      ...{ keys: each.storage?.keys, data: size(each.storage?.bytes), health: healthOf(each) },
+    })),
+    capacity: byNode(reply.capacity).map((each) => {
+      const { node, resource, level, used, limit, used_percent, warning_in_days } = each;
+      const shown = resource === 'storage' ? size : rate;
+      return {
+        ...{ node, resource, level, used: shown(used), limit: shown(limit) },
+        ...{ used_percent, warning_in_days },
+      };
+    }),
+  };
+}
+
+/** Why each field is named: an unset one keeps its column. */
+function metricsRow({ gateway, at, operations = [], nodes }: ReplyOf<'Metrics'>): Row {
+  return {
+    ...{ gateway, at },
+    ...(operations.length > 0 && { operations }),
+    nodes: byNode(nodes).map((each) => ({
+      ...{ node: each.node, elections: each.elections, log_lag: each.log_lag },
+      ...{ commit_p99_us: each.commit_p99_us, fsync_p99_us: each.fsync_p99_us },
+      ...{ apply_lag: each.apply_lag, writes: each.writes, reads: each.reads },
+      ...{ cache_hit_percent: each.cache_hit_percent, cpu_percent: each.cpu_percent },
+      memory: size(each.memory_bytes),
+    })),
+  };
+}
+
+function healthOf({ raft_state: state, healthy = false, storage }: Member): string {
+  if (!state && !storage) return 'does not answer';
+  const faults = faultsOf({
+    ...{ raft_state: state ?? null, healthy },
+    storage: storage ? { healthy: storage.healthy === true } : null,
+  });
+  return faults.join('; ') || 'ok';
+}
+
+function byNode<Item extends { readonly node?: string | undefined }>(
+  items: readonly Item[] = [],
+): readonly Item[] {
+  return items.toSorted(({ node: a = '' }, { node: b = '' }) =>
+    a.localeCompare(b, 'en', { numeric: true }),
+  );
+}
+
+function size(bytes: Amount): string | undefined {
+  if (typeof bytes !== 'number') return undefined;
+  const power = Math.floor(Math.log2(Math.max(bytes, 1)) / 10);
+  return `${Number((bytes / 1024 ** power).toFixed(1))} ${UNITS[power]}`;
+}
+
+function rate(requests: Amount): string | undefined {
+  return typeof requests === 'number' ? `${requests}/s` : undefined;
+}
