@@ -61,6 +61,6 @@ test('the first half hour', async () => {
     Shrink: expect.stringMatching(/node-5 has ended[^]*node-4 has ended/),
     Replace: expect.stringContaining('node-6 stands in for node-3'),
     Upgrade: 'every process is of this version already\n',
-    'Find the slow node': expect.stringMatching(/FSYNC_P99_US[^]*node-6 [^]*node-2 leads/),
+    'Find the slow node': expect.stringMatching(/FSYNC_P99_US[^]*node-6 [^]*leader +node-2\n/),
   });
 });
