@@ -62,7 +62,8 @@ export interface Standing {
   readonly permissions: readonly string[];
   readonly everything_allowed: boolean;
   readonly namespace_prefix: string | undefined;
-  readonly namespaces: readonly string[] | undefined;
+  /** None: all. */
+  readonly namespaces: readonly string[];
 }
 
 type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
@@ -235,7 +236,7 @@ export class GuardedClient implements KvClient {
     const user = this.#known;
     const { principal } = this.#caller;
     const { roles, allowed: permissions } = user ?? { roles: [], allowed: [] };
-    const within = { namespace_prefix: user?.namespace_prefix, namespaces: user?.namespaces };
+    const within = { namespace_prefix: user?.namespace_prefix, namespaces: user?.namespaces ?? [] };
     return { principal, everything_allowed: user === undefined, roles, permissions, ...within };
   }
 
