@@ -178,7 +178,7 @@ test('bash completes commands, options and keys', async () => {
     kvstore() { "$NODE" "$PROGRAM" "$@"; }
     compopt() { :; }
     source <(kvstore completion bash)
-    for last in "me" "member a" "get --rev" "get app/" "get app/x:"; do
+    for last in "mem" "member a" "get --rev" "get app/" "get app/x:"; do
       COMP_WORDS=(kvstore $last) COMPREPLY=()
       COMP_CWORD=$((\${#COMP_WORDS[@]} - 1))
       _kvstore

@@ -148,7 +148,7 @@ test.each([
   ['stop a --no-restart', 'stop takes no flag --no-restart, only --data-dir'],
   ['wait --nodes 3', 'wait takes no flag --nodes, only --data-dir and --timeout'],
   ['wait --timeout 5s', 'flag --timeout has the value "5s": expected an integer of 0..86400'],
-  ['--timeout 5', '--timeout is a flag of `wait`'],
+  ['--timeout 5', '--timeout is a flag of `wait` and `upgrade`'],
   ['status --timeout 5', 'status takes no flag --timeout, only --data-dir'],
 ])('%s is refused: %s', (line, message) => {
   expect(() => parse(line)).toThrow(new Error(message));

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { mountTmpfs } from '../../../test/support/tmpfs.ts';
 
-const APPS = ['consensus', 'storage', 'gateway', 'node', 'backup'];
+const APPS = ['consensus', 'storage', 'gateway', 'node', 'backup', 'console', 'tracing'];
 
 let root: string;
 /** Of a cluster. */

@@ -60,7 +60,7 @@ const environmentOf = (of: ClusterPlan, name: string): Readonly<Record<string, s
 
 async function configOf(environment: Environment) {
   const readFile = (path: string): Uint8Array | undefined =>
-    path === 'kvstore.yaml' ? undefined : readFileSync(path);
+    ['kvstore.yaml', '/etc/kvstore/kvstore.yaml'].includes(path) ? undefined : readFileSync(path);
   const outcome = await loadConfig({ argv: [], env: environment, readFile, exists: () => false });
   if (outcome.kind !== 'config') throw new Error(outcome.kind);
   return outcome.config;

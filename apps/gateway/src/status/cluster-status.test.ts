@@ -52,6 +52,7 @@ test('one node that leads is told as it measures itself', () => {
   );
   expect(status).toEqual({
     cluster_id: 'c1',
+    capacity: [],
     cluster: 'dev',
     revision: 17,
     groups: [

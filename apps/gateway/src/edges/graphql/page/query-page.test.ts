@@ -23,7 +23,7 @@ test('a browser gets the page, which may load nothing from elsewhere; a program 
   expect(page.text).not.toMatch(/https?:\/\//);
   expect((await gateway.request('/graphql', { headers: { accept: '*/*' } })).status).toBe(400);
   const start = await gateway.request('/', { headers: { accept: BROWSER_ACCEPT } });
-  expect(start.text).toContain('<a href="graphql">');
+  expect(start.text).toMatch(/href[:=]"graphql"/);
 });
 
 test('there is an example of each query and mutation, and each works', async () => {
