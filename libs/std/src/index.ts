@@ -23,6 +23,7 @@ export type { Disk, DiskFile } from './disk.ts';
 export { asDiskError, DiskError, systemCodeOf } from './disk-error.ts';
 export type { DiskErrorCode } from './disk-error.ts';
 export { nearestName } from './edit-distance.ts';
+export { sizeText } from './size-text.ts';
 export {
   chain,
   isCount,

@@ -1,8 +1,7 @@
 /** The capacity of the nodes as the status shows it: whole numbers, and growth in the words of the specification. */
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { Capacity, CapacityStatus } from '@kvstore/contract';
-
-const UNITS = ['B', 'KB', 'MB', 'GB', 'TB'];
+import { sizeText } from '@kvstore/std';
 
 export function capacityStatus(nodes: readonly NodeStatus[]): readonly CapacityStatus[] {
   return nodes.flatMap(({ node, storage }) =>
@@ -22,6 +21,5 @@ export function capacityStatus(nodes: readonly NodeStatus[]): readonly CapacityS
 
 function growthText(resource: Capacity['resource'], growth: number): string {
   if (resource === 'requests') return `${Math.round(100 * growth)}%/quarter`;
-  const power = Math.min(Math.floor(Math.log2(Math.abs(growth) || 1) / 10), UNITS.length - 1);
-  return `${Number((growth / 1024 ** power).toFixed(1))}${UNITS[power]}/month`;
+  return `${sizeText(growth, '')}/month`;
 }

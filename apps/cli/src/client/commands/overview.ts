@@ -1,6 +1,7 @@
 /** `status` and `metrics`: what a person looks for, within the width of a terminal. `-o json` has the whole answer. */
 import type { ReplyOf } from '@kvstore/client';
 import { faultsOf } from '@kvstore/contract';
+import { sizeText } from '@kvstore/std';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 
@@ -8,7 +9,6 @@ type Status = ReplyOf<'Status'>;
 type Member = NonNullable<NonNullable<Status['groups']>[number]['members']>[number];
 type Amount = number | null | undefined;
 
-const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
 const WHOLE = '-o json has all fields of the answer.';
 
 const status: ClientCommand = {
@@ -94,9 +94,7 @@ function byNode<Item extends { readonly node?: string | undefined }>(
 }
 
 function size(bytes: Amount): string | undefined {
-  if (typeof bytes !== 'number') return undefined;
-  const power = Math.floor(Math.log2(Math.max(bytes, 1)) / 10);
-  return `${Number((bytes / 1024 ** power).toFixed(1))} ${UNITS[power]}`;
+  return typeof bytes === 'number' ? sizeText(bytes) : undefined;
 }
 
 function rate(requests: Amount): string | undefined {

@@ -1,0 +1,10 @@
+const UNITS = ['B', 'KB', 'MB', 'GB', 'TB'];
+
+/** Bytes for people, in powers of 1024 as the configuration has them: `1.5 KB`. `gap` stands before the unit. */
+export function sizeText(bytes: number, gap = ' '): string {
+  const power = Math.min(
+    Math.floor(Math.log2(Math.max(Math.abs(bytes), 1)) / 10),
+    UNITS.length - 1,
+  );
+  return `${Number((bytes / 1024 ** power).toFixed(1))}${gap}${UNITS[power]}`;
+}
