@@ -31,13 +31,13 @@ export function bytesOf(text: string, { lineEnd }: { readonly lineEnd: string })
 }
 
 /** What the user has opened, and what a write would replace. They differ after a conflict. Undefined: there is no such key. */
-export interface Versions {
+export interface Edit {
   readonly opened: Entry | undefined;
   readonly base: Entry | undefined;
 }
 
 /** Of a write that replaces just `base`, and keeps its tags. An empty `ttl` keeps its end, too. */
-export function replacing({ opened, base }: Versions, ttl: string): PutOptions {
+export function replacing({ opened, base }: Edit, ttl: string): PutOptions {
   const tags = (base ?? opened)?.tags;
   const kept = { ifRevision: base?.revision ?? 0, ...(tags && { tags }) };
   if (ttl === 'none') return kept;
@@ -47,7 +47,7 @@ export function replacing({ opened, base }: Versions, ttl: string): PutOptions {
 }
 
 /** The key has or had an end that a write cannot keep, so the user has to name one. */
-export function needsTtl({ opened, base }: Versions): boolean {
+export function needsTtl({ opened, base }: Edit): boolean {
   if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);
   return base.expiresAt !== undefined && !base.lease && !isInUrl(base.key);
 }

@@ -77,12 +77,12 @@ function Editor({ session, place, onChanged, first }: EditorProps & { first: See
       }
     });
   const base = conflict === undefined ? entry : conflict.entry;
-  const versions = { opened: entry, base };
-  const isEndKept = (base?.expiresAt ?? base?.lease) && !needsTtl(versions);
+  const edit = { opened: entry, base };
+  const isEndKept = (base?.expiresAt ?? base?.lease) && !needsTtl(edit);
   const text = editable.kind === 'text' ? (draft ?? editable.text) : undefined;
   const save = ({ contentType = '', ttl = '' }: Readonly<Record<string, string>>): void => {
     if (editable.kind !== 'text') return;
-    const options = { ...replacing(versions, ttl.trim()), ...(contentType && { contentType }) };
+    const options = { ...replacing(edit, ttl.trim()), ...(contentType && { contentType }) };
     change(async () => {
       const { version, revision } = await kv.put(place.key, bytesOf(text ?? '', editable), options);
       return `Saved as version ${version}, at revision ${revision}.`;
@@ -121,7 +121,7 @@ function Editor({ session, place, onChanged, first }: EditorProps & { first: See
               label="Time to live"
               name="ttl"
               placeholder={isEndKept ? 'as it is' : 'none, or 30m'}
-              required={needsTtl(versions)}
+              required={needsTtl(edit)}
             />
           </div>
         )}
