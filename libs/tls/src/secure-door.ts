@@ -4,8 +4,10 @@
  * from one without TLS.
  *
  * Invariant: what a peer sends is passed on only after its certificate was accepted, if one is asked
- * for.
+ * for. Every such connection has a full handshake: a resumed session would inherit an old verdict on a
+ * chain that may have expired since.
  */
+import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { errorCode } from '@kvstore/lifecycle';
@@ -88,18 +90,12 @@ export class SecureDoor {
 
   #judge(socket: TLSSocket): void {
     const { clientAuth, onSecure, onRefused } = this.#options;
-    if (clientAuth !== 'none' && !socket.authorized) {
-      const isGiven = socket.getPeerX509Certificate() !== undefined;
-      if (isGiven || clientAuth === 'required') {
-        const detail = isGiven
-          ? `the certificate of the client is refused: ${String(socket.authorizationError)}`
-          : 'the client has sent no certificate';
-        const cause = isGiven ? 'certificate' : 'no-certificate';
-        const refusal = { cause, detail, address: socket.remoteAddress } as const;
-        onRefused(refusal);
-        this.#part(socket, refusal);
-        return;
-      }
+    const fault = certificateFault(socket, clientAuth);
+    if (fault !== undefined) {
+      const refusal = { ...fault, address: socket.remoteAddress };
+      onRefused(refusal);
+      this.#part(socket, refusal);
+      return;
     }
     socket.allowHalfOpen = true;
     onSecure(socket, protocolOf(socket));
@@ -118,14 +114,32 @@ export class SecureDoor {
   }
 }
 
+/** Undefined: the client may come in. */
+function certificateFault(
+  socket: TLSSocket,
+  clientAuth: ClientAuth,
+): Omit<Refusal, 'address'> | undefined {
+  if (clientAuth === 'none') return undefined;
+  // Why first: `authorized` can be true without a certificate (nodejs/node#35317).
+  if (socket.getPeerX509Certificate() === undefined) {
+    if (clientAuth === 'given') return undefined;
+    return { cause: 'no-certificate', detail: 'the client has sent no certificate' };
+  }
+  if (socket.authorized) return undefined;
+  const detail = `the certificate of the client is refused: ${String(socket.authorizationError)}`;
+  return { cause: 'certificate', detail };
+}
+
 function protocolOf({ alpnProtocol }: TLSSocket): Protocol {
   return alpnProtocol === 'h2' ? 'h2' : 'http/1.1';
 }
 
-function contextOf({ cipherSuites }: SecureDoorOptions, { cert, key, ca }: Identity) {
+function contextOf({ cipherSuites, clientAuth }: SecureDoorOptions, { cert, key, ca }: Identity) {
   return {
     ...{ cert, key },
     ...(ca !== undefined && { ca }),
+    // Node keeps no sessions itself, so without tickets none is resumed.
+    ...(clientAuth !== 'none' && { secureOptions: constants.SSL_OP_NO_TICKET }),
     minVersion: 'TLSv1.3',
     ciphers: cipherSuites.join(':'),
     honorCipherOrder: true,

@@ -102,7 +102,9 @@ export class LinkListener {
       this.#shown = next;
     });
     server.on('secureConnection', (socket: TLSSocket) => {
-      if (socket.authorized) void this.#welcome(socket);
+      // Why both: `authorized` can be true without a certificate (nodejs/node#35317).
+      const isProven = socket.getPeerX509Certificate() !== undefined && socket.authorized;
+      if (isProven) void this.#welcome(socket);
       else this.#refuse(socket, 'certificate');
     });
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) =>

@@ -4,7 +4,7 @@
  * Why the side that dials looks at the other certificate itself: these are certificates of clients, without the purpose of
  * a server and without a host name, so OpenSSL refuses them from a server. Which process it is, the handshake proves.
  */
-import { X509Certificate } from 'node:crypto';
+import { constants, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import type { NatsTls } from '../nats-tls.ts';
 import { LinkError } from './link-error.ts';
@@ -18,6 +18,8 @@ export function linkTlsOptions({ ca, own }: NatsTls) {
     ca,
     ...(own && { cert: own.cert, key: own.key }),
     minVersion: 'TLSv1.3',
+    // No session is resumed: every connection has its chain verified.
+    secureOptions: constants.SSL_OP_NO_TICKET,
     // Each side judges for itself, so that it can tell why.
     rejectUnauthorized: false,
   } as const;

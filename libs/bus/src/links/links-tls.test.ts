@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { Authority } from '@kvstore/authority';
 import { eventually } from '@kvstore/testing';
+import { ResumingClient } from '../../../../test/support/resuming-client.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import type { NatsTls } from '../nats-tls.ts';
 import { LinkedProcesses, subjectOf, untilLinked } from './links.test-support.ts';
@@ -59,6 +60,21 @@ test('a process with the secret and a certificate of another authority, or none,
   }
   expect(b.refusals.map(({ why }) => why)).toEqual(['certificate', 'certificate', 'certificate']);
   expect(b.listener.links).toBe(0);
+});
+
+test('a peer cannot skip the check of its certificate by resuming a session', async () => {
+  const shown = shownBy(own);
+  const b = await processes.start('b', { tls: () => shown });
+  const options = { port: b.listener.port, rejectUnauthorized: false };
+  const [without, valid] = [options, { ...options, ...shown.own }].map(
+    (each) => new ResumingClient(each),
+  ) as [ResumingClient, ResumingClient];
+  const notALink = 'x'.repeat(1_000);
+  for (let i = 0; i < 3; i++) await without.exchange(notALink);
+  await eventually('all are refused', () => b.refusals.length === 3);
+  expect(b.refusals.map(({ why }) => why)).toEqual(['certificate', 'certificate', 'certificate']);
+  for (let i = 0; i < 2; i++) await valid.exchange(notALink);
+  expect(valid).toMatchObject({ offered: 1, resumed: 0 });
 });
 
 test('a process without TLS is no peer of one with it', async () => {
