@@ -37,7 +37,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
   readonly hasLives: boolean;
 }
 
@@ -51,6 +51,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-5': { level: 5, hasLives: true },
   'level-6': { level: 6, hasLives: true },
   'level-7': { level: 7, hasLives: true },
+  'level-8': { level: 8, hasLives: true },
 };
 
 /** Applies every entry of a log and sums up all outcomes and all that is stored then. */

@@ -9,11 +9,12 @@
  * 4: idempotency keys that say how long they are remembered.
  * 5: values that consist of chunks.
  * 6: an empty store can move its revision ahead.
- * 7: access rules.
+ * 7: access rules. Commit 540eda48.
+ * 8: a lease records its owner.
  */
-export const FEATURE_LEVEL = 7;
+export const FEATURE_LEVEL = 8;
 
-/** The level of the last release, which opens no data of a higher one. */
+/** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;
 
 /** Only a newer build can read this. The replica stops and reports it. */

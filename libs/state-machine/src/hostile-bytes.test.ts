@@ -194,7 +194,7 @@ hostileBytes('expiry key', {
 });
 
 hostileBytes('lease', {
-  samples: [
+  samples: [undefined, 'alice'].map((owner) =>
     encodeLease({
       id: 4,
       namespace: 'default',
@@ -202,8 +202,9 @@ hostileBytes('lease', {
       expiresAt: time,
       indexedAt: time,
       keys: 2,
+      owner,
     }),
-  ],
+  ),
   decode: (bytes) => decodeLease(4, bytes),
   encode: encodeLease,
   corpus,

@@ -6,6 +6,7 @@
  *   2. A lease is alive until an entry removes it together with all its keys. So no read sees only
  *      a part of them.
  *   3. Ids increase, and none is reused.
+ *   4. The owner of a lease never changes. The gateway decides what an owner may do.
  *
  * A lease's entry in the expiry index may be too early, because extending a lease does not change
  * the index. When the entry is due, it is moved to the real end. Leases have their own index, so
@@ -40,6 +41,9 @@ export const LEASE_KEYS_MAX = 1_000;
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** An id is higher than the last one, and at least the entry's index × this. */
 const IDS_PER_ENTRY = 1_024;
+/** The first feature level at which a lease records its owner. */
+const OWNER_LEVEL = 8;
+const HAS_OWNER = 2 ** 31;
 const NOTHING = new Uint8Array(0);
 
 export interface Lease {
@@ -53,6 +57,8 @@ export interface Lease {
   readonly indexedAt: LogTimeMs;
   /** Number of its keys. */
   readonly keys: number;
+  /** The principal that granted it. Undefined: it was granted below feature level 8. */
+  readonly owner: string | undefined;
 }
 
 export class LeaseTable {
@@ -78,11 +84,12 @@ export class LeaseTable {
     return this.#count;
   }
 
-  grant(namespace: string, ttlMs: number): Lease {
+  grant(namespace: string, ttlMs: number, principal: string): Lease {
     const id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
     this.#last = id;
     const expiresAt = after(this.#state.logTime, ttlMs);
-    const lease = { id, namespace, ttlMs, expiresAt, indexedAt: expiresAt, keys: 0 };
+    const owner = this.#state.featureLevel < OWNER_LEVEL ? undefined : principal;
+    const lease = { id, namespace, ttlMs, expiresAt, indexedAt: expiresAt, keys: 0, owner };
     this.#write(lease);
     this.#expiry.insert(expiresAt, ExpiryKind.lease, u64Bytes(id));
     this.#changeCount(1);
@@ -179,9 +186,11 @@ export class LeaseTable {
   }
 }
 
-export function encodeLease({ namespace, ttlMs, expiresAt, indexedAt, keys }: Lease): Uint8Array {
+export function encodeLease(lease: Lease): Uint8Array {
+  const { namespace, ttlMs, expiresAt, indexedAt } = lease;
   const writer = new ByteWriter(64).bytes8(encodeUtf8(namespace)).u64(ttlMs).u64(expiresAt);
-  return writer.u64(indexedAt).u32(keys).finish();
+  writeKeysAndOwner(writer.u64(indexedAt), lease);
+  return writer.finish();
 }
 
 /** Throws `DecodeError`. */
@@ -193,8 +202,24 @@ export function decodeLease(id: number, bytes: Uint8Array): Lease {
     ttlMs: reader.u64(),
     expiresAt: logTimeMs(reader.u64()),
     indexedAt: logTimeMs(reader.u64()),
-    keys: reader.u32(),
+    ...readKeysAndOwner(reader),
   };
   reader.end();
   return lease;
+}
+
+/**
+ *   u32 number of keys, plus 2^31 if there is an owner · then: u16+owner
+ *
+ * Without an owner these are the bytes of feature level 7.
+ */
+export function writeKeysAndOwner(writer: ByteWriter, { keys, owner }: Lease): void {
+  if (owner === undefined) writer.u32(keys);
+  else writer.u32(keys + HAS_OWNER).bytes16(encodeUtf8(owner));
+}
+
+export function readKeysAndOwner(reader: ByteReader): Pick<Lease, 'keys' | 'owner'> {
+  const keys = reader.u32();
+  if (keys < HAS_OWNER) return { keys, owner: undefined };
+  return { keys: keys - HAS_OWNER, owner: decodeUtf8(reader.bytes16()) };
 }

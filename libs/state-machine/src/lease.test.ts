@@ -23,14 +23,14 @@ const keepAlive = (lease: number, namespace = 'default'): Command => {
 };
 const revoke = (lease: number): Command => ({ kind: 'lease-revoke', ...write, lease });
 
-/** A machine of feature level 3 with one session. Log time begins at 1,000. */
+/** A machine with one session. Log time begins at 1,000. */
 class Leases extends TestMachine {
   #session = 0;
   #batchNo = 0;
 
-  constructor() {
+  constructor(level?: number) {
     super();
-    this.raise();
+    this.raise(level);
     this.#session = this.register(1_000_000_000, { stamp: 1_000 });
   }
 
@@ -61,6 +61,7 @@ test('a lease ends whole: its keys expire in one revision when its time is over'
   expect(machine.told(lease)).toEqual({
     ttlMs: 10_000,
     endsAt: 11_000,
+    owner: 'alice',
     count: 2,
     keys: ['a', 'b'],
     next: undefined,
@@ -242,4 +243,25 @@ test('one entry may grant any number of leases, and a restart changes no later i
   const next = idsOf(machine, [grant(60_000)]);
   expect(idsOf(restarted, [grant(60_000)])).toEqual(next);
   expect(ids).not.toContain(next[0]);
+});
+
+test('a lease records who granted it from feature level 8 on, and keeps that owner', () => {
+  const leases = new Leases(7);
+  const older = leases.grant();
+  leases.raise(8);
+  const newer = leases.grant();
+  for (const lease of [older, newer]) {
+    const bob = { principal: 'bob', lease };
+    leases.do(put(`key-${lease}`, '', bob), { ...keepAlive(lease), ...bob } as Command);
+  }
+  leases.restart();
+  const read = (id: number): unknown =>
+    decodeResult(
+      'lease',
+      leases.machine.query(leaseQuery(id), () => false),
+    );
+  expect([older, newer].map(read)).toMatchObject([
+    { lease: { count: 1, owner: undefined } },
+    { lease: { count: 1, owner: 'alice' } },
+  ]);
 });

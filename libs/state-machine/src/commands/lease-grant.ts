@@ -32,8 +32,8 @@ export const leaseGrant: WriteType<LeaseGrantCommand> = {
     return { kind: 'lease-grant', namespace, principal, idempotencyKey, digest, ttlMs };
   },
   invalidReason: ({ ttlMs }) => invalidLeaseTtl(ttlMs),
-  apply({ leases }, { namespace, ttlMs }) {
-    const { id: lease, expiresAt } = leases.grant(namespace, ttlMs);
+  apply({ leases }, { namespace, ttlMs, principal }) {
+    const { id: lease, expiresAt } = leases.grant(namespace, ttlMs, principal);
     return { kind: 'leased', lease, ttlMs, expiresAt };
   },
 };

@@ -2,7 +2,8 @@
  * A lease and its keys.
  *
  *   query:  u8+namespace · u64 lease · u16+from
- *   result: u8 exists · then: u64 ttl ms · u64 ends at · u32 keys in all · u32 keys × u16+key · u16+next (empty: that was all)
+ *   result: u8 exists · then: u64 ttl ms · u64 ends at · keys in all and owner (`writeKeysAndOwner`)
+ *           · u32 keys × u16+key · u16+next (empty: that was all)
  */
 import {
   type ByteReader,
@@ -13,7 +14,7 @@ import {
   type LogTimeMs,
 } from '@kvstore/std';
 import { isKey, isNamespace } from '../command-validity.ts';
-import type { LeaseTable } from '../lease-table.ts';
+import { type LeaseTable, readKeysAndOwner, writeKeysAndOwner } from '../lease-table.ts';
 import { decodeIdentity } from '../ordered-keys.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
 
@@ -42,6 +43,8 @@ export interface FoundLease {
   readonly keys: readonly Uint8Array[];
   /** First key of the next page. Undefined: there is none. */
   readonly next: Uint8Array | undefined;
+  /** The principal that granted it. Undefined: it was granted below feature level 8. */
+  readonly owner: string | undefined;
 }
 
 const NONE: Uint8Array = new Uint8Array(0);
@@ -63,10 +66,11 @@ export function readLeaseResult(reader: ByteReader): LeaseResult {
   if (!reader.flag()) return { lease: undefined };
   const ttlMs = reader.u64();
   const endsAt = logTimeMs(reader.u64());
-  const count = reader.u32();
+  const { keys: count, owner } = readKeysAndOwner(reader);
   const keys = reader.list(reader.u32(), () => reader.bytes16());
-  const next = reader.bytes16();
-  return { lease: { ttlMs, endsAt, count, keys, next: next.length === 0 ? undefined : next } };
+  const nextKey = reader.bytes16();
+  const next = nextKey.length === 0 ? undefined : nextKey;
+  return { lease: { ttlMs, endsAt, count, keys, next, owner } };
 }
 
 /** Appends the result. */
@@ -76,7 +80,8 @@ export function runLease(leases: LeaseTable, query: LeaseQuery, writer: ByteWrit
     writer.u8(0);
     return;
   }
-  writer.u8(1).u64(lease.ttlMs).u64(leases.endOf(lease)).u32(lease.keys);
+  writer.u8(1).u64(lease.ttlMs).u64(leases.endOf(lease));
+  writeKeysAndOwner(writer, lease);
   const countAt = writer.length;
   writer.u32(0);
   let count = 0;
