@@ -18,7 +18,6 @@ import {
   type WatchRequest,
   type WatchSink,
   type WriteResult,
-  LINEARIZABLE,
 } from '@kvstore/cluster-client';
 import {
   type BackupReport,
@@ -29,7 +28,6 @@ import {
   type MemberRequest,
 } from '@kvstore/contract';
 import {
-  type LeaseQuery,
   type LeaseResult,
   type NamespacesResult,
   type Query,
@@ -41,6 +39,7 @@ import type { Revision } from '@kvstore/std';
 import type { Caller } from '../auth/gate.ts';
 import type { Access } from './access.ts';
 import { ALL_KEYS, onlyKey } from './key-range.ts';
+import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';
 import {
   type Need,
   needsOfBackups,
@@ -67,7 +66,6 @@ export interface Standing {
 }
 
 type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
-type LeaseRevocation = Extract<WriteRequest, { readonly kind: 'lease-revoke' }>;
 
 const RETRY_AFTER_MS = 1_000;
 /** Rules are changed by hand. */
@@ -118,8 +116,9 @@ export class GuardedClient implements KvClient {
         const refusal = await this.#judge(needsOfWrite, request);
         if (refusal !== undefined) return refusal;
       }
-      if (request.kind === 'lease-revoke') {
-        const refusal = await this.#refusalOfKeys(request, leftMs);
+      if (isLeaseChange(request)) {
+        const user = this.#known;
+        const refusal = user && (await refusalOfLeaseChange(this.#client, user, request, leftMs));
         if (refusal !== undefined) return refusal;
       }
       const excess = this.#excessOf(request);
@@ -311,32 +310,6 @@ export class GuardedClient implements KvClient {
   get #known(): KnownUser | undefined {
     const user = this.#user;
     return user === undefined || 'code' in user ? undefined : user;
-  }
-
-  /**
-   * A lease takes its keys with it, also those that others have attached. One that is attached
-   * meanwhile goes, too: its owner has named this lease.
-   */
-  async #refusalOfKeys(
-    { namespace, lease }: LeaseRevocation,
-    timeoutMs: number,
-  ): Promise<Failure | undefined> {
-    const user = this.#known;
-    const need = { service: 'kvstore', verb: 'write', namespace } as const;
-    if (user === undefined || allows(user, { ...need, keys: ALL_KEYS })) return undefined;
-    for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
-      const query: LeaseQuery = { kind: 'lease', namespace, lease, from };
-      const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
-      if (answer.kind === 'failure') return answer;
-      const { lease: found } = answer.result;
-      const isOwn = (key: Uint8Array): boolean => allows(user, { ...need, keys: onlyKey(key) });
-      if (found?.keys.every(isOwn) === false) {
-        const detail = `The lease has keys that ${user.username} may not write, and they would end with it.`;
-        return failure('PERMISSION_DENIED', detail);
-      }
-      from = found?.next;
-    }
-    return undefined;
   }
 
   /** Leaves out what the caller may not know of. */

@@ -50,11 +50,12 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
         ...request.compares.map(({ key }) => of('read', namespace, onlyKey(key))),
         ...[...request.success, ...request.failure].flatMap((each) => ofOperation(namespace, each)),
       ];
-    // Its keys have been or will be written by commands of their own. Whose a lease is when it is
-    // revoked, `GuardedClient` finds out.
+    // It depends on the lease (`lease-access.ts`): an owner needs no permission.
+    case 'lease-revoke':
+      return NOTHING;
+    // Its keys have been or will be written by commands of their own.
     case 'lease-grant':
     case 'lease-keep-alive':
-    case 'lease-revoke':
     case 'upload-chunk':
     case 'upload-discard':
       return [of('write', namespace, 'some')];

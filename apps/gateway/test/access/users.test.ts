@@ -128,20 +128,6 @@ test('a watch ends with the right to it, and with its user', async () => {
   expect(await ended[1]).toBe('UNAUTHENTICATED');
 });
 
-test('a lease takes only keys with it that its user may write', async () => {
-  const gateway = await withAnn();
-  const ann = as(gateway, userOf('ann'));
-  await ann.call('RoleSet', { role: 'b', permissions: ['kvstore:write:b/*', 'kvstore:list:b/*'] });
-  await ann.call('UserSet', { username: 'bob', roles: ['b'], password: PASSWORD });
-  const bob = as(gateway, userOf('bob'));
-  const { lease = 0 } = await bob.call('LeaseGrant', { ttl_seconds: 60 });
-  await bob.call('Put', { key: 'b/1', value: 'v', lease });
-  await ann.call('Put', { key: 'secret', value: 'v', lease });
-  expect(await bob.call('LeaseGet', { lease })).toMatchObject({ keys: ['b/1'] });
-  expect(await codeOf(bob.call('LeaseRevoke', { lease }))).toBe('PERMISSION_DENIED');
-  expect(await codeOf(ann.call('LeaseRevoke', { lease }))).toBe('OK');
-});
-
 test('limits are told with the time to wait', async () => {
   const gateway = await withAnn();
   const ann = as(gateway, userOf('ann'));

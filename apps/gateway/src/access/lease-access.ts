@@ -1,0 +1,66 @@
+/**
+ * Who may revoke a lease or keep it alive. Either decides when its keys are deleted and its locks
+ * are free, including those that other users have attached.
+ *
+ *   - Its owner and administrators may.
+ *   - Another user must be allowed to write all of its keys, and it must have at least one.
+ *   - A lease without an owner may be kept alive by every writer of its namespace, and revoked by
+ *     one that may write all of its keys.
+ *
+ * A key that is attached after the check is deleted, too: its writer has chosen this lease.
+ */
+import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure } from '@kvstore/contract';
+import type { FoundLease, LeaseQuery, WriteRequest } from '@kvstore/state-machine';
+import { ANONYMOUS } from '../auth/gate.ts';
+import { ALL_KEYS, type KeyRange, onlyKey } from './key-range.ts';
+import { permissionDenied } from './refused.ts';
+import { allows, type KnownUser } from './rules.ts';
+
+type LeaseChange = Extract<WriteRequest, { readonly kind: 'lease-revoke' | 'lease-keep-alive' }>;
+
+export function isLeaseChange(request: WriteRequest): request is LeaseChange {
+  return request.kind === 'lease-revoke' || request.kind === 'lease-keep-alive';
+}
+
+export async function refusalOfLeaseChange(
+  client: KvClient,
+  user: KnownUser,
+  { kind, namespace, lease }: LeaseChange,
+  timeoutMs: number,
+): Promise<Failure | undefined> {
+  const write = { service: 'kvstore', verb: 'write', namespace } as const;
+  const mayWrite = (keys: KeyRange | 'some'): boolean => allows(user, { ...write, keys });
+  const isAdministrator = allows(user, { service: 'cluster', verb: 'access' });
+  const isKeepAlive = kind === 'lease-keep-alive';
+  // Why: no lease could change the answer, so it is not read.
+  if (mayWrite(ALL_KEYS) && (isKeepAlive || isAdministrator)) return undefined;
+  for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
+    const query: LeaseQuery = { kind: 'lease', namespace, lease, from };
+    const answer = await client.query(query, LINEARIZABLE, timeoutMs);
+    if (answer.kind === 'failure') return answer;
+    const { lease: found } = answer.result;
+    const owner = found && ownerOf(found);
+    if (owner !== undefined && (owner === user.username || isAdministrator)) return undefined;
+    if (!mayWrite('some')) return permissionDenied(user, { ...write, keys: 'some' });
+    // Why a missing lease passes: the store answers a repeated revocation by its idempotency key.
+    if (found === undefined || (owner === undefined && isKeepAlive)) return undefined;
+    if (owner !== undefined && found.count === 0) {
+      const detail =
+        'The lease belongs to another user and has no keys. Ask its owner or an administrator.';
+      return failure('PERMISSION_DENIED', detail);
+    }
+    if (!found.keys.every((key) => mayWrite(onlyKey(key)))) {
+      const remedy = owner === undefined ? '' : ' Ask its owner or an administrator.';
+      const detail = `The lease has keys that ${user.username} may not write.${remedy}`;
+      return failure('PERMISSION_DENIED', detail);
+    }
+    from = found.next;
+  }
+  return undefined;
+}
+
+/** A lease from before the store had users has no owner: its program logs in as some user now. */
+function ownerOf({ owner }: FoundLease): string | undefined {
+  return owner === ANONYMOUS.principal ? undefined : owner;
+}
