@@ -7,7 +7,8 @@
     print(kv.get('user:123').value)
 
 A call that was not answered is repeated until its time is over, at another gateway if there is one. Each write has an
-idempotency key, so it is applied once. A client may be used by several threads.
+idempotency key, so it is applied once. A client may be used by several threads, and by forked processes: each has
+its own connections.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import base64
 import http.client
 import json
 import math
+import os
 import ssl
 import threading
 import time
@@ -50,6 +52,11 @@ class KvError(Exception):
         super().__init__(f'{code}: {message}')
         self.code = code
         self.retryable = retryable
+        self._message = message
+
+    def __reduce__(self) -> tuple:
+        # Without it a `multiprocessing.Pool` hangs when a worker raises the error.
+        return type(self), (self.code, self._message, self.retryable), self.__dict__
 
 
 @dataclass(frozen=True)
@@ -305,6 +312,7 @@ class Watch:
         self._connection: Optional[http.client.HTTPConnection] = None
         self._response: Optional[http.client.HTTPResponse] = None
         self._is_closed = False
+        self._pid = os.getpid()
         ends_at = time.monotonic() + client._timeout
         while self._response is None:
             self._connect(ends_at)
@@ -313,6 +321,10 @@ class Watch:
         return self
 
     def __next__(self) -> Event:
+        if self._pid != os.getpid():
+            # The stream belongs to the parent of this forked process.
+            self._pid = os.getpid()
+            self._disconnect()
         while not self._events:
             if self._is_closed:
                 raise StopIteration
@@ -395,7 +407,7 @@ class Watch:
 
 
 class _Gateways:
-    """Connections of this thread to the gateway that answers."""
+    """Connections of this thread of this process to the gateway that answers."""
 
     def __init__(
         self,
@@ -410,6 +422,10 @@ class _Gateways:
         self._current = 0
         self._own = threading.local()
 
+    def __reduce__(self) -> tuple:
+        """A client that is pickled for another process leaves its connections behind."""
+        return _Gateways, ([url.geturl() for url in self._urls], self._token, self._tls)
+
     def ask(
         self, method: str, path: str, headers: dict, body: Optional[bytes], left: float
     ) -> tuple[http.client.HTTPResponse, bytes]:
@@ -417,8 +433,8 @@ class _Gateways:
         more = len(body or b'') // _BYTES_PER_SECOND
         share = left if len(self._urls) == 1 else min(left, max(left / _SHARE_OF_TRY, _TRY_MIN) + more)
         current = self._current
-        open_connections = self._own.__dict__
-        connection = open_connections.pop(str(current), None) or self._connection(current)
+        open_connections = self._open_connections()
+        connection = open_connections.pop(current, None) or self._connection(current)
         connection.timeout = share
         if connection.sock is not None:
             connection.sock.settimeout(share)
@@ -433,7 +449,7 @@ class _Gateways:
             is_unknown = 'idempotency-key' in headers and not isinstance(cause, ConnectionRefusedError)
             code = 'COMMIT_UNKNOWN' if is_unknown else 'UNAVAILABLE'
             raise KvError(code, f'no answer from {address} ({cause})', not is_unknown) from cause
-        open_connections[str(current)] = connection
+        open_connections[current] = connection
         if response.status < 400:
             return response, answer
         error = _error(response, answer, 'idempotency-key' in headers)
@@ -455,6 +471,15 @@ class _Gateways:
         connection.close()
         self._failed(current)
         raise error
+
+    def _open_connections(self) -> dict[int, http.client.HTTPConnection]:
+        own = self._own
+        if getattr(own, 'pid', None) != os.getpid():
+            # A forked process inherits the sockets of its parent, and would read answers that are meant for others.
+            for inherited in getattr(own, 'connections', {}).values():
+                inherited.close()
+            own.pid, own.connections = os.getpid(), {}
+        return own.connections
 
     def _connection(self, current: int) -> http.client.HTTPConnection:
         url = self._urls[current]

@@ -1,5 +1,6 @@
 """They need a node: KVSTORE_REST is its address."""
 
+import multiprocessing
 import os
 import time
 import unittest
@@ -10,6 +11,24 @@ from kvstore import KvClient, KvError
 ADDRESS = os.environ.get('KVSTORE_REST', '')
 # Nothing listens there.
 GONE = '127.0.0.1:1'
+
+# What forked workers inherit.
+inherited = {}
+
+
+def value_in_worker(key):
+    return inherited['kv'].get(key).value
+
+
+def keys_watched_in_worker(count):
+    with inherited['watch'] as changes:
+        return [next(changes).key for _ in range(count)]
+
+
+def forked(workers):
+    if 'fork' not in multiprocessing.get_all_start_methods():
+        raise unittest.SkipTest('this system cannot fork')
+    return multiprocessing.get_context('fork').Pool(workers)
 
 
 @unittest.skipUnless(ADDRESS, 'KVSTORE_REST is not set')
@@ -83,6 +102,34 @@ class Client(unittest.TestCase):
             told = [next(changes), next(changes)]
             self.assertEqual([event.type for event in told], ['put', 'delete'])
         self.assertEqual(list(changes), [])
+
+    def test_forked_processes_have_their_own_connections(self):
+        keys = [f'k{i}' for i in range(120)]
+        change = self.kv.transaction()
+        for key in keys:
+            change.put(key, key)
+        change.commit()
+        inherited['kv'] = self.kv
+        with forked(4) as pool:
+            self.assertEqual(pool.map(value_in_worker, keys, chunksize=1), keys)
+            # These calls pickle the client, the entries and the error.
+            self.assertEqual([entry.value for entry in pool.map(self.kv.get, keys)], keys)
+            with self.assertRaises(KvError) as raised:
+                pool.apply_async(self.kv.get, ['']).get(60)
+            self.assertEqual(raised.exception.code, 'INVALID_ARGUMENT')
+        self.assertEqual(self.kv.get('k1').value, 'k1')
+
+    def test_a_forked_process_takes_no_changes_from_its_parent(self):
+        keys = ['a', 'b', 'c']
+        with self.kv.watch() as changes:
+            inherited['watch'] = changes
+            with forked(1) as pool:
+                for key in keys:
+                    self.kv.put(key, '')
+                self.assertEqual(pool.apply(keys_watched_in_worker, [3]), keys)
+            self.kv.put('last', '')
+            self.assertEqual(next(changes).key, 'a')
+            self.assertEqual([next(changes).key for _ in range(3)], ['b', 'c', 'last'])
 
     def test_without_a_gateway_a_call_ends(self):
         kv = KvClient(GONE, timeout=0.2)
