@@ -1,12 +1,19 @@
-/** A lock that has one holder at a time, over all programs that use the store. */
+/**
+ * A lock that has one holder at a time, over all programs that use the store. It is lost when its lease ends, and when its key
+ * is deleted or replaced.
+ */
 import { type Duration, millisecondsOf } from './duration.ts';
+import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
+import { sleep, unref } from './http/timer.ts';
 import type { Call, Lease, LeaseOptions } from './lease.ts';
+import type { ReadOptions } from './options.ts';
 import { encodeValue, type JsonBytes, jsonBytesOf } from './value.ts';
 
 /** What a lock needs of a client. */
 interface Leasing {
   readonly call: Call;
+  get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   lease(ttl: Duration, options?: LeaseOptions): Promise<Lease>;
 }
 
@@ -25,17 +32,27 @@ export interface LockOptions extends Pick<LeaseOptions, 'signal' | 'margin'> {
 /** Of one request that waits. */
 const WAIT_MS = 30_000;
 const ASK_MS = 5_000;
+/** The holder reads its key at this interval. */
+const CHECK_MS = 500;
 
 export class Lock implements AsyncDisposable {
   readonly name: string;
   /** It grows with each holder: what the lock guards can refuse those before. */
   readonly revision: number;
   readonly lease: Lease;
+  /** Aborts when the lock may be lost: what it guards has to stop then. */
+  readonly signal: AbortSignal;
+  readonly #end = new AbortController();
 
-  private constructor(name: string, revision: number, lease: Lease) {
+  private constructor(kv: Leasing, name: string, revision: number, lease: Lease) {
     this.name = name;
     this.revision = revision;
     this.lease = lease;
+    this.signal = this.#end.signal;
+    const leaseEnded = (): void => this.#end.abort(lease.signal.reason);
+    if (lease.signal.aborted) leaseEnded();
+    else lease.signal.addEventListener('abort', leaseEnded, { once: true });
+    void this.#monitor(kv);
   }
 
   static async acquire(kv: Leasing, name: string, options: LockOptions = {}): Promise<Lock> {
@@ -48,7 +65,7 @@ export class Lock implements AsyncDisposable {
         ...(margin !== undefined && { margin }),
       });
       try {
-        return new Lock(name, await waiting.hold(lease, endsAt), lease);
+        return new Lock(kv, name, await waiting.hold(lease, endsAt), lease);
       } catch (thrown) {
         // It ends by itself at the latest.
         void lease.release().catch(() => undefined);
@@ -60,17 +77,45 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  /** Aborts when the lock may be lost: what it guards has to stop then. */
-  get signal(): AbortSignal {
-    return this.lease.signal;
-  }
-
   release(): Promise<void> {
     return this.lease.release();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
+  }
+
+  /** Why no watch: its socket would keep the program running, and needs another permission. */
+  async #monitor(kv: Leasing): Promise<void> {
+    while (!this.signal.aborted) {
+      try {
+        // Why aligned: the reads of all locks of a client then share a request.
+        await sleep(CHECK_MS - (performance.now() % CHECK_MS), this.signal, unref);
+        if (await this.#isHeld(kv)) continue;
+        this.#end.abort(new KvError('LEASE_NOT_FOUND', 'its key was deleted or replaced'));
+        await this.release();
+      } catch {
+        // While the store is unreachable, the lease decides whether the lock is lost.
+      }
+    }
+  }
+
+  async #isHeld(kv: Leasing): Promise<boolean> {
+    const { name, revision, lease, signal } = this;
+    try {
+      const entry = await kv.get(name, { omitLarge: true, signal });
+      return entry?.createRevision === revision && entry.lease === lease.id;
+    } catch (thrown) {
+      if (!KvError.is(thrown, 'PERMISSION_DENIED')) throw thrown;
+    }
+    // A user who may only write acquires it again: the holder gets the same revision.
+    try {
+      const again = await kv.call('LockAcquire', { name, lease: lease.id }, { signal });
+      return again.revision === revision;
+    } catch (thrown) {
+      if (KvError.is(thrown, 'CONDITION_FAILED')) return false;
+      throw thrown;
+    }
   }
 }
 

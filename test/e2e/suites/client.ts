@@ -153,6 +153,24 @@ export function testClient(store: Store): void {
     await (await kv.lock('job', { wait: 0 })).release();
   });
 
+  test('a lock is lost when its key is deleted or replaced, and not by a new value', async () => {
+    const lock = (name: string) => kv.lock(name, { ttl: '1h' });
+    const kept = await lock('kept');
+    const lost = await Promise.all(['deleted', 'replaced', 'taken'].map(lock));
+    const aborted = Promise.all(lost.map(({ signal }) => once(signal, 'abort')));
+    await kv.put('kept', 'another address', { lease: kept.lease.id });
+    await Promise.all([kv.delete('deleted'), kv.put('replaced', ''), kv.delete('taken')]);
+    const next = await lock('taken');
+    await aborted;
+    for (const each of lost) {
+      expect(each.signal.reason).toMatchObject({ message: 'its key was deleted or replaced' });
+      await each.release();
+    }
+    expect([kept.signal.aborted, next.signal.aborted]).toEqual([false, false]);
+    expect(await kv.count()).toBe(3);
+    await kv.close();
+  });
+
   test('a lease that ends tells it', async () => {
     const lease = await kv.lease('2s');
     await kv.put('mine', 'x', { lease: lease.id });
