@@ -131,8 +131,12 @@ export function needsOfMembers({ kind }: MemberRequest): readonly Need[] {
   return [kind === 'list' ? CLUSTER_READ : CLUSTER_WRITE];
 }
 
-export function needsOfBackups({ kind }: BackupRequest): readonly Need[] {
-  return [{ service: 'backup', verb: kind === 'list' ? 'read' : 'write' }];
+export function needsOfBackups(request: BackupRequest): readonly Need[] {
+  const backups: Need = { service: 'backup', verb: request.kind === 'list' ? 'read' : 'write' };
+  if (request.kind !== 'restore') return [backups];
+  // The backup service writes in its own name, so this is the only check of these keys.
+  const { namespace, prefix = '' } = request;
+  return [backups, of('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
 }
 
 export function needsOfStatus(): readonly Need[] {

@@ -7,6 +7,8 @@
  *   cluster:read      status, members                    backup:read          which backups there are
  *   cluster:write     members, leader, kept history      backup:write         back up, verify, restore
  *   cluster:access    roles and users
+ *
+ * A restore also needs kvstore:write for all keys of its range.
  */
 import { nearestName } from '@kvstore/std';
 import { ALL_KEYS, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';

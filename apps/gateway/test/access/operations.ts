@@ -54,7 +54,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   BackupList: { request: {}, needs: ['backup:read'] },
   Backup: { request: {}, needs: ['backup:write'] },
   BackupVerify: { request: { id: '20261223T020000Z-1042' }, needs: ['backup:write'] },
-  Restore: { request: {}, needs: ['backup:write'] },
+  Restore: { request: { prefix: 'own/' }, needs: ['backup:write', 'kvstore:write'] },
   WhoAmI: { request: {}, needs: [] },
   RoleList: { request: {}, needs: ['cluster:access'] },
   RoleSet: { request: { role: 'spare', permissions: [] }, needs: ['cluster:access'] },
