@@ -12,8 +12,8 @@ export interface SourceOptions {
   readonly clusterId: string;
   /** Nothing was ever written to it, so its own backups have nothing to restore. */
   readonly isNew: boolean;
-  /** All keys are to be restored. */
-  readonly isWhole: boolean;
+  /** If the cluster has backups of its own, they are taken without a look at others. */
+  readonly prefersOwn: boolean;
   /** Id or name of the wanted cluster. */
   readonly from: string | undefined;
 }
@@ -30,9 +30,8 @@ const LISTED_MAX = 10;
 
 /** Throws `BackupError` if none or several come into question. */
 export async function sourceCluster(options: SourceOptions): Promise<SourceCluster> {
-  const { target, clusterId, isNew, isWhole, from } = options;
-  // Why: a part of a running cluster comes from its own backups, and nothing else need be read.
-  if (from === undefined && !isNew && !isWhole) {
+  const { target, clusterId, isNew, prefersOwn, from } = options;
+  if (prefersOwn && !isNew) {
     const own = await clusterOf(options, clusterId);
     if (own !== undefined) return own;
   }
@@ -47,11 +46,11 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   if (first !== undefined) {
     throw new BackupError(
       'SEVERAL_CLUSTERS',
-      `${target.name} has backups of ${wanted.length} clusters: ${shown(wanted)}`,
+      `${target.name} has backups of ${wanted.length} clusters: ${shown(wanted, clusterId)}`,
       'Name the id of the one to restore: `from` in a request, `--from` on the command line.',
     );
   }
-  const others = found.length === 0 ? '' : `. It has those of ${shown(found)}`;
+  const others = found.length === 0 ? '' : `. It has those of ${shown(found, clusterId)}`;
   const what = from === undefined ? 'to restore here' : `of the cluster ${JSON.stringify(from)}`;
   throw new BackupError(
     'NOT_FOUND',
@@ -72,10 +71,11 @@ async function clusterOf(
   return undefined;
 }
 
-function shown(clusters: readonly SourceCluster[]): string {
-  const lines = clusters
-    .slice(0, LISTED_MAX)
-    .map(({ id, name, backups: [newest] }) => `${id} (${name}, newest backup ${newest?.time})`);
+function shown(clusters: readonly SourceCluster[], ownId: string): string {
+  const lines = clusters.slice(0, LISTED_MAX).map(({ id, name, backups: [newest] }) => {
+    const own = id === ownId ? ', this cluster' : '';
+    return `${id} (${name}${own}, newest backup ${newest?.time})`;
+  });
   const more = clusters.length - lines.length;
   return `${lines.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

@@ -249,6 +249,36 @@ test('of several clusters one is named', async () => {
   });
 });
 
+test('a part comes from the own backups only if they can be meant', async () => {
+  const own = await TestHistory.begin(5);
+  const backups = [await own.backup()];
+  await own.write(40);
+  const both = new MemoryTarget();
+  for (const [path, bytes] of target.objects) both.objects.set(path, bytes);
+  await archive(both, { id: NEW, name: 'shop' }, own, backups);
+  await own.close();
+
+  await restore({ namespace: 'z' }, undefined, both);
+  const { puts } = cluster;
+  for (const point of [
+    {},
+    // The own backups have no such keys then, or do not have the point.
+    { time: new Date(backups[0]!.logTime).toISOString(), prefix: 'none' },
+    { revision: history.revision },
+    { backup: records[1]!.id },
+  ]) {
+    await expect(restore({ namespace: 'a', ...point }, undefined, both)).rejects.toMatchObject({
+      code: 'SEVERAL_CLUSTERS',
+      message: expect.stringContaining(`${NEW} (shop, this cluster`) as string,
+      remedy: expect.stringContaining('--from') as string,
+    });
+  }
+  expect(cluster.puts).toBe(puts);
+  const { state } = await restore({ namespace: 'a', revision: own.revision }, undefined, both);
+  expect(state.source?.clusterId).toBe(NEW);
+  expect(state.keys).toBeGreaterThan(0);
+});
+
 test('a key that a client changes meanwhile is told', async () => {
   cluster.onPut = () => {
     const [id, key] = [...cluster.keys][0] ?? [];

@@ -35,20 +35,34 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const range = rangeOf(request);
   progress.begin('choosing');
   if (isEmptied !== true) await expectEmpty(options, range);
-  const source = await sourceOf(options);
+  const isRollback = state.source === undefined && looksLikeRollback(request);
+  const source = await sourceOf(options, isRollback);
+  /** Throws SEVERAL_CLUSTERS if the backups of another cluster may have been meant. */
+  const expectNoOtherSource = async (): Promise<void> => {
+    if (isRollback) await sourceOf(options, false);
+  };
   const scratch = await ScratchStore.open(scratchOptions);
   try {
     // Why fixed after the first attempt: the log may go on, also with what is being restored.
     const point = state.source === undefined ? request : { revision: state.source.revision };
-    const rebuilt = await rebuild(scratch, { ...options, source, request: point });
+    const rebuilt = await rebuild(scratch, { ...options, source, request: point }).catch(
+      async (error: unknown) => {
+        const code = error instanceof BackupError ? error.code : undefined;
+        if (code === 'OUT_OF_RANGE' || code === 'NOT_FOUND') await expectNoOtherSource();
+        throw error;
+      },
+    );
     const { id, name: cluster } = source;
     const time = new Date(rebuilt.logTime).toISOString();
     const { backup, revision: at } = rebuilt;
+    const keys = countLive(scratch, at, range);
+    if (keys === 0) await expectNoOtherSource();
     progress.tell({
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
     if (isEmptied !== true) await makeRoom(options, range, at);
     if (request.namespace === undefined) await restoreAccess(options.cluster, scratch);
+    progress.begin('copying', keys);
     await copy(options, scratch, at, range);
     await compare(options, scratch, at, range);
   } finally {
@@ -68,12 +82,21 @@ function rangeOf({ namespace, prefix }: RestoreRequest): KeyChoice {
   return { namespace, ...(prefix !== undefined && { prefix: encodeUtf8(prefix) }) };
 }
 
-async function sourceOf({ cluster, progress, ...options }: RestoreOptions) {
+/**
+ * Some keys are to go back to a point of the past. That means the cluster's own past, as long as its own
+ * backups have such keys at that point.
+ */
+function looksLikeRollback(request: RestoreRequest): boolean {
+  const { namespace, from, time, revision: at, backup } = request;
+  return namespace !== undefined && from === undefined && (time ?? at ?? backup) !== undefined;
+}
+
+async function sourceOf({ cluster, progress, ...options }: RestoreOptions, prefersOwn: boolean) {
   const { request, state, isEmptied } = progress.note;
   return sourceCluster({
     ...options,
     isNew: isEmptied !== true && (await cluster.revision()) === 0,
-    isWhole: request.namespace === undefined,
+    prefersOwn,
     from: state.source?.clusterId ?? request.from,
   });
 }
@@ -136,7 +159,6 @@ async function copy(
 ): Promise<void> {
   const keys = new LiveKeys(scratch, at, range);
   const { keys: restored, expiredKeys: expired } = progress.note.state;
-  progress.begin('copying', countLive(scratch, at, range));
   await copyKeys(keys, {
     target,
     before: { restored, expired },
