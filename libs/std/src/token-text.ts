@@ -11,14 +11,28 @@ const LENGTH_MAX = 1_024;
 /** What every protocol can carry in a header field. */
 const VISIBLE = /^[\x21-\x7e]+$/;
 
-/** At least one. Throws `DecodeError`, which never shows what the file has. */
-export function tokensIn(bytes: Uint8Array): readonly [string, ...string[]] {
+type Tokens = readonly [string, ...string[]];
+
+/** The store's own tokens. Throws `DecodeError`, which never shows what the file has. */
+export function tokensIn(bytes: Uint8Array): Tokens {
+  return parse(bytes, LENGTH_MAX);
+}
+
+/**
+ * The token that a client sends: the first one, because the store's file has the new one behind it
+ * during a rotation. It may be a JWT, so its length is not limited here. Throws like `tokensIn`.
+ */
+export function clientTokenIn(bytes: Uint8Array): string {
+  return parse(bytes, Infinity)[0];
+}
+
+function parse(bytes: Uint8Array, lengthMax: number): Tokens {
   const lines = decodeText(bytes).split(/\r\n|\r|\n/);
   const tokens = new Set<string>();
   for (const [i, line] of lines.entries()) {
     const token = line.trim();
     if (token === '') continue;
-    const fault = faultOf(token);
+    const fault = faultOf(token, lengthMax);
     if (fault !== undefined) throw new DecodeError(`line ${i + 1} ${fault}`);
     tokens.add(token);
   }
@@ -30,11 +44,11 @@ export function tokensIn(bytes: Uint8Array): readonly [string, ...string[]] {
   return [first, ...others];
 }
 
-function faultOf(token: string): string | undefined {
+function faultOf(token: string, lengthMax: number): string | undefined {
   if (/\s/.test(token)) return 'has a space within: the token stands alone, without "Bearer"';
   if (!VISIBLE.test(token)) return 'has a character that no header field can carry';
   if (token.length < LENGTH_MIN) {
     return `has ${token.length} characters, and a token at least ${LENGTH_MIN}`;
   }
-  return token.length > LENGTH_MAX ? `has more than ${LENGTH_MAX} characters` : undefined;
+  return token.length > lengthMax ? `has more than ${lengthMax} characters` : undefined;
 }

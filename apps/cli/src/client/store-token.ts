@@ -3,7 +3,7 @@
  * or the configuration of the store names.
  */
 import { readFile } from 'node:fs/promises';
-import { DecodeError, decodeLine, tokensIn } from '@kvstore/std';
+import { clientTokenIn, DecodeError, decodeLine } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 import type { Arguments } from './arguments.ts';
 import { ExitCode } from './exit-codes.ts';
@@ -40,9 +40,8 @@ async function passwordIn(path: string | undefined): Promise<string> {
   throw new CommandError(`the password of the user is missing: ${remedy}`, ExitCode.usage);
 }
 
-/** The first one: while a token is changed, the file of the server has the new one behind it. */
 function tokenIn(path: string): Promise<string> {
-  return readText(path, 'the token', (bytes) => tokensIn(bytes)[0]);
+  return readText(path, 'the token', clientTokenIn);
 }
 
 export async function readText(
