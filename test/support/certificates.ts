@@ -21,6 +21,10 @@ export interface Subject {
   readonly days?: number;
 }
 
+interface Parent extends Pick<Subject, 'use' | 'days'> {
+  readonly authority: Authority;
+}
+
 const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
 
 /** For tests with certificates: without openssl in `PATH` they are skipped, and there are none. */
@@ -33,10 +37,16 @@ export class Authority {
   readonly #name: string;
   readonly caFile: string;
 
-  constructor(folder: string, name: string) {
+  /** With `parent`, of the same folder, it is an intermediate authority. */
+  constructor(folder: string, name: string, parent?: Parent) {
     this.#folder = folder;
     this.#name = name;
     this.caFile = join(folder, `${name}.crt`);
+    if (parent !== undefined) {
+      const { authority, ...limits } = parent;
+      authority.#sign(name, { name, ...limits }, 'CA:TRUE');
+      return;
+    }
     openssl(
       folder,
       ...['req', '-x509', ...KEY, '-days', '30', '-subj', `/CN=${name}`],
@@ -50,13 +60,19 @@ export class Authority {
   }
 
   /** Replaces what has the same `file`. */
-  issue(file: string, { name, names, use = 'serverAuth', days = 30 }: Subject): Issued {
+  issue(file: string, subject: Subject): Issued {
+    return this.#sign(file, { use: 'serverAuth', ...subject }, 'CA:FALSE');
+  }
+
+  #sign(file: string, { name, names, use, days = 30 }: Subject, constraints: string): Issued {
     const folder = this.#folder;
     openssl(
       folder,
-      ...['req', ...KEY, '-subj', `/CN=${name}`, '-keyout', `${file}.key`, '-out', `${file}.csr`],
+      ...['req', ...KEY, '-utf8', '-subj', `/CN=${name}`],
+      ...['-keyout', `${file}.key`, '-out', `${file}.csr`],
     );
-    const lines = ['basicConstraints=CA:FALSE', `extendedKeyUsage=${use}`];
+    const lines = [`basicConstraints=${constraints}`];
+    if (use !== undefined) lines.push(`extendedKeyUsage=${use}`);
     if (names !== undefined) lines.push(`subjectAltName=${names}`);
     writeFileSync(join(folder, `${file}.ext`), lines.join('\n'));
     openssl(

@@ -161,7 +161,7 @@ async function ask(config: Config, address: string, publicKey: string): Promise<
       'content-length': Buffer.byteLength(body),
       ...(token && { authorization: `Bearer ${token}` }),
     },
-    ...(tlsCaFile && { ca: readFileSync(resolve(tlsCaFile)) }),
+    ...(tlsCaFile && { ca: readFileSync(resolve(tlsCaFile)), allowPartialTrustChain: true }),
   };
   const request = address.startsWith('https:') ? secure : plain;
   return new Promise((done) => {

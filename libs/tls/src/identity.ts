@@ -2,6 +2,7 @@
 import { createSecureContext } from 'node:tls';
 import { errorCode } from '@kvstore/lifecycle';
 import { fault, type NamedFile, readCertificates, readKey } from './pem-file.ts';
+import { trustAnchors } from './trust-anchors.ts';
 
 export interface IdentityFiles {
   readonly cert: NamedFile;
@@ -44,7 +45,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
 
 /** In PEM. Rejects with a `StartError`. */
 export async function readAuthorities(file: NamedFile): Promise<string> {
-  return (await readCertificates(file)).map(String).join('');
+  return trustAnchors(await readCertificates(file));
 }
 
 export function isSameIdentity(one: Identity, other: Identity): boolean {

@@ -1,7 +1,8 @@
 /** Both ports of a gateway over TLS, with certificates (openssl in PATH) and clients of others. */
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
 import { type RequestOptions, request } from 'node:https';
 import { connect as connectPlain } from 'node:net';
+import { join } from 'node:path';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { text } from 'node:stream/consumers';
 import { credentials } from '@grpc/grpc-js';
@@ -192,3 +193,25 @@ withOpenssl.each([
 ] as const)('%j ends the start', async (more, message) => {
   await expect(start(more)).rejects.toThrow(message);
 });
+
+withOpenssl(
+  'an intermediate authority as ca_file admits its own clients, and no others',
+  async () => {
+    const below = (name: string, limits = {}) =>
+      new Authority(folder.path, name, { authority, ...limits });
+    const [team, sibling] = [below('team'), below('sibling')];
+    const [expired, ofServers] = [below('old', { days: -1 }), below('web', { use: 'serverAuth' })];
+    const tlsCaFile = join(folder.path, 'intermediates.crt');
+    writeFileSync(tlsCaFile, Buffer.concat([team.ca, expired.ca, ofServers.ca]));
+    await start({ tlsCaFile, tlsClientAuth: 'require_and_verify_client_cert' });
+    const statusesOf = async (issuer: Authority): Promise<readonly number[]> => {
+      const { cert, key } = issuer.issue('member', { name: 'ann', use: 'clientAuth' });
+      const chains = [cert, Buffer.concat([cert, issuer.ca])];
+      return Promise.all(chains.map(async (cert) => (await get('/api/v1/keys', { cert, key }))[0]));
+    };
+    expect(await statusesOf(team)).toEqual([200, 200]);
+    for (const other of [sibling, authority, expired, ofServers]) {
+      expect([other.caFile, await statusesOf(other)]).toEqual([other.caFile, [401, 401]]);
+    }
+  },
+);

@@ -9,7 +9,7 @@ import type { TLSSocket } from 'node:tls';
 import type { NatsTls } from '../nats-tls.ts';
 import { LinkError } from './link-error.ts';
 
-const CERTIFICATES = /-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----/gs;
+const CERTIFICATES = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----.+?-----END \1-----/gs;
 /** Between an own certificate and its authority. */
 const CHAIN_MAX = 8;
 

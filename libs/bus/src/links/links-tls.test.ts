@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { Authority } from '@kvstore/authority';
 import { eventually } from '@kvstore/testing';
+import { readAuthorities } from '@kvstore/tls';
+import { Authority as Openssl, withOpenssl } from '../../../../test/support/certificates.ts';
 import { ResumingClient } from '../../../../test/support/resuming-client.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import type { NatsTls } from '../nats-tls.ts';
@@ -30,6 +32,17 @@ test('with the certificates of the cluster links speak TLS', async () => {
   a.bus.publish(subjectOf('b'), Buffer.alloc(100_000, 'a'));
   await eventually('it arrives', () => b.texts.at(-1)?.length === 100_000);
   expect(b.bus.counters.received).toBe(1);
+});
+
+withOpenssl('both sides of a link can trust an intermediate authority alone', async () => {
+  const team = new Openssl(folder.path, 'team', { authority: new Openssl(folder.path, 'root') });
+  const { cert, key } = team.issue('member', { name: 'consensus-1', use: 'clientAuth' });
+  const ca = await readAuthorities({ option: 'ca_file', path: team.caFile });
+  const shown = { ca, own: { cert: String(cert), key: String(key) } };
+  const a = await processes.start('a', { tls: () => shown });
+  const b = await processes.start('b', { tls: () => shown });
+  await untilLinked(a.bus, 'b');
+  expect(b.refusals).toEqual([]);
 });
 
 test('certificates that are replaced hold for the next link', async () => {

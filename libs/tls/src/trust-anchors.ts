@@ -1,0 +1,37 @@
+/**
+ * The certificates of a `ca_file` as OpenSSL needs them. It ends a chain only at a self-signed root
+ * or at a certificate that is marked as trusted, so an intermediate authority without its root gets
+ * that mark (`openssl x509 -addtrust`). Its root and its siblings stay untrusted.
+ *
+ * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on.
+ */
+import type { X509Certificate } from 'node:crypto';
+
+const SEQUENCE = 0x30;
+/** serverAuth and clientAuth, with their object identifiers in DER. */
+const PURPOSES = [
+  ['1.3.6.1.5.5.7.3.1', '06082b06010505070301'],
+  ['1.3.6.1.5.5.7.3.2', '06082b06010505070302'],
+] as const;
+
+/** In PEM, for the option `ca` of `node:tls`. */
+export function trustAnchors(certificates: readonly X509Certificate[]): string {
+  // Why the expiry: OpenSSL does not check it for a marked certificate.
+  const needsMark = (certificate: X509Certificate): boolean =>
+    certificate.ca &&
+    Date.parse(certificate.validTo) > Date.now() &&
+    !certificates.some((issuer) => certificate.checkIssued(issuer));
+  return certificates.map((each) => (needsMark(each) ? trusted(each) : String(each))).join('');
+}
+
+function trusted(certificate: X509Certificate): string {
+  // Why: the mark overrides the extended key usage of the certificate, so it must not add to it.
+  const usage = certificate.keyUsage as readonly string[] | undefined;
+  const purposes = PURPOSES.filter(([oid]) => usage?.includes(oid) ?? true);
+  if (purposes.length === 0) return String(certificate);
+  const oids = Buffer.from(purposes.map(([, der]) => der).join(''), 'hex');
+  const mark = Buffer.from([SEQUENCE, oids.length + 2, SEQUENCE, oids.length, ...oids]);
+  const base64 = Buffer.concat([certificate.raw, mark]).toString('base64');
+  const lines = base64.replaceAll(/.{1,64}/g, '$&\n');
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
+}
