@@ -40,9 +40,8 @@ export function credentialsOfCall({ metadata, socket }: ShowingCall): Credential
   return credentialsOn(socket, metadata.get('authorization'));
 }
 
-/** Node writes the subject with a line for each part. Of several names none is the one: then it is empty. */
-function commonNameOf({ subject }: X509Certificate): string {
-  const names = (subject ?? '').split('\n').filter((line) => line.startsWith('CN='));
-  const [name = ''] = names;
-  return names.length === 1 ? name.slice('CN='.length) : '';
+/** Empty if it has none or several. Why not `subject`: that text is escaped, as in `CN=Doe\, Jane`. */
+function commonNameOf(certificate: X509Certificate): string {
+  const name: unknown = certificate.toLegacyObject().subject?.CN;
+  return typeof name === 'string' ? name : '';
 }
