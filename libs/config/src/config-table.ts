@@ -171,6 +171,14 @@ export const configTable = {
     ),
     ...within('jwt', 'audience'),
   },
+  jwtAudienceClaim: {
+    ...optionalRow(
+      'jwt_audience_claim',
+      oneOf(['aud', 'client_id']),
+      'Claim that must equal the audience: `client_id` for access tokens without `aud`, such as those of Amazon Cognito. Unset: `aud`.',
+    ),
+    ...within('jwt', 'audience_claim'),
+  },
   jwtKeys: {
     ...optionalRow(
       'jwt_keys',
@@ -589,6 +597,7 @@ type OptionalField =
   | 'users'
   | 'jwtIssuer'
   | 'jwtAudience'
+  | 'jwtAudienceClaim'
   | 'jwtKeys'
   | 'jwtCaFile'
   | 'ldapUrl'

@@ -49,6 +49,7 @@ function saved(name: string, content: string | Uint8Array): string {
 type Claims = Readonly<Record<string, unknown>>;
 
 const NOW_S = Date.parse('2030-01-01T00:00:00Z') / 1_000;
+const SERVER_TIME = "the server's time is 2030-01-01T00:00:00.000Z";
 const CLAIMS = { iss: 'https://login.test', aud: 'kvstore', sub: 'ann', exp: NOW_S + 600 };
 const keys = saved('keys.json', jwksOf(rsa, ed, p256, p384, p521));
 
@@ -84,6 +85,7 @@ test.each([
     ['ES384', p384],
     ['ES512', p521],
     ['EdDSA', ed],
+    ['Ed25519', ed],
   ] as const),
 ])('a token that is signed with %s proves its user', async (alg, key) => {
   const verifier = await open();
@@ -113,9 +115,9 @@ test('what is wrong with a token is said, and nothing of it repeated', async () 
     [await ec256({ aud: 'other' }), 'for another audience'],
     [await ec256({ aud: undefined }), 'for another audience'],
     [await ec256({ exp: undefined }), 'does not say when it expires'],
-    [await ec256({ exp: NOW_S - 60 }), 'has expired'],
-    [await ec256({ nbf: NOW_S + 61 }), 'not valid yet'],
-    [await ec256({ iat: NOW_S + 61 }), 'issued in the future'],
+    [await ec256({ exp: NOW_S - 60 }), `has expired: ${SERVER_TIME}`],
+    [await ec256({ nbf: NOW_S + 61 }), `not valid yet: ${SERVER_TIME}`],
+    [await ec256({ iat: NOW_S + 61 }), `issued in the future: ${SERVER_TIME}`],
     [await ec256({ sub: undefined }), 'no claim sub'],
     [await ec256({ sub: '' }), 'not a username'],
     [await ec256({ sub: 'ann\n' }), 'not a username'],
@@ -143,6 +145,43 @@ test('clocks may be a minute apart, and an audience one of several', async () =>
     username: 'ann@example.org',
     validUntilMs: (NOW_S + 1) * 1_000,
   });
+});
+
+test.each(['email', 'phone_number'])('an unverified %s proves no user', async (userClaim) => {
+  const verifier = await open({ userClaim });
+  const tokenWith = (verified: unknown) =>
+    signed(p256, 'ES256', { [userClaim]: 'ann', [`${userClaim}_verified`]: verified });
+  for (const verified of [false, 'false', null, 0, '']) {
+    expect(await verifier.verify(await tokenWith(verified))).toEqual(refused('has not verified'));
+  }
+  for (const verified of [true, 'true', undefined]) {
+    expect(await verifier.verify(await tokenWith(verified))).toEqual(ANN);
+  }
+  expect(await (await open()).verify(await tokenWith(false))).toEqual(ANN);
+});
+
+test('client_id stands for aud only by the option, and must equal the audience', async () => {
+  const [byAud, byClient] = [await open(), await open({ audienceClaim: 'client_id' })];
+  const tokenOf = (client_id: unknown, aud?: string) => signed(p256, 'ES256', { client_id, aud });
+  expect(await byClient.verify(await tokenOf('kvstore'))).toEqual(ANN);
+  expect(await byAud.verify(await tokenOf('kvstore'))).toEqual(refused('jwt.audience_claim'));
+  const others = [
+    ...['other', 'kvstore2', ['kvstore'], undefined].map((client) => tokenOf(client)),
+    tokenOf('kvstore', 'other'),
+    tokenOf('other', 'kvstore'),
+  ];
+  for (const token of others) {
+    expect(await byClient.verify(await token)).toEqual(refused('for another audience'));
+  }
+});
+
+test.each([
+  ['EdDSA', 'Ed25519'],
+  ['Ed25519', 'EdDSA'],
+])('a key that is published for %s checks a token with alg %s', async (alg, ofToken) => {
+  const jwk = { ...ed.publicKey.export({ format: 'jwk' }), kid: ed.kid, alg };
+  const verifier = await open({ keys: saved(`${alg}.json`, JSON.stringify({ keys: [jwk] })) });
+  expect(await verifier.verify(await signed(ed, ofToken))).toEqual(ANN);
 });
 
 test('a file with keys is read as editors save it', async () => {

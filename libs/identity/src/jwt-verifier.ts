@@ -15,7 +15,7 @@ import { type FollowKeyFile, readKeySet } from './key-file.ts';
 import { isSameKeySet, type KeySet, keySetIn } from './key-set.ts';
 import { ProviderKeys } from './provider-keys.ts';
 import { refusedAddress } from './refused-address.ts';
-import { ALGORITHMS, refusalOf, refusedToken } from './refused-token.ts';
+import { ALGORITHMS, refusalOf, refusedAt, refusedToken } from './refused-token.ts';
 
 /** Whose credentials a request has. */
 export interface Proven {
@@ -27,6 +27,8 @@ export interface Proven {
 export interface JwtOptions {
   readonly issuer: string;
   readonly audience: string;
+  /** The claim that has to name the audience. Undefined: `aud`. */
+  readonly audienceClaim?: 'aud' | 'client_id';
   /** The path of a JWKS file, or an https address. `http` may name this machine only. */
   readonly keys: string;
   /** The claim that has the username. */
@@ -92,7 +94,7 @@ export class JwtVerifier {
     try {
       return this.#proven(await this.#payloadOf(token));
     } catch (error) {
-      return refusalOf(error);
+      return refusalOf(error, this.#nowMs());
     }
   }
 
@@ -158,9 +160,9 @@ export class JwtVerifier {
   }
 
   async #checked(jose: typeof Jose, token: string): Promise<JWTPayload> {
-    const { issuer, audience } = this.#options;
+    const { issuer } = this.#options;
     const options = {
-      ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ['exp'] },
+      ...{ issuer, algorithms: ALGORITHMS, requiredClaims: ['exp'] },
       clockTolerance: CLOCKS_APART_S,
       currentDate: new Date(this.#nowMs()),
     };
@@ -182,9 +184,11 @@ export class JwtVerifier {
   }
 
   #proven(payload: JWTPayload): Proven | Failure {
+    const foreign = audienceFault(payload, this.#options);
+    if (foreign !== undefined) return refusedToken(foreign);
     const { iat = 0, exp = 0 } = payload;
     if (iat > this.#nowMs() / 1_000 + CLOCKS_APART_S) {
-      return refusedToken('the token was issued in the future: see whether the clocks are right');
+      return refusedAt(this.#nowMs(), 'the token was issued in the future');
     }
     const { userClaim } = this.#options;
     const username = payload[userClaim];
@@ -194,12 +198,41 @@ export class JwtVerifier {
         `the claim ${userClaim} of the token is not a username: ${USERNAME_FORM}`,
       );
     }
+    if (isUnverified(payload, userClaim)) {
+      return refusedToken(
+        `the identity provider has not verified the ${userClaim} in the token (${userClaim}_verified)`,
+      );
+    }
     return { username, validUntilMs: (exp + CLOCKS_APART_S) * 1_000 };
   }
 
   #nowMs(): number {
     return (this.#options.clock ?? Date.now)();
   }
+}
+
+/** Undefined: the token is for this store. An `aud` must name it even if `client_id` does (RFC 7519, 4.1.3). */
+function audienceFault(
+  { aud, client_id: client }: JWTPayload,
+  { audience, audienceClaim = 'aud' }: JwtOptions,
+): string | undefined {
+  const foreign = 'the token is for another audience';
+  if (aud !== undefined && ![aud].flat().includes(audience)) return foreign;
+  if (audienceClaim === 'client_id') {
+    return client === audience ? undefined : `${foreign}: its client_id is not jwt.audience`;
+  }
+  if (aud !== undefined) return undefined;
+  const remedy = client === undefined ? '' : '. Set jwt.audience_claim to client_id to accept it';
+  return `${foreign}: it has no claim aud${remedy}`;
+}
+
+/**
+ * Many providers let people enter any `email` or `phone_number`, and say in a second claim whether
+ * it is theirs (OpenID Connect Core, 5.1). Some write that as a string, and some leave it out.
+ */
+function isUnverified(payload: JWTPayload, claim: string): boolean {
+  const verified = payload[`${claim}_verified`];
+  return verified !== undefined && verified !== true && verified !== 'true';
 }
 
 function wrong(message: string, remedy: string): StartError {

@@ -48,7 +48,11 @@ function usableKey(jwk: unknown): readonly JWK[] {
     const key = createPublicKey({ key: jwk, format: 'jwk' });
     const { modulusLength = RSA_BITS_MIN } = key.asymmetricKeyDetails ?? {};
     if (modulusLength < RSA_BITS_MIN) return [];
-    const about = ['kid', 'alg', 'key_ops'].filter((name) => name in jwk);
+    // Why: EdDSA and Ed25519 name one algorithm (RFC 9864), and a token may use the other name.
+    const hasTwoNames = jwk['alg'] === 'EdDSA' || jwk['alg'] === 'Ed25519';
+    const kept =
+      hasTwoNames && jwk['kty'] === 'OKP' ? ['kid', 'key_ops'] : ['kid', 'alg', 'key_ops'];
+    const about = kept.filter((name) => name in jwk);
     const described = Object.fromEntries(about.map((name) => [name, jwk[name]]));
     return [{ ...described, ...(key.export({ format: 'jwk' }) as JWK) }];
   } catch {

@@ -7,7 +7,7 @@ export const ALGORITHMS = [
   ...['RS256', 'RS384', 'RS512'],
   ...['PS256', 'PS384', 'PS512'],
   ...['ES256', 'ES384', 'ES512'],
-  'EdDSA',
+  ...['EdDSA', 'Ed25519'],
 ];
 
 /** By the codes of jose. */
@@ -18,13 +18,10 @@ const CAUSES: ReadonlyMap<string | undefined, string> = new Map([
   ],
   ['ERR_JWKS_NO_MATCHING_KEY', 'the token is signed with a key that the provider does not have'],
   ['ERR_JWS_SIGNATURE_VERIFICATION_FAILED', 'the signature of the token is wrong'],
-  ['ERR_JWT_EXPIRED', 'the token has expired'],
 ]);
 
 const CLAIMS: ReadonlyMap<unknown, string> = new Map([
   ['iss', 'the token is of another issuer'],
-  ['aud', 'the token is for another audience'],
-  ['nbf', 'the token is not valid yet'],
   ['exp', 'the token does not say when it expires'],
 ]);
 
@@ -32,9 +29,16 @@ export function refusedToken(detail: string): Failure {
   return failure('UNAUTHENTICATED', detail);
 }
 
+/** For a refusal that a wrong clock could explain. */
+export function refusedAt(nowMs: number, detail: string): Failure {
+  return refusedToken(`${detail}: the server's time is ${new Date(nowMs).toISOString()}`);
+}
+
 /** `error`: what jose has thrown. */
-export function refusalOf(error: unknown): Failure {
+export function refusalOf(error: unknown, nowMs: number): Failure {
   const claim = error instanceof Error && 'claim' in error ? error.claim : undefined;
+  if (errorCode(error) === 'ERR_JWT_EXPIRED') return refusedAt(nowMs, 'the token has expired');
+  if (claim === 'nbf') return refusedAt(nowMs, 'the token is not valid yet');
   const cause = CAUSES.get(errorCode(error)) ?? CLAIMS.get(claim);
   return refusedToken(cause ?? 'the token is not a signed JWT that can be read');
 }

@@ -7,17 +7,8 @@ import { followFiles } from '@kvstore/process';
 import { readAuthorities } from '@kvstore/tls';
 import type { Proofs } from './proofs.ts';
 
-export type ProofConfig = Pick<
-  Config,
-  | 'jwtIssuer'
-  | 'jwtAudience'
-  | 'jwtKeys'
-  | 'jwtUserClaim'
-  | 'jwtCaFile'
-  | 'ldapUrl'
-  | 'ldapUserDn'
-  | 'ldapCaFile'
->;
+export type ProofConfig = Pick<Config, 'jwtUserClaim'> &
+  Partial<Pick<Config, Extract<keyof Config, `jwt${string}` | `ldap${string}`>>>;
 
 interface Parts {
   readonly log: EventLog;
@@ -76,6 +67,7 @@ async function jwtOf(
   const verifier = await JwtVerifier.open(
     {
       ...{ issuer, audience, keys, userClaim: config.jwtUserClaim },
+      audienceClaim: config.jwtAudienceClaim ?? 'aud',
       ca: await authoritiesIn('jwt.ca_file', caFile),
     },
     { ...parts, follow: followFiles, onKeysChanged },
