@@ -2,19 +2,10 @@
 import { decodeJson, FieldError, operationOf } from '@kvstore/api';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
-import {
-  type AccessDocument,
-  type AuthMethod,
-  documentFault,
-  type Role,
-  type User,
-} from './access-document.ts';
-import { administratorsOf } from './rules.ts';
+import { type AccessDocument, documentFault, type Role, type User } from './access-document.ts';
+import { lockoutOf, type LoginConfig, loginsOf } from './logins.ts';
 
-type Settings = Pick<
-  Config,
-  'roles' | 'users' | 'authTokenFile' | 'tlsClientAuth' | 'jwtIssuer' | 'ldapUrl'
->;
+type Settings = Pick<Config, 'roles' | 'users' | 'authTokenFile'> & LoginConfig;
 
 /** Without them, an item is not what it seems to be. All others may be left out. */
 const REQUIRED: ReadonlySet<string> = new Set([
@@ -52,25 +43,17 @@ function isPassword(method: string): boolean {
 /** A store that nothing can administer would stay closed. */
 function refuseLockout(document: AccessDocument, config: Settings): void {
   if (document.users.length === 0 || config.authTokenFile !== undefined) return;
-  const administrators = administratorsOf(document);
-  if (administrators.length === 0) {
+  const lockout = lockoutOf(document, loginsOf(config));
+  if (lockout === undefined) return;
+  if (lockout.kind === 'no-administrator') {
     throw refused(
       'no user of the configuration has a role with the permission cluster:access',
       'Give it to one of them, or set auth_token_file.',
     );
   }
-  const settings: Readonly<Record<AuthMethod, string | undefined>> = {
-    certificate: config.tlsClientAuth === 'no_client_cert' ? 'tls.client_auth' : undefined,
-    jwt: config.jwtIssuer === undefined ? 'jwt.issuer' : undefined,
-    ldap: config.ldapUrl === undefined ? 'ldap.url' : undefined,
-    password: undefined,
-  };
-  const missing = administrators.map(({ auth_method: method }) => settings[method]);
-  if (missing.includes(undefined)) return;
-  const names = [...new Set(missing)].join(' or ');
   throw refused(
-    `no administrator of the configuration can log in without ${names}`,
-    `Set ${names} or auth_token_file.`,
+    `no administrator of the configuration can log in without ${lockout.options}`,
+    `Set ${lockout.options} or auth_token_file.`,
   );
 }
 

@@ -5,6 +5,7 @@
  * What a caller may do is not decided here, but by the access rules (`GuardedClient`).
  */
 import type { Failure } from '@kvstore/contract';
+import type { Logins } from '../access/logins.ts';
 
 /**
  * What a request shows: its `Authorization`, in whatever way its protocol carries one, or what stands
@@ -30,6 +31,8 @@ export interface Caller {
 export interface Gate {
   /** Whether requests without credentials are served. */
   readonly isOpen: boolean;
+  /** Undefined: no way to log in is known to be missing. */
+  readonly logins?: Logins | undefined;
   /**
    * Finds out whose credentials these are, if that takes time. `admit` knows it afterwards. Undefined:
    * it knows it now.

@@ -4,6 +4,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
+import type { Logins } from '../access/logins.ts';
 import { ANONYMOUS, type Caller, type Credentials, type Gate } from './gate.ts';
 import { Identities } from './identities.ts';
 import type { Proofs } from './proofs.ts';
@@ -12,20 +13,23 @@ import type { TokenGate } from './token-gate.ts';
 export interface GatewayGateParts {
   readonly access: Access;
   readonly proofs: Proofs;
+  readonly logins?: Logins | undefined;
   /** Undefined: there is no `auth_token_file`. */
   readonly tokens?: TokenGate | undefined;
 }
 
 export class GatewayGate implements Gate {
+  readonly logins: Logins | undefined;
   readonly #access: Access;
   readonly #tokens: TokenGate | undefined;
   readonly #identities: Identities;
   readonly #listeners: (() => void)[] = [];
 
-  constructor({ access, proofs, tokens }: GatewayGateParts) {
+  constructor({ access, proofs, logins, tokens }: GatewayGateParts) {
     const tell = (): void => {
       for (const listener of this.#listeners) listener();
     };
+    this.logins = logins;
     this.#access = access;
     this.#tokens = tokens;
     this.#identities = new Identities(access, proofs, tell);

@@ -4,6 +4,7 @@ import type { Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/logs';
 import { followFiles } from '@kvstore/process';
 import type { Access } from '../access/access.ts';
+import { type LoginConfig, loginsOf } from '../access/logins.ts';
 import type { Gate } from './gate.ts';
 import { GatewayGate } from './gateway-gate.ts';
 import { openProofs, type ProofConfig } from './open-proofs.ts';
@@ -19,12 +20,13 @@ interface Parts {
 
 /** Throws `StartError` if a token, an issuer or a directory is asked for and cannot be used. */
 export async function gateOf(
-  config: Pick<Config, 'authTokenFile'> & ProofConfig,
+  config: Pick<Config, 'authTokenFile'> & ProofConfig & LoginConfig,
   parts: Parts,
 ): Promise<Gate> {
   const { access } = parts;
   const tokens = await tokensOf(config.authTokenFile, parts);
-  return new GatewayGate({ access, tokens, proofs: await openProofs(config, parts) });
+  const proofs = await openProofs(config, parts);
+  return new GatewayGate({ access, tokens, proofs, logins: loginsOf(config) });
 }
 
 async function tokensOf(

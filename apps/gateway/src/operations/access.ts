@@ -15,7 +15,7 @@ import {
   NO_DOCUMENT,
   type User,
 } from '../access/access-document.ts';
-import { administratorsOf } from '../access/rules.ts';
+import { lockoutOf } from '../access/logins.ts';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { refuseField } from './fields.ts';
 import type { Handlers, OperationContext } from './operation.ts';
@@ -152,13 +152,19 @@ function tooLarge({ length }: Uint8Array): Failure | undefined {
 
 /** A store that nothing can administer could only be opened with its token. */
 function lockedOut(
-  { isOwner }: OperationContext,
+  { isOwner, logins = { missing: {} } }: OperationContext,
   before: AccessDocument,
   next: AccessDocument,
 ): Failure | undefined {
-  if (isOwner || administratorsOf(next).length > 0) return undefined;
+  const lockout = isOwner ? undefined : lockoutOf(next, logins);
+  if (lockout === undefined) return undefined;
   // It is open, and stays so.
   if (before.users.length === 0 && next.users.length === 0) return undefined;
+  if (lockout.kind === 'no-login') {
+    return refused(
+      `no administrator could log in, because this gateway has no ${lockout.options}. Set that first, or keep an administrator with a password`,
+    );
+  }
   return refused(
     'no user would be left with the permission cluster:access, which allows to change this. Make one first, or send the token of auth_token_file',
   );

@@ -5,6 +5,7 @@
  */
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
+import type { Logins } from '../access/logins.ts';
 import type { Store } from '../access/stores.ts';
 import type { RequestWatch } from '../observe/request-watch.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
@@ -18,6 +19,8 @@ export interface OperationContext extends Store {
   readonly principal: string;
   /** The request has the token of the store. */
   readonly isOwner: boolean;
+  /** See `Gate`. */
+  readonly logins?: Logins | undefined;
   /** Time limit for the whole operation. Already checked. */
   readonly timeoutMs: number;
   readonly hasLeft: () => boolean;

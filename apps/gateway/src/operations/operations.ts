@@ -117,7 +117,7 @@ export class Operations {
       const call = { principal, isOwner, timeoutMs, hasLeft, ...(holdValue && { holdValue }) };
       const store = stores.enter(caller);
       if ('code' in store) return store;
-      const context = { ...store, identity, recent: requests.recent, ...call };
+      const context = { ...store, identity, logins: gate.logins, recent: requests.recent, ...call };
       return checkTimeout(timeoutMs) ?? (await work(context));
     } catch (error) {
       if (error instanceof FailureException) return error.failure;

@@ -24,6 +24,7 @@ test.each([
   ['a user without roles', { users: [{ ...ann, roles: undefined }] }, 'roles'],
   ['no administrator', { users: [{ ...ann, roles: [] }] }, 'cluster:access'],
   ['no certificates', { tlsClientAuth: 'no_client_cert' }, 'without tls.client_auth'],
+  ['TLS turned off', { tlsEnabled: 'false' }, 'without tls.enabled'],
   ['no issuer', { users: [{ ...ann, auth_method: 'jwt' }] }, 'without jwt.issuer'],
   [
     'a name that no login can carry',
