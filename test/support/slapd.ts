@@ -5,7 +5,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { anyFreePorts } from '../../apps/supervisor/src/port-plan.ts';
@@ -22,6 +22,11 @@ export interface Slapd {
   readonly port: number;
   /** With `identity` only. */
   readonly securePort: number;
+  /**
+   * Opens a further port, at which binds may have logon names as in Active Directory: slapd takes
+   * only DNs. `uids`: the user of each logon name.
+   */
+  withLogonNames(uids: Readonly<Record<string, string>>): Promise<number>;
   stop(): Promise<void>;
 }
 
@@ -45,14 +50,42 @@ export async function startSlapd(
   const child = spawn(slapd, ['-f', config, '-h', urls.join(' '), '-d', '0'], { stdio: 'ignore' });
   const exited = once(child, 'exit');
   await eventually('slapd listens', () => child.exitCode === null && isListening(port));
+  const proxies: Server[] = [];
   return {
     ...{ port, securePort },
+    async withLogonNames(uids) {
+      const proxy = logonProxy(port, uids).listen(0, '127.0.0.1');
+      proxies.push(proxy);
+      await once(proxy, 'listening');
+      return (proxy.address() as AddressInfo).port;
+    },
     stop: async () => {
+      for (const proxy of proxies) proxy.close();
       child.kill('SIGKILL');
       await exited;
       folder.remove();
     },
   };
+}
+
+/** Replaces the name in the first request of a connection, a bind of less than 128 bytes. */
+function logonProxy(port: number, uids: Readonly<Record<string, string>>): Server {
+  const tagged = (tag: number, ...parts: readonly Buffer[]): Buffer => {
+    const content = Buffer.concat(parts);
+    return Buffer.from([tag, content.length, ...content]);
+  };
+  return createServer((client) => {
+    const server = connect(port, '127.0.0.1');
+    for (const socket of [client, server]) socket.on('error', () => client.destroy());
+    client.once('data', (bind: Buffer) => {
+      const [id, version] = [bind.subarray(2, 5), bind.subarray(7, 10)];
+      const nameEnd = 12 + bind.readUInt8(11);
+      const uid = uids[bind.toString('utf8', 12, nameEnd)] ?? 'nobody';
+      const name = tagged(0x04, Buffer.from(`uid=${uid},${PEOPLE}`));
+      server.write(tagged(0x30, id, tagged(0x60, version, name, bind.subarray(nameEnd))));
+      client.pipe(server).pipe(client);
+    });
+  });
 }
 
 function configOf(folder: string, identity: Issued | undefined): string {

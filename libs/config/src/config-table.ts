@@ -203,7 +203,7 @@ export const configTable = {
     ...optionalRow(
       'ldap_url',
       text('url'),
-      'Directory that checks the passwords of users with `auth_method: ldap`, such as ldaps://ldap.example.org.',
+      'Directory that checks the passwords of users with `auth_method: ldap`, such as ldaps://ldap.example.org, or ldap://ldap.example.org with StartTLS.',
     ),
     ...within('ldap', 'url'),
   },
@@ -211,9 +211,17 @@ export const configTable = {
     ...optionalRow(
       'ldap_user_dn',
       text('dn'),
-      'Entry of a user there, such as `uid={username},ou=people,dc=example,dc=org`.',
+      'Entry of a user there, such as `uid={username},ou=people,dc=example,dc=org`, or a logon name of Active Directory: `{username}@example.org`, `EXAMPLE\\{username}`.',
     ),
     ...within('ldap', 'user_dn'),
+  },
+  ldapStartTls: {
+    ...optionalRow(
+      'ldap_start_tls',
+      oneOf(['true', 'false']),
+      'Whether a connection to `ldap://` is encrypted with StartTLS; unset: yes, unless the directory is on this machine. `false` is refused for other machines.',
+    ),
+    ...within('ldap', 'start_tls'),
   },
   ldapCaFile: {
     ...optionalRow(
@@ -602,6 +610,7 @@ type OptionalField =
   | 'jwtCaFile'
   | 'ldapUrl'
   | 'ldapUserDn'
+  | 'ldapStartTls'
   | 'ldapCaFile'
   | 'tlsEnabled'
   | 'tlsCertFile'

@@ -4,7 +4,8 @@ import { StartError } from '@kvstore/lifecycle';
 import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
 import { hasSlapd, PEOPLE, type Slapd, startSlapd } from '../../../test/support/slapd.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
-import { escapeDn, type LdapOptions, LdapLogin, ldapUsername } from './ldap-login.ts';
+import { type LdapOptions, LdapLogin } from './ldap-login.ts';
+import { escapeDn, ldapUsername } from './ldap-names.ts';
 
 const USER_DN = `uid={username},${PEOPLE}`;
 const folder = temporaryDirectory();
@@ -24,7 +25,8 @@ test.each([
 
 test('options that cannot be right end the start', () => {
   const cases: readonly (readonly [Partial<LdapOptions>, string])[] = [
-    [{ url: 'ldap://directory.example.org' }, 'is not encrypted and leaves this machine'],
+    [{ url: 'ldap://directory.test', startTls: false }, 'is not encrypted and leaves this machine'],
+    [{ url: 'ldaps://directory.test', startTls: true }, 'is encrypted from the start'],
     [{ url: 'https://directory.example.org' }, 'does not begin with ldaps:// or ldap://'],
     [{ userDn: PEOPLE }, 'has no {username}'],
     [{ userDn: '{username}' }, 'is no DN'],
@@ -35,12 +37,15 @@ test('options that cannot be right end the start', () => {
     expect(open).toThrow(StartError);
     expect(open).toThrow(message);
   }
-  const plain = { url: 'ldap://directory.example.org', userDn: USER_DN, plain: true };
-  expect(LdapLogin.open(plain)).toBeInstanceOf(LdapLogin);
+  const onPort389 = { url: 'ldap://directory.test', userDn: '{username}@corp.example.com' };
+  expect(LdapLogin.open(onPort389)).toBeInstanceOf(LdapLogin);
 });
 
 /** Runs `check` against a server that does `answer` with every connection. */
-async function against(answer: (socket: Socket) => void): Promise<unknown> {
+async function against(
+  answer: (socket: Socket) => void,
+  more: Partial<LdapOptions> = {},
+): Promise<unknown> {
   const sockets: Socket[] = [];
   const server: Server = createServer((socket) => {
     sockets.push(socket.on('error', () => undefined));
@@ -52,6 +57,7 @@ async function against(answer: (socket: Socket) => void): Promise<unknown> {
     url: `ldap://127.0.0.1:${port}`,
     userDn: USER_DN,
     timeoutMs: 100,
+    ...more,
   });
   try {
     return await login.check('ann', 'password');
@@ -64,11 +70,12 @@ async function against(answer: (socket: Socket) => void): Promise<unknown> {
 /** An answer to the first bind of a connection (RFC 4511): `id` is its number, `code` the result. */
 const bindResponse = (id: number, code: number): Buffer =>
   Buffer.from([0x30, 12, 2, 1, id, 0x61, 7, 10, 1, code, 4, 0, 4, 0]);
+const PATIENT = { timeoutMs: 60_000 };
 const answering = (code: number) =>
   against((socket) => {
     // The number of a request is its fifth byte, if it is short.
-    socket.once('data', (request) => socket.write(bindResponse(request[4] ?? 0, code)));
-  });
+    socket.once('data', (request) => socket.end(bindResponse(request[4] ?? 0, code)));
+  }, PATIENT);
 
 test('a server that does not say whether the password is right is unavailable', async () => {
   const unavailable = { code: 'UNAVAILABLE', detail: expect.stringContaining('the LDAP server') };
@@ -83,6 +90,25 @@ test('a server that does not say whether the password is right is unavailable', 
   }
   expect(await answering(49)).toBe(false);
   expect(await answering(0)).toBe(true);
+});
+
+test('after StartTLS nothing is sent or believed without TLS', async () => {
+  const received: Buffer[] = [];
+  const answer = await against(
+    (socket) => {
+      socket.on('data', (bytes: Buffer) => received.push(bytes));
+      socket.once('data', ([, , , , id = 0]: Buffer) => {
+        const agreed = bindResponse(id, 0).fill(0x78, 5, 6);
+        socket.write(Buffer.concat([agreed, bindResponse(id, 0), bindResponse(id + 1, 0)]));
+        socket.once('data', () => socket.end(bindResponse(id + 1, 0)));
+      });
+    },
+    { startTls: true, ...PATIENT },
+  );
+  expect(answer).toMatchObject({ code: 'UNAVAILABLE' });
+  const TLS_HANDSHAKE = 0x16;
+  expect(received[1]?.[0]).toBe(TLS_HANDSHAKE);
+  expect(Buffer.concat(received).includes('password')).toBe(false);
 });
 
 test('a server that is not there is unavailable, and no server is asked about an empty password', async () => {
@@ -104,6 +130,10 @@ const withSlapd = hasSlapd ? describe : describe.skip;
 withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () => {
   let slapd: Slapd | undefined;
   afterEach(() => slapd?.stop());
+  const unavailable = (cause: string) => ({
+    code: 'UNAVAILABLE',
+    detail: expect.stringContaining(cause) as string,
+  });
 
   test('the password of a user is right for that user alone', async () => {
     const odd = String.raw`smith\, bob\+1`;
@@ -120,6 +150,31 @@ withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () =>
       expect(await login.check(typed, 'password of ann')).toBe(true);
       expect(ldapUsername(typed)).toBe('ann');
     }
+  });
+
+  test.each([
+    ['{username}@corp.example.com', 'ann@corp.example.com'],
+    [String.raw`CORP\{username}`, String.raw`CORP\ann`],
+  ])('the logon name %s is sent as it is', async (userDn, logonName) => {
+    slapd = await startSlapd({ ann: 'password of ann' });
+    const port = await slapd.withLogonNames({ [logonName]: 'ann' });
+    const login = LdapLogin.open({ url: `ldap://127.0.0.1:${port}`, userDn });
+    expect(await login.check('ann', 'password of ann')).toBe(true);
+    expect(await login.check('ann', 'a guess')).toBe(false);
+    for (const typed of [logonName, `uid=ann,${PEOPLE}`]) {
+      expect(await login.check(typed, 'password of ann')).toBe(false);
+    }
+    const direct = LdapLogin.open({ url: `ldap://127.0.0.1:${slapd.port}`, userDn });
+    expect(await direct.check('ann', 'password of ann')).toMatchObject(unavailable('ldap.user_dn'));
+  });
+
+  test('a server without StartTLS is not asked in plain text', async () => {
+    slapd = await startSlapd({ ann: 'password of ann' });
+    const url = `ldap://127.0.0.1:${slapd.port}`;
+    const login = LdapLogin.open({ url, userDn: USER_DN, startTls: true });
+    expect(await login.check('ann', 'password of ann')).toMatchObject(
+      unavailable('refuses StartTLS'),
+    );
   });
 
   test('guessing is slowed down, whatever the case of the username', async () => {
@@ -139,13 +194,28 @@ withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () =>
       { ann: 'password of ann' },
       authority.issue('own', { name: 'kv', names }),
     );
-    for (const host of ['localhost', '127.0.0.1']) {
-      const options = { url: `ldaps://${host}:${slapd.securePort}`, userDn: USER_DN };
+    const { port, securePort } = slapd;
+    const ways = ['localhost', '127.0.0.1'].flatMap((host) => [
+      { url: `ldaps://${host}:${securePort}`, userDn: USER_DN },
+      { url: `ldap://${host}:${port}`, userDn: USER_DN, startTls: true },
+    ]);
+    for (const options of ways) {
       const login = LdapLogin.open({ ...options, ca: readFileSync(authority.caFile, 'utf8') });
       expect(await login.check('ann', 'password of ann')).toBe(true);
       expect(await login.check('ann', 'a guess')).toBe(false);
       const stranger = LdapLogin.open(options);
-      expect(await stranger.check('ann', 'password of ann')).toMatchObject({ code: 'UNAVAILABLE' });
+      expect(await stranger.check('ann', 'password of ann')).toMatchObject(
+        unavailable('not trusted'),
+      );
     }
+  });
+
+  withOpenssl('a certificate for another host is refused', async () => {
+    const authority = new Authority(folder.path, 'ca');
+    const identity = authority.issue('own', { name: 'kv', names: 'DNS:localhost' });
+    slapd = await startSlapd({ ann: 'password of ann' }, identity);
+    const options = { userDn: USER_DN, startTls: true, ca: String(authority.ca) };
+    const login = LdapLogin.open({ url: `ldap://127.0.0.1:${slapd.port}`, ...options });
+    expect(await login.check('ann', 'password of ann')).toMatchObject(unavailable('ALTNAME'));
   });
 });

@@ -4,31 +4,31 @@
  * Invariant: only a bind that the server has accepted for this user is a success, and only one that it has refused is
  * a wrong password. Everything else is a `Failure`.
  */
-import { connect as connectPlain, isIP, type TcpNetConnectOpts } from 'node:net';
-import { connect as connectEncrypted, type ConnectionOptions } from 'node:tls';
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode, StartError } from '@kvstore/lifecycle';
-import { isUsername } from '@kvstore/std';
+import { isLoopback, isUsername } from '@kvstore/std';
 import { GuardedChecks } from './guarded-checks.ts';
-import { AddressRefused, judgedLookup } from './judged-lookup.ts';
-import { isEncrypted, refusedAddress, type Target, targetOf } from './refused-address.ts';
+import { AddressRefused } from './judged-lookup.ts';
+import { type LdapServer, StartTlsRefused, withConnection } from './ldap-connection.ts';
+import { BindNames, ldapUsername } from './ldap-names.ts';
+import { refusedAddress, targetOf } from './refused-address.ts';
 
 export interface LdapOptions {
-  /** `ldaps://HOST`, or `ldap://HOST` for this machine. */
+  /** `ldaps://HOST` or `ldap://HOST`. */
   readonly url: string;
-  /** The entry of a user, as `uid={username},ou=people,dc=example,dc=org`. */
+  /** As `uid={username},ou=people,dc=example,dc=org`, `{username}@example.org` or `EXAMPLE\{username}`. */
   readonly userDn: string;
   /** Authorities of the server, in place of the public ones. In PEM. */
   readonly ca?: string | undefined;
-  /** For the connection, and again for the answer. */
+  /** For `ldap://`. Undefined: yes, unless the server is on this machine. */
+  readonly startTls?: boolean | undefined;
+  /** For the connection, and again for each answer. */
   readonly timeoutMs?: number;
-  /** `ldap://` may leave this machine, with passwords that the network can read. */
-  readonly plain?: boolean;
 }
 
 const TIMEOUT_MS = 5_000;
 const AT_ONCE = 8;
-const PLACE = '{username}';
+const INVALID_DN_SYNTAX = 34;
 
 /** Result codes (RFC 4511) with which servers refuse a login: the user, its password, or both. */
 const REFUSALS: ReadonlySet<unknown> = new Set([
@@ -41,29 +41,18 @@ const REFUSALS: ReadonlySet<unknown> = new Set([
 ]);
 
 export class LdapLogin {
-  readonly #options: LdapOptions;
-  readonly #target: Target;
+  readonly #server: LdapServer;
+  readonly #names: BindNames;
   readonly #checks = new GuardedChecks({ atOnce: AT_ONCE });
 
-  private constructor(options: LdapOptions, target: Target) {
-    this.#options = options;
-    this.#target = target;
+  private constructor(options: LdapOptions) {
+    this.#server = serverOf(options);
+    this.#names = new BindNames(options.userDn);
   }
 
   /** Connects to nothing yet. Throws `StartError` if the options cannot be right. */
   static open(options: LdapOptions): LdapLogin {
-    const { url, userDn, plain } = options;
-    const refused = refusedAddress(url, ['ldaps', 'ldap'], plain);
-    const target = targetOf(url);
-    if (refused !== undefined || target === undefined) {
-      throw wrong(`the address of the LDAP server ${refused}`, 'Name it as ldaps://HOST.');
-    }
-    // Why "=": ldapts takes some other texts for the names of login methods.
-    if (!userDn.includes(PLACE) || !userDn.includes('=')) {
-      const remedy = `Write it as uid=${PLACE},ou=people,dc=example,dc=org.`;
-      throw wrong(`the DN of LDAP users has no ${PLACE}, or is no DN`, remedy);
-    }
-    return new LdapLogin(options, target);
+    return new LdapLogin(options);
   }
 
   /**
@@ -74,53 +63,39 @@ export class LdapLogin {
     // Why: a bind without a password is an anonymous one, which succeeds (RFC 4513, section 5.1.2). Some servers end
     // a password at its first NUL.
     if (password === '' || password.includes('\0') || !isUsername(username)) return false;
-    const dn = this.#options.userDn.replaceAll(PLACE, () => escapeDn(username));
-    const ask = (): Promise<boolean | Failure> => this.#ask(dn, password);
+    const name = this.#names.of(username);
+    if (name === undefined) return false;
+    const ask = (): Promise<boolean | Failure> => this.#ask(name, password);
     return await this.#checks.check(ldapUsername(username), [password], ask, wasRight);
   }
 
-  async #ask(dn: string, password: string): Promise<boolean | Failure> {
-    // Why so late: loading it would take a tenth of a second of every start.
-    const { Client } = await import('ldapts');
-    const { url, timeoutMs = TIMEOUT_MS } = this.#options;
-    const client = new Client({
-      ...{ url, timeout: timeoutMs, connectTimeout: timeoutMs },
-      createConnection: () => connectPlain(this.#place()),
-      createSecureConnection: () => connectEncrypted(this.#place()),
-    });
+  async #ask(name: string, password: string): Promise<boolean | Failure> {
     try {
-      await client.bind(dn, password);
+      await withConnection(this.#server, (client) => client.bind(name, password));
       return true;
     } catch (error) {
       return REFUSALS.has(resultCodeOf(error)) ? false : unavailable(error);
-    } finally {
-      await client.unbind().catch(() => undefined);
     }
   }
+}
 
-  /** Where the server is, and what is trusted there. */
-  #place(): TcpNetConnectOpts & ConnectionOptions {
-    const { scheme, host, port } = this.#target;
-    const isSecure = isEncrypted(scheme);
-    const { ca, plain } = this.#options;
-    return {
-      host,
-      port: Number(port || (isSecure ? 636 : 389)),
-      lookup: judgedLookup({ isLocal: !isSecure && plain !== true }),
-      ...(isIP(host) === 0 && { servername: host }),
-      ...(ca !== undefined && { ca }),
-    };
+function serverOf({ url, startTls, ca, timeoutMs = TIMEOUT_MS }: LdapOptions): LdapServer {
+  const refused = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
+  const target = targetOf(url);
+  if (refused !== undefined || target === undefined) {
+    const remedy = 'Name it as ldaps://HOST, or as ldap://HOST with StartTLS.';
+    throw wrong(`the address of the LDAP server ${refused}`, remedy);
   }
-}
-
-/** The one name of all that a directory takes for the same. */
-export function ldapUsername(typed: string): string {
-  return typed.normalize('NFKC').toLowerCase().trim().replaceAll(/\s+/g, ' ');
-}
-
-/** As a value within a DN (RFC 4514). Usernames have no NUL, which has a form of its own. */
-export function escapeDn(username: string): string {
-  return username.replaceAll(/["+,;<=>\\]|^[ #]| $/g, String.raw`\$&`);
+  const { scheme, host, port } = target;
+  if (scheme === 'ldaps') {
+    if (startTls === true) {
+      const remedy = 'Remove ldap.start_tls, or begin ldap.url with ldap://.';
+      throw wrong('ldap.start_tls is set, and ldaps:// is encrypted from the start', remedy);
+    }
+    return { host, port: Number(port || 636), security: 'ldaps', ca, timeoutMs };
+  }
+  const security = (startTls ?? !isLoopback(host)) ? 'start-tls' : 'none';
+  return { host, port: Number(port || 389), security, ca, timeoutMs };
 }
 
 function resultCodeOf(error: unknown): number | undefined {
@@ -129,18 +104,23 @@ function resultCodeOf(error: unknown): number | undefined {
 }
 
 function unavailable(error: unknown): Failure {
-  const result = resultCodeOf(error);
   if (error instanceof AddressRefused) {
-    return failure(
-      'UNAVAILABLE',
-      'the name of the LDAP server stands for an address that is refused',
-    );
+    const detail = 'the name of the LDAP server stands for an address that is refused';
+    return failure('UNAVAILABLE', detail);
   }
-  const cause =
-    result === undefined
-      ? `the LDAP server does not answer (${errorCode(error) ?? 'no answer in time'})`
-      : `the LDAP server cannot check passwords now (result code ${result})`;
-  return failure('UNAVAILABLE', cause, { retryAfterMs: 1_000 });
+  return failure('UNAVAILABLE', `the LDAP server ${causeOf(error)}`, { retryAfterMs: 1_000 });
+}
+
+function causeOf(error: unknown): string {
+  if (error instanceof StartTlsRefused) return 'refuses StartTLS, so no password is sent to it';
+  const result = resultCodeOf(error);
+  if (result === INVALID_DN_SYNTAX) return 'does not accept names of the form of ldap.user_dn';
+  if (result !== undefined) return `cannot check passwords now (result code ${result})`;
+  const code = errorCode(error) ?? 'ABORT_ERR';
+  if (/CERT|^UNABLE_TO_/.test(code)) {
+    return `has a certificate that is not trusted (${code}): check ldap.ca_file and ldap.url`;
+  }
+  return `does not answer (${code === 'ABORT_ERR' ? 'no answer in time' : code})`;
 }
 
 function wrong(message: string, remedy: string): StartError {

@@ -61,7 +61,7 @@ export function refusedResolved(ip: string): string | undefined {
   return REFUSED.find(({ ranges }) => ranges.check(plain, family))?.why;
 }
 
-export function isEncrypted(kind: string): boolean {
+function isEncrypted(kind: string): boolean {
   return kind === 'https' || kind === 'ldaps';
 }
 

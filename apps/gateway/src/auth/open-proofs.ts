@@ -46,6 +46,7 @@ async function ldapOf(config: ProofConfig): Promise<Proofs['ldap']> {
   const directory = LdapLogin.open({
     url,
     userDn,
+    startTls: config.ldapStartTls && config.ldapStartTls === 'true',
     ca: await authoritiesIn('ldap.ca_file', caFile),
   });
   return (username, password, wasRight) => directory.check(username, password, wasRight);

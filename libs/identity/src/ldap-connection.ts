@@ -1,0 +1,75 @@
+/**
+ * One connection to a directory: LDAPS, StartTLS (RFC 4513, section 3), or plain within this machine.
+ *
+ * Invariant: where TLS is asked for, a password is sent and an answer is believed only after the
+ * server's certificate was verified. So the client of ldapts gets a finished socket. Its own
+ * `startTLS` would keep bytes from before the handshake, and reconnect without TLS.
+ */
+import { once } from 'node:events';
+import { connect as connectPlain, isIP, type Socket } from 'node:net';
+import { connect as connectEncrypted } from 'node:tls';
+import type { Client } from 'ldapts';
+import { judgedLookup } from './judged-lookup.ts';
+
+export interface LdapServer {
+  readonly host: string;
+  readonly port: number;
+  readonly security: 'ldaps' | 'start-tls' | 'none';
+  /** Authorities of the server, in place of the public ones. In PEM. */
+  readonly ca: string | undefined;
+  /** For connecting, and again for each answer. */
+  readonly timeoutMs: number;
+}
+
+/** The server has answered the request for StartTLS with an error. */
+export class StartTlsRefused extends Error {
+  override readonly name = 'StartTlsRefused';
+}
+
+const START_TLS = '1.3.6.1.4.1.1466.20037';
+
+/** Closes the connection when `use` has settled. */
+export async function withConnection<Result>(
+  server: LdapServer,
+  use: (client: Client) => Promise<Result>,
+): Promise<Result> {
+  // Why so late: loading it would take a tenth of a second of every start.
+  const { Client, ResultCodeError } = await import('ldapts');
+  const { host, port, security, ca, timeoutMs } = server;
+  const signal = AbortSignal.timeout(timeoutMs);
+  const clientOn = (socket: Socket): Client =>
+    new Client({
+      // It dials nothing, so any address will do.
+      ...{ url: 'ldap://localhost', timeout: timeoutMs, connectTimeout: timeoutMs },
+      createConnection: () => socket,
+    });
+  const plain = connectPlain({
+    host,
+    port,
+    lookup: judgedLookup({ isLocal: security === 'none' }),
+  });
+  let socket = plain.on('error', () => undefined);
+  try {
+    await once(plain, 'connect', { signal });
+    if (security === 'start-tls') {
+      await clientOn(plain)
+        .exop(START_TLS)
+        .catch((error: unknown) => {
+          throw error instanceof ResultCodeError ? new StartTlsRefused() : error;
+        });
+    }
+    if (security !== 'none') {
+      const trusted = {
+        ...(isIP(host) === 0 && { servername: host }),
+        ...(ca !== undefined && { ca }),
+      };
+      socket = connectEncrypted({ socket: plain, host, ...trusted }).on('error', () => undefined);
+      await once(socket, 'secureConnect', { signal });
+    }
+    const client = clientOn(socket);
+    return await use(client).finally(() => client.unbind().catch(() => undefined));
+  } finally {
+    socket.destroy();
+    plain.destroy();
+  }
+}

@@ -1,0 +1,43 @@
+/** The name with which a user binds: a DN, or a logon name of Active Directory. */
+import { StartError } from '@kvstore/lifecycle';
+
+const PLACE = '{username}';
+const PRINCIPAL_NAME = /^\{username\}@[\w.-]+$/;
+const DOWN_LEVEL_NAME = /^[\w.-]+\\\{username\}$/;
+/** Logon names have no escapes. With these, a username could name another domain or a DN. */
+const NOT_IN_LOGON_NAMES = /["/\\[\]:;|=,+*?<>@]/;
+
+export class BindNames {
+  readonly #template: string;
+  readonly #isDn: boolean;
+
+  /** Throws `StartError`. */
+  constructor(template: string) {
+    this.#template = template;
+    // Why no other forms: ldapts takes some bare words for the names of login methods.
+    this.#isDn = template.includes(PLACE) && template.includes('=');
+    if (!this.#isDn && !PRINCIPAL_NAME.test(template) && !DOWN_LEVEL_NAME.test(template)) {
+      throw new StartError(
+        'CONFIGURATION',
+        `ldap.user_dn has no ${PLACE}, or is no DN and no logon name`,
+        `Write it as uid=${PLACE},ou=people,dc=example,dc=org, as ${PLACE}@example.org, or as EXAMPLE\\${PLACE}.`,
+      );
+    }
+  }
+
+  /** Undefined: no user of the directory can have this username. */
+  of(username: string): string | undefined {
+    if (!this.#isDn && NOT_IN_LOGON_NAMES.test(username)) return undefined;
+    return this.#template.replaceAll(PLACE, () => (this.#isDn ? escapeDn(username) : username));
+  }
+}
+
+/** The one name of all that a directory takes for the same. */
+export function ldapUsername(typed: string): string {
+  return typed.normalize('NFKC').toLowerCase().trim().replaceAll(/\s+/g, ' ');
+}
+
+/** As a value within a DN (RFC 4514). Usernames have no NUL, which has a form of its own. */
+export function escapeDn(username: string): string {
+  return username.replaceAll(/["+,;<=>\\]|^[ #]| $/g, String.raw`\$&`);
+}
