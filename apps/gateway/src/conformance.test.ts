@@ -81,7 +81,7 @@ class RestDriver implements Driver {
     const headers = { accept: 'application/vnd.kvstore.entry+json' };
     const answer = await this.#request(`${path}?${query.toString()}`, { headers });
     if (failed(answer)) return failed(answer) as Result;
-    const { encoding: _, checksum: __, omitted_bytes: omitted, ...entry } = answer.json();
+    const { encoding: _, omitted_bytes: omitted, ...entry } = answer.json();
     const whole =
       omitted === undefined ? answer : await this.#request(`${path}?${query.toString()}`, {});
     return {

@@ -6,6 +6,7 @@ import { ProtoWriter } from '@kvstore/api';
 import type { LogTimeMs } from '@kvstore/std';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
 import type { Found } from '../kv/kv-api.ts';
+import { storedChecksumOf } from '../operations/entry.ts';
 import type { KeyName } from './messages.ts';
 
 interface Times {
@@ -44,7 +45,7 @@ function writeFound({ namespace, key }: KeyName, { entry, revision }: Found): Pr
   times(writer.uint(9, revision), 10, entry);
   if (entry.contentEncoding !== undefined) writer.text(13, entry.contentEncoding);
   if (entry.lease !== undefined) writer.uint(14, entry.lease);
-  return writer;
+  return writer.text(15, storedChecksumOf(entry));
 }
 
 /** DeleteResponse. */

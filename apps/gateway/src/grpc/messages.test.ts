@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { ProtoReader, ProtoWriter } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { logTimeMs, revision, DecodeError } from '@kvstore/std';
+import { checksumOf } from '../operations/entry.ts';
 import { encodeDeleted, encodeFound, encodePut } from './encode.ts';
 import { ConsistencyNumber, readDelete, readGet, readPut } from './messages.ts';
 import { loadProto } from '../../test-support/service-definition.ts';
@@ -149,6 +150,7 @@ test('what is answered is what clients read', () => {
         ...{ tags: rest.tags, version: a, create_revision: b, mod_revision: c, revision: d },
         ...shownTimes(times),
         content_encoding: '',
+        checksum: checksumOf(rest.value),
         ...(rest.lease !== undefined && { lease: rest.lease }),
       });
       const numbers = { version: a, revision: revision(b), createRevision: revision(c) };

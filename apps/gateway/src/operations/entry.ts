@@ -12,7 +12,7 @@ const NO_TAGS: Readonly<Record<string, string>> = Object.freeze({});
  * Entries have the same properties in the same order, set or not, because a codec reads those faster.
  */
 export function entryOf(namespace: string, key: string, entry: KvEntry): Draft<Entry> {
-  const { chunks, checksum = 0 } = entry;
+  const { chunks } = entry;
   return {
     key,
     namespace,
@@ -27,9 +27,14 @@ export function entryOf(namespace: string, key: string, entry: KvEntry): Draft<E
     updated_at: entry.updatedAt,
     expires_at: entry.expiresAt,
     tags: tagsOf(entry),
-    checksum: chunks === undefined ? checksumOf(entry.value) : shownChecksum(checksum),
+    checksum: storedChecksumOf(entry),
     lease: entry.lease,
   };
+}
+
+/** Needs none of the chunks of a large value: its record has the checksum. */
+export function storedChecksumOf({ value, chunks, checksum = 0 }: KvEntry): string {
+  return chunks === undefined ? checksumOf(value) : shownChecksum(checksum);
 }
 
 export function checksumOf(value: Uint8Array): string {

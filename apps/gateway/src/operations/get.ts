@@ -1,4 +1,4 @@
-import { tagsOf } from './entry.ts';
+import { storedChecksumOf, tagsOf } from './entry.ts';
 import { bytesOf, namespaceOf, readOptionsOf, revisionOf } from './fields.ts';
 import { isApart } from '../values/value-parts.ts';
 import type { Handler } from './operation.ts';
@@ -38,5 +38,6 @@ export const get: Handler<'Get'> = async (request, { kv, timeoutMs, holdValue })
     updated_at: entry.updatedAt,
     expires_at: entry.expiresAt,
     lease: entry.lease,
+    checksum: storedChecksumOf(entry),
   };
 };

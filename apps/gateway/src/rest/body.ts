@@ -10,6 +10,7 @@ import { failure, Limits, type Failure } from '@kvstore/contract';
 import { FailureException } from '@kvstore/nest-kit';
 import { valueTooLarge } from '../kv/kv-input.ts';
 import type { IncomingValue } from '../values/value-parts.ts';
+import { verifiedByTrailers } from './digests.ts';
 
 const EMPTY = new Uint8Array(0);
 
@@ -24,7 +25,8 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
   const bytes = announced === undefined ? undefined : Number(announced);
   if (bytes === undefined ? !isChunked : bytes <= Limits.inlineBytesMax) return readSmall(request);
   if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
-  return { bytes, parts: partsOf(request) };
+  const parts = partsOf(request);
+  return { bytes, parts: isChunked ? verifiedByTrailers(parts, request) : parts };
 }
 
 /** Reads a body that has the size of a small value at most. */

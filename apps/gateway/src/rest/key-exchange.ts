@@ -8,6 +8,7 @@ import type { Http1Request } from '@kvstore/http1';
 import { requestIdOf, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
 import type { OutgoingValue } from '../values/value-parts.ts';
 import { readValue, type ReadValue } from './body.ts';
+import { DIGEST_FIELDS } from './digests.ts';
 
 /** The header fields that handlers use. A name that is missing here does not compile there. */
 export const KEY_FIELDS = [
@@ -24,6 +25,7 @@ export const KEY_FIELDS = [
   'traceparent',
   'tracestate',
   'x-request-id',
+  ...DIGEST_FIELDS,
 ] as const;
 export type KeyField = (typeof KEY_FIELDS)[number];
 

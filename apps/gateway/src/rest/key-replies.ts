@@ -13,7 +13,7 @@ import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import type { Found } from '../kv/kv-api.ts';
 import { checkContentType, checkTags } from '../kv/kv-input.ts';
-import { entryOf, textOf } from '../operations/entry.ts';
+import { checksumOf, entryOf, storedChecksumOf, textOf } from '../operations/entry.ts';
 import type { OutgoingValue } from '../values/value-parts.ts';
 import { ENTRY_TYPE } from './accept.ts';
 import { entityTag, explainCondition, presentTag } from './conditions.ts';
@@ -84,14 +84,14 @@ function codingLines(coding: string | undefined): string {
 /** For a value that is stored compressed. `found` has it in the form that the client accepts. */
 export function answerCodedValue(exchange: KeyExchange, found: Found): void {
   const { contentType, contentEncoding, value } = found.entry;
-  const lines = `${entryLines(exchange, found, contentType)}${codingLines(contentEncoding)}`;
-  exchange.respond(200, lines, value);
+  const lines = entryLines(exchange, found, contentType, checksumOf(value));
+  exchange.respond(200, `${lines}${codingLines(contentEncoding)}`, value);
 }
 
 export function answerEntry(exchange: KeyExchange, name: KeyName, found: Found): void {
   const entry = entryOf(name.namespace, textOf(name.key), found.entry);
   const body = Buffer.from(encodeJson(ENTRY, entry));
-  exchange.respond(200, entryLines(exchange, found, ENTRY_TYPE), body);
+  exchange.respond(200, entryLines(exchange, found, ENTRY_TYPE, entry.checksum ?? undefined), body);
 }
 
 export function answerNotModified(exchange: KeyExchange, found: Found): void {
@@ -113,7 +113,12 @@ export function answerFailure(exchange: KeyExchange, found: Failure): ErrorCode 
   return failure.code;
 }
 
-function entryLines(exchange: KeyExchange, found: Found, contentType: string): string {
+function entryLines(
+  exchange: KeyExchange,
+  found: Found,
+  contentType: string,
+  checksum = storedChecksumOf(found.entry),
+): string {
   const { entry } = found;
   assert(checkContentType(contentType) === undefined, 'the content type is none');
   assert(checkTags(entry.tags) === undefined, 'the tags are none');
@@ -122,6 +127,7 @@ function entryLines(exchange: KeyExchange, found: Found, contentType: string): s
     `last-modified: ${httpDate(entry.updatedAt)}\r\n${CACHE_LINES}` +
     `kv-version: ${entry.version}\r\nkv-create-revision: ${entry.createRevision}\r\n` +
     `kv-mod-revision: ${entry.modRevision}\r\nkv-created-at: ${isoTime(entry.createdAt)}\r\n` +
+    `kv-checksum: ${checksum}\r\n` +
     `kv-revision: ${found.revision}\r\nx-content-type-options: nosniff\r\n` +
     `content-security-policy: sandbox\r\n${requestIdLine(exchange)}`;
   if (entry.expiresAt !== undefined) lines += `kv-expires-at: ${isoTime(entry.expiresAt)}\r\n`;

@@ -22,6 +22,7 @@ import { wantsEntry } from './accept.ts';
 import { evaluateRead, readConditions, writeConditions } from './conditions.ts';
 import { isApart, lengthOf } from '../values/value-parts.ts';
 import { codingOf, needsUnpacking, unpackedFor } from './content-coding.ts';
+import { digestsIn, verifiedParts, verifyBody } from './digests.ts';
 import type { KeyExchange, KeyFields } from './key-exchange.ts';
 import {
   answerCodedValue,
@@ -138,9 +139,14 @@ export class KeyRoutes {
   readonly #onPut: Handler = async (exchange, kv, { principal }) => {
     const { key, query } = decode(exchange, PUT_PARAMETERS);
     const attributes = decodePut(exchange, query, principal);
+    const digests = digestsIn(exchange);
     const read = exchange.readValue();
-    const value = read instanceof Promise ? await read : read;
+    let value = read instanceof Promise ? await read : read;
     if ('code' in value) return answerFailure(exchange, value);
+    if (digests !== undefined) {
+      if (value instanceof Uint8Array) verifyBody(value, digests);
+      else value = { ...value, parts: verifiedParts(value.parts, digests) };
+    }
     const put = { ...attributes, key };
     const timeoutMs = timeoutOf(query);
     const result =

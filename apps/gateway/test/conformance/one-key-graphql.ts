@@ -13,7 +13,7 @@ const KEY = `query ($key: String!, $namespace: String, $revision: BigInt, $consi
   key(
     key: $key, namespace: $namespace, revision: $revision, consistency: $consistency, minRevision: $minRevision
   ) {
-    key namespace text contentType tags { name value } version createRevision modRevision createdAt updatedAt expiresAt
+    key namespace text contentType tags { name value } version createRevision modRevision createdAt updatedAt expiresAt checksum
   }
   keys(first: 1) { revision }
 }`;

@@ -76,6 +76,8 @@ export interface GetResponse {
   readonly content_encoding?: string;
   /** The key ends with it. */
   readonly lease?: number;
+  /** Of the value: "crc32c:" and 8 hexadecimal digits. */
+  readonly checksum?: string;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }

@@ -63,6 +63,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "GetRequest.revision": "Read the past; 0: the present.",
     "GetResponse.revision": "Of the store, when it was read.",
     "GetResponse.lease": "The key ends with it.",
+    "GetResponse.checksum": "Of the value: \"crc32c:\" and 8 hexadecimal digits.",
     "DeleteRequest.strict": "A key that is not there is KEY_NOT_FOUND.",
     "Entry": "A key and what it has.",
     "Entry.content_encoding": "The coding that the value is stored in, as in HTTP; empty: it is as it is.",

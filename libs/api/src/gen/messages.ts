@@ -74,6 +74,8 @@ export interface GetResponse {
   readonly content_encoding: string;
   /** The key ends with it. */
   readonly lease: number | undefined;
+  /** Of the value: "crc32c:" and 8 hexadecimal digits. */
+  readonly checksum: string;
 }
 
 export interface DeleteRequest {

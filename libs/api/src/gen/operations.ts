@@ -56,6 +56,7 @@ const GetResponse = message('GetResponse', [
   ['expires_at', 12, 'time', 'optional'],
   ['content_encoding', 13, 'text', 'one'],
   ['lease', 14, 'uint64', 'optional'],
+  ['checksum', 15, 'text', 'one'],
 ]);
 const DeleteRequest = message('DeleteRequest', [
   ['namespace', 1, 'text', 'one'],

@@ -11,6 +11,7 @@ import { FailureException } from '@kvstore/nest-kit';
 import { nearestName } from '@kvstore/std';
 import { checkTimeout } from '../../kv/kv-input.ts';
 import { refuseCoding } from '../../rest/content-coding.ts';
+import { verifyBodyBy } from '../../rest/digests.ts';
 import { orThrow, timeoutOf } from '../../rest/parameters.ts';
 import { parseQuery, type ParameterTable } from '../../rest/query.ts';
 import { queryOf } from '../../rest/request-target.ts';
@@ -68,6 +69,7 @@ function decodePost({ target, headers, body }: GraphqlRequest): GraphqlCall {
   const timeoutMs = timeoutOf(orThrow(parseQuery(queryOf(target), POST_PARAMETERS)));
   checkType(text(headers['content-type']));
   refuseCoding(text(headers['content-encoding']));
+  verifyBodyBy(headers, body);
   if (body.length === 0) return refuse(`The body is empty: send JSON such as ${EXAMPLE}.`);
   const members = jsonOf(body, 'The body');
   if (Array.isArray(members)) {

@@ -29,7 +29,7 @@ export class QueryResolver {
     @Context() context: GraphqlContext,
     @Info() info: GraphQLResolveInfo,
   ): Promise<ReplyOf<'Get'> | null> {
-    const needsValue = fieldsBelow(info).some((name) => VALUE.has(name) || name === 'checksum');
+    const needsValue = fieldsBelow(info).some((name) => VALUE.has(name));
     try {
       return await context.run('Get', args, needsValue);
     } catch (error) {

@@ -19,6 +19,7 @@ import { checkIdempotencyKey } from '../../kv/kv-input.ts';
 import { readSmall } from '../../rest/body.ts';
 import { refuseConditions, writeConditions } from '../../rest/conditions.ts';
 import { refuseCoding } from '../../rest/content-coding.ts';
+import { verifyBodyBy } from '../../rest/digests.ts';
 import { fieldsIn } from '../../rest/key-exchange.ts';
 import { integerOf, orThrow, timeoutOf } from '../../rest/parameters.ts';
 import { parseQuery, type Query } from '../../rest/query.ts';
@@ -146,6 +147,8 @@ async function bodyOf(
   const { body } = request as { readonly body?: unknown };
   const bytes = Buffer.isBuffer(body) ? body : await readSmall(request.raw);
   if (!(bytes instanceof Uint8Array)) throw new FailureException(bytes);
+  verifyBodyBy(request.raw.headers, bytes);
+  verifyBodyBy(request.raw.trailers, bytes);
   const parsed = readJson(bytes);
   return decodeJson(schema, namedAsDeclared(schema, parsed), elsewhere);
 }

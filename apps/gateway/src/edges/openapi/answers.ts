@@ -17,6 +17,7 @@ const HEADERS = {
   'KV-Mod-Revision': ['The revision that wrote the key.', count],
   'KV-Created-At': ['When the key was made.', time],
   'KV-Expires-At': ['When the key expires; absent when it does not.', time],
+  'KV-Checksum': ['Of the value as it is sent: `crc32c:` and 8 hexadecimal digits.', text],
   'KV-Tags-Omitted': [
     'Each tag is a header field `KV-Tag-<name>`. This many did not fit; the entry view has them all.',
     count,

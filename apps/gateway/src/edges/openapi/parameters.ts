@@ -146,6 +146,9 @@ const HEADERS = {
     '`from_revision` says.',
   'Content-Encoding':
     'How the value is packed. It is stored so, and unpacked for clients that do not take it.',
+  'Content-Digest':
+    'Digests of the body, as in `sha-256=:BASE64:`. A body that does not match is refused. `Repr-Digest` is checked alike.',
+  'Content-MD5': 'The MD5 of the body in base64. A body that does not match is refused.',
 } as const;
 export type HeaderName = keyof typeof HEADERS;
 

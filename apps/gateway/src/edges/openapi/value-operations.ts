@@ -25,6 +25,7 @@ const BYTES: Schema = { type: 'string', format: 'binary' };
 const KEY_HEADERS: readonly AnswerHeader[] = [
   ...(['ETag', 'KV-Revision', 'Last-Modified', 'KV-Version', 'KV-Create-Revision'] as const),
   ...(['KV-Mod-Revision', 'KV-Created-At', 'KV-Expires-At', 'KV-Tags-Omitted'] as const),
+  'KV-Checksum',
 ];
 
 export function valueOperations(
@@ -48,7 +49,14 @@ export function valueOperations(
   return {
     Put: {
       table: PUT_PARAMETERS,
-      headers: ['If-Match', 'If-None-Match', 'Idempotency-Key', 'Content-Encoding'],
+      headers: [
+        'If-Match',
+        'If-None-Match',
+        'Idempotency-Key',
+        'Content-Encoding',
+        'Content-Digest',
+        'Content-MD5',
+      ],
       requestBody: {
         description:
           `The value: up to ${Limits.valueBytesMax / 1024 ** 2} MiB of any bytes. Its content type is stored with it, ` +

@@ -1,0 +1,170 @@
+/**
+ * Verifies a request body against its `Content-MD5` (RFC 1864), `Content-Digest` and `Repr-Digest`
+ * (RFC 9530). All three cover the body as it is sent, with its content coding.
+ *
+ * Every digest of a supported algorithm must match, and each field must have at least one: a client
+ * must not believe that a body was verified when it was not. Without such a field nothing is hashed.
+ * Everything here throws `FailureException`.
+ */
+import { createHash } from 'node:crypto';
+import { failure } from '@kvstore/contract';
+import { FailureException } from '@kvstore/nest-kit';
+import { crc32c } from '@kvstore/std';
+
+export const DIGEST_FIELDS = ['content-digest', 'content-md5', 'repr-digest'] as const;
+
+interface DigestFields {
+  field(name: (typeof DIGEST_FIELDS)[number]): string | undefined;
+}
+
+type Headers = Readonly<Record<string, string | string[] | undefined>>;
+
+interface Hash {
+  update(part: Uint8Array): unknown;
+  digest(): Buffer;
+}
+
+interface Digest {
+  readonly field: string;
+  readonly algorithm: string;
+  readonly bytes: Buffer;
+}
+
+const ALGORITHMS: ReadonlyMap<string, () => Hash> = new Map([
+  ['sha-256', () => createHash('sha256')],
+  ['sha-512', () => createHash('sha512')],
+  ['sha', () => createHash('sha1')],
+  ['md5', () => createHash('md5')],
+  ['crc32c', createCrc32c],
+]);
+const MD5 = /^[A-Za-z0-9+/]{22}(==)?$/;
+/** Of a dictionary (RFC 9651, 3.2). Parameters have no meaning for a digest. */
+const MEMBER = /^([a-z*][a-z0-9_.*-]*)=:([A-Za-z0-9+/]*={0,2}):(;.*)?$/;
+const ANNOUNCED = new RegExp(DIGEST_FIELDS.join('|'), 'i');
+
+/** Undefined: the request names none. */
+export function digestsIn(fields: DigestFields): readonly Digest[] | undefined {
+  const md5 = fields.field('content-md5');
+  const content = fields.field('content-digest');
+  const representation = fields.field('repr-digest');
+  if (md5 === undefined && content === undefined && representation === undefined) return undefined;
+  return [
+    ...(md5 === undefined ? [] : [parseMd5(md5)]),
+    ...(content === undefined ? [] : parseDigests('Content-Digest', content)),
+    ...(representation === undefined ? [] : parseDigests('Repr-Digest', representation)),
+  ];
+}
+
+export function verifyBody(body: Uint8Array, digests: readonly Digest[]): void {
+  const hashes = new Hashes(digests.map(({ algorithm }) => algorithm));
+  hashes.update(body);
+  hashes.verify(digests);
+}
+
+/** For headers or trailers as node:http has them. */
+export function verifyBodyBy(headers: Headers, body: Uint8Array): void {
+  const digests = digestsInHeaders(headers);
+  if (digests !== undefined) verifyBody(body, digests);
+}
+
+/** The same parts. It throws in place of their end, so a wrong value is never complete. */
+export async function* verifiedParts(
+  parts: AsyncIterable<Uint8Array>,
+  digests: readonly Digest[],
+): AsyncGenerator<Uint8Array> {
+  const hashes = new Hashes(digests.map(({ algorithm }) => algorithm));
+  yield* hashes.over(parts);
+  hashes.verify(digests);
+}
+
+/** As `verifiedParts`, for digests that follow a chunked body. Their algorithm is not known before. */
+export async function* verifiedByTrailers(
+  parts: AsyncIterable<Uint8Array>,
+  request: {
+    readonly headers: { readonly trailer?: string | undefined };
+    readonly trailers: Headers;
+  },
+): AsyncGenerator<Uint8Array> {
+  const isAnnounced = ANNOUNCED.test(request.headers.trailer ?? '');
+  const hashes = new Hashes(isAnnounced ? ALGORITHMS.keys() : []);
+  yield* hashes.over(parts);
+  const digests = digestsInHeaders(request.trailers);
+  if (digests === undefined) return;
+  if (!isAnnounced)
+    refuse('A digest after the body must be announced, as in Trailer: Content-Digest.');
+  hashes.verify(digests);
+}
+
+function digestsInHeaders(headers: Headers): readonly Digest[] | undefined {
+  return digestsIn({ field: (name) => headers[name]?.toString() });
+}
+
+function parseMd5(text: string): Digest {
+  if (!MD5.test(text)) refuse('Content-MD5 must be the 16 bytes of an MD5 in base64, not in hex.');
+  return { field: 'Content-MD5', algorithm: 'md5', bytes: Buffer.from(text, 'base64') };
+}
+
+function parseDigests(field: string, text: string): readonly Digest[] {
+  const digests = text.split(',').flatMap((member) => {
+    const [, algorithm, base64] = MEMBER.exec(member.trim()) ?? [];
+    if (algorithm === undefined || base64 === undefined) {
+      return refuse(`${field} must be a list of digests in the form sha-256=:BASE64:.`);
+    }
+    return ALGORITHMS.has(algorithm)
+      ? { field, algorithm, bytes: Buffer.from(base64, 'base64') }
+      : [];
+  });
+  if (digests.length > 0) return digests;
+  return refuse(`${field} has no supported algorithm: use ${[...ALGORITHMS.keys()].join(', ')}.`);
+}
+
+class Hashes {
+  readonly #hashes: ReadonlyMap<string, Hash>;
+
+  constructor(algorithms: Iterable<string>) {
+    const needed = new Set(algorithms);
+    const chosen = [...ALGORITHMS].filter(([name]) => needed.has(name));
+    this.#hashes = new Map(chosen.map(([name, create]) => [name, create()]));
+  }
+
+  update(part: Uint8Array): void {
+    for (const hash of this.#hashes.values()) hash.update(part);
+  }
+
+  async *over(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const part of parts) {
+      this.update(part);
+      yield part;
+    }
+  }
+
+  verify(digests: readonly Digest[]): void {
+    for (const [name, hash] of this.#hashes) {
+      const actual = hash.digest();
+      const wrong = digests.find(
+        ({ algorithm, bytes }) => algorithm === name && !actual.equals(bytes),
+      );
+      if (wrong === undefined) continue;
+      refuse(
+        `${wrong.field} does not match the body, whose ${name} is ${actual.toString('base64')}. ` +
+          'Nothing was changed. Send it again, with the digest of the bytes that are sent.',
+      );
+    }
+  }
+}
+
+function createCrc32c(): Hash {
+  let sum = 0;
+  return {
+    update: (part) => (sum = crc32c(part, sum)),
+    digest() {
+      const bytes = Buffer.alloc(4);
+      bytes.writeUInt32BE(sum);
+      return bytes;
+    },
+  };
+}
+
+function refuse(detail: string): never {
+  throw new FailureException(failure('INVALID_ARGUMENT', detail));
+}
