@@ -273,9 +273,18 @@ const cases: Case[] = [
       `${KEYS}a`,
       'INVALID_ARGUMENT',
       /If-None-Match/,
-      { headers: { 'if-none-match': tag } },
+      put({ 'if-none-match': tag }),
     ],
   ]),
+  ...['1', 'w/"1"', 'W/1', 'W/ "1"', '"1" "2"', '"1",', '', '*, "1"', 'W/*', '"a b"', '"a'].map(
+    (tag): Case => [
+      `a read with If-None-Match: ${tag}`,
+      `${KEYS}a`,
+      'INVALID_ARGUMENT',
+      /If-None-Match/,
+      { headers: { 'if-none-match': tag } },
+    ],
+  ),
   [
     'too many entity tags',
     `${KEYS}a`,

@@ -6,8 +6,8 @@
  * `"12-gzip"`, others into `"12--gzip"` or `"12;gzip"`. `If-None-Match` compares weakly and accepts
  * all of them as 12. `If-Match` compares strongly, so only `"12"` can match.
  *
- * A tag that is not a revision is refused instead of being unequal. With `If-None-Match`, it would
- * silently let a write pass.
+ * A write refuses a tag that is not a revision: with `If-None-Match`, it would silently pass. For a
+ * read such a tag only does not match, because a cache may have kept it from another server.
  */
 import { failure, type Failure } from '@kvstore/contract';
 import { FailureException } from '@kvstore/nest-kit';
@@ -26,23 +26,34 @@ export type EntityTags = '*' | readonly EntityTag[];
 const NO_CONDITIONS: readonly Condition[] = [];
 /** Perhaps `W/`, then a revision, and perhaps a coding that a proxy has added. */
 const ENTITY_TAG = /^(W\/)?"([1-9]\d{0,15})((?:--?|;)[a-z]{2,10})?"$/;
+/** Of any server (RFC 9110, 8.8.3). It may contain a comma. */
+const ANY_TAG = /(?:W\/)?"[!#-~\u0080-\u00ff]*"/g;
+const TAG_LIST = new RegExp(`^${ANY_TAG.source}(?:[ \\t]*,[ \\t]*${ANY_TAG.source})*$`);
 
 export function entityTag(modRevision: Revision): string {
   return `"${modRevision}"`;
 }
 
-export function parseEntityTags(header: string | undefined, name: string): EntityTags | undefined {
+/** `foreign`: what to do with a well-formed tag that this API never gives. */
+function parseEntityTags(
+  header: string | undefined,
+  name: string,
+  foreign: 'refuse' | 'skip' = 'refuse',
+): EntityTags | undefined {
   if (header === undefined) return undefined;
   if (header.trim() === '*') return '*';
-  return header.split(',').map((text) => {
-    const [, weak, digits, coding] = ENTITY_TAG.exec(text.trim()) ?? [];
+  if (!TAG_LIST.test(header)) return refuseTags(name);
+  return (header.match(ANY_TAG) ?? []).flatMap((text) => {
+    const [, weak, digits, coding] = ENTITY_TAG.exec(text) ?? [];
     const value = Number(digits);
-    if (!Number.isSafeInteger(value)) {
-      const expected = 'is "*" or a list of entity tags as this API gives them, e.g. "12"';
-      throw new FailureException(failure('INVALID_ARGUMENT', `${name} ${expected}.`));
-    }
+    if (!Number.isSafeInteger(value)) return foreign === 'skip' ? [] : refuseTags(name);
     return { revision: revision(value), strong: weak === undefined && coding === undefined };
   });
+}
+
+function refuseTags(name: string): never {
+  const expected = 'is "*" or a list of entity tags as this API gives them, e.g. "12"';
+  throw new FailureException(failure('INVALID_ARGUMENT', `${name} ${expected}.`));
 }
 
 /**
@@ -84,8 +95,8 @@ export function readConditions(fields: KeyFields): ReadConditions {
   const noneMatch = fields.field('if-none-match');
   if (match === undefined && noneMatch === undefined) return UNCONDITIONAL;
   return {
-    match: parseEntityTags(match, 'If-Match'),
-    noneMatch: parseEntityTags(noneMatch, 'If-None-Match'),
+    match: parseEntityTags(match, 'If-Match', 'skip'),
+    noneMatch: parseEntityTags(noneMatch, 'If-None-Match', 'skip'),
   };
 }
 
@@ -104,7 +115,7 @@ export function evaluateRead(
  * instead.
  */
 export function explainCondition(fields: KeyFields, failed: Failure): Failure {
-  const tags = parseEntityTags(fields.field('if-match'), 'If-Match') ?? '*';
+  const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip') ?? '*';
   const tag = tags === '*' ? undefined : tags.find((each) => !each.strong);
   if (tag === undefined) return failed;
   const strong = entityTag(tag.revision);
