@@ -173,3 +173,24 @@ test('a receiver that is away costs spans, which the log tells, and nothing else
     directory.remove();
   }
 });
+
+test('the path of a receiver is used as given, and its 404 logs the path to try', async () => {
+  const directory = temporaryDirectory();
+  const receiver = await startReceiver();
+  const env = {
+    KVSTORE_TRACING_ENDPOINT: `${receiver.url}/otlp`,
+    KVSTORE_TRACING_SAMPLE_RATE: '1',
+  };
+  try {
+    const node = await NodeProcess.start({ dataDir: directory.path, env });
+    await fetch(node.url('a'));
+    await eventually('the log has the hint', () =>
+      node.output.includes(`used as given: try ${receiver.url}/otlp/v1/traces`),
+    );
+    expect(receiver.spans).toEqual([]);
+  } finally {
+    killLeftovers();
+    receiver.close();
+    directory.remove();
+  }
+});

@@ -40,7 +40,8 @@ export async function startReceiver() {
   const spans: ReceivedSpan[] = [];
   const server = createServer(async (request, response) => {
     const body = await buffer(request);
-    if (request.url === '/v1/traces') spans.push(...spansIn(body));
+    if (request.url !== '/v1/traces') return void response.writeHead(404).end();
+    spans.push(...spansIn(body));
     response.writeHead(200, { 'content-type': 'application/x-protobuf' }).end();
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');

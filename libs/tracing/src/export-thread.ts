@@ -116,7 +116,9 @@ function counting(exporter: SpanExporter): SpanExporter {
       exporter.export(spans, (result) => {
         queued -= spans.length;
         if (result.code !== ExportResultCode.SUCCESS) {
-          tell({ lost: spans.length, cause: result.error?.message || 'it does not answer' });
+          const cause = result.error?.message || 'it does not answer';
+          const isNotFound = (result.error as { code?: unknown } | undefined)?.code === 404;
+          tell({ lost: spans.length, cause, isNotFound });
         }
         done(result);
       }),

@@ -10,6 +10,8 @@ import type { ExportSettings, FromExport, Span, ToExport } from './span.ts';
 
 const HAND_OVER_MS = 100;
 const STOP_MS = 3_000;
+const REMEDY = 'start the receiver, or correct tracing.endpoint and tracing.protocol';
+const TRACES_PATH = '/v1/traces';
 
 export class SpanExport {
   /** Spans that did not reach the receiver. */
@@ -21,19 +23,19 @@ export class SpanExport {
   constructor(settings: ExportSettings, log: EventLog) {
     const program = new URL('../../../dist/tracing/export-thread.js', import.meta.url);
     this.#thread = new Worker(program, { workerData: settings });
-    let cause = '';
+    let last: FromExport | undefined;
     // Why no query: it may hold a key of the receiver.
-    const [receiver] = settings.endpoint.split('?');
+    const [receiver = ''] = settings.endpoint.split('?');
     const tell = rarely(() => {
       log.event('warn', `spans do not reach ${receiver}`, {
-        cause,
+        cause: last?.cause,
         consequence: 'traces are incomplete; requests are served as always',
-        remedy: 'start the receiver, or correct tracing.endpoint and tracing.protocol',
+        remedy: last?.isNotFound === true ? pathHint(receiver) : REMEDY,
       });
     });
     this.#thread.on('message', (message: FromExport) => {
       this.lost += message.lost;
-      ({ cause } = message);
+      last = message;
       tell();
     });
     this.#thread.on('error', (err) => log.event('error', 'traces are no longer exported', { err }));
@@ -63,4 +65,13 @@ export class SpanExport {
   #tell(message: ToExport): void {
     this.#thread.postMessage(message, []);
   }
+}
+
+/** For a receiver that answers 404. Many name a base address, to which other programs append the path. */
+function pathHint(receiver: string): string {
+  const base = receiver.replace(/\/$/, '');
+  if (base.endsWith(TRACES_PATH) || new URL(base).pathname === '/') {
+    return `the receiver answers 404 for ${TRACES_PATH}: correct the port or the path in tracing.endpoint`;
+  }
+  return `the receiver answers 404, and a path in tracing.endpoint is used as given: try ${base}${TRACES_PATH}`;
 }

@@ -33,4 +33,6 @@ export type ToExport =
 export interface FromExport {
   readonly lost: number;
   readonly cause: string;
+  /** The receiver has answered 404. */
+  readonly isNotFound?: boolean;
 }
