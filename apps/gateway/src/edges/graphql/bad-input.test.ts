@@ -281,3 +281,12 @@ test('other methods, other paths and other origins are refused as everywhere', a
   });
   expect(problemOf(large)).toMatchObject({ code: 'VALUE_TOO_LARGE' });
 });
+
+test('a member id, with which clients label a request, is ignored', async () => {
+  const headers = { 'content-type': 'application/json' };
+  const body = JSON.stringify({ id: 'Greeting', query: '{ __typename }' });
+  const posted = await gateway.request('/graphql', { method: 'POST', headers, body });
+  const got = await gateway.request('/graphql?id=7&query=%7B__typename%7D');
+  for (const answer of [posted, got])
+    expect(answer.json()['data']).toEqual({ __typename: 'Query' });
+});

@@ -33,9 +33,12 @@ const GET_PARAMETERS: ParameterTable = {
   variables: 'single',
   operationName: 'single',
   extensions: 'single',
+  id: 'single',
   timeout: 'single',
 };
 const MEMBERS = ['query', 'variables', 'operationName', 'extensions'];
+/** Some clients label each request with an id of their own. It does not change what is asked. */
+const IGNORED_MEMBER = 'id';
 const EXAMPLE = '{"query": "{ status { version } }"}';
 
 export function decodeCall(request: GraphqlRequest): GraphqlCall {
@@ -81,7 +84,7 @@ function decodePost({ target, headers, body }: GraphqlRequest): GraphqlCall {
     return refuse(`The body is no JSON object such as ${EXAMPLE}.`);
   }
   for (const name of Object.keys(members)) {
-    if (MEMBERS.includes(name)) continue;
+    if (MEMBERS.includes(name) || name === IGNORED_MEMBER) continue;
     const nearest = nearestName(name, MEMBERS);
     refuse(
       `The body has no member ${JSON.stringify(name.slice(0, 64))}; the nearest is "${nearest}".`,
