@@ -45,6 +45,10 @@ spec:
     - kvstore-client
     - kvstore-client.kvstore
     - kvstore-client.kvstore.svc
+    - '*.kvstore.kvstore'
     - '*.kvstore.kvstore.svc'
+    # Change these two if your cluster has another domain.
+    - kvstore-client.kvstore.svc.cluster.local
+    - '*.kvstore.kvstore.svc.cluster.local'
     - localhost # For kubectl port-forward.
   issuerRef: { kind: Issuer, name: kvstore }

@@ -1,3 +1,4 @@
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { Service } from 'kubernetes-types/core/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
@@ -57,4 +58,15 @@ test('the certificate of the pods leads to an authority that signs itself', () =
     return manifest('Issuer', certificate!.spec.issuerRef!.name);
   };
   expect(issuerOf(issuerOf(secretName).spec.ca!.secretName).spec).toEqual({ selfSigned: {} });
+});
+
+test('the certificate has the names of the service and of the pods, up to the full domain', () => {
+  const { dnsNames } = manifest<{ spec: { dnsNames: string[] } }>('Certificate').spec;
+  const subjectaltname = dnsNames.map((name) => `DNS:${name}`).join(', ');
+  const names = ['kvstore-client', `kvstore-0.${nodes.serviceName}`].flatMap((name) =>
+    ['', '.svc', '.svc.cluster.local'].map((domain) => `${name}.kvstore${domain}`),
+  );
+  const isRefused = (name: string): boolean =>
+    checkServerIdentity(name, { subjectaltname } as PeerCertificate) !== undefined;
+  expect([...names, 'other.kvstore.svc'].filter(isRefused)).toEqual(['other.kvstore.svc']);
 });
