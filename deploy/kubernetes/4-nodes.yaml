@@ -8,7 +8,7 @@ spec:
   replicas: 3
   # No node is ready without a majority, so none can wait for the one before it.
   podManagementPolicy: Parallel
-  # Time for a node to catch up, before an update stops the next one.
+  # Time for clients to return to a node, before an update stops the next one.
   minReadySeconds: 30
   selector:
     matchLabels: { app.kubernetes.io/name: kvstore }
@@ -55,8 +55,9 @@ spec:
             httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 5
             failureThreshold: 6
+          # Not ready until it has caught up: a drain or an update waits before it stops the next pod.
           readinessProbe:
-            httpGet: { path: /readyz, port: metrics }
+            httpGet: { path: '/readyz?caught-up', port: metrics }
             periodSeconds: 2
             timeoutSeconds: 2
           lifecycle:

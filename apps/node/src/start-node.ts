@@ -46,6 +46,7 @@ import {
   stopReplica,
 } from '@kvstore/storage';
 import { becomeMember } from './become-member.ts';
+import { CatchUp } from './catch-up.ts';
 import { ConsensusProcess } from './consensus-process.ts';
 import { inviting } from './invitations.ts';
 
@@ -150,6 +151,8 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   leaveOnSignal(gateway, log);
   observeStorage(metrics, replica, GROUP);
   observeClient(metrics, client, gatewayName);
+  const catchUp = new CatchUp(node, client, context.clock);
+  health.setCatchUp(() => catchUp.failing());
   const writers = [() => replica.status().flushError];
   watchDisk({ path: context.dataPath, writers, metrics, health, log, shutdown });
   for (const [part, codecs, labels] of [

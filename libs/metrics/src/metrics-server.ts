@@ -20,6 +20,8 @@ type ResourceMetrics = Parameters<PrometheusSerializer['serialize']>[0];
 export interface Health {
   readonly notLive: () => string | undefined;
   readonly notReady: () => string | undefined;
+  /** Asked for `/readyz?caught-up`, once it is ready. */
+  readonly notCaughtUp?: () => Promise<string | undefined>;
 }
 
 /** Of a process that serves no requests of users: that it answers is all there is to know. */
@@ -46,11 +48,11 @@ export class MetricsServer {
     const prometheus = await import('@opentelemetry/exporter-prometheus');
     const serializer = new prometheus.PrometheusSerializer('', false, undefined, true, true);
     const server = createServer((request, response) => {
-      const path = request.url?.split('?')[0] ?? '';
+      const [path = '', query] = request.url?.split('?') ?? [];
       if (!PATHS.includes(path)) response.writeHead(404).end();
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
-      else if (path === '/readyz') answerHealth(response, this.#health.notReady());
+      else if (path === '/readyz') void this.#answerReadiness(response, query);
       else void answer(response, async () => textOf(serializer, await this.#source.families()));
     });
     await new Promise<void>((resolve, reject) => {
@@ -63,6 +65,12 @@ export class MetricsServer {
     });
     this.#server = server;
     return (server.address() as AddressInfo).port;
+  }
+
+  async #answerReadiness(response: ServerResponse, query: string | undefined): Promise<void> {
+    const { notReady, notCaughtUp } = this.#health;
+    const waits = new URLSearchParams(query).has('caught-up');
+    answerHealth(response, notReady() ?? (waits ? await notCaughtUp?.().catch(String) : undefined));
   }
 
   async close(): Promise<void> {

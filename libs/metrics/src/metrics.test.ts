@@ -178,3 +178,20 @@ kvstore_delay_seconds_limit 3
     await first.close();
   });
 });
+
+test('/readyz waits for a node to catch up only when it is asked to', async () => {
+  let lag: string | undefined = 'behind';
+  const well = (): undefined => undefined;
+  const health = { notLive: well, notReady: well, notCaughtUp: async () => lag };
+  const server = new MetricsServer({ families: () => [] }, health);
+  const url = `http://127.0.0.1:${await server.listen('127.0.0.1', 0)}/readyz`;
+  const statuses = (): Promise<number[]> =>
+    Promise.all(['', '?caught-up'].map(async (query) => (await fetch(url + query)).status));
+  try {
+    expect(await statuses()).toEqual([200, 503]);
+    lag = undefined;
+    expect(await statuses()).toEqual([200, 200]);
+  } finally {
+    await server.close();
+  }
+});

@@ -26,6 +26,8 @@ export function reasonIn(results: readonly CheckResult[]): string | undefined {
   return reasons.length === 0 ? undefined : reasons.join('; ');
 }
 
+const CAUGHT_UP = 'caught-up';
+
 export class HealthRegistry {
   readonly #live: Check[] = [];
   readonly #ready: Check[] = [];
@@ -51,6 +53,18 @@ export class HealthRegistry {
   /** A note for which other processes are asked, in a second or so. */
   addInquiry(name: string, failing: () => Promise<string | undefined>): void {
     this.#inquiries.push({ name, failing });
+  }
+
+  /** An inquiry that `/readyz?caught-up` waits for. Without it, a process that is ready has caught up. */
+  setCatchUp(failing: () => Promise<string | undefined>): void {
+    this.addInquiry(CAUGHT_UP, failing);
+  }
+
+  /** As a condition of readiness, not as a note. */
+  async catchUp(): Promise<readonly CheckResult[]> {
+    const inquiry = this.#inquiries.find(({ name }) => name === CAUGHT_UP);
+    if (inquiry === undefined) return [];
+    return [{ name: CAUGHT_UP, failing: await inquiry.failing(), isNote: false }];
   }
 
   inquire(): Promise<readonly CheckResult[]> {

@@ -102,6 +102,7 @@ export async function serveMetrics(
   const probes = health && {
     notLive: () => reasonIn(health.liveness()),
     notReady: () => reasonIn(health.readiness()),
+    notCaughtUp: async () => reasonIn(await health.catchUp()),
   };
   const server = new MetricsServer(metrics, probes);
   const port = await server.listen(host, metricsPort);

@@ -1,4 +1,4 @@
-/** `/livez` and `/readyz` at the root; `?verbose` lists the checks. */
+/** `/livez` and `/readyz` at the root; `?verbose` lists the checks, `?caught-up` waits for a node's log and storage. */
 import { Controller, Get, Inject, Module, Req, type DynamicModule } from '@nestjs/common';
 import { failure } from '@kvstore/contract';
 import { FailureException } from '../http/problem.ts';
@@ -26,8 +26,9 @@ export class HealthController {
 
   @Get('readyz')
   async ready(@Req() request: HttpRequest): Promise<Healthy> {
-    const inquired = isVerbose(request.raw.url ?? '') ? await this.#health.inquire() : [];
-    return answer([...this.#health.readiness(), ...inquired], request);
+    const inquired = has(request, 'verbose') ? await this.#health.inquire() : [];
+    const caughtUp = has(request, 'caught-up') ? await this.#health.catchUp() : [];
+    return answer([...this.#health.readiness(), ...inquired, ...caughtUp], request);
   }
 }
 
@@ -44,7 +45,7 @@ export class HealthModule {
 }
 
 function answer(results: readonly CheckResult[], request: HttpRequest): Healthy {
-  const verbose = isVerbose(request.raw.url ?? '');
+  const verbose = has(request, 'verbose');
   const checks = Object.fromEntries(results.map(({ name, failing: why }) => [name, why ?? 'ok']));
   const detail = reasonIn(results);
   if (detail !== undefined) {
@@ -53,7 +54,7 @@ function answer(results: readonly CheckResult[], request: HttpRequest): Healthy 
   return verbose ? { status: 'ok', checks } : { status: 'ok' };
 }
 
-function isVerbose(url: string): boolean {
+function has({ raw: { url = '' } }: HttpRequest, parameter: string): boolean {
   const query = url.indexOf('?');
-  return query !== -1 && new URLSearchParams(url.slice(query + 1)).has('verbose');
+  return query !== -1 && new URLSearchParams(url.slice(query + 1)).has(parameter);
 }

@@ -1,0 +1,65 @@
+/**
+ * Whether this node has caught up since it started: its log and its storage have what the leader had
+ * a moment ago. Its gateway is ready earlier, because it can use the storages of other nodes. But
+ * stopping another node before this one has caught up stalls writes.
+ *
+ * Invariant: once it has caught up, it stays so, and nothing is asked any more. A node that lags
+ * under load must not be taken out of service.
+ */
+import type { NodeStatus } from '@kvstore/cluster-client';
+import type { Clock, NodeId } from '@kvstore/std';
+
+/** A member that is down delays the answer by this much. Probes wait for a second or two. */
+const ANSWER_MS = 750;
+/** Under load a follower is never level with the leader: it may reach what an earlier probe saw. */
+const TARGET_AGE_MS_MAX = 15_000;
+
+interface Members {
+  status(timeoutMs: number): Promise<readonly NodeStatus[]>;
+}
+
+export class CatchUp {
+  readonly #node: NodeId;
+  readonly #members: Members;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  #target: { readonly index: number; readonly seenAtMs: number } | undefined;
+  #isDone = false;
+
+  constructor(node: NodeId, members: Members, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#node = node;
+    this.#members = members;
+    this.#clock = clock;
+  }
+
+  /** Why it has not caught up yet. Undefined: it has. */
+  async failing(): Promise<string | undefined> {
+    if (this.#isDone) return undefined;
+    const why = this.#lagIn(await this.#members.status(ANSWER_MS));
+    this.#isDone ||= why === undefined;
+    return why;
+  }
+
+  #lagIn(members: readonly NodeStatus[]): string | undefined {
+    const own = members.find(({ node }) => node === this.#node);
+    if (own === undefined) return 'this node is not a member yet';
+    const { consensus, storage } = own;
+    if (consensus === undefined) return 'its consensus does not answer yet';
+    // Why also with a full disk: it serves reads and deletes, which make room.
+    if (storage === undefined || (!storage.healthy && storage.flushError === undefined)) {
+      return 'its storage does not serve yet';
+    }
+    const term = Math.max(...members.map((each) => each.consensus?.term ?? 0));
+    const leader = members.find(
+      (each) => each.consensus?.role === 'leader' && each.consensus.term === term,
+    )?.consensus;
+    if (leader === undefined) return 'no leader answers';
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#target === undefined || nowMs - this.#target.seenAtMs > TARGET_AGE_MS_MAX) {
+      // Why not the commit index: a new leader learns it only with its first entry.
+      this.#target = { index: leader.lastIndex, seenAtMs: nowMs };
+    }
+    const reached = Math.min(consensus.commitIndex, consensus.durableIndex, storage.appliedIndex);
+    if (reached >= this.#target.index) return undefined;
+    return `it has ${reached} of the leader's ${leader.lastIndex} entries`;
+  }
+}
