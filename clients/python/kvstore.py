@@ -48,6 +48,10 @@ _SILENCE = 4 * _PROGRESS
 class KvError(Exception):
     """`code` is of the store's table of errors, such as 'CONDITION_FAILED'."""
 
+    # Only of a value that is marked as JSON and is not: its key, and its bytes.
+    key: Optional[str] = None
+    data: Optional[bytes] = None
+
     def __init__(self, code: str, message: str, retryable: bool = False):
         super().__init__(f'{code}: {message}')
         self.code = code
@@ -62,7 +66,8 @@ class KvError(Exception):
 @dataclass(frozen=True)
 class Entry:
     key: str
-    # As it was put: a text, bytes, or what JSON holds. None if `omitted` is set.
+    # As it was put: a text, bytes, or what JSON holds. None if `omitted` is set. Reading it raises a `KvError` if the value is
+    # marked as JSON and cannot be parsed.
     value: Any
     # Of the last write: `if_revision` compares it.
     revision: int
@@ -72,6 +77,21 @@ class Entry:
     tags: dict[str, str] = field(default_factory=dict)
     # Only of a watch: the size of a large value that was replaced, and dropped from history, before it could be read.
     omitted: int = 0
+
+
+class _InvalidJsonEntry(Entry):
+    """Fails only where its value is used, so that a listing or a watch can go on. It is created with the error as its value."""
+
+    @property
+    def value(self) -> Any:
+        raise self._error.with_traceback(None)
+
+    @value.setter
+    def value(self, error: KvError) -> None:
+        self.__dict__['_error'] = error
+
+    def __repr__(self) -> str:
+        return f'Entry(key={self.key!r}, value=<invalid JSON>, revision={self.revision}, version={self.version})'
 
 
 @dataclass(frozen=True)
@@ -519,6 +539,10 @@ def _error(response: http.client.HTTPResponse, answer: bytes, writes: bool) -> K
     return KvError('UNAVAILABLE', message, response.status >= 500)
 
 
+def _invalid(message: str) -> KvError:
+    return KvError('INVALID_ARGUMENT', message)
+
+
 def _path_of(key: str) -> str:
     return f'/keys/{quote(key, safe="")}'
 
@@ -539,6 +563,7 @@ def _encoded(value: Any) -> dict:
 
 
 def _decoded(stored: dict, data: Optional[bytes]) -> Any:
+    """The value, or a `KvError` that says why it cannot be read."""
     text, kind = stored.get('value', ''), stored.get('content_type', '')
     if data is not None:
         try:
@@ -548,7 +573,12 @@ def _decoded(stored: dict, data: Optional[bytes]) -> Any:
     elif stored.get('encoding') == 'base64':
         return base64.b64decode(text)
     if kind.split(';')[0] == 'application/json':
-        return json.loads(text)
+        try:
+            return json.loads(text)
+        except (ValueError, RecursionError) as cause:
+            error = _invalid(f"the value of {stored['key']!r} is marked as JSON, but cannot be parsed: {cause}")
+            error.key, error.data = stored['key'], text.encode()
+            return error
     return text.encode() if kind == 'application/octet-stream' else text
 
 
@@ -556,9 +586,10 @@ def _entry(stored: dict, data: Optional[bytes] = None) -> Entry:
     """`data` is a large value, which the answer does not have."""
     end = stored.get('expires_at')
     omitted = stored.get('omitted_bytes', 0) if data is None else 0
-    return Entry(
+    value = None if omitted else _decoded(stored, data)
+    return (_InvalidJsonEntry if isinstance(value, KvError) else Entry)(
         key=stored['key'],
-        value=None if omitted else _decoded(stored, data),
+        value=value,
         revision=stored['mod_revision'],
         version=stored['version'],
         expires_at=datetime.fromisoformat(end.replace('Z', '+00:00')) if end else None,

@@ -5,6 +5,7 @@ import os
 import time
 import unittest
 import uuid
+from urllib.request import Request, urlopen
 
 from kvstore import KvClient, KvError
 
@@ -130,6 +131,22 @@ class Client(unittest.TestCase):
             self.kv.put('last', '')
             self.assertEqual(next(changes).key, 'a')
             self.assertEqual([next(changes).key for _ in range(3)], ['b', 'c', 'last'])
+
+    def test_invalid_json_fails_only_where_it_is_used(self):
+        broken = {'a': b'{bad', 'deep': b'[' * 200_000, 'empty': b'', 'large': b'{' * 400_000}
+        with self.kv.watch() as changes:
+            for key, data in broken.items():
+                url = f'{ADDRESS}/api/v1/keys/{key}?namespace={self.kv._namespace}'
+                urlopen(Request(url, data, {'content-type': 'application/json'}, method='PUT')).close()
+            self.kv.put('z', {'is': 'good'})
+            watched = [next(changes).entry for _ in range(5)]
+        for entries in (watched, list(self.kv.list()), self.kv.get_many([*broken, 'z'])):
+            self.assertEqual(entries.pop().value, {'is': 'good'})
+            for entry, (key, data) in zip(entries, broken.items()):
+                self.assertIn(key, repr(entry))
+                with self.assertRaisesRegex(KvError, f"the value of '{key}' is marked as JSON") as raised:
+                    entry.value
+                self.assertEqual((raised.exception.key, raised.exception.data), (key, data))
 
     def test_without_a_gateway_a_call_ends(self):
         kv = KvClient(GONE, timeout=0.2)
