@@ -18,11 +18,13 @@ import http.client
 import json
 import math
 import os
+import socket
 import ssl
 import threading
 import time
 import uuid
 from collections import deque
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Callable, Iterable, Iterator, Optional, Sequence, Union
@@ -143,12 +145,23 @@ class KvClient:
 
     def get_many(self, keys: Iterable[str]) -> list[Optional[Entry]]:
         """In the order of the keys."""
-        left = list(keys)
+        if isinstance(keys, (str, bytes)):
+            raise _invalid('get_many takes a list of keys: get reads a single one')
+        left = [_text('a key', key) for key in keys]
         entries: list[Optional[Entry]] = []
+        count = _BATCH_GET_MAX
         while left:
-            part, left = left[:_BATCH_GET_MAX], left[_BATCH_GET_MAX:]
-            body = {'namespace': self._namespace, 'keys': part}
-            for result in self._call('POST', '/batch/get', body)['results']:
+            part = left[:count]
+            try:
+                results = self._call('POST', '/batch/get', {'namespace': self._namespace, 'keys': part})['results']
+            except KvError as error:
+                if error.code != 'INVALID_ARGUMENT' or len(part) == 1:
+                    raise
+                # The store limits the size of an answer, which only it knows.
+                count = len(part) // 2
+                continue
+            left = left[count:]
+            for result in results:
                 if 'omitted_bytes' in result:
                     entries.append(self._newest(result))
                 elif result['status'] == 'ok':
@@ -321,7 +334,7 @@ class Transaction:
 
 
 class Watch:
-    """For `for event in kv.watch('users/')`. It goes on by itself after an interruption."""
+    """For `for event in kv.watch('users/')`. It goes on by itself after an interruption. Any thread may close it."""
 
     def __init__(self, client: KvClient, prefix: str, from_revision: Optional[int]):
         self._client = client
@@ -331,7 +344,10 @@ class Watch:
         self._events: deque[Event] = deque()
         self._connection: Optional[http.client.HTTPConnection] = None
         self._response: Optional[http.client.HTTPResponse] = None
+        self._socket: Optional[socket.socket] = None
         self._is_closed = False
+        # Held while the connection is used. Only its holder may close the connection.
+        self._reading = threading.Lock()
         self._pid = os.getpid()
         ends_at = time.monotonic() + client._timeout
         while self._response is None:
@@ -341,18 +357,20 @@ class Watch:
         return self
 
     def __next__(self) -> Event:
-        if self._pid != os.getpid():
-            # The stream belongs to the parent of this forked process.
-            self._pid = os.getpid()
-            self._disconnect()
-        while not self._events:
-            if self._is_closed:
+        self._leave_parents_stream()
+        with self._reading:
+            try:
+                while not self._events and not self._is_closed:
+                    if self._response is None:
+                        self._connect()
+                    else:
+                        self._read()
+            finally:
+                if self._is_closed:
+                    self._disconnect()
+            if not self._events:
                 raise StopIteration
-            if self._response is None:
-                self._connect()
-            else:
-                self._read()
-        return self._events.popleft()
+            return self._events.popleft()
 
     def __enter__(self) -> Watch:
         return self
@@ -361,26 +379,45 @@ class Watch:
         self.close()
 
     def close(self) -> None:
+        """Does not block. A thread that waits for the next event ends its loop."""
+        self._leave_parents_stream()
         self._is_closed = True
-        self._disconnect()
+        if self._reading.acquire(blocking=False):
+            self._disconnect()
+            self._reading.release()
+        elif (in_use := self._socket) is not None:
+            with suppress(OSError):
+                # Why not the method of a TLS socket: it also drops the state that the reader is using.
+                socket.socket.shutdown(in_use, socket.SHUT_RDWR)
+
+    def _leave_parents_stream(self) -> None:
+        """A forked process goes on with a stream of its own."""
+        if self._pid != os.getpid():
+            self._pid, self._reading = os.getpid(), threading.Lock()
+            self._connection = self._response = self._socket = None
 
     def _connect(self, ends_at: float = float('inf')) -> None:
         query: dict[str, Any] = {'namespace': self._client._namespace, 'progress_ms': _PROGRESS * 1000}
         if self._revision is not None:
             query['from_revision'] = self._revision
-        gateways = self._client._gateways
         try:
-            self._connection, self._response = gateways.stream(f'{self._path}?{urlencode(query)}')
+            self._response = self._client._gateways.stream(f'{self._path}?{urlencode(query)}', self._connected)
             self._read()
         except KvError as error:
             if not error.retryable or time.monotonic() >= ends_at:
                 raise
-            time.sleep(_PAUSE_MAX)
+            if not self._is_closed:
+                time.sleep(_PAUSE_MAX)
+
+    def _connected(self, connection: http.client.HTTPConnection) -> None:
+        self._connection, self._socket = connection, connection.sock
+        if self._is_closed:
+            raise ConnectionAbortedError('the watch was closed')
 
     def _disconnect(self) -> None:
         if self._connection is not None:
             self._connection.close()
-        self._connection = self._response = None
+        self._connection = self._response = self._socket = None
 
     def _read(self) -> None:
         """One message of the stream."""
@@ -398,19 +435,26 @@ class Watch:
                 elif line == '' and name:
                     break
         except (OSError, http.client.HTTPException, ValueError):
-            # The last one is of a connection that another thread has closed.
+            # The last one is of a line that was cut off.
             return self._disconnect()
         message = json.loads(data)
         if name == 'failed':
             return self._disconnect()
         if name == 'compacted':
-            self.close()
+            self._is_closed = True
+            self._disconnect()
             raise KvError('REVISION_COMPACTED', message['detail'])
-        self._revision = message['revision']
-        self._events.extend(self._event(event) for event in message.get('events', []))
-
-    def _event(self, change: dict) -> Event:
-        return Event(change['type'], change['key'], self._revision, self._entry(change))
+        revision = message['revision']
+        try:
+            events = [Event(each['type'], each['key'], revision, self._entry(each)) for each in message.get('events', [])]
+        except KvError:
+            # The next connection gets this message again.
+            self._disconnect()
+            if self._is_closed:
+                return
+            raise
+        self._revision = revision
+        self._events.extend(events)
 
     def _entry(self, change: dict) -> Optional[Entry]:
         if change['type'] != 'put':
@@ -477,14 +521,17 @@ class _Gateways:
             self._failed(current)
         raise error
 
-    def stream(self, path: str) -> tuple[http.client.HTTPConnection, http.client.HTTPResponse]:
+    def stream(self, path: str, connected: Callable[[http.client.HTTPConnection], None]) -> http.client.HTTPResponse:
+        """`connected` gets the connection before the request is sent, so that the wait for the answer can be interrupted."""
         current = self._current
         connection = self._connection(current)
         connection.timeout = _SILENCE
         try:
+            connection.connect()
+            connected(connection)
             response = self._send(connection, 'GET', path, {'accept': 'text/event-stream'}, None)
             if response.status < 400:
-                return connection, response
+                return response
             error = _error(response, response.read(), False)
         except (OSError, http.client.HTTPException) as cause:
             error = KvError('UNAVAILABLE', f'no answer from {self._urls[current].netloc} ({cause})', True)
@@ -541,6 +588,12 @@ def _error(response: http.client.HTTPResponse, answer: bytes, writes: bool) -> K
 
 def _invalid(message: str) -> KvError:
     return KvError('INVALID_ARGUMENT', message)
+
+
+def _text(what: str, value: Any) -> str:
+    if not isinstance(value, str):
+        raise _invalid(f'{what} must be a str, not {type(value).__name__}')
+    return value
 
 
 def _path_of(key: str) -> str:

@@ -5,6 +5,8 @@ import os
 import time
 import unittest
 import uuid
+from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import patch
 from urllib.request import Request, urlopen
 
 from kvstore import KvClient, KvError
@@ -147,6 +149,27 @@ class Client(unittest.TestCase):
                 with self.assertRaisesRegex(KvError, f"the value of '{key}' is marked as JSON") as raised:
                     entry.value
                 self.assertEqual((raised.exception.key, raised.exception.data), (key, data))
+
+    def test_get_many_reads_more_than_one_answer_holds(self):
+        self.kv = KvClient(ADDRESS, timeout=120).namespace(f'python-{uuid.uuid4().hex[:8]}')
+        values = {f'k{i}': chr(65 + i) * 300_000 for i in range(20)}
+        for key, value in values.items():
+            self.kv.put(key, value)
+        *entries, missing = self.kv.get_many([*values, 'none'])
+        self.assertTrue([entry.value for entry in entries] == list(values.values()))
+        self.assertIsNone(missing)
+
+    def test_another_thread_closes_a_watch(self):
+        # Progress messages would wake the reader by themselves.
+        with patch('kvstore._PROGRESS', 60), patch('kvstore._SILENCE', 120):
+            changes = self.kv.watch()
+        with ThreadPoolExecutor(1) as threads:
+            reader = threads.submit(list, changes)
+            while not changes._reading.locked():
+                time.sleep(0.001)
+            changes.close()
+            self.assertEqual(reader.result(30), [])
+        self.assertIsNone(changes._connection)
 
     def test_without_a_gateway_a_call_ends(self):
         kv = KvClient(GONE, timeout=0.2)
