@@ -18,6 +18,7 @@ import http.client
 import json
 import math
 import os
+import re
 import socket
 import ssl
 import threading
@@ -27,8 +28,8 @@ from collections import deque
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Callable, Iterable, Iterator, Optional, Sequence, Union
-from urllib.parse import quote, urlencode, urlsplit
+from typing import Any, Callable, Iterable, Iterator, Mapping, Optional, Sequence, Union
+from urllib.parse import SplitResult, quote, urlencode, urlsplit
 
 __all__ = ['Entry', 'Event', 'KvClient', 'KvError', 'Transaction', 'Watch']
 
@@ -126,15 +127,24 @@ class KvClient:
     ):
         addresses = [endpoints] if isinstance(endpoints, str) else list(endpoints)
         if not addresses:
-            raise KvError('INVALID_ARGUMENT', 'at least one gateway is needed')
+            raise _invalid('at least one gateway is needed')
+        if isinstance(timeout, bool) or not isinstance(timeout, (int, float)) or not 0 < timeout < math.inf:
+            raise _invalid(f'timeout must be a number of seconds above 0, not {timeout!r}')
         if user is not None:
-            token = 'Basic ' + base64.b64encode(':'.join(user).encode()).decode()
+            if token:
+                raise _invalid('token and user are both given: use one of them')
+            token = _basic_credentials(user)
+        if not callable(token):
+            _authorization(token)
         self._gateways = _Gateways(addresses, token, tls)
-        self._namespace = namespace
+        # An empty one is that of an environment variable that is not set.
+        self._namespace = _text('a namespace', namespace) or 'default'
         self._timeout = timeout
 
     def namespace(self, name: str) -> KvClient:
         """The same store with other keys."""
+        if _text('a namespace', name) == '':
+            raise _invalid("the namespace is empty: the default one is named 'default'")
         client = KvClient.__new__(KvClient)
         client.__dict__.update(self.__dict__, _namespace=name)
         return client
@@ -176,7 +186,7 @@ class KvClient:
         """Answers the revision. The options are those of `Transaction.put`. A value has at most 16 MiB."""
         data, kind = _bytes_of(value)
         if len(data) > _SMALL_MAX:
-            return self._put_alone(key, data, kind, **options)
+            return self._put_alone(_text('a key', key), data, kind, **options)
         return self.transaction().put(key, value, **options).commit()
 
     def delete(self, key: str) -> bool:
@@ -187,12 +197,12 @@ class KvClient:
     def increment(self, key: str, by: int = 1) -> int:
         """Adds to an integer, which a missing key has as 0, and answers the sum."""
         change = self.transaction()
-        change._operations.append({'type': 'add', 'key': key, 'by': by})
+        change._operations.append({'type': 'add', 'key': _text('a key', key), 'by': by})
         return change._send()['results'][0]['number']
 
     def list(self, prefix: str = '') -> Iterator[Entry]:
         """Entries in the order of their keys, of one revision."""
-        query = {'namespace': self._namespace, 'prefix': prefix, 'limit': 1000}
+        query = {'namespace': self._namespace, 'prefix': _text('a prefix', prefix), 'limit': 1000}
         while True:
             page = self._call('GET', f'/keys?{urlencode(query)}')
             for entry in page['entries']:
@@ -207,7 +217,7 @@ class KvClient:
 
     def watch(self, prefix: str = '', from_revision: Optional[int] = None) -> Watch:
         """Changes in order and once, also over interruptions. What is written after this call is told."""
-        return Watch(self, prefix, from_revision)
+        return Watch(self, _text('a prefix', prefix), from_revision)
 
     def _put_alone(
         self,
@@ -219,10 +229,11 @@ class KvClient:
         tags: Optional[dict[str, str]] = None,
         if_revision: Optional[int] = None,
     ) -> int:
+        ttl, tags, if_revision = _whole_number('ttl', ttl), _tags(tags), _whole_number('if_revision', if_revision)
         query = [('namespace', self._namespace)]
-        if ttl is not None:
+        if ttl:
             query.append(('ttl', f'{ttl}s'))
-        query.extend(('tag', f'{name}={text}') for name, text in (tags or {}).items())
+        query.extend(('tag', f'{name}={text}') for name, text in tags.items())
         headers = {'content-type': kind}
         if if_revision is not None:
             name, tag = ('if-match', f'"{if_revision}"') if if_revision else ('if-none-match', '*')
@@ -308,11 +319,15 @@ class Transaction:
         tags: Optional[dict[str, str]] = None,
         if_revision: Optional[int] = None,
     ) -> Transaction:
-        """`ttl` is in whole seconds. `if_revision` is that of the entry that the change is based on; 0: there is none."""
-        operation = {'type': 'put', 'key': key, **_encoded(value)}
-        if ttl is not None:
+        """`ttl` is in whole seconds; 0: the key does not expire.
+
+        `if_revision` is that of the entry that the change is based on; 0: there is none.
+        """
+        ttl, tags, if_revision = _whole_number('ttl', ttl), _tags(tags), _whole_number('if_revision', if_revision)
+        operation = {'type': 'put', 'key': _text('a key', key), **_encoded(value)}
+        if ttl:
             operation['ttl_seconds'] = ttl
-        if tags is not None:
+        if tags:
             operation['tags'] = tags
         if if_revision is not None:
             condition = {'if_revision_match': if_revision} if if_revision else {'if_exists': False}
@@ -321,7 +336,7 @@ class Transaction:
         return self
 
     def delete(self, key: str) -> Transaction:
-        self._operations.append({'type': 'delete', 'key': key})
+        self._operations.append({'type': 'delete', 'key': _text('a key', key)})
         return self
 
     def commit(self) -> int:
@@ -479,8 +494,11 @@ class _Gateways:
         token: Union[str, Callable[[], str], None],
         tls: Optional[ssl.SSLContext],
     ):
-        urls = [urlsplit(each if '://' in each else f'http://{each}') for each in addresses]
-        self._urls = urls
+        self._urls = [_url_of(each) for each in addresses]
+        if tls is not None and not isinstance(tls, ssl.SSLContext):
+            raise _invalid(f'tls must be an ssl.SSLContext, not {type(tls).__name__}')
+        if tls is not None and all(url.scheme == 'http' for url in self._urls):
+            raise _invalid('tls is given, but nothing would be encrypted: begin the addresses with https://')
         self._token = token
         self._tls = tls
         self._current = 0
@@ -563,10 +581,7 @@ class _Gateways:
         body: Optional[bytes],
     ) -> http.client.HTTPResponse:
         token = self._token() if callable(self._token) else self._token
-        if token is not None:
-            # A token has no spaces.
-            shown = token if token.startswith('Basic ') else f'Bearer {token}'
-            headers = {**headers, 'authorization': shown}
+        headers = {**headers, **_authorization(token)}
         connection.request(method, f'/api/v1{path}', body, headers)
         return connection.getresponse()
 
@@ -596,6 +611,57 @@ def _text(what: str, value: Any) -> str:
     return value
 
 
+def _whole_number(name: str, value: Any) -> Optional[int]:
+    if value is None:
+        return None
+    is_whole = isinstance(value, int) or (isinstance(value, float) and value.is_integer())
+    if isinstance(value, bool) or not is_whole or value < 0:
+        raise _invalid(f'{name} must be a whole number of 0 or more, not {value!r}')
+    return int(value)
+
+
+def _tags(tags: Any) -> dict[str, str]:
+    if tags is None:
+        return {}
+    if not isinstance(tags, Mapping):
+        raise _invalid(f'tags must be a dict, not {type(tags).__name__}')
+    for name, text in tags.items():
+        # The store checks the rest of a name. In a query it would take what follows = for the value.
+        if '=' in _text('the name of a tag', name):
+            raise _invalid(f'the name of the tag {name!r} has a =')
+        _text(f'the tag {name}', text)
+    return dict(tags)
+
+
+def _url_of(address: Any) -> SplitResult:
+    text = _text('an address', address)
+    with suppress(ValueError):
+        url = urlsplit(text if '://' in text else f'http://{text}')
+        if url.username is not None:
+            raise _invalid("an address has a username: pass it as user=('name', 'password')")
+        is_origin = url.path.rstrip('/') in ('', '/api/v1') and not url.query and not url.fragment
+        if url.scheme in ('http', 'https') and url.hostname and url.port != 0 and is_origin:
+            return url
+    raise _invalid(f'{text!r} is not the address of a gateway: write http://HOST:PORT or https://HOST:PORT, several as a list')
+
+
+def _basic_credentials(user: Any) -> str:
+    is_pair = isinstance(user, (tuple, list)) and len(user) == 2 and all(isinstance(each, str) for each in user)
+    if not is_pair or user[0] == '' or ':' in user[0]:
+        raise _invalid("user must be ('name', 'password'), with a name that is not empty and has no colon")
+    return 'Basic ' + base64.b64encode(':'.join(user).encode()).decode()
+
+
+def _authorization(token: Any) -> dict[str, str]:
+    """The header for a token. An empty one is that of an environment variable that is not set."""
+    if token is None or _text('the token', token) == '':
+        return {}
+    if not re.fullmatch('[ -~]+', token):
+        raise _invalid('the token has a line break or another character that is not printable ASCII: strip() what a file holds')
+    # A token has no spaces.
+    return {'authorization': token if token.startswith('Basic ') else f'Bearer {token}'}
+
+
 def _path_of(key: str) -> str:
     return f'/keys/{quote(key, safe="")}'
 
@@ -605,7 +671,10 @@ def _bytes_of(value: Any) -> tuple[bytes, str]:
         return bytes(value), 'application/octet-stream'
     if isinstance(value, str):
         return value.encode(), 'text/plain'
-    return json.dumps(value, ensure_ascii=False).encode(), 'application/json'
+    try:
+        return json.dumps(value, ensure_ascii=False, allow_nan=False).encode(), 'application/json'
+    except ValueError as cause:
+        raise _invalid(f'the value cannot be written as JSON: {cause}') from cause
 
 
 def _encoded(value: Any) -> dict:

@@ -2,6 +2,7 @@
 
 import multiprocessing
 import os
+import ssl
 import time
 import unittest
 import uuid
@@ -170,6 +171,54 @@ class Client(unittest.TestCase):
             changes.close()
             self.assertEqual(reader.result(30), [])
         self.assertIsNone(changes._connection)
+
+    def test_small_and_large_values_take_the_same_options(self):
+        for value in ('small', 'x' * 400_000):
+            self.kv.put('a', value, ttl=60.0)
+            self.assertIsNotNone(self.kv.get('a').expires_at)
+            self.kv.put('a', value, ttl=0)
+            self.assertIsNone(self.kv.get('a').expires_at)
+            for options in (
+                *({'ttl': ttl} for ttl in (1.5, -1, '60', '', True, False, float('nan'))),
+                *({'if_revision': revision} for revision in ('', False, [], 0.5, '1')),
+                *({'tags': tags} for tags in ('', [], {'a': 1}, {'a': None}, {1: 'a'}, {'a=b': 'c'}, {'': 'a'})),
+            ):
+                with self.subTest(options), self.assertRaisesRegex(KvError, '^INVALID_ARGUMENT'):
+                    self.kv.put('b', value, **options)
+            with self.assertRaisesRegex(TypeError, 'tll'):
+                self.kv.put('b', value, tll=60)
+            with self.assertRaisesRegex(KvError, 'a key must be a str, not bytes'):
+                self.kv.put(b'b', value)
+        self.assertIsNone(self.kv.get('b'))
+
+    def test_an_argument_that_would_be_misread_is_refused(self):
+        for cause, call in (
+            ('a prefix must be a str', lambda: list(self.kv.list(None))),
+            ('a prefix must be a str', lambda: self.kv.watch(5)),
+            ('a list of keys', lambda: self.kv.get_many('abc')),
+            ('a key must be a str', lambda: self.kv.get(None)),
+            ('an integer', lambda: self.kv.increment('n', 1.5)),
+            ('from_revision', lambda: self.kv.watch(from_revision=1.5)),
+            ('cannot be written as JSON', lambda: self.kv.put('a', {'n': float('nan')})),
+            ('the namespace is empty', lambda: self.kv.namespace('')),
+            ('a namespace must be a str', lambda: KvClient(GONE, namespace=None)),
+            *(('timeout', lambda each=each: KvClient(GONE, timeout=each)) for each in (0, -1, None, '5', True)),
+            *(
+                ('not the address', lambda each=each: KvClient(each))
+                for each in ('', f'htps://{GONE}', f'http://{GONE}/kv', f'{GONE},{GONE}', f'http://{GONE}?namespace=a')
+            ),
+            ('has a username', lambda: KvClient(f'http://ann:secret@{GONE}')),
+            ('nothing would be encrypted', lambda: KvClient(GONE, tls=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))),
+            ('ssl.SSLContext', lambda: KvClient(f'https://{GONE}', tls=True)),
+            ('both given', lambda: KvClient(GONE, token='t', user=('ann', 'secret'))),
+            ('user must be', lambda: KvClient(GONE, user='ab')),
+            ('line break', lambda: KvClient(GONE, token='secret\n')),
+            ('the token must be a str', lambda: KvClient(ADDRESS, token=lambda: b'secret').get('a')),
+        ):
+            with self.subTest(cause), self.assertRaisesRegex(KvError, f'^INVALID_ARGUMENT: .*{cause}') as raised:
+                call()
+            self.assertNotIn('secret', str(raised.exception))
+        self.assertEqual(list(self.kv.list()), [])
 
     def test_without_a_gateway_a_call_ends(self):
         kv = KvClient(GONE, timeout=0.2)
