@@ -10,6 +10,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -46,8 +47,8 @@ type gateways struct {
 // NewClient takes the gRPC addresses of one or more gateways. Without options, or with WithToken alone, the
 // connections are not encrypted.
 func NewClient(endpoints []string, options ...grpc.DialOption) (*Client, error) {
-	if len(endpoints) == 0 {
-		return nil, &Error{Code: "INVALID_ARGUMENT", Message: "at least one gateway is needed"}
+	if err := checkArguments(endpoints, options); err != nil {
+		return nil, err
 	}
 	if saysNothingOfTLS(options) {
 		options = append([]grpc.DialOption{grpc.WithInsecure()}, options...)
@@ -66,6 +67,23 @@ func NewClient(endpoints []string, options ...grpc.DialOption) (*Client, error) 
 	return client, nil
 }
 
+func checkArguments(endpoints []string, options []grpc.DialOption) error {
+	if len(endpoints) == 0 {
+		return invalid("at least one gateway is needed")
+	}
+	for _, endpoint := range endpoints {
+		if endpoint == "" || strings.HasPrefix(endpoint, "http://") || strings.HasPrefix(endpoint, "https://") {
+			return invalid("%q is not a gRPC address: write HOST:PORT", endpoint)
+		}
+	}
+	for _, option := range options {
+		if option == nil {
+			return invalid("an option is nil, or WithToken was given nil")
+		}
+	}
+	return nil
+}
+
 // Close ends the connections, and the watches.
 func (c *Client) Close() error {
 	var first error
@@ -77,7 +95,7 @@ func (c *Client) Close() error {
 	return first
 }
 
-// Namespace is the same store with other keys.
+// Namespace is the same store with other keys. The empty name is that of the namespace "default", as in gRPC.
 func (c *Client) Namespace(name string) *Client {
 	return &Client{gateways: c.gateways, namespace: name}
 }
@@ -148,15 +166,15 @@ func (c *Client) Delete(ctx context.Context, key string) error {
 func (c *Client) BatchGet(ctx context.Context, keys []string) (map[string]*Entry, error) {
 	entries := make(map[string]*Entry, len(keys))
 	var large []string
-	for len(keys) > 0 {
-		count := len(keys)
-		if count > batchGetMax {
-			count = batchGetMax
+	for count := batchGetMax; len(keys) > 0; {
+		if count > len(keys) {
+			count = len(keys)
 		}
 		request := &kvstorepb.BatchGetRequest{Namespace: c.namespace, Keys: keys[:count]}
-		keys = keys[count:]
+		isRefused := false
 		err := c.call(ctx, false, func(ctx context.Context, api kvstorepb.KVStoreClient) error {
 			reply, err := api.BatchGet(ctx, request)
+			isRefused = err != nil && errors.Is(errorOf(err), errInvalid)
 			if err != nil {
 				return err
 			}
@@ -171,9 +189,15 @@ func (c *Client) BatchGet(ctx context.Context, keys []string) (map[string]*Entry
 			}
 			return nil
 		})
+		// The store limits the size of an answer, which only it knows.
+		if isRefused && count > 1 {
+			count /= 2
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
+		keys = keys[count:]
 	}
 	// An answer with several entries has no large values.
 	for _, key := range large {

@@ -3,10 +3,15 @@ package kvstore
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
+
+	"kvstore/kvstorepb"
 )
 
 // The tests need a node: KVSTORE_GRPC is its address.
@@ -100,6 +105,85 @@ func TestErrorsAreComparedByTheirCode(t *testing.T) {
 	}
 	if err := client.Put(ctx, "a", 1, WithTTL(0)); err == nil {
 		t.Error("a time to live of nothing")
+	}
+}
+
+func TestBatchGetReadsMoreThanOneAnswerHolds(t *testing.T) {
+	client := connect(t)
+	ctx, end := context.WithTimeout(context.Background(), 2*time.Minute)
+	defer end()
+	var keys []string
+	for i := 0; i < 20; i++ {
+		keys = append(keys, strconv.Itoa(i))
+		must(t, client.Put(ctx, keys[i], bytes.Repeat([]byte{byte(i)}, 300_000)))
+	}
+	entries, err := client.BatchGet(ctx, keys)
+	must(t, err)
+	for i, key := range keys {
+		if entries[key] == nil || !bytes.Equal(entries[key].Value, bytes.Repeat([]byte{byte(i)}, 300_000)) {
+			t.Error(key)
+		}
+	}
+}
+
+func TestInvalidJSONFailsOnlyWhereItIsDecoded(t *testing.T) {
+	client := connect(t)
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	watcher := client.Watch(ctx, "")
+	<-watcher.Ready()
+	request := &kvstorepb.PutRequest{Namespace: client.namespace, Key: "broken", Value: []byte("{bad"), ContentType: "application/json"}
+	_, err := client.API().Put(ctx, request)
+	must(t, err)
+	must(t, client.Put(ctx, "good", 1))
+	broken, good := <-watcher.Events(), <-watcher.Events()
+	var number int
+	var syntax *json.SyntaxError
+	if err := broken.Decode(&number); !errors.As(err, &syntax) || !strings.Contains(err.Error(), `"broken"`) {
+		t.Error(err)
+	}
+	must(t, good.Decode(&number))
+}
+
+func TestAnArgumentThatWouldBeMisreadIsRefused(t *testing.T) {
+	client, ctx := connect(t), context.Background()
+	errorOfNew := func(_ *Client, err error) error { return err }
+	for name, err := range map[string]error{
+		"an empty address":      errorOfNew(NewClient([]string{""})),
+		"a REST address":        errorOfNew(NewClient([]string{"http://127.0.0.1:1"})),
+		"no token function":     errorOfNew(NewClient([]string{"127.0.0.1:1"}, WithToken(nil))),
+		"a nil option":          client.Put(ctx, "a", 1, nil),
+		"a time without a unit": client.Put(ctx, "a", 1, WithTTL(60)),
+		"the longest duration":  client.Put(ctx, "a", 1, WithTTL(1<<63-1)),
+		"a buffer":              client.Put(ctx, "a", bytes.NewBufferString("content")),
+		"an error":              client.Put(ctx, "a", errors.New("content")),
+		"an empty key":          client.Put(ctx, "", 1),
+		"an empty tag name":     client.Put(ctx, "a", 1, WithTags(map[string]string{"": "x"})),
+		"an empty transaction":  client.NewTransaction().Commit(ctx),
+	} {
+		if !errors.Is(err, errInvalid) {
+			t.Error(name, err)
+		}
+	}
+	must(t, client.Put(ctx, "a", struct{}{}))
+	must(t, client.Put(ctx, "a", map[string]int{}))
+	watcher := client.Namespace("Not Valid").Watch(ctx, "")
+	<-watcher.Ready()
+	if _, open := <-watcher.Events(); open || !errors.Is(watcher.Err(), errInvalid) {
+		t.Error(watcher.Err())
+	}
+}
+
+func TestATransactionKeepsWhatItWasGiven(t *testing.T) {
+	client, ctx := connect(t), context.Background()
+	change, buffer, tags := client.NewTransaction(), []byte("1"), map[string]string{"n": "1"}
+	change.Put("a", buffer, WithTags(tags))
+	buffer[0], tags["n"] = '2', "2"
+	must(t, change.Commit(ctx))
+	entry, err := client.Get(ctx, "a")
+	must(t, err)
+	if entry.String() != "1" || entry.Tags["n"] != "1" {
+		t.Error(entry, entry.Tags)
 	}
 }
 

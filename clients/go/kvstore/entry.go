@@ -2,6 +2,7 @@ package kvstore
 
 import (
 	"encoding/json"
+	"reflect"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -26,8 +27,16 @@ type Entry struct {
 	Omitted uint64
 }
 
-// Decode reads the value as JSON.
-func (e *Entry) Decode(target interface{}) error { return json.Unmarshal(e.Value, target) }
+// Decode reads the value as JSON. The error names the key, and wraps that of encoding/json.
+func (e *Entry) Decode(target interface{}) error {
+	cause := json.Unmarshal(e.Value, target)
+	if cause == nil {
+		return nil
+	}
+	err := invalid("the value of %q cannot be decoded as JSON: %v", e.Key, cause)
+	err.cause = cause
+	return err
+}
 
 func (e *Entry) String() string { return string(e.Value) }
 
@@ -57,7 +66,7 @@ func entryOf(from stored) *Entry {
 	return entry
 }
 
-// PutOption is for Put, of a client and of a transaction.
+// PutOption is for Put, of a client and of a transaction. A later one overrides an earlier one of its kind.
 type PutOption func(*write) error
 
 type write struct {
@@ -68,13 +77,14 @@ type write struct {
 	ifRevision  *uint64
 }
 
-// WithTTL ends the key after a time of whole seconds: a part of one counts as one.
+// WithTTL expires the key after a time. gRPC carries whole seconds, so it is rounded up: a key never expires early. Less than a
+// millisecond is refused, as that is a number without its unit: WithTTL(60).
 func WithTTL(ttl time.Duration) PutOption {
 	return func(w *write) error {
-		if ttl <= 0 {
-			return &Error{Code: "INVALID_ARGUMENT", Message: "a time to live is more than " + ttl.String()}
+		if ttl < time.Millisecond {
+			return invalid("a time to live of %v is too short: write it like time.Minute, or leave WithTTL out for none", ttl)
 		}
-		w.ttlSeconds = int64((ttl + time.Second - 1) / time.Second)
+		w.ttlSeconds = int64((ttl-1)/time.Second) + 1
 		return nil
 	}
 }
@@ -82,7 +92,10 @@ func WithTTL(ttl time.Duration) PutOption {
 // WithTags stores words beside the value.
 func WithTags(tags map[string]string) PutOption {
 	return func(w *write) error {
-		w.tags = tags
+		w.tags = make(map[string]string, len(tags))
+		for name, text := range tags {
+			w.tags[name] = text
+		}
 		return nil
 	}
 }
@@ -107,14 +120,39 @@ func writeOf(value interface{}, options []PutOption) (*write, error) {
 		if err != nil {
 			return nil, err
 		}
+		if string(text) == "{}" && hidesItsFields(value) {
+			return nil, invalid("a %T has no exported fields, and would be stored as {}: pass its bytes or a string", value)
+		}
 		w.value, w.contentType = text, "application/json"
 	}
 	for _, option := range options {
+		if option == nil {
+			return nil, invalid("an option is nil")
+		}
 		if err := option(w); err != nil {
 			return nil, err
 		}
 	}
 	return w, nil
+}
+
+// hidesItsFields is true of a struct whose content encoding/json cannot see, such as a bytes.Buffer, a file or an error.
+func hidesItsFields(value interface{}) bool {
+	if _, encodesItself := value.(json.Marshaler); encodesItself {
+		return false
+	}
+	content := reflect.Indirect(reflect.ValueOf(value))
+	return content.Kind() == reflect.Struct && !content.IsZero() && !hasExportedField(content.Type())
+}
+
+func hasExportedField(of reflect.Type) bool {
+	for i := 0; i < of.NumField(); i++ {
+		// The fields of an embedded struct count as its own.
+		if field := of.Field(i); field.PkgPath == "" || field.Anonymous && field.Type.Kind() == reflect.Struct && hasExportedField(field.Type) {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *write) conditions() *kvstorepb.Conditions {

@@ -1,6 +1,8 @@
 package kvstore
 
 import (
+	"fmt"
+
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -12,6 +14,7 @@ type Error struct {
 	Message string
 	// The store may have done what it was asked.
 	isUnknown bool
+	cause     error
 }
 
 // To compare with, by errors.Is.
@@ -19,9 +22,17 @@ var (
 	ErrNotFound        = &Error{Code: "KEY_NOT_FOUND"}
 	ErrConditionFailed = &Error{Code: "CONDITION_FAILED"}
 	errCompacted       = &Error{Code: "REVISION_COMPACTED"}
+	errInvalid         = &Error{Code: "INVALID_ARGUMENT"}
 )
 
+func invalid(format string, arguments ...interface{}) *Error {
+	return &Error{Code: errInvalid.Code, Message: fmt.Sprintf(format, arguments...)}
+}
+
 func (e *Error) Error() string { return e.Code + ": " + e.Message }
+
+// Unwrap returns the error of encoding/json when a value could not be decoded.
+func (e *Error) Unwrap() error { return e.cause }
 
 // Is compares codes.
 func (e *Error) Is(other error) bool {

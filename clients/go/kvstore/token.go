@@ -9,6 +9,9 @@ import (
 // WithToken is an option of NewClient, for a store that asks for a token. The function is called before each request, so that the
 // token can change while the client is used. Without an option for TLS, the token can be read on the way.
 func WithToken(token func(context.Context) (string, error)) grpc.DialOption {
+	if token == nil {
+		return nil
+	}
 	return tokenOption{grpc.WithPerRPCCredentials(tokenSource(token))}
 }
 

@@ -16,7 +16,7 @@ type Transaction struct {
 // NewTransaction begins one without changes.
 func (c *Client) NewTransaction() *Transaction { return &Transaction{client: c} }
 
-// Put writes a key; what is wrong with the value is told by Commit.
+// Put writes a key with a copy of the value; what is wrong with the value is told by Commit.
 func (t *Transaction) Put(key string, value interface{}, options ...PutOption) {
 	write, err := writeOf(value, options)
 	if err != nil {
@@ -28,7 +28,7 @@ func (t *Transaction) Put(key string, value interface{}, options ...PutOption) {
 	operation := &kvstorepb.TransactionOperation{
 		Type:        kvstorepb.OperationType_PUT,
 		Key:         key,
-		Value:       write.value,
+		Value:       append([]byte(nil), write.value...),
 		ContentType: write.contentType,
 		TtlSeconds:  write.ttlSeconds,
 		Tags:        write.tags,

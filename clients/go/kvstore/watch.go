@@ -34,15 +34,17 @@ func (c *Client) Watch(ctx context.Context, prefix string) *Watcher {
 // Events is closed when the watch ends: Err says why.
 func (w *Watcher) Events() <-chan Event { return w.events }
 
-// Ready is closed when changes are followed: what is written after that is told.
+// Ready is closed when changes are followed: what is written after that is told. It is also closed when the watch ends
+// before that.
 func (w *Watcher) Ready() <-chan struct{} { return w.ready }
 
 // Err is for after Events was closed. It is nil when the context has ended.
 func (w *Watcher) Err() error { return w.err }
 
 func (w *Watcher) run(ctx context.Context, client *Client, request *kvstorepb.WatchRequest) {
-	defer close(w.events)
 	var began sync.Once
+	defer began.Do(func() { close(w.ready) })
+	defer close(w.events)
 	for pause := pauseMin; ; pause = longer(pause) {
 		api, gateway := client.gateways.pick()
 		hasBegun := false
