@@ -3,19 +3,16 @@ import { checkWords, readArguments, UsageError } from './arguments.ts';
 const options = {
   ttl: { value: 'DURATION', text: '' },
   output: { value: 'FORM', short: 'o', text: '' },
+  tag: { value: 'TEXT', text: '', isRepeatable: true },
   prefix: { text: '' },
 };
 const read = (line: string, takesProgram = false) =>
   readArguments(line.split(' ').filter(Boolean), options, takesProgram);
 
 test('options stand anywhere, words keep their order', () => {
-  const given = read('--ttl 5s a -o json - --prefix -5 --ttl=6s');
+  const given = read('--tag 5s a -o json - --prefix -5 --tag=6s -o json');
   expect(given.words).toEqual(['a', '-', '-5']);
-  expect([given.text('ttl'), given.all('ttl'), given.text('output')]).toEqual([
-    '6s',
-    ['5s', '6s'],
-    'json',
-  ]);
+  expect([given.all('tag'), given.text('output')]).toEqual([['5s', '6s'], 'json']);
   expect([given.has('prefix'), given.has('output'), given.has('x')]).toEqual([true, true, false]);
 });
 
@@ -31,6 +28,12 @@ test.each([
   ['--tll 5s', 'there is no option --tll; the nearest is --ttl'],
   ['-x', 'there is no option -x; behind -- it is a word like the others'],
   ['a --ttl', '--ttl needs a value: --ttl DURATION'],
+  ['--ttl=', '--ttl is empty: give it a value, or leave it out'],
+  ['--ttl 5s --ttl 6s', '--ttl is given twice, with different values'],
+  [
+    '--ttl --prefix',
+    '--ttl needs a value, and --prefix looks like an option. If it is the value, write --ttl=--prefix',
+  ],
   ['--prefix=a', '--prefix takes no value'],
 ])('%s is refused', (line, message) => {
   expect(() => read(line)).toThrow(new UsageError(message));

@@ -1,14 +1,15 @@
 /** A command that talks to a store, and what its help says. */
-import { declarationTexts, operationNames } from '@kvstore/api';
+import { declarationTexts, operationNames, operationOf } from '@kvstore/api';
 import {
   type Arguments,
+  asksForHelp,
   checkWords,
   type Options,
   readArguments,
   UsageError,
 } from './arguments.ts';
 import { securityOf, webSocketWith } from './security.ts';
-import { SESSION_OPTIONS, Session } from './session.ts';
+import { refuseUnusedCredentials, SESSION_OPTIONS, Session } from './session.ts';
 
 /** Of the declaration: its calls, and the one that streams. */
 export const DECLARED = [...operationNames, 'Watch'] as const;
@@ -24,6 +25,10 @@ export interface ClientCommand {
   readonly summary?: string;
   readonly details?: string;
   readonly options?: Options;
+  /** False: it prints JSON, or leaves the output to a program. */
+  readonly printsTables?: false;
+  /** The words of `usage` that mean something when they are empty, as a prefix of all keys does. */
+  emptyWords?(given: Arguments): readonly string[];
   run(session: Session, given: Arguments): Promise<void>;
 }
 
@@ -39,15 +44,26 @@ export function commentOf(name = ''): string {
   return texts.comments[name] ?? '';
 }
 
+/** One without operations of its own works on keys. */
+function hasNamespace({ operations }: ClientCommand): boolean {
+  return operations.length === 0 || operations.some(takesNamespace);
+}
+
+export function takesNamespace(operation: Declared): boolean {
+  if (operation === 'Watch') return true;
+  const fields = operationOf(operation)?.request.fields ?? [];
+  return fields.some(({ name }) => name === 'namespace' || name === 'only_namespace');
+}
+
 export function helpOf(command: ClientCommand): string {
   const { name, usage, options = {}, summary, details, operations } = command;
   const comment = summary === undefined ? commentOf(operations[0]) : `${summary}.`;
-  const rows = Object.entries({ ...options, ...SESSION_OPTIONS }).map(
-    ([option, { value, short, text }]) => {
-      const names = short === undefined ? `--${option}` : `-${short}, --${option}`;
-      return [value === undefined ? names : `${names} ${value}`, text] as const;
-    },
-  );
+  const { namespace: _, ...withoutNamespace } = SESSION_OPTIONS;
+  const shared = hasNamespace(command) ? SESSION_OPTIONS : withoutNamespace;
+  const rows = Object.entries({ ...options, ...shared }).map(([option, { value, short, text }]) => {
+    const names = short === undefined ? `--${option}` : `-${short}, --${option}`;
+    return [value === undefined ? names : `${names} ${value}`, text] as const;
+  });
   const width = Math.max(...rows.map(([names]) => names.length)) + 2;
   return [
     `Usage: kvstore ${name}${usage && ` ${usage}`} [options]`.replace(
@@ -81,18 +97,24 @@ export async function runClientCommand(
   command: ClientCommand,
   line: readonly string[],
 ): Promise<void> {
-  const { usage, options = {} } = command;
-  const takesProgram = usage.includes('-- ');
-  const own = takesProgram && line.includes('--') ? line.slice(0, line.indexOf('--')) : line;
-  if (own.includes('--help') || own.includes('-h')) {
+  const { usage } = command;
+  const options = { ...command.options, ...SESSION_OPTIONS };
+  if (asksForHelp(line, options)) {
     process.stdout.write(helpOf(command));
     return;
   }
-  const given = readArguments(line, { ...options, ...SESSION_OPTIONS }, takesProgram);
-  checkWords(usage, given.words);
+  const given = readArguments(line, options, usage.includes('-- '));
+  checkWords(usage, given.words, command.emptyWords?.(given));
+  if (given.has('namespace') && !hasNamespace(command)) {
+    throw new UsageError(`--namespace has no effect: ${command.name} is not about one namespace`);
+  }
+  if (given.text('output') === 'table' && (command.printsTables === false || given.program[0])) {
+    throw new UsageError(`-o table has no effect: ${command.name} prints no table here`);
+  }
   if (usage.includes(' -- ') && !usage.includes('[--') && given.program.length === 0) {
     throw new UsageError('the program to start is missing: it stands behind --');
   }
+  refuseUnusedCredentials(given);
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
   await Promise.race([command.run(session, given), session.noServer]);

@@ -1,6 +1,6 @@
 /** What a client command works with: the store that its options name, and where it prints. */
 import { CommandError } from '../command-error.ts';
-import { type Duration, type Fetch, KvClient } from '@kvstore/client';
+import { type Duration, type Fetch, KvClient, millisecondsOf } from '@kvstore/client';
 import { type Arguments, type Options, UsageError } from './arguments.ts';
 import { ExitCode } from './exit-codes.ts';
 import { httpFetch } from './http-fetch.ts';
@@ -17,6 +17,7 @@ export const SESSION_OPTIONS: Options = {
   'token-file': {
     value: 'FILE',
     text: 'of a store that asks for a token, else KVSTORE_TOKEN_FILE, else KVSTORE_AUTH_TOKEN_FILE',
+    excludes: ['user', 'password-file'],
   },
   user: { value: 'NAME', text: 'of a store with users, else KVSTORE_USER' },
   'password-file': {
@@ -38,10 +39,9 @@ export class Session {
   readonly noServer: Promise<never>;
 
   constructor(given: Arguments, security: Security, webSocket: typeof WebSocket | undefined) {
-    const named = given.text('endpoints') ?? (process.env['KVSTORE_ENDPOINTS'] || DEFAULT);
-    const endpoints = named.split(',').map((address) => address.trim());
-    if (endpoints.includes('')) throw new UsageError(`"${named}" has an empty address`);
+    const endpoints = endpointsOf(given);
     const timeout = given.text('timeout');
+    if (timeout !== undefined) checkTimeout(timeout);
     const { promise, reject } = Promise.withResolvers<never>();
     promise.catch(() => undefined);
     this.noServer = promise;
@@ -59,6 +59,34 @@ export class Session {
       ...(timeout !== undefined && { timeout: durationOf(timeout) }),
     });
   }
+}
+
+function endpointsOf(given: Arguments): readonly string[] {
+  const named = given.text('endpoints') ?? (process.env['KVSTORE_ENDPOINTS'] || DEFAULT);
+  const endpoints = named.split(',').map((address) => address.trim());
+  if (endpoints.includes('')) throw new UsageError(`"${named}" has an empty address`);
+  return endpoints;
+}
+
+/** Variables are not checked: they are set for many commands and stores. */
+export function refuseUnusedCredentials(given: Arguments): void {
+  if (given.has('password-file') && !given.has('user') && !process.env['KVSTORE_USER']) {
+    throw new UsageError('--password-file needs a user: add --user, or set KVSTORE_USER');
+  }
+  const ofTls = Object.keys(SECURITY_OPTIONS).find((name) => given.has(name));
+  if (ofTls !== undefined && !endpointsOf(given).some((address) => /^https:/i.test(address))) {
+    throw new UsageError(
+      `--${ofTls} has no effect without TLS: name the gateways with https:// in --endpoints or KVSTORE_ENDPOINTS`,
+    );
+  }
+}
+
+/** A timer of Node.js cannot wait for 25 days. */
+const TIMEOUT_MS_MAX = millisecondsOf('24d');
+
+function checkTimeout(text: string): void {
+  const ms = millisecondsOf(durationOf(text));
+  if (ms < 1 || ms > TIMEOUT_MS_MAX) throw new UsageError(`--timeout is 1ms to 24d, not ${text}`);
 }
 
 const NO_SERVER = /^(ECONNREFUSED|ENOTFOUND|EHOSTUNREACH|ENETUNREACH)$/;
@@ -107,5 +135,9 @@ function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[
 
 /** `30s`, or a number of seconds. */
 export function durationOf(text: string): Duration {
+  // Why: a time to live that is rounded to 0 would never end.
+  if (/^\d+\.\d{3,}[1-9]0*$/.test(text)) {
+    throw new UsageError(`${text} seconds is not a whole number of milliseconds`);
+  }
   return /^\d+(\.\d+)?$/.test(text) ? Number(text) : (text as Duration);
 }

@@ -1,8 +1,9 @@
 /** Operations with their fields as JSON. */
 import { CommandError } from '../../command-error.ts';
 import { nearestName } from '@kvstore/std';
-import { UsageError } from '../arguments.ts';
-import { type ClientCommand, DECLARED } from '../client-command.ts';
+import { decodeJson, FieldError, type MessageSchema, operationOf, streamOf } from '@kvstore/api';
+import { type Arguments, conflict, UsageError } from '../arguments.ts';
+import { type ClientCommand, DECLARED, type Declared, takesNamespace } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { readObject } from '../values.ts';
 
@@ -26,8 +27,10 @@ const call: ClientCommand = {
   usage: 'OPERATION [JSON]',
   operations: [],
   summary: 'Carries out any operation of the API, with its fields as JSON',
+  printsTables: false,
   details: `It answers as JSON. Operations: ${DECLARED.join(', ')}.`,
-  async run({ kv, output }, { words: [given = '', text = '{}'] }) {
+  async run({ kv, output }, line) {
+    const [given = '', text = '{}'] = line.words;
     const name = DECLARED.find((each) => each.toLowerCase() === given.toLowerCase());
     if (name === undefined) {
       const nearest = nearestName(given, DECLARED);
@@ -36,6 +39,7 @@ const call: ClientCommand = {
       );
     }
     const request = await readObject(text, 'the request');
+    checkRequest(name, request, line);
     if (name !== 'Watch') return output.json(await kv.call(name, request));
     const {
       namespace,
@@ -44,8 +48,13 @@ const call: ClientCommand = {
       key,
       ...range
     } = request as WatchFields;
-    const store = namespace === undefined ? kv : kv.namespace(namespace);
-    const keys = key === undefined ? range : { start: key, end: `${key}\0` };
+    if (key && (range.prefix || range.start || range.end)) {
+      throw conflict('key', 'prefix, start or end');
+    }
+    if (range.progress_ms)
+      throw new UsageError('progress_ms has no effect: only changes are printed');
+    const store = namespace ? kv.namespace(namespace) : kv;
+    const keys = key ? { start: key, end: `${key}\0` } : range;
     const events = store.watch(keys, {
       previous,
       omitLarge: true,
@@ -65,6 +74,25 @@ const call: ClientCommand = {
   },
 };
 
+/** The store checks a body of JSON. Fields that go into a URL are checked here: it has no place for what is wrong. */
+function checkRequest(name: Declared, request: object, given: Arguments): void {
+  const namespace = given.text('namespace');
+  if (namespace !== undefined && (!takesNamespace(name) || name === 'Restore')) {
+    throw new UsageError(`--namespace has no effect: ${name} has no field namespace`);
+  }
+  if (namespace !== undefined && 'namespace' in request && request.namespace !== namespace) {
+    throw conflict(`--namespace ${namespace}`, 'another namespace in the request');
+  }
+  const { request: schema, routes } = name === 'Watch' ? streamOf(name) : operationOf(name);
+  if (routes[0]?.body === '*' && !routes[0].path.includes('{')) return;
+  try {
+    decodeJson(schema as MessageSchema, request);
+  } catch (error) {
+    if (!(error instanceof FieldError)) throw error;
+    throw new UsageError(error.message.replace(/^The body/, 'the request'));
+  }
+}
+
 interface WatchFields {
   readonly namespace?: string;
   readonly key?: string;
@@ -73,6 +101,7 @@ interface WatchFields {
   readonly end?: string;
   readonly from_revision?: number;
   readonly previous?: boolean;
+  readonly progress_ms?: number;
 }
 
 export const callCommands: readonly ClientCommand[] = [txn, call];

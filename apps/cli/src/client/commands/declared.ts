@@ -8,7 +8,7 @@ import { type Option, wholeNumber } from '../arguments.ts';
 import { type ClientCommand, commentOf, type Declared } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { durationOf } from '../session.ts';
-import { readValue } from '../values.ts';
+import { readObject, readValue } from '../values.ts';
 
 /** Which the rule below would call otherwise. */
 const NAMES: Partial<Record<Declared, string>> = {
@@ -82,7 +82,12 @@ function optionOf(field: FieldSchema, text: string): Option {
       text: [text, choices].filter(Boolean).join(' '),
     };
   }
-  return { value: isDuration(field) ? 'DURATION' : wordOf(field), text };
+  return {
+    value: isDuration(field) ? 'DURATION' : wordOf(field),
+    text,
+    isRepeatable: field.rule === 'list' && field.type === 'text',
+    mayBeEmpty: field.type === 'bytes',
+  };
 }
 
 /** As the JSON of the API has them. */
@@ -99,7 +104,7 @@ async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<R
   }
   if (rule === 'list' && type === 'text') return { [name]: texts };
   if (typeof type === 'object' && type.is === 'message')
-    return { [name]: JSON.parse(text) as unknown };
+    return { [name]: await readObject(text, wordOf(field)) };
   if (typeof type === 'object' || type === 'text') return { [name]: text };
   return { [name]: wholeNumber(text, wordOf(field)) };
 }

@@ -1,7 +1,7 @@
 /** Commands for single keys, and several of them in one go. */
 import { CommandError } from '../../command-error.ts';
 import type { Entry, PutOptions, WriteConditions } from '@kvstore/client';
-import { type Arguments, type Options, UsageError, wholeNumber } from '../arguments.ts';
+import { type Arguments, conflict, type Options, UsageError, wholeNumber } from '../arguments.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
@@ -16,6 +16,7 @@ const CONDITIONS: Options = {
 
 function conditionsOf(given: Arguments): WriteConditions {
   const [ifRevision, ifVersion] = [given.number('if-revision'), given.number('if-version')];
+  if (ifRevision === 0 && given.has('if-exists')) throw conflict('--if-revision 0', '--if-exists');
   return {
     ...(ifRevision !== undefined && { ifRevision }),
     ...(ifVersion !== undefined && { ifVersion }),
@@ -39,8 +40,9 @@ const get: ClientCommand = {
     revision: { value: 'N', text: 'as it was then' },
     consistency: { value: 'LEVEL', text: 'linearizable, lease or eventual' },
   },
+  emptyWords: (given) => (given.has('prefix') ? ['KEY'] : []),
   async run({ kv, output }, given) {
-    const revision = given.number('revision');
+    const revision = given.number('revision', 1);
     const options = {
       ...(revision !== undefined && { revision }),
       consistency: (given.text('consistency') ?? 'linearizable') as 'linearizable',
@@ -82,13 +84,14 @@ const put: ClientCommand = {
   summary: 'Writes keys',
   details: `${VALUE_HELP} Several keys are written each for itself: txn writes all or none.`,
   options: {
-    ttl: { value: 'DURATION', text: 'the key expires after it: 30s, 15m, 24h, 7d' },
+    ttl: { value: 'DURATION', text: 'the key expires after it: 30s, 15m, 24h, 7d; 0: never' },
     lease: { value: 'ID', text: 'the key ends with this lease' },
-    tag: { value: 'NAME=TEXT', text: 'may be given several times' },
+    tag: { value: 'NAME=TEXT', text: 'may be given several times', isRepeatable: true },
     'content-type': { value: 'TYPE', text: 'text/plain for a text, else application/octet-stream' },
-    'if-absent': { text: 'only if the key does not exist' },
+    'if-absent': { text: 'only if the key does not exist', excludes: ['if-revision', 'if-exists'] },
     ...CONDITIONS,
   },
+  emptyWords: () => ['VALUE'],
   async run({ kv, output }, given) {
     const { words } = given;
     if (words.length % 2 === 1) throw new UsageError(`${words.at(-1)} has no value`);
@@ -97,14 +100,14 @@ const put: ClientCommand = {
     }
     const [ttl, lease, type] = [
       given.text('ttl'),
-      given.number('lease'),
+      given.number('lease', 1),
       given.text('content-type'),
     ];
     const options: PutOptions = {
       ...conditionsOf(given),
       ...(ttl !== undefined && { ttl: durationOf(ttl) }),
       ...(lease !== undefined && { lease }),
-      ...(given.has('tag') && { tags: Object.fromEntries(given.all('tag').map(tagOf)) }),
+      ...(given.has('tag') && { tags: tagsOf(given.all('tag')) }),
       ...(type !== undefined && { contentType: type }),
     };
     const keys = words.filter((_word, i) => i % 2 === 0);
@@ -124,10 +127,18 @@ const put: ClientCommand = {
   },
 };
 
-function tagOf(text: string): readonly [string, string] {
-  const end = text.indexOf('=');
-  if (end < 1) throw new UsageError(`a tag is NAME=TEXT, not ${JSON.stringify(text)}`);
-  return [text.slice(0, end), text.slice(end + 1)];
+function tagsOf(texts: readonly string[]): Record<string, string> {
+  const tags = new Map<string, string>();
+  for (const text of texts) {
+    const end = text.indexOf('=');
+    if (end < 1) throw new UsageError(`a tag is NAME=TEXT, not ${JSON.stringify(text)}`);
+    const [name, value] = [text.slice(0, end), text.slice(end + 1)];
+    if ((tags.get(name) ?? value) !== value) {
+      throw new UsageError(`the tag ${name} is given twice, with different values`);
+    }
+    tags.set(name, value);
+  }
+  return Object.fromEntries(tags);
 }
 
 const del: ClientCommand = {
@@ -137,7 +148,10 @@ const del: ClientCommand = {
   summary: 'Deletes keys',
   details: 'A key that is not there is no error, unless --strict.',
   options: {
-    prefix: { text: 'KEY is a prefix: all keys that begin with it' },
+    prefix: {
+      text: 'KEY is a prefix: all keys that begin with it',
+      excludes: ['strict', ...Object.keys(CONDITIONS)],
+    },
     strict: { text: 'a key that is not there is an error' },
     ...CONDITIONS,
   },

@@ -15,6 +15,7 @@ const env: ClientCommand = {
   summary: 'Starts a program with keys as its variables',
   details:
     'The name of a variable is what the key has behind PREFIX, in capitals; what is no letter, digit or _ becomes _. Below app/, the key app/db/url is DB_URL. Two keys of one name are an error. The key PREFIX itself is left out. Signals and the exit code are those of the program.',
+  emptyWords: () => ['PREFIX'],
   async run({ kv }, { words: [prefix = ''], program }) {
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
     const { exitCode } = await runProgram(program, { env: variablesOf(prefix, entries) });
@@ -78,7 +79,11 @@ const LOCK_OPTIONS: Options = {
     value: 'DURATION',
     text: `between SIGTERM and SIGKILL when the lock is lost, ${GRACE} by default`,
   },
-  value: { value: 'TEXT', text: 'what others read of the holder' },
+  value: {
+    value: 'TEXT',
+    text: 'what others read of the holder; empty by default',
+    mayBeEmpty: true,
+  },
 };
 
 const lock: ClientCommand = {

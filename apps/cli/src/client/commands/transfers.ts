@@ -20,9 +20,11 @@ const exportKeys: ClientCommand = {
   details:
     'All of them are of one revision. Times to live are those that are left, by the clock of this machine. Keys with a lease are left out: they end with the client that holds it.',
   options: { ...PROGRESS, revision: { value: 'N', text: 'as it was then' } },
+  printsTables: false,
+  emptyWords: () => ['PREFIX'],
   async run({ kv, output }, given) {
     const [prefix = ''] = given.words;
-    const revision = given.number('revision');
+    const revision = given.number('revision', 1);
     const progress = new Progress('keys', given.has('progress'));
     let leased = 0;
     const own = async function* (): AsyncGenerator<Entry, void> {

@@ -1,7 +1,7 @@
 /** Users, whose passwords must not stand on a command line, where every process of the machine reads them. */
 import { decodeLine } from '@kvstore/std';
 import type { ClientCommand } from '../client-command.ts';
-import { UsageError } from '../arguments.ts';
+import { conflict, UsageError } from '../arguments.ts';
 import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
 
@@ -27,6 +27,9 @@ const setLimit: ClientCommand = {
   },
   async run({ kv, output, namespace: own }, given) {
     const [namespace = own] = given.words;
+    if (given.has('namespace') && namespace !== own) {
+      throw conflict(`the namespace ${namespace}`, `--namespace ${own}`);
+    }
     const reply = await kv.call('LimitSet', {
       namespace,
       requests_per_second: given.number('requests-per-second') ?? 0,
@@ -43,7 +46,7 @@ const set: ClientCommand = {
   details:
     'Name all of its roles and options each time: a key prefix or a limit that is left out is lifted.',
   options: {
-    role: { value: 'NAME', text: 'a role of the user; may be repeated' },
+    role: { value: 'NAME', text: 'a role of the user; may be repeated', isRepeatable: true },
     method: {
       value: 'NAME',
       text: 'how it shows who it is: password (the default), certificate, jwt or ldap',
@@ -53,6 +56,7 @@ const set: ClientCommand = {
     'in-namespace': {
       value: 'NAME',
       text: 'its roles hold in this namespace alone; may be repeated',
+      isRepeatable: true,
     },
     'requests-per-second': { value: 'NUMBER', text: 'that each gateway answers it' },
     'bytes-per-second': { value: 'NUMBER', text: 'of values that it writes through each gateway' },
