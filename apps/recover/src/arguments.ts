@@ -19,7 +19,8 @@ export type Asked = (RecoverOptions & { readonly isHelp: boolean }) | { readonly
 
 export function readArguments(words: readonly string[], env: NodeJS.ProcessEnv): Asked {
   try {
-    const { values } = parseArgs({
+    const { values, tokens } = parseArgs({
+      tokens: true,
       args: [...words],
       options: {
         'data-dir': { type: 'string' },
@@ -30,8 +31,14 @@ export function readArguments(words: readonly string[], env: NodeJS.ProcessEnv):
         help: { type: 'boolean', short: 'h', default: false },
       },
     });
-    const dataDir = values['data-dir'] ?? env['KVSTORE_DATA_DIR'] ?? 'data';
-    if (dataDir === '') return { wrong: '--data-dir needs a folder' };
+    for (const token of tokens) {
+      if (token.kind !== 'option' || token.value === undefined) continue;
+      if (token.value === '') return { wrong: `${token.rawName} needs a folder` };
+      if (token.value !== values[token.name]) {
+        return { wrong: `${token.rawName} is given twice, with different values` };
+      }
+    }
+    const dataDir = values['data-dir'] ?? (env['KVSTORE_DATA_DIR'] || 'data');
     return {
       dataDir: resolve(dataDir),
       from: values.from,

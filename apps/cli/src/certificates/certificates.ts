@@ -1,10 +1,9 @@
 /** `kvstore certificates`: an authority and its certificates, for processes that something else starts. */
 import { isIP } from 'node:net';
-import { parseArgs } from 'node:util';
 import { Authority, type Subject } from '@kvstore/authority';
 import { StartError } from '@kvstore/lifecycle';
 import { systemCodeOf } from '@kvstore/std';
-import { UsageError } from '../client/arguments.ts';
+import { asksForHelp, type Options, readArguments, UsageError } from '../client/arguments.ts';
 import { CommandError } from '../command-error.ts';
 
 const HELP = `Usage: kvstore certificates [options] NAME[=HOST,…]…
@@ -19,36 +18,27 @@ Certificates last a year. A later run keeps those that have their hosts and last
   --to <folder>   where the files are (default ./tls)
 `;
 
+const OPTIONS: Options = { to: { value: 'FOLDER', text: 'where the files are' } };
+
 /** It names files, too. X.509 allows a common name 64 characters. */
 const NAME = /^\w[\w.@-]{0,63}$/;
 const HOST = /^[a-z\d]([a-z\d-]*[a-z\d])?(\.[a-z\d]([a-z\d-]*[a-z\d])?)*$/i;
 
 /** Returns what to print. Throws `UsageError` before it writes anything, and `CommandError`. */
 export function certificates(words: readonly string[]): string {
-  const { values, positionals } = parsed(words);
-  if (values.help === true) return HELP;
-  const subjects = subjectsOf(positionals);
+  if (asksForHelp(words, OPTIONS)) return HELP;
+  const given = readArguments(words, OPTIONS, false);
+  const to = given.text('to') ?? 'tls';
+  const subjects = subjectsOf(given.words);
   try {
-    const authority = Authority.open(values.to, 'KVStore');
+    const authority = Authority.open(to, 'KVStore');
     const files = subjects.map((subject) => authority.keep(subject.name, subject).certFile);
     return `${[authority.caFile, ...files].join('\n')}\n`;
   } catch (error) {
     if (error instanceof StartError) throw new CommandError(`${error.message}. ${error.remedy}`);
     const code = systemCodeOf(error);
     if (code === undefined) throw error;
-    throw new CommandError(`cannot use ${values.to} (${code}): name another folder by --to`);
-  }
-}
-
-function parsed(words: readonly string[]) {
-  try {
-    return parseArgs({
-      args: [...words],
-      allowPositionals: true,
-      options: { help: { type: 'boolean', short: 'h' }, to: { type: 'string', default: 'tls' } },
-    });
-  } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw new CommandError(`cannot use ${to} (${code}): name another folder by --to`);
   }
 }
 

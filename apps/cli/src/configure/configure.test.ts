@@ -216,7 +216,13 @@ test.each([
   [[...THREE, '--cluster', 'My Shop'], 'cannot be called "My Shop"'],
   [[...THREE, '--nats-port', '0'], '"0" is not a port'],
   [[...THREE, '--layout', 'node'], 'there is no layout "node", but services and nodes'],
-  [[...THREE, '--ssl'], "Unknown option '--ssl'"],
+  [[...THREE, '--ssl'], 'there is no option --ssl'],
+  [[...THREE, '--cluster', ''], '--cluster is empty'],
+  [[...THREE, '--layout', 'nodes', '--layout', 'services'], '--layout is given twice'],
+  [[...THREE, '--nats-port', '0x10'], '"0x10" is not a port'],
+  [[...THREE, '--nats-port', '6222'], 'are both 6222'],
+  [[...THREE, 'node-1=10.0.0.9'], 'node-1 is named twice'],
+  [['node-1=10.0.0.1=4300'], 'is not like node-1=10.0.0.1'],
 ])('%j is refused, and writes nothing', (words, message) => {
   expect(() => run(...words)).toThrow(message);
   expect(readdirSync(to)).toEqual([]);

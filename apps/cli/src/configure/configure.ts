@@ -10,12 +10,11 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { Authority } from '@kvstore/authority';
 import { isSubjectToken } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import { decodeLine } from '@kvstore/std';
-import { UsageError } from '../client/arguments.ts';
+import { asksForHelp, type Options, readArguments, UsageError } from '../client/arguments.ts';
 import { CommandError } from '../command-error.ts';
 import { layoutNote } from './layout-note.ts';
 import { filesOf, filesOfOtherLayout, TLS_FILES } from './machine-files.ts';
@@ -50,15 +49,29 @@ The first time, name the nodes that the cluster begins with; later, what is adde
   --route-port <port>   of the nats-servers, for each other (default 6222)
 `;
 
+const VALUE = { value: 'VALUE', text: '' };
+/** HELP describes them. */
+const OPTIONS: Options = {
+  to: VALUE,
+  cluster: VALUE,
+  layout: VALUE,
+  without: { ...VALUE, isRepeatable: true },
+  backup: VALUE,
+  token: { text: '' },
+  tls: { text: '' },
+  'nats-port': VALUE,
+  'route-port': VALUE,
+};
+
 const SECRET_BYTES = 32;
 
 /** Returns what to print. Throws `UsageError` and `CommandError`. */
 export function configure(words: readonly string[]): string {
-  const { values, positionals } = parsed(words);
-  if (values.help === true) return HELP;
-  const to = values.to ?? 'machines';
+  if (asksForHelp(words, OPTIONS)) return HELP;
+  const given = readArguments(words, OPTIONS, false);
+  const to = given.text('to') ?? 'machines';
   const before = readMachines(to);
-  if (before === undefined && positionals.length === 0) {
+  if (before === undefined && given.words.length === 0) {
     throw new UsageError(
       'name the nodes that the cluster begins with, as in `kvstore configure node-1=10.0.0.1 node-2=10.0.0.2 node-3=10.0.0.3`',
     );
@@ -68,60 +81,37 @@ export function configure(words: readonly string[]): string {
     natsPort: 4222,
     routePort: 6222,
   };
-  if (before !== undefined && (values.cluster ?? cluster) !== cluster) {
+  const named = given.text('cluster') ?? cluster;
+  if (before !== undefined && named !== cluster) {
     throw new UsageError(
       `${to} has the files of the cluster ${cluster}: name another folder by --to`,
     );
   }
-  const named = values.cluster ?? cluster;
   if (!isSubjectToken(named)) {
     throw new UsageError(
       `a cluster cannot be called "${named}": use lower-case letters, digits and -`,
     );
   }
+  const [newLayout, backup] = [given.text('layout'), given.text('backup')];
   const empty = { founders: [], nodes: {}, gateways: {}, gone: [] };
   const machines = placed(
     without(
       {
         ...(before ?? empty),
         cluster: named,
-        natsPort: portOf(values['nats-port'], natsPort),
-        routePort: portOf(values['route-port'], routePort),
-        ...(values.layout !== undefined && { layout: layoutOf(values.layout) }),
-        ...(values.backup !== undefined && { backup: values.backup }),
-        ...(values.token === true && { token: true }),
-        ...(values.tls === true && { tls: true }),
+        natsPort: portOf(given.text('nats-port'), natsPort),
+        routePort: portOf(given.text('route-port'), routePort),
+        ...(newLayout !== undefined && { layout: layoutOf(newLayout) }),
+        ...(backup !== undefined && { backup }),
+        ...(given.has('token') && { token: true }),
+        ...(given.has('tls') && { tls: true }),
       },
-      values.without ?? [],
+      given.all('without'),
     ),
-    positionals,
+    given.words,
   );
   const { layout = 'services' } = machines;
   return write(to, machines) + layoutNote(before && (before.layout ?? 'services'), layout);
-}
-
-function parsed(words: readonly string[]) {
-  const text = { type: 'string' } as const;
-  try {
-    return parseArgs({
-      args: [...words],
-      allowPositionals: true,
-      options: {
-        help: { type: 'boolean', short: 'h' },
-        to: text,
-        cluster: text,
-        layout: text,
-        without: { ...text, multiple: true },
-        backup: text,
-        token: { type: 'boolean' },
-        tls: { type: 'boolean' },
-        'nats-port': text,
-        'route-port': text,
-      },
-    });
-  } catch (error) {
-    throw new UsageError((error as Error).message);
-  }
 }
 
 function layoutOf(value: string): Layout {
@@ -132,8 +122,8 @@ function layoutOf(value: string): Layout {
 
 function portOf(value: string | undefined, known: number): number {
   if (value === undefined) return known;
-  const port = Number(value);
-  if (Number.isInteger(port) && port > 0 && port < 65_536) return port;
+  const port = /^\d+$/.test(value) ? Number(value) : NaN;
+  if (port > 0 && port < 65_536) return port;
   throw new UsageError(`"${value}" is not a port`);
 }
 

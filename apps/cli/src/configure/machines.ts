@@ -47,10 +47,13 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
   const nodes = { ...machines.nodes };
   const gateways = { ...machines.gateways };
   for (const word of words) {
-    const [name = '', address = ''] = word.split('=', 2);
+    const [name = '', address = '', ...more] = word.split('=');
     const kind = PROCESS.exec(name)?.[1];
-    if (kind === undefined || isIP(address) === 0) {
+    if (kind === undefined || isIP(address) === 0 || more.length > 0) {
       throw new UsageError(`"${word}" is not like node-1=10.0.0.1, with an IP address`);
+    }
+    if (words.some((other) => other !== word && other.startsWith(`${name}=`))) {
+      throw new UsageError(`${name} is named twice, with different addresses`);
     }
     if (machines.gone.includes(name)) {
       throw new UsageError(`${name} has left the cluster for ever: give the new node a new name`);
@@ -104,7 +107,12 @@ export function machinesOf({ nodes, gateways, backup }: Machines): readonly Mach
 
 function checked(machines: Machines): Machines {
   const all = machinesOf(machines);
-  const { backup } = machines;
+  const { backup, natsPort, routePort } = machines;
+  if (natsPort === routePort) {
+    throw new UsageError(
+      `--nats-port and --route-port are both ${natsPort}: they need a port each`,
+    );
+  }
   if (backup !== undefined && all.every((each) => each.backup === undefined)) {
     throw new UsageError(`there is no ${backup} to make backups: name another by --backup`);
   }
