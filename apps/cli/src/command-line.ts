@@ -7,8 +7,10 @@ import { allClientCommands, clientCommandOf } from './client/client-commands.ts'
 import { completion } from './client/completion.ts';
 import { ExitCode, exitCodeOf } from './client/exit-codes.ts';
 import { SESSION_OPTIONS } from './client/session.ts';
+import { refuseInvalidUtf8 } from './invalid-utf8.ts';
 import { type Command, dispatch } from './dispatch.ts';
 import { endWithReader } from './reader-gone.ts';
+import { escapeControls, notice } from './terminal.ts';
 
 export async function runCommandLine(
   line: readonly string[],
@@ -20,9 +22,17 @@ export async function runCommandLine(
   const words = named[0] === 'help' && named.length > 1 ? [...named.slice(1), '--help'] : named;
   const command = clientCommandOf(words);
   try {
+    refuseInvalidUtf8(line);
     if (command !== undefined) {
       const behind = words.slice(command.name.split(' ').length);
       return await runClientCommand(command, [...options, ...behind]);
+    }
+    const [option] = options;
+    const own = [...services.map(({ name }) => name), 'completion'].find(
+      (each) => each === words[0],
+    );
+    if (option !== undefined && own !== undefined) {
+      throw new UsageError(`${option} is no option of ${own}: kvstore ${own} --help lists them`);
     }
     await dispatch(words, [...services, ...otherCommands(services)], {
       out: (text) => process.stdout.write(text),
@@ -59,7 +69,7 @@ function otherCommands(services: readonly Command[]): readonly Command[] {
       return {
         name,
         summary: own === undefined ? verbs : lineOf(own) + (verbs && `; also ${verbs}`),
-        run: async (words) => showGroup(commands, words),
+        run: async (words) => showGroup(name, commands, words),
       };
     }),
     {
@@ -75,13 +85,20 @@ function lineOf(command: ClientCommand): string {
   return summary.charAt(0).toLowerCase() + summary.slice(1);
 }
 
-function showGroup(commands: readonly ClientCommand[], [verb]: readonly string[]): void {
+function showGroup(
+  group: string,
+  commands: readonly ClientCommand[],
+  [verb]: readonly string[],
+): void {
   const width = Math.max(...commands.map(({ name, usage }) => name.length + usage.length)) + 3;
   const lines = commands.map((command) => {
     const usage = `${command.name} ${command.usage}`;
     return `  kvstore ${usage.padEnd(width)}${summaryOf(command)}\n`;
   });
   if (verb === '--help' || verb === '-h') return void process.stdout.write(lines.join(''));
+  const cause =
+    verb === undefined ? `${group} needs a second word` : `there is no command ${group} ${verb}`;
+  notice(`${cause}. Choose one of these:`);
   process.stderr.write(lines.join(''));
   process.exitCode = ExitCode.usage;
 }
@@ -91,7 +108,7 @@ function wantsJson(line: readonly string[]): boolean {
   const own = end === -1 ? line : line.slice(0, end);
   return own.some(
     (word, i) =>
-      word === '--output=json' || (/^(-o|--output)$/.test(word) && own[i + 1] === 'json'),
+      /^(-o|--output)=json$/.test(word) || (/^(-o|--output)$/.test(word) && own[i + 1] === 'json'),
   );
 }
 
@@ -107,7 +124,8 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
   if (isJson) {
     const code = error instanceof UsageError ? 'INVALID_ARGUMENT' : error.code;
     const { details = {} } = error as Partial<KvError>;
-    process.stderr.write(`${JSON.stringify({ ...details, code, detail: error.message })}\n`);
+    const json = JSON.stringify({ ...details, code, detail: error.message });
+    process.stderr.write(`${escapeControls(json)}\n`);
     if (exitCode === ExitCode.noServer) process.exit();
     return;
   }
@@ -123,7 +141,7 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
         ? '--cert-file and --key-file name yours'
         : '--user and --password-file name a user, --token-file or KVSTORE_TOKEN_FILE a file with a token'),
   ].filter(Boolean);
-  process.stderr.write(`kvstore: ${[error.message.replace(/[.]$/, ''), ...hints].join('. ')}\n`);
+  notice([error.message.replace(/[.]$/, ''), ...hints].join('. '));
   // Why not when it is done: requests may still be tried again.
   if (exitCode === ExitCode.noServer) process.exit();
 }

@@ -1,6 +1,7 @@
 /** Which command a command line means, and the help that lists them all. */
 import { version } from '@kvstore/process';
 import { nearestName } from '@kvstore/std';
+import { escapeControls } from './terminal.ts';
 
 export interface Command {
   readonly name: string;
@@ -23,6 +24,10 @@ export async function dispatch(
   commands: readonly Command[],
   { out, notice, fail }: Terminal,
 ): Promise<void> {
+  if (name === '--version' && words.length > 0) {
+    notice('kvstore: --version takes no other words\n');
+    return fail();
+  }
   if (name === '--version') return out(`${version}\n`);
   if (name === '--help' || name === '-h' || name === 'help') return out(helpOf(commands));
   const command = commands.find((each) => each.name === name);
@@ -34,7 +39,9 @@ export async function dispatch(
       commands.map((each) => each.name),
     );
     const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
-    notice(`kvstore: there is no command ${name}${hint}. kvstore --help lists them\n`);
+    notice(
+      `kvstore: there is no command ${escapeControls(name)}${hint}. kvstore --help lists them\n`,
+    );
   }
   fail();
 }

@@ -3,13 +3,19 @@
  * silent and quick whatever happens: a key is not worth waiting for.
  */
 import { KvClient } from '@kvstore/client';
-import { type Options, UsageError } from './arguments.ts';
+import { escapeControls } from '../terminal.ts';
+import { checkWords, type Options, UsageError } from './arguments.ts';
 import type { ClientCommand } from './client-command.ts';
 import { folder } from './commands/listings.ts';
 import { httpFetch } from './http-fetch.ts';
 import { securityOf } from './security.ts';
 import { SESSION_OPTIONS } from './session.ts';
 import { tokenSource } from './store-token.ts';
+
+const HELP = `Usage: kvstore completion bash|zsh|fish
+
+Prints the script that completes commands, options and keys in that shell.
+`;
 
 const SCRIPTS: Readonly<Record<string, string>> = {
   // Why no colon: bash would take a key with one for several words.
@@ -50,11 +56,15 @@ export async function completion(
   const [shell = ''] = line;
   if (shell === 'words') {
     const words = await wordsFor(line.slice(line[1] === '--' ? 2 : 1), names, commandOf);
-    process.stdout.write(words.map((word) => `${word}\n`).join(''));
+    // Why: a shell shows them as they are, and takes a line break for the end of a word.
+    const printable = words.filter((word) => escapeControls(word) === word);
+    process.stdout.write(printable.map((word) => `${word}\n`).join(''));
     return;
   }
-  const script = SCRIPTS[shell];
+  if (shell === '--help' || shell === '-h') return void process.stdout.write(HELP);
+  const script = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell] : undefined;
   if (script === undefined) throw new UsageError('completion takes bash, zsh or fish');
+  checkWords('SHELL', line);
   process.stdout.write(script);
 }
 

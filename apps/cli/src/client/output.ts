@@ -1,11 +1,14 @@
-/** What commands print: lines of JSON for programs, a table for people, or bytes as they are. */
+/** What commands print: lines of JSON for programs, a table for people, or bytes as they are. A terminal gets no control characters. */
 import { once } from 'node:events';
+import { escapeControls, escapeControlsInLines, notice } from '../terminal.ts';
 import { UsageError } from './arguments.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
 
 export class Output {
   readonly isJson: boolean;
+  /** A character may be split between two parts of a value. */
+  readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   #widths: number[] = [];
   #columns: readonly string[] = [];
 
@@ -33,7 +36,13 @@ export class Output {
   }
 
   async write(data: string | Uint8Array): Promise<void> {
-    if (!process.stdout.write(data)) await once(process.stdout, 'drain');
+    const shown = process.stdout.isTTY ? this.#forTerminal(data) : data;
+    if (!process.stdout.write(shown)) await once(process.stdout, 'drain');
+  }
+
+  #forTerminal(data: string | Uint8Array): string {
+    const bytes = typeof data === 'string' ? Buffer.from(data) : data;
+    return escapeControlsInLines(this.#decoder.decode(bytes, { stream: true }));
   }
 
   async json(...values: readonly unknown[]): Promise<void> {
@@ -80,8 +89,21 @@ export class Output {
     await this.write(text);
   }
 
-  async lines(texts: AsyncIterable<string>): Promise<void> {
-    for await (const part of partsOf(texts)) await this.write(`${part.join('\n')}\n`);
+  /** Keys, each followed by `end`. A pipe gets them as they are, with a warning if its reader would take one for several. */
+  async keys(keys: AsyncIterable<string>, end: '\n' | '\0'): Promise<void> {
+    const { isTTY } = process.stdout;
+    let isWarned = false;
+    for await (const part of partsOf(keys)) {
+      const split = isTTY || isWarned ? undefined : part.find((key) => key.includes(end));
+      if (split !== undefined) {
+        isWarned = true;
+        const [what, remedy] = end === '\n' ? ['line break', '-0 or -o json'] : ['NUL', '-o json'];
+        notice(
+          `the key ${JSON.stringify(split)} contains a ${what} and reads as several keys: use ${remedy} in scripts`,
+        );
+      }
+      await this.write((isTTY ? part.map(escapeControls) : part).join(end) + end);
+    }
   }
 
   /** One answer with all that it holds: its plain fields first, then a table for each list. */
@@ -91,7 +113,9 @@ export class Output {
     const plain = Object.entries(flat).filter(([, value]) => !isTable(value));
     const width = Math.max(...plain.map(([name]) => name.length));
     await this.write(
-      plain.map(([name, value]) => `${name.padEnd(width)}  ${cellOf(value)}\n`).join(''),
+      plain
+        .map(([name, value]) => `${escapeControls(name).padEnd(width)}  ${cellOf(value)}\n`)
+        .join(''),
     );
     for (const [name, value] of Object.entries(flat)) {
       if (isTable(value)) await this.#table(name, value);
@@ -130,8 +154,7 @@ const CELL_MAX = 100;
 function cellOf(value: unknown): string {
   if (value === undefined || value === null) return '';
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  // Control characters.
-  const line = text.replaceAll(/[^ -~\u0080-\uffff]/g, (char) => JSON.stringify(char).slice(1, -1));
+  const line = escapeControls(text);
   return process.stdout.isTTY && line.length > CELL_MAX ? `${line.slice(0, CELL_MAX - 1)}…` : line;
 }
 

@@ -1,5 +1,6 @@
 /** Commands that list keys, and what keys were. */
 import type { KvClient, ReplyOf, RequestOf } from '@kvstore/client';
+import { conflict } from '../arguments.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { shownValue } from './keys.ts';
@@ -10,16 +11,28 @@ const ls: ClientCommand = {
   operations: ['List'],
   summary: 'Lists keys, in the order of their bytes and of one revision',
   options: {
-    long: { short: 'l', text: 'also value, version, revision and when the key expires' },
+    long: {
+      short: 'l',
+      text: 'also value, version, revision and when the key expires',
+      excludes: ['folders'],
+    },
+    null: {
+      short: '0',
+      text: 'a NUL after each key in place of a line break, for xargs -0',
+      excludes: ['long', 'count'],
+    },
     folders: { text: 'keys with a / behind PREFIX are answered once, as a folder' },
-    start: { value: 'KEY', text: 'from it on' },
+    start: { value: 'KEY', text: 'from it on; empty: from the first key', mayBeEmpty: true },
     end: { value: 'KEY', text: 'before it' },
     limit: { value: 'N', text: 'no more keys than that' },
     reverse: { text: 'from the last key to the first one' },
-    count: { text: 'only how many there are' },
+    count: { text: 'only how many there are', excludes: ['long', 'folders', 'limit', 'reverse'] },
     revision: { value: 'N', text: 'as it was then' },
   },
+  emptyWords: () => ['PREFIX'],
   async run({ kv, output }, given) {
+    if (given.has('null') && output.isJson) throw conflict('--null', '-o json');
+    const separator = given.has('null') ? '\0' : '\n';
     const [prefix = ''] = given.words;
     const [start, end] = [given.text('start'), given.text('end')];
     const range = {
@@ -27,7 +40,7 @@ const ls: ClientCommand = {
       ...(start !== undefined && { start }),
       ...(end !== undefined && { end }),
     };
-    const [revision, limit] = [given.number('revision'), given.number('limit')];
+    const [revision, limit] = [given.number('revision', 1), given.number('limit')];
     const options = {
       ...(revision !== undefined && { revision }),
       ...(limit !== undefined && { limit }),
@@ -40,7 +53,9 @@ const ls: ClientCommand = {
     } else if (given.has('folders')) {
       const { omitLarge: _, ...fields } = options;
       const names = folder(kv, { ...range, ...fields });
-      await (output.isJson ? output.stream(names, (key) => ({ key })) : output.lines(names));
+      await (output.isJson
+        ? output.stream(names, (key) => ({ key }))
+        : output.keys(names, separator));
     } else if (output.isJson) {
       await output.stream(kv.list(range, options), (entry) => ({ ...entry.toJSON() }));
     } else if (given.has('long')) {
@@ -48,7 +63,7 @@ const ls: ClientCommand = {
         const { version, mod_revision: revision, expires_at = '' } = entry.toJSON();
         return { key: entry.key, value: shownValue(entry), version, revision, expires_at };
       });
-    } else await output.lines(kv.keys(range, options));
+    } else await output.keys(kv.keys(range, options), separator);
   },
 };
 

@@ -1,5 +1,6 @@
 /** `kvstore watch`: prints each change, or starts a program for it. */
 import type { KvClient, WatchEvent } from '@kvstore/client';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { runProgram } from '../run-program.ts';
@@ -18,16 +19,18 @@ export const watch: ClientCommand = {
   ].join('\n'),
   options: {
     key: { text: 'PREFIX is one key' },
-    current: { text: 'first the keys that are there, as changes' },
+    current: { text: 'first the keys that are there, as changes', excludes: ['from'] },
     from: { value: 'REVISION', text: 'changes above this revision; 0: from the first one on' },
     latest: { text: 'what has changed again while the program ran is left out' },
     count: { value: 'N', text: 'ends after so many changes' },
   },
+  emptyWords: (given) => (given.has('key') ? [] : ['PREFIX']),
   async run({ kv, output }, given) {
     const [prefix = ''] = given.words;
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
     const from = given.number('from');
     const current = given.has('current');
+    let left = given.number('count', 1) ?? Infinity;
     // Also tells when there is no server.
     const { revision = 0 } = await kv.call('List', { prefix, limit: 1, keys_only: true });
     const { program } = given;
@@ -35,7 +38,6 @@ export const watch: ClientCommand = {
       omitLarge: program.length === 0,
       ...(current ? { current } : { fromRevision: from ?? revision }),
     });
-    let left = given.number('count') ?? Infinity;
     for await (const event of given.has('latest') ? newest(events) : events) {
       if (program.length === 0) await output.rows([rowOf(event, output.isJson)], COLUMNS);
       else if (await runFor(event, program)) break;
@@ -72,9 +74,7 @@ async function runFor(event: WatchEvent, program: readonly string[]): Promise<bo
   const { exitCode, isStopped } = await runProgram(program, { env, input });
   if (isStopped) process.exitCode = exitCode;
   else if (exitCode !== 0) {
-    process.stderr.write(
-      `kvstore: ${program[0]} ended with ${exitCode} for ${key} at revision ${revision}\n`,
-    );
+    notice(`${program[0]} ended with ${exitCode} for ${key} at revision ${revision}`);
   }
   return isStopped;
 }

@@ -1,0 +1,187 @@
+/** Every option and word of every client command is carried out, or refused before a request is sent. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { type Option, UsageError } from './arguments.ts';
+import { type ClientCommand, runClientCommand } from './client-command.ts';
+import { allClientCommands, clientCommandOf } from './client-commands.ts';
+import { ExitCode, exitCodeOf } from './exit-codes.ts';
+import { SESSION_OPTIONS } from './session.ts';
+
+let requests: string[] = [];
+/** It answers listings, and refuses all else: that ends each command after its first request. */
+const server = createServer((request, response) => {
+  void text(request).then((body) => {
+    const { method, url = '', headers } = request;
+    const { 'idempotency-key': _, ...others } = headers;
+    requests.push(JSON.stringify([method, url.replace(/timeout=\w+/, ''), others, body]));
+    // A watch begins with a listing of one key, and would never end.
+    const isListing = url.startsWith('/api/v1/keys?') && !/limit=1&/.test(url);
+    const listing = { entries: [{ key: 'a', value: 'b' }], count: 1 };
+    response.writeHead(isListing ? 200 : 403, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(isListing ? listing : { code: 'PERMISSION_DENIED', detail: '' }));
+  });
+});
+beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
+afterAll(() => server.close().closeAllConnections());
+
+async function run(command: ClientCommand, line: readonly string[]) {
+  requests = [];
+  let out = '';
+  const write = process.stdout.write.bind(process.stdout);
+  process.stdout.write = (data) => Boolean((out += String(data))) || true;
+  const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const error = await runClientCommand(command, ['--endpoints', endpoint, ...line]).then(
+    () => undefined,
+    (thrown: unknown) => thrown as Error,
+  );
+  process.stdout.write = write;
+  const isRefused = exitCodeOf(error) === ExitCode.usage && requests.length === 0;
+  return { refusal: isRefused ? error?.message : undefined, error, requests, out };
+}
+
+/** The least that its usage asks for. */
+function wordsOf({ name, usage }: ClientCommand): readonly string[] {
+  if (name === 'call') return ['List'];
+  const required = usage.replaceAll(/\[.*?\]…?| -- .*/g, '').match(/\S+/g) ?? [];
+  return required.map((word) => (word === 'JSON' ? '{}' : '300'));
+}
+
+function lineOf(command: ClientCommand, options: readonly string[]): readonly string[] {
+  const program = / -- /.test(command.usage) ? ['--', 'true'] : [];
+  return [...wordsOf(command), ...options, ...program];
+}
+
+const SAMPLES: Readonly<Record<string, string>> = {
+  tag: 'a=b',
+  consistency: 'eventual',
+  method: 'jwt',
+  'content-type': 'text/html',
+  'new-password-file': 'package.json',
+};
+
+function sampleOf([name, { value }]: readonly [string, Option]): readonly string[] {
+  return value === undefined ? [`--${name}`] : [`--${name}`, SAMPLES[name] ?? '7'];
+}
+
+const commands = allClientCommands().map((command) => [command.name, command] as const);
+
+/** The options whose help gives an empty value a meaning, and those that may be repeated. */
+const MAY_BE_EMPTY = ['ls --start', 'lock --value', 'lock acquire --value'];
+const REPEATABLE = ['put --tag', 'user set --role', 'user set --in-namespace'];
+
+test.each(commands)('%s refuses what is empty, repeated or unknown', async (name, command) => {
+  const refusalOf = async (...options: readonly string[]) =>
+    (await run(command, lineOf(command, options))).refusal;
+  expect(await refusalOf('--no-such-option')).toMatch(/^there is no option --no-such-option/);
+  for (const [option, { value }] of Object.entries({ ...command.options, ...SESSION_OPTIONS })) {
+    const flag = `--${option}`;
+    if (value === undefined) {
+      expect(await refusalOf(`${flag}=false`)).toBe(`${flag} takes no value`);
+      continue;
+    }
+    expect(await refusalOf(flag, '--timeout=1s')).toContain('looks like an option');
+    if (!MAY_BE_EMPTY.includes(`${name} ${flag}`)) {
+      expect(await refusalOf(flag, '')).toContain(`${flag} is empty`);
+    }
+    if (!REPEATABLE.includes(`${name} ${flag}`)) {
+      expect(await refusalOf(flag, '1', flag, '2')).toContain(`${flag} is given twice`);
+    }
+  }
+});
+
+/** Their effect comes after the first request, or on standard error. The end-to-end tests have them. */
+const LATER = /^(watch|lock|import) --|--(progress|no-wait)$|^del --strict$/;
+/** What the second one asks for is part of the first. */
+const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
+
+test.each(commands)(
+  'each option of %s has an effect or is refused, also beside another',
+  async (name, command) => {
+    const options = Object.entries(command.options ?? {});
+    const all = [...options, ['namespace', { value: 'NAME', text: '' }] as const];
+    const ignored: string[] = [];
+    for (const before of [[], ...options.map(sampleOf)]) {
+      const without = await run(command, lineOf(command, before));
+      for (const added of all.map(sampleOf)) {
+        const line = [name, ...before, ...added].join(' ');
+        if (added[0] === before[0] || LATER.test(`${name} ${added[0]}`) || IMPLIED.test(line))
+          continue;
+        const {
+          refusal,
+          requests: sent,
+          out,
+        } = await run(command, lineOf(command, [...before, ...added]));
+        const isSame = sent.join() === without.requests.join() && out === without.out;
+        if (refusal === undefined && isSame && without.requests.length > 0) ignored.push(line);
+      }
+    }
+    expect(ignored).toEqual([]);
+  },
+);
+
+/** `''` is an empty word. */
+function typed(line: string) {
+  const words = line.split(' ').map((word) => (word === "''" ? '' : word));
+  const command = clientCommandOf(words) as ClientCommand;
+  return run(command, words.slice(command.name.split(' ').length));
+}
+
+test.each([
+  ['del --prefix dp/ --if-revision 1', '--prefix cannot be combined with --if-revision'],
+  ['del --prefix dp/ --strict', '--prefix cannot be combined with --strict'],
+  ["del --prefix a ''", 'KEY is empty'],
+  ["put a 1 '' 2", 'KEY is empty'],
+  ['put a 1 --if-revision 0 --if-exists', '--if-revision 0 cannot be combined with --if-exists'],
+  ['put a 1 --if-revision -1', '--if-revision is at least 0'],
+  ['put a 1 --lease 0', '--lease is at least 1'],
+  ['put a 1 --ttl 0.0004', 'not a whole number of milliseconds'],
+  ['put a 1 --tag x=1 --tag x=2', 'the tag x is given twice'],
+  ['get a --revision 0', '--revision is at least 1'],
+  ['get a --timeout 0', '--timeout is 1ms to 24d'],
+  ['get a --timeout 30d', '--timeout is 1ms to 24d'],
+  ['get a --user ann --token-file t', '--token-file cannot be combined with --user'],
+  ['get a --password-file p', '--password-file needs a user'],
+  ['get a --ca-file ca.crt', '--ca-file has no effect without TLS'],
+  ['ls --limit -1', '--limit is at least 0'],
+  ['ls --limit 1.5', '--limit is a whole number'],
+  ['ls -0 -o json', '--null cannot be combined with -o json'],
+  ['export --revision 0', '--revision is at least 1'],
+  ['export -o table', '-o table has no effect'],
+  ['watch a --current --from 3', '--current cannot be combined with --from'],
+  ['watch a --count 0', '--count is at least 1'],
+  ["watch '' --key", 'PREFIX is empty'],
+  ['watch a --', 'the program to start is missing'],
+  ["env a -- ''", 'the program to start is missing'],
+  ["backup restore --prefix '' --revision 1 --replace", '--prefix is empty'],
+  ['backup restore --prefix --replace', '--replace looks like an option'],
+  ["user set ann --key-prefix ''", '--key-prefix is empty'],
+  ['user set ann -n shop', '--namespace has no effect'],
+  ["limit set ''", 'NAMESPACE is empty'],
+  ['limit set a -n b', 'cannot be combined with --namespace b'],
+  ["member remove ''", 'NODE is empty'],
+  ['call List {"prefix":["a"]}', 'prefix'],
+  ['call Delete {"key":"a","conditions":{"revision":1}}', 'revision'],
+  ['call Watch {"prefx":"a"}', 'prefx'],
+  ['call Watch {"key":"a","prefix":"b"}', 'key cannot be combined with prefix'],
+  ['call Status -n a', '--namespace has no effect'],
+  ['call List {"namespace":"a"} -n b', '--namespace b cannot be combined'],
+])('%s is refused', async (line, cause) => {
+  const { refusal, error } = await typed(line);
+  expect(refusal).toContain(cause);
+  expect(error).toBeInstanceOf(UsageError);
+});
+
+test.each([
+  "ls ''",
+  "ls --start ''",
+  "get --prefix ''",
+  "export ''",
+  "put a '' b '' c ''",
+  'put a -- --help',
+  'put a 1 --ttl 0',
+  'ls -o json -o json',
+])('%s is carried out', async (line) => {
+  expect((await typed(line)).requests).not.toEqual([]);
+});

@@ -1,0 +1,14 @@
+/** Node.js replaces the bytes of a command line that are not UTF-8 with U+FFFD: another key or value than was given. */
+import { isUtf8 } from 'node:buffer';
+import { readFileSync } from 'node:fs';
+import { UsageError } from './client/arguments.ts';
+
+/** Only Linux has the original bytes. */
+export function refuseInvalidUtf8(line: readonly string[]): void {
+  const word = line.find((each) => each.includes('\ufffd'));
+  if (word === undefined || process.platform !== 'linux') return;
+  if (isUtf8(readFileSync('/proc/self/cmdline'))) return;
+  throw new UsageError(
+    `${JSON.stringify(word)} is not UTF-8: convert it, or give a value as @FILE or on standard input`,
+  );
+}
