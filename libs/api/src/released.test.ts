@@ -1,5 +1,5 @@
 /**
- * Clients of a release go on working: every method, field and enum value in `testdata/released.txt` is still there,
+ * Clients of a release go on working: every method, route, field and enum value in `testdata/released.txt` is still there,
  * with its number, name and type. After a release, `RELEASED=1` adds what it brought.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -14,9 +14,10 @@ function declared(source: string): readonly string[] {
   const scope = root.lookup('kvstore.v1') as protobuf.Namespace;
   return scope.nestedArray.flatMap((each) => {
     if (each instanceof protobuf.Service) {
-      return each.methodsArray.map(
-        ({ name, requestType, responseType }) => `${name}(${requestType}) ${responseType}`,
-      );
+      return each.methodsArray.flatMap((method) => [
+        `${method.name}(${method.requestType}) ${method.responseType}`,
+        ...routeOf(method),
+      ]);
     }
     if (each instanceof protobuf.Enum) {
       return Object.entries(each.values).map(([name, number]) => `${each.name} ${number} ${name}`);
@@ -24,6 +25,13 @@ function declared(source: string): readonly string[] {
     return (each as protobuf.Type).fieldsArray.map(
       (field) => `${each.name} ${field.id} ${typeOf(field)} ${field.name}`,
     );
+  });
+}
+
+function routeOf({ name, options = {} }: protobuf.Method): readonly string[] {
+  return Object.entries(options).flatMap(([option, path]) => {
+    const verb = /^\(google\.api\.http\)\.(get|put|post|patch|delete)$/.exec(option)?.[1];
+    return verb === undefined ? [] : `${name} ${verb.toUpperCase()} ${String(path)}`;
   });
 }
 

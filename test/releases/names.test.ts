@@ -1,0 +1,38 @@
+/**
+ * Error codes, options and metrics that were released are still there. The reference pages are generated from the code,
+ * and a test keeps them current. After a release, `RELEASED=1` adds what it brought.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../support/node-process.ts';
+
+const RELEASED = join(root, 'testdata/released-names.txt');
+
+/** For each page, the columns of its tables that programs depend on. */
+const COLUMNS = {
+  // Code, HTTP status, gRPC status.
+  errors: [0, 2, 3],
+  // Key, flag, variable.
+  configuration: [0, 1, 2],
+  // Name, type.
+  metrics: [0, 1],
+};
+
+function currentNames(): readonly string[] {
+  return Object.entries(COLUMNS).flatMap(([page, columns]) =>
+    readFileSync(join(root, `docs/reference/${page}.md`), 'utf8')
+      .split('\n')
+      .filter((line) => line.startsWith('| `'))
+      .map((line) => {
+        const cells = line.replaceAll('`', '').split('|').slice(1);
+        return [page, ...columns.map((column) => cells[column]?.trim())].join(' ').trim();
+      }),
+  );
+}
+
+test('no error code, option or metric of a release is gone or has changed', () => {
+  const now = currentNames();
+  if (process.env['RELEASED'] === '1') writeFileSync(RELEASED, `${now.join('\n')}\n`);
+  const released = readFileSync(RELEASED, 'utf8').trim().split('\n');
+  expect(released.filter((line) => !now.includes(line))).toEqual([]);
+});
