@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { root } from './node-process.ts';
@@ -275,10 +275,26 @@ export class ClusterProcess {
     return ClusterProcess.commandOn(this.dataDir, ...words);
   }
 
+  /** Of a cluster with users. */
+  commandAs(
+    { username, password }: { readonly username: string; readonly password: string },
+    ...words: readonly string[]
+  ): Promise<CommandResult> {
+    const file = join(this.dataDir, 'password');
+    writeFileSync(file, password);
+    const env = { KVSTORE_USER: username, KVSTORE_PASSWORD_FILE: file };
+    return ClusterProcess.#run(this.dataDir, words, env);
+  }
+
   /** Also of a cluster that does not run. */
-  static async commandOn(dataDir: string, ...words: readonly string[]): Promise<CommandResult> {
+  static commandOn(dataDir: string, ...words: readonly string[]): Promise<CommandResult> {
+    return ClusterProcess.#run(dataDir, words);
+  }
+
+  static async #run(dataDir: string, words: readonly string[], env = {}): Promise<CommandResult> {
     const child = spawn(process.execPath, [...NODE_FLAGS, MAIN, ...words, '--data-dir', dataDir], {
       cwd: root,
+      env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let output = '';

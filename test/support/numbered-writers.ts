@@ -4,7 +4,7 @@
  * twice.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KvClient } from '@kvstore/client';
+import { KvClient, type KvClientOptions } from '@kvstore/client';
 import type { ClusterProcess } from './cluster-process.ts';
 
 /** Between two writes of one program: the processes that start meanwhile need the machine, too. */
@@ -16,9 +16,11 @@ export class NumberedWriters {
   readonly #programs: readonly KvClient[];
   #isOver = false;
 
-  constructor(cluster: ClusterProcess, programs = 4) {
+  constructor(cluster: ClusterProcess, programs = 4, options: KvClientOptions = {}) {
     this.#written = Array.from({ length: programs }, () => 0);
-    this.#programs = this.#written.map(() => new KvClient(cluster.http, { timeout: '30s' }));
+    this.#programs = this.#written.map(
+      () => new KvClient(cluster.http, { timeout: '30s', ...options }),
+    );
     this.#running = this.#programs.map((kv, program) => this.#run(kv, program));
     // Why: a failure is told by `stop`.
     for (const each of this.#running) each.catch(() => undefined);

@@ -1,0 +1,71 @@
+/** Three nodes of the release 540eda48, with users, leases, large values and backups, are upgraded while clients write. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
+import { eventually } from '@kvstore/testing';
+import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { NumberedWriters } from '../support/numbered-writers.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { backUp, restore } from './backups.ts';
+import { ADMIN, call, readEveryRecord, writeEveryRecord } from './every-record.ts';
+import { RELEASED_LEVEL, releasedPackage } from './fixtures.ts';
+
+jest.setTimeout(400_000);
+
+let directory: ReturnType<typeof temporaryDirectory>;
+
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(async () => {
+  killLeftovers();
+  await killLeftoverClusters();
+  directory.remove();
+});
+
+async function featureLevel(rest: string): Promise<number> {
+  const status = (await (await call(rest, 'admin/status')).json()) as { feature_level: number };
+  return status.feature_level;
+}
+
+const LAYOUTS = ['services', 'nodes'];
+
+test.each(LAYOUTS)('%s: nothing is lost, and the backups go on', async (layout) => {
+  const folder = (name: string): string => {
+    mkdirSync(join(directory.path, name));
+    return join(directory.path, name);
+  };
+  const env = { KVSTORE_BACKUP_FOLDER: folder('backups') };
+  const cluster = await ClusterProcess.start({
+    ...{ dataDir: folder('cluster'), env, args: ['--layout', layout] },
+    main: join(releasedPackage(), 'dist/supervisor/main.js'),
+  });
+  const [rest = ''] = cluster.http;
+  await eventually('all features', async () => (await featureLevel(rest)) === RELEASED_LEVEL);
+  const lease = await writeEveryRecord(rest);
+  await backUp(rest);
+  const answers = await readEveryRecord(rest, lease);
+
+  const writers = new NumberedWriters(cluster, 4, { user: ADMIN });
+  expect(await cluster.commandAs(ADMIN, 'upgrade')).toEqual({
+    code: 0,
+    output: expect.stringContaining('every process is of this version\n'),
+  });
+  const isRaised = async (): Promise<boolean> => (await featureLevel(rest)) === FEATURE_LEVEL;
+  await eventually('the level rises', isRaised, 120_000);
+  await writers.stop();
+  cluster.expectAllRun();
+  cluster.expectNothingForbidden();
+  for (const gateway of cluster.http) {
+    expect(await readEveryRecord(gateway, lease)).toMatchObject(answers);
+  }
+
+  await backUp(rest);
+  const written = await (await call(rest, 'keys/writer-0')).text();
+  await cluster.stop();
+  const fresh = await NodeProcess.start({ dataDir: folder('fresh'), env });
+  expect(await restore(fresh.rest)).toMatchObject({ phase: 'done' });
+  expect(await (await call(fresh.rest, 'keys/writer-0')).text()).toBe(written);
+  expect((await call(fresh.rest, 'keys/large', { login: null })).status).toBe(401);
+});
