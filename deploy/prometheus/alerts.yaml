@@ -173,3 +173,12 @@ groups:
         annotations:
           summary: 'The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.'
           runbook: docs/runbook.md#kvstorecertificateends
+
+      - alert: KVStoreGatewayOpen
+        expr: |
+          kvstore_gateway_left_open == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Anyone may read and change everything through {{ $labels.gateway }} at {{ $labels.instance }}.'
+          runbook: docs/runbook.md#kvstoregatewayopen

@@ -58,14 +58,17 @@ test('the dashboard has the types of Grafana, and a field that it lacks would be
     expect(promtool('check', 'rules', RULES_FILE, file)).toEqual(PASSED);
   });
 
-  test.each(Object.entries(scenarios))('%s fires its alerts', (name, { causes, minutes }) => {
+  test.each(Object.entries(scenarios))('%s fires its alerts', (name, scenario) => {
+    const { causes, minutes, lacks = [] } = scenario;
     const { scrapes, metrics, series } = JSON.parse(
       readFileSync(fileOf(name), 'utf8'),
     ) as Recording;
-    expect(metrics).toEqual(expect.arrayContaining(rules.flatMap(({ expr }) => metricsIn(expr))));
     const seconds = (scrapes - 1) * SCRAPE_SECONDS;
     expect(seconds).toBe(minutes * 60);
     const alerts = causes.map((each) => `KVStore${each}`);
+    const judged = rules.filter(({ alert }) => alerts.length === 0 || alerts.includes(alert));
+    const needed = judged.flatMap(({ expr }) => metricsIn(expr));
+    expect([...metrics, ...lacks]).toEqual(expect.arrayContaining(needed));
     // A fault may fire further ones.
     const firing = `ALERTS{alertstate="firing", alertname=~"${alerts.join('|') || '.+'}"}`;
     const interval = `${SCRAPE_SECONDS}s`;

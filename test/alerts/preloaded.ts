@@ -1,4 +1,4 @@
-/** Every process of a recorded cluster loads it first. Files in the folder `TEST_FAULTS` set its clock off, and slow its disk. */
+/** Every process of a recorded cluster loads it first. Files in the folder `TEST_FAULTS` set its clock off, slow its disk, and take its token away. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
@@ -9,6 +9,8 @@ function setting(name: string): number {
   const path = `${folder}/${name}`;
   return fs.existsSync(path) ? Number(fs.readFileSync(path, 'utf8')) : 0;
 }
+
+if (setting(`no-token-${node}`) === 1) delete process.env['KVSTORE_AUTH_TOKEN_FILE'];
 
 const read = () => ({
   clockMs: setting('clock') + setting(`clock-${node}`),

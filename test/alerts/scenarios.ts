@@ -10,6 +10,8 @@ import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
 export interface Scenario {
   /** The alerts that have to fire, without `KVStore`. If there is none, no alert may. */
   readonly causes: readonly string[];
+  /** Metrics that are newer than its recording, which says nothing about their rules. */
+  readonly lacks?: readonly string[];
   readonly args: readonly string[];
   readonly minutes: number;
   /** Returns variables for the cluster. `folder` is empty; the data will be in `data` below it. */
@@ -33,7 +35,10 @@ async function followers(cluster: ClusterProcess): Promise<readonly [string, str
 }
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
-  quiet: { causes: [], args: [], minutes: 10, prepare: withBackups },
+  quiet: {
+    ...{ causes: [], args: [], minutes: 10, prepare: withBackups },
+    lacks: ['kvstore_gateway_left_open'],
+  },
   'slow-disk': {
     ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },
     strike: (_, folder) => writeFileSync(join(folder, 'disk'), '150'),
@@ -100,6 +105,17 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       rmSync(join(folder, 'backups'), { recursive: true, maxRetries: 5 });
       writeFileSync(join(folder, 'backups'), '');
       await fetch(`${cluster.http[0]}/api/v1/admin/backup`, { method: 'POST' });
+    },
+  },
+  'lost-token': {
+    ...{ causes: ['GatewayOpen'], args: THREE, minutes: 3 },
+    prepare(folder) {
+      writeFileSync(join(folder, 'token'), 'token-of-the-cluster');
+      return { KVSTORE_AUTH_TOKEN_FILE: join(folder, 'token') };
+    },
+    async strike(cluster, folder) {
+      writeFileSync(join(folder, 'no-token-node-2'), '1');
+      await cluster.kill('node-2');
     },
   },
   'old-certificate': {

@@ -10,16 +10,19 @@ import {
   type MemberReply,
   type StatusRequest,
 } from '@kvstore/contract';
+import { systemClock } from '@kvstore/lifecycle';
 import { controlPattern, type Self } from '@kvstore/nest-kit';
 import { GatewayBoard } from '@kvstore/sequencer';
 import type { Consensus } from './consensus.ts';
 import { CONSENSUS, CONSENSUS_SELF } from './consensus-tokens.ts';
+import { ProtectionBoard } from './protection-board.ts';
 
 @Controller()
 export class ConsensusController {
   readonly #consensus: Consensus;
   readonly #self: Self;
   readonly #board = new GatewayBoard();
+  readonly #protections = new ProtectionBoard(systemClock);
 
   constructor(@Inject(CONSENSUS) consensus: Consensus, @Inject(CONSENSUS_SELF) self: Self) {
     this.#consensus = consensus;
@@ -37,9 +40,11 @@ export class ConsensusController {
   @MessagePattern(controlPattern('consensus', 'status'))
   status(@Payload() request: StatusRequest): ConsensusStatus {
     const { sequencer, usage } = this.#consensus;
-    const { timesOf } = request;
+    const { timesOf, protection } = request;
     const status = this.#consensus.status();
     if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
+    if (protection !== undefined)
+      return { ...status, protections: this.#protections.exchange(protection) };
     return { ...this.#board.answer(request, status), usage: usage?.() };
   }
 

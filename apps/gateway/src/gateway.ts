@@ -12,6 +12,7 @@ import { type ControlTransport, HttpApp, type HttpLimits, lastAnswer } from '@kv
 import { Stores } from './access/stores.ts';
 import type { Gate } from './auth/gate.ts';
 import { refusalAtDoor } from './auth/http-door.ts';
+import { type ExchangeProtection, OpenGateways } from './auth/open-gateways.ts';
 import { noticeIfOpen } from './auth/open-notice.ts';
 import { GraphqlController } from './edges/graphql/graphql.controller.ts';
 import { credentialsOf } from './edges/websocket/socket-credentials.ts';
@@ -44,6 +45,8 @@ export interface GatewayOptions extends Pick<
   readonly log: KvLogger;
   /** Serves the control plane of the gateway and of the imported modules. */
   readonly control: ControlTransport;
+  /** Absent: the store has no other gateways. */
+  readonly exchangeProtection?: ExchangeProtection;
   readonly httpLimits?: Partial<HttpLimits>;
   /** Undefined: both ports speak without TLS. */
   readonly tls?: GatewayTls | undefined;
@@ -65,6 +68,7 @@ export class Gateway {
   readonly #http: HttpApp;
   readonly #grpc: GrpcServer;
   readonly #sockets: WebSockets;
+  readonly #openGateways: OpenGateways | undefined;
 
   private constructor(
     http: HttpApp,
@@ -72,7 +76,9 @@ export class Gateway {
     grpc: GrpcServer,
     grpcPort: number,
     sockets: WebSockets,
+    openGateways: OpenGateways | undefined,
   ) {
+    this.#openGateways = openGateways;
     this.#http = http;
     this.#sockets = sockets;
     this.#grpc = grpc;
@@ -82,8 +88,10 @@ export class Gateway {
 
   /** Resolves when the gateway serves. Throws `StartError` if a port is not available. */
   static async start(options: GatewayOptions): Promise<Gateway> {
-    const { client, imports = [], identity, gate, access, self, metrics, health, log } = options;
+    const { client, imports = [], gate, access, self, metrics, health, log } = options;
     const { bodiesBytesMax, tls, requests } = options;
+    const open = monitorOpenGateways(options);
+    const identity = { ...options.identity, ...(open && { openGateways: open.find.bind(open) }) };
     const http: HttpApp = await HttpApp.create(
       GatewayModule.register({
         ...{ client, imports, identity, gate, access, self, metrics, requests, health, log },
@@ -124,7 +132,8 @@ export class Gateway {
     try {
       const httpPort = await http.listen(options.host, options.httpPort);
       const grpcPort = await grpc.listen(options.host, options.grpcPort, tls);
-      return new Gateway(http, httpPort, grpc, grpcPort, sockets);
+      open?.start();
+      return new Gateway(http, httpPort, grpc, grpcPort, sockets, open);
     } catch (error) {
       await http.close(0);
       throw error;
@@ -138,6 +147,7 @@ export class Gateway {
 
   /** Stops accepting, then waits up to `graceMs` for requests under way. */
   async close(graceMs: number): Promise<void> {
+    this.#openGateways?.stop();
     // Why first: a watch never ends by itself, and would keep its connection open for the whole
     // time.
     this.#http.get(Watches).stop();
@@ -146,6 +156,13 @@ export class Gateway {
     this.#sockets.stop(graceMs);
     await Promise.all([this.#http.close(graceMs), this.#grpc.close(graceMs)]);
   }
+}
+
+function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined {
+  const { exchangeProtection: exchange, identity, gate, tls } = options;
+  const isProtected = gate.isProtected || tls?.provesClients === true;
+  const own = { gateway: identity.gateway, isProtected };
+  return exchange && new OpenGateways({ ...options, own, exchange });
 }
 
 /** A client that speaks only HTTP/2 is one of gRPC. So both have one port behind a load balancer. */

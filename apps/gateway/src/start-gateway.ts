@@ -73,6 +73,7 @@ export async function startGateway(start: ServiceStart): Promise<void> {
       nats: () => natsStatus(lanes),
     },
     gate: await gateOf(config, { log, shutdown, access }),
+    exchangeProtection: (own, timeoutMs) => client.exchangeProtection(own, timeoutMs),
     access,
     tls: await GatewayTls.open(config, { metrics, health, log, shutdown }),
     self,

@@ -120,6 +120,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
       }),
     },
     gate: await gateOf(config, { log, shutdown, access }),
+    exchangeProtection: (own, timeoutMs) => client.exchangeProtection(own, timeoutMs),
     access,
     tls,
     self,

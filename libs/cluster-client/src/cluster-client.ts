@@ -15,6 +15,8 @@ import {
   type MemberList,
   type MemberRequest,
   SenderRole,
+  type Protection,
+  type ReportedProtection,
   type StatusRequest,
   type StorageStatus,
   Subjects,
@@ -331,6 +333,17 @@ export class ClusterClient implements KvClient {
     const leader = nodes.find(({ node }) => node === this.#routing.leader);
     if (leader?.consensus === undefined) this.#routing.callForLeader();
     return nodes;
+  }
+
+  /** Tells each consensus process of this gateway, and returns what they have heard of all gateways. */
+  async exchangeProtection(
+    protection: Protection,
+    timeoutMs: number,
+  ): Promise<readonly ReportedProtection[]> {
+    const asked = this.#routing.members.map((node) =>
+      this.#ask<ConsensusStatus>(SenderRole.consensus, node, { protection }, timeoutMs),
+    );
+    return (await Promise.all(asked)).flatMap((status) => status?.protections ?? []);
   }
 
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {

@@ -148,6 +148,8 @@ export type {
   ConsensusStatus,
   GatewayClaim,
   LiveSession,
+  Protection,
+  ReportedProtection,
   StatusRequest,
   StorageStatus,
 } from './status.ts';

@@ -17,7 +17,20 @@ export interface GatewayClaim {
   readonly formerSessions: readonly number[];
 }
 
+/** Whether a gateway's own configuration makes it ask for credentials, even in a store without users. */
+export interface Protection {
+  readonly gateway: string;
+  readonly isProtected: boolean;
+}
+
+export interface ReportedProtection extends Protection {
+  /** Since the gateway last reported it. */
+  readonly ageMs: number;
+}
+
 export interface StatusRequest {
+  /** Of the gateway that asks. The answer then has `protections`. */
+  readonly protection?: Protection;
   /** Of the gateway that asks, once it has a session. */
   readonly gateway?: GatewayClaim | undefined;
   /** Indexes of entries whose times a trace needs. */
@@ -30,6 +43,7 @@ export interface ConsensusStatus {
   readonly knows?: number;
   /** What gateways have told it of themselves lately. */
   readonly gateways?: readonly GatewayClaim[];
+  readonly protections?: readonly ReportedProtection[];
   /** Undefined until the cluster is founded. */
   readonly clusterId: string | undefined;
   readonly term: number;

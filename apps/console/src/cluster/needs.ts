@@ -25,6 +25,7 @@ export function needsOf({
   groups,
   capacity = [],
   upgrade_pending: pending = [],
+  open_gateways: open = [],
 }: Status): readonly Need[] {
   const { leader, members = [] } = groups?.[0] ?? {};
   const needs: Need[] = [];
@@ -32,6 +33,12 @@ export function needsOf({
     needs.push({
       level: 'critical',
       text: 'There is no leader, so nothing is written. More than half of the voters have to run.',
+    });
+  }
+  if (open.length > 0) {
+    needs.push({
+      level: 'critical',
+      text: `Anyone may use the store through ${open.join(', ')}. Give every gateway the same token file and TLS settings.`,
     });
   }
   for (const member of members) {

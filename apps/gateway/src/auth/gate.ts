@@ -31,6 +31,8 @@ export interface Caller {
 export interface Gate {
   /** Whether requests without credentials are served. */
   readonly isOpen: boolean;
+  /** Its configuration makes it ask for credentials, even in a store without users. */
+  readonly isProtected: boolean;
   /** Undefined: no way to log in is known to be missing. */
   readonly logins?: Logins | undefined;
   /**
@@ -48,6 +50,7 @@ export const ANONYMOUS: Caller = { kind: 'caller', principal: 'anonymous' };
 /** Admits every request, whatever it shows. */
 export const OPEN_GATE: Gate = {
   isOpen: true,
+  isProtected: false,
   prove: () => undefined,
   admit: () => ANONYMOUS,
   onRevoked: () => undefined,

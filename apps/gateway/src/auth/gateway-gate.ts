@@ -37,7 +37,11 @@ export class GatewayGate implements Gate {
   }
 
   get isOpen(): boolean {
-    return this.#tokens === undefined && !this.#access.rules.hasUsers;
+    return !this.isProtected && !this.#access.rules.hasUsers;
+  }
+
+  get isProtected(): boolean {
+    return this.#tokens !== undefined;
   }
 
   prove(credentials: Credentials): Promise<void> | undefined {

@@ -37,6 +37,7 @@ class Owner implements Caller {
 
 export class TokenGate implements Gate {
   readonly isOpen = false;
+  readonly isProtected = true;
   #owners: readonly Owner[] = [];
   readonly #listeners: (() => void)[] = [];
 

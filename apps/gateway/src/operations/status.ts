@@ -2,6 +2,9 @@ import { clusterStatus } from '../status/cluster-status.ts';
 import type { Handler } from './operation.ts';
 
 export const status: Handler<'Status'> = async (_request, { kv, identity, timeoutMs }) => {
-  const nodes = await kv.status(timeoutMs);
-  return 'code' in nodes ? nodes : clusterStatus(identity, nodes, kv);
+  const [nodes, open = []] = await Promise.all([
+    kv.status(timeoutMs),
+    identity.openGateways?.(timeoutMs),
+  ]);
+  return 'code' in nodes ? nodes : { ...clusterStatus(identity, nodes, kv), open_gateways: open };
 };

@@ -15,6 +15,8 @@ export interface GatewayIdentity {
   readonly version: string;
   /** The present NATS server of this gateway. Null without one. */
   readonly nats: () => NatsAnswer | null;
+  /** `OpenGateways.find`. Absent: the store has no other gateways. */
+  readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
   /** Absent: this process cannot let other nodes in. */
   readonly invite?: () => Promise<Invitation | Failure>;
 }

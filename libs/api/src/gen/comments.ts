@@ -163,6 +163,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.upgrade_pending": "Processes that are too old for it to rise, or may be, by name.",
     "StatusResponse.history": "How much history there is, and by which rule it is dropped.",
     "StatusResponse.capacity": "Of each node that answers: its disk, and its requests.",
+    "StatusResponse.open_gateways": "Gateways that serve anyone while others of the cluster ask for credentials, by name.",
     "Capacity": "One resource of a node: how much of it is used, and how much will be.",
     "Capacity.resource": "\"storage\", in bytes of its disk, or \"requests\", in a second.",
     "Capacity.level": "\"ok\", \"warning\" or \"critical\": the highest threshold that is reached.",

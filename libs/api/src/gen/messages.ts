@@ -657,6 +657,8 @@ export interface StatusResponse {
   readonly history: HistoryStatus | undefined;
   /** Of each node that answers: its disk, and its requests. */
   readonly capacity: readonly Capacity[];
+  /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
+  readonly open_gateways: readonly string[];
 }
 
 export type MetricsRequest = Readonly<Record<never, never>>;

@@ -459,6 +459,7 @@ const StatusResponse = message('StatusResponse', [
   ['upgrade_pending', 10, 'text', 'list'],
   ['history', 11, HistoryStatus, 'optional'],
   ['capacity', 12, Capacity, 'list'],
+  ['open_gateways', 13, 'text', 'list'],
 ]);
 const MetricsRequest = message('MetricsRequest', []);
 const RequestFigures = message('RequestFigures', [

@@ -42,6 +42,9 @@ export function statusRow(reply: Status): Row {
   return {
     ...{ cluster, cluster_id, version, feature_level },
     ...(reply.upgrade_pending?.length && { upgrade_pending: reply.upgrade_pending.join(', ') }),
+    ...(reply.open_gateways?.length && {
+      open_gateways: `${reply.open_gateways.join(', ')} (no credentials needed there)`,
+    }),
     leader: leader || 'none, so nothing is written',
     healthy: `${healthy.length} of ${members.length} members`,
     ...{ term, commit_index, revision, oldest_revision: history?.oldest },

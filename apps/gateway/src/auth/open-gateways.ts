@@ -1,0 +1,104 @@
+/**
+ * Finds gateways that serve anyone while others of their cluster ask for credentials, as after a
+ * restart without `auth_token_file`. It reports them in the log, the status, `/readyz?verbose` and a
+ * metric. It stops nothing: a token is added or removed one gateway at a time.
+ *
+ * Users are kept in the store and hold at every gateway, so a store with users has no open gateway.
+ */
+import type { Protection, ReportedProtection } from '@kvstore/contract';
+import type { EventLog } from '@kvstore/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
+import type { HealthRegistry } from '@kvstore/process';
+import type { Access } from '../access/access.ts';
+
+/** `ClusterClient.exchangeProtection`. Never rejects. */
+export type ExchangeProtection = (
+  own: Protection,
+  timeoutMs: number,
+) => Promise<readonly ReportedProtection[]>;
+
+interface Parts {
+  readonly own: Protection;
+  readonly exchange: ExchangeProtection;
+  readonly access: Pick<Access, 'glance' | 'rules'>;
+  readonly log: EventLog;
+  readonly health: HealthRegistry;
+  readonly metrics: MetricRegistry;
+}
+
+const ANSWER_MS = 1_000;
+/** Between two reports. It doubles, because the first ones may find no consensus yet. */
+const PAUSE_MS_MIN = 250;
+const PAUSE_MS_MAX = 10_000;
+const REMEDY =
+  'give every gateway the same auth_token_file and tls.client_auth, and restart the open ones';
+
+export class OpenGateways {
+  readonly #parts: Parts;
+  #names: readonly string[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    const { gateway } = parts.own;
+    parts.health.addInquiry('gateways', async () => {
+      const names = await this.find();
+      return names.length === 0 ? undefined : `${faultOf(names)}: ${REMEDY}`;
+    });
+    parts.metrics.gauge(
+      'kvstore_gateway_left_open',
+      '1 while this gateway serves anyone and others of its cluster ask for credentials.',
+      () => Number(this.#names.includes(gateway)),
+      { gateway },
+    );
+  }
+
+  start(): void {
+    void this.#report(PAUSE_MS_MIN);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+  }
+
+  /** Asks the cluster. The names are sorted. If nobody answers, they are those of the last time. */
+  async find(timeoutMs = ANSWER_MS): Promise<readonly string[]> {
+    const { own, exchange, access } = this.#parts;
+    const reports = await exchange(own, Math.min(timeoutMs, ANSWER_MS));
+    if (reports.length === 0) return this.#names;
+    const open = openAmong(reports);
+    // Why: an idle gateway has not heard of the first user yet.
+    if (open.length > 0 && !access.rules.hasUsers) await access.glance();
+    this.#record(access.rules.hasUsers ? [] : open);
+    return this.#names;
+  }
+
+  async #report(pauseMs: number): Promise<void> {
+    await this.find();
+    if (this.#isStopped) return;
+    const nextMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    this.#timer = setTimeout(() => void this.#report(nextMs), pauseMs).unref();
+  }
+
+  #record(names: readonly string[]): void {
+    if (names.join() === this.#names.join()) return;
+    this.#names = names;
+    const { log } = this.#parts;
+    if (names.length > 0) log.event('warn', faultOf(names), { remedy: REMEDY });
+    else log.event('info', 'the gateways agree again on asking for credentials', {});
+  }
+}
+
+/** None if all are open: that store is not meant to be protected. */
+function openAmong(reports: readonly ReportedProtection[]): readonly string[] {
+  const oldestFirst = reports.toSorted((a, b) => b.ageMs - a.ageMs);
+  const latest = new Map(oldestFirst.map(({ gateway, isProtected }) => [gateway, isProtected]));
+  const open = [...latest].flatMap(([gateway, isProtected]) => (isProtected ? [] : [gateway]));
+  return open.length === latest.size ? [] : open.toSorted();
+}
+
+function faultOf(names: readonly string[]): string {
+  return `anyone may read and change everything through ${names.join(', ')}, while other gateways ask for credentials`;
+}

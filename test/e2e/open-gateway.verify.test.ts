@@ -1,0 +1,64 @@
+/** A member of a cluster with a token is restarted without it. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { root } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const TOKEN = 'token-of-the-cluster';
+const directory = temporaryDirectory();
+afterAll(async () => {
+  await killLeftoverClusters();
+  directory.remove();
+});
+
+test('status, readiness, log and a metric name the open gateway until it has its token again', async () => {
+  const [tokenFile, lost] = [
+    join(directory.path, 'token'),
+    join(directory.path, 'no-token-node-2'),
+  ];
+  writeFileSync(tokenFile, TOKEN);
+  const cluster = await ClusterProcess.start({
+    dataDir: join(directory.path, 'data'),
+    args: ['--layout', 'nodes'],
+    env: {
+      ...{ KVSTORE_AUTH_TOKEN_FILE: tokenFile, TEST_FAULTS: directory.path },
+      NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
+    },
+  });
+  const ask = (path: string) =>
+    fetch(`${cluster.http[0]}${path}`, { headers: { authorization: `Bearer ${TOKEN}` } });
+  const named = async (): Promise<string> => {
+    const status = (await (await ask('/api/v1/admin/status')).json()) as {
+      open_gateways: string[];
+    };
+    return status.open_gateways.join();
+  };
+  const gauge = (node: string) => cluster.metric(node, 'kvstore_gateway_left_open');
+  const restart = async (): Promise<void> => {
+    await cluster.command('stop', 'node-2');
+    await cluster.startAgain('node-2');
+  };
+  expect([await named(), await gauge('node-2')]).toEqual(['', 0]);
+
+  writeFileSync(lost, '1');
+  await restart();
+  const name = cluster.file.gateways[1]?.name;
+  await eventually('the status names it', async () => (await named()) === name);
+  const readiness = await ask('/readyz?verbose');
+  expect([readiness.status, await readiness.text()]).toEqual([
+    200,
+    expect.stringContaining(`through ${name},`),
+  ]);
+  for (const node of cluster.names('node')) {
+    const log = (): string => readFileSync(cluster.member(node).log, 'utf8');
+    await eventually(`the log of ${node} names it`, () => log().includes(`through ${name},`));
+  }
+  await eventually('its metric says so', async () => (await gauge('node-2')) === 1);
+  expect(await gauge('node-1')).toBe(0);
+
+  rmSync(lost);
+  await restart();
+  await eventually('it is not named any more', async () => (await named()) === '');
+}, 300_000);
