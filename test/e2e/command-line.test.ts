@@ -49,10 +49,19 @@ function codeOf(words: string, input?: string | Uint8Array): string {
 
 /** One that goes on by itself. */
 function started(words: readonly string[]) {
-  const child = spawn(process.execPath, [PROGRAM, ...words], {
+  return running(process.execPath, [PROGRAM, ...words]);
+}
+
+/** A command of `sh` on a real terminal, where `kvstore` is `"$@"`. What is written to `child.stdin` is typed. */
+function onTerminal(script: string) {
+  const terminal = join(root, 'test/support/terminal.py');
+  return running('python3', [terminal, 'sh', '-c', script, 'sh', process.execPath, PROGRAM]);
+}
+
+function running(command: string, words: readonly string[]) {
+  const child = spawn(command, words, {
     cwd: directory.path,
     env: env(),
-    stdio: ['ignore', 'pipe', 'pipe'],
   });
   const seen = { out: '', notices: '' };
   child.stdout.on('data', (chunk: Buffer) => (seen.out += chunk.toString()));
@@ -285,6 +294,192 @@ test('one program at a time has a lock', async () => {
   expect(await Promise.all(programs.map(({ ended }) => ended))).toEqual([0, 0, 0]);
   expect(new Set(programs.map(({ seen }) => seen.out)).size).toBe(3);
   expect(await kv.get('job')).toBeUndefined();
+});
+
+/** Whether a process runs: one that has ended may not be reaped yet. */
+function isRunning(pid: string): boolean {
+  return /^[^Z]/.test(spawnSync('ps', ['-o', 'stat=', '-p', pid]).stdout.toString().trim());
+}
+
+const linuxTest = process.platform === 'linux' ? test : test.skip;
+const terminalTest = spawnSync('python3', ['-c', 'import pty']).status === 0 ? test : test.skip;
+
+/** Each of four descendants prints its id: a child, one in another session, an orphan, and one without variables that ignores SIGTERM. */
+const TREE = `
+  job='echo $$; exec sleep 300 >/dev/null 2>&1'
+  setsid sh -c "$job" &
+  (setsid sh -c "$job" &)
+  env -i sh -c "trap '' TERM; $job" &
+  sh -c "$job"; true`;
+
+async function lockedTree() {
+  const program = started(['lock', 'job', '--grace', '500ms', '--', 'sh', '-c', TREE]);
+  const pids = (): readonly string[] => program.seen.out.match(/\d+(?=\n)/g) ?? [];
+  await until(() => pids().length === 4);
+  return { ...program, pids: pids() };
+}
+
+linuxTest.each([
+  ['SIGTERM', 143],
+  ['SIGUSR1', 138],
+] as const)('after %s all descendants end before the lock is free', async (signal, code) => {
+  const { child, ended, pids } = await lockedTree();
+  child.kill(signal);
+  await using next = await kv.lock('job');
+  expect([next.name, pids.filter(isRunning)]).toEqual(['job', []]);
+  expect(await ended).toBe(code);
+});
+
+linuxTest('when the key of a lock is deleted, all descendants end', async () => {
+  const { ended, pids, seen } = await lockedTree();
+  await kv.delete('job');
+  expect([await ended, pids.filter(isRunning)]).toEqual([6, []]);
+  expect(seen.notices).toMatch(/^kvstore: the lock job was lost: /m);
+});
+
+test('what a program leaves at a normal exit runs on, and the lock is free', async () => {
+  const { code, out } = kvstore([
+    'lock',
+    'job',
+    '--ttl',
+    '9s',
+    '--',
+    'sh',
+    '-c',
+    'sleep 300 >/dev/null 2>&1 & echo $!',
+  ]);
+  const isLeft = isRunning(out.trim());
+  if (isLeft) process.kill(Number(out));
+  expect([code, isLeft, await kv.get('job')]).toEqual([0, true, undefined]);
+});
+
+test('lock and env name the cause', async () => {
+  await Promise.all([
+    kv.put('job', 'data'),
+    kv.put('app/path', '/nowhere'),
+    kv.put('app2/secret', ''),
+  ]);
+  const waiting = kvstore('lock job --wait 100ms -- true');
+  expect(waiting.code).toBe(3);
+  expect(waiting.notices).toMatch(
+    /^kvstore: waiting, .*\nkvstore: job is an ordinary key, not a lock/,
+  );
+  const { code, notices } = kvstore('env app -- true');
+  expect(code).toBe(127);
+  expect(notices).toMatch(
+    /also matches app2\/secret.*\n.*PATH, which the key app\/path has replaced/,
+  );
+});
+
+linuxTest('variables that are too large are refused in one line', async () => {
+  await kv.put('one/big', 'x'.repeat(200_000));
+  expect(kvstore('env one/ -- true')).toMatchObject({
+    code: 1,
+    notices: expect.stringMatching(/^kvstore: one\/big has 200000 bytes, .*\n$/),
+  });
+  await Promise.all(Array.from({ length: 64 }, (_, i) => kv.put(`all/v${i}`, 'x'.repeat(120_000))));
+  expect(kvstore('env all/ -- true')).toMatchObject({
+    code: 126,
+    notices: 'kvstore: cannot start true: its words and variables together are too large\n',
+  });
+});
+
+/** Prints the name of each signal that it gets. */
+function writeSignalEcho(names: readonly string[]): void {
+  const traps = names.map((name) => `trap 'echo got ${name}' ${name}`).join('\n');
+  writeFileSync(
+    file('signals.sh'),
+    `${traps}\ntrap 'exit 9' TERM\necho "ready $PPID."\nwhile :; do sleep 0.05 & wait; done`,
+  );
+}
+
+test('every signal that can be passed on is', async () => {
+  const names = 'USR1 USR2 HUP INT QUIT ALRM WINCH TSTP TTIN TTOU CONT URG ABRT'.split(' ');
+  writeSignalEcho(names);
+  await kv.put('app/a', '');
+  const { child, seen, ended } = started(['env', 'app/', '--', 'sh', 'signals.sh']);
+  await until(() => seen.out !== '');
+  for (const name of names) {
+    child.kill(`SIG${name}` as NodeJS.Signals);
+    await until(() => seen.out.includes(`got ${name}\n`));
+  }
+  child.kill();
+  expect([await ended, seen.notices]).toEqual([9, '']);
+});
+
+terminalTest.each(['sh', 'setsid sh'].slice(0, process.platform === 'linux' ? 2 : 1))(
+  'on a terminal, %s gets Ctrl-C once, and SIGINT of another process too',
+  async (shell) => {
+    writeSignalEcho(['INT', 'WINCH']);
+    const { child, seen, ended } = onTerminal(`exec "$@" lock job -- ${shell} signals.sh`);
+    await until(() => /ready \d+[.]/.test(seen.out));
+    const pid = Number(/ready (\d+)/.exec(seen.out)?.[1]);
+    const count = (name: string) => seen.out.split(`got ${name}`).length - 1;
+    const senders = [() => child.stdin.write('\x03'), () => process.kill(pid, 'SIGINT')];
+    for (const [i, send] of [...senders, ...senders].entries()) {
+      send();
+      await until(() => count('INT') > i);
+      // It is passed on after a second SIGINT would have been.
+      process.kill(pid, 'SIGWINCH');
+      await until(() => count('WINCH') > i);
+      expect(count('INT')).toBe(i + 1);
+    }
+    process.kill(pid, 'SIGTERM');
+    expect(await ended).toBe(9);
+  },
+);
+
+terminalTest('a program under a lock reads the terminal, also after Ctrl-Z and fg', async () => {
+  const program = `sh -c 'echo ready; read line; echo "read $line"'`;
+  const { child, seen, ended } = onTerminal(
+    `set -m; "$@" lock job -- ${program}; echo suspended; fg >/dev/null`,
+  );
+  await until(() => seen.out.includes('ready'));
+  child.stdin.write('\x1a');
+  await until(() => seen.out.includes('suspended'));
+  child.stdin.write('this\n');
+  expect(await ended).toBe(0);
+  expect(seen.out).toContain('read this');
+});
+
+terminalTest('a terminal gets no control characters of keys or values', async () => {
+  await Promise.all([kv.put('e/\x1b[2J\n\x9b', ''), kv.put('e/v', 'a\x1b]0;\x07\r\x7f\x9b\n\tb')]);
+  const lines = ['ls', 'ls -l', 'get e/v', 'export', `get "$(printf 'no\\033[2J')"`];
+  const { seen, ended } = onTerminal(lines.map((line) => `"$@" ${line}`).join('; '));
+  expect(await ended).toBe(3);
+  const screen = seen.out.replaceAll('\r\n', '\n');
+  expect(screen.replaceAll(/[\n\t]/g, '')).not.toMatch(/\p{Cc}/u);
+  expect(screen).toContain('e/\\u001b[2J\\n\\u009b\ne/v\n');
+  expect(screen).toContain('a\\u001b]0;\\u0007\\r\\u007f\\u009b\n\tb\n');
+  expect(screen).toContain('there is no key no\\u001b[2J');
+});
+
+test('a key with a line break is one key with -0, and a warning without', async () => {
+  await kv.put('tmp/x\nprod', '');
+  expect(kvstore('ls tmp/ -0')).toMatchObject({ out: 'tmp/x\nprod\0', notices: '' });
+  expect(kvstore('ls tmp/')).toMatchObject({
+    out: 'tmp/x\nprod\n',
+    notices: expect.stringMatching(/^kvstore: the key "tmp\/x\\nprod" contains a line break.* -0 /),
+  });
+});
+
+test.each([
+  ['-n shop certificates ann', '-n is no option of certificates'],
+  ['member ad node-4', 'there is no command member ad'],
+  ['completion bash zsh', 'there is no place for the word "zsh"'],
+])('%s is refused', (line, cause) => {
+  expect(kvstore(line)).toMatchObject({
+    code: 2,
+    out: '',
+    notices: expect.stringContaining(cause),
+  });
+});
+
+linuxTest('a word that is not UTF-8 is refused', async () => {
+  const script = `"$@" put a "$(printf 'caf\\351')"`;
+  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, PROGRAM]);
+  expect([await ended, await kv.get('a')]).toEqual([2, undefined]);
+  expect(seen.notices).toContain('is not UTF-8');
 });
 
 test('keys go into a file and back with all that they have', async () => {

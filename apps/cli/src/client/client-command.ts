@@ -115,6 +115,8 @@ export async function runClientCommand(
     throw new UsageError('the program to start is missing: it stands behind --');
   }
   refuseUnusedCredentials(given);
+  // Without a listener, Node.js would open its debugger at this signal.
+  if (process.listenerCount('SIGUSR1') === 0) process.on('SIGUSR1', () => undefined);
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
   await Promise.race([command.run(session, given), session.noServer]);

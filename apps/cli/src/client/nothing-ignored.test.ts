@@ -152,6 +152,7 @@ test.each([
   ['watch a --current --from 3', '--current cannot be combined with --from'],
   ['watch a --count 0', '--count is at least 1'],
   ["watch '' --key", 'PREFIX is empty'],
+  ['lock a --ttl 4s --grace 3s -- true', '--grace 3s is more than half of --ttl 4s'],
   ['watch a --', 'the program to start is missing'],
   ["env a -- ''", 'the program to start is missing'],
   ["backup restore --prefix '' --revision 1 --replace", '--prefix is empty'],

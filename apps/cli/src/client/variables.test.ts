@@ -1,5 +1,5 @@
 import { Entry } from '@kvstore/client';
-import { variablesOf } from './commands/programs.ts';
+import { variablesOf, warningsOf } from './commands/programs.ts';
 
 const entry = (key: string, value = key) => new Entry({ key, value });
 
@@ -27,4 +27,20 @@ test('two keys of one name, and what no variable can hold, are errors', () => {
   expect(() => variablesOf('', [entry('a', 'x\0')])).toThrow('a is no text');
   const bytes = new Entry({ key: 'a', value: '/w==', encoding: 'base64' });
   expect(() => variablesOf('', [bytes])).toThrow('a is no text');
+});
+
+test.each([
+  ['app', ['app/a', 'app2/secret'], 'also matches app2/secret, which becomes _2_SECRET'],
+  ['app', ['app2/secret'], 'also matches app2/secret'],
+  ['app', ['app-old/secret', 'app/a'], 'also matches app-old/secret'],
+  ['app/', [], 'there are no keys below "app/"'],
+  ['app/', ['app/'], 'there are no keys below "app/"'],
+  ['app/', ['app/a', 'app/-'], 'app/- is left out'],
+  ['app', ['app/a', 'app/b/c'], undefined],
+  ['app', ['app.a', 'app:b'], undefined],
+  ['app_', ['app_a'], undefined],
+  ['', ['a', 'b/c'], undefined],
+])('the prefix %j with the keys %j warns: %s', (prefix, keys, warning) => {
+  const entries = keys.map((key) => entry(key));
+  expect(warningsOf(prefix, entries)).toEqual(warning ? [expect.stringContaining(warning)] : []);
 });

@@ -1,12 +1,18 @@
 /** Commands that start a program: with keys as variables, or while it has a lock. */
 import { CommandError } from '../../command-error.ts';
-import { type Entry, KvError, millisecondsOf } from '@kvstore/client';
-import type { Options } from '../arguments.ts';
+import { type Duration, type Entry, type KvClient, KvError, millisecondsOf } from '@kvstore/client';
+import { notice } from '../../terminal.ts';
+import { type Arguments, type Options, UsageError } from '../arguments.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
-import { runProgram } from '../run-program.ts';
+import type { Ended, RunOptions } from '../programs/run-program.ts';
 import { durationOf } from '../session.ts';
 import { plainBytes } from '../values.ts';
+
+/** Why loaded here: most commands start no program, and loading what that needs takes as long as they do. */
+export async function runProgram(program: readonly string[], options: RunOptions): Promise<Ended> {
+  return (await import('../programs/run-program.ts')).runProgram(program, options);
+}
 
 const env: ClientCommand = {
   name: 'env',
@@ -18,10 +24,45 @@ const env: ClientCommand = {
   emptyWords: () => ['PREFIX'],
   async run({ kv }, { words: [prefix = ''], program }) {
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
-    const { exitCode } = await runProgram(program, { env: variablesOf(prefix, entries) });
-    process.exitCode = exitCode;
+    const variables = variablesOf(prefix, entries);
+    for (const warning of warningsOf(prefix, entries)) notice(warning);
+    try {
+      process.exitCode = (await runProgram(program, { env: variables })).exitCode;
+    } catch (error) {
+      const path = entries.find(({ key }) => variableOf(key.slice(prefix.length)) === 'PATH');
+      const isMissing = error instanceof CommandError && error.exitCode === ExitCode.noProgram;
+      if (!isMissing || path === undefined || program[0]?.includes('/')) throw error;
+      throw new CommandError(
+        `${error.message} in PATH, which the key ${path.key} has replaced: rename the key, or give the full path of the program`,
+        ExitCode.noProgram,
+      );
+    }
   },
 };
+
+/** Of keys that are probably not those that were meant. */
+export function warningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
+  const rests = entries.map(({ key }) => key.slice(prefix.length)).filter((rest) => rest !== '');
+  if (rests.length === 0) {
+    return [`there are no keys below ${JSON.stringify(prefix)}, so no variables are set`];
+  }
+  const warnings: string[] = [];
+  const nameless = rests.find((rest) => variableOf(rest) === '');
+  if (nameless !== undefined) {
+    warnings.push(`${prefix}${nameless} is left out: it gives no name for a variable`);
+  }
+  const hasFolder = rests.some((rest) => rest.startsWith('/'));
+  const neighbour = rests.find((rest) => (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(rest));
+  if (neighbour !== undefined && /[\p{L}\p{N}]$/u.test(prefix)) {
+    warnings.push(
+      `the prefix ${prefix} also matches ${prefix}${neighbour}, which becomes ${variableOf(neighbour)}: write ${prefix}/ for that folder alone`,
+    );
+  }
+  return warnings;
+}
+
+/** Linux takes no more for `NAME=value` and the NUL after it. */
+const VARIABLE_BYTES_MAX = process.platform === 'linux' ? 131_072 : Infinity;
 
 export function variablesOf(prefix: string, entries: readonly Entry[]): Record<string, string> {
   const keys = new Map<string, string>();
@@ -40,6 +81,12 @@ export function variablesOf(prefix: string, entries: readonly Entry[]): Record<s
     const text = textOf(entry);
     if (text === undefined)
       throw new CommandError(`${entry.key} is no text, which a variable has to be`);
+    const [bytes, room] = [Buffer.byteLength(text), VARIABLE_BYTES_MAX - name.length - 2];
+    if (bytes > room) {
+      throw new CommandError(
+        `${entry.key} has ${bytes} bytes, and the variable ${name} can hold ${room}: move the key out of the prefix, and read it with kvstore get`,
+      );
+    }
     variables[name] = text;
   }
   return variables;
@@ -64,7 +111,8 @@ export function textOf(entry: Entry): string | undefined {
   }
 }
 
-const GRACE = '5s';
+const TTL = '15s';
+const GRACE_MS = 5_000;
 
 const LOCK_OPTIONS: Options = {
   wait: {
@@ -73,11 +121,11 @@ const LOCK_OPTIONS: Options = {
   },
   ttl: {
     value: 'DURATION',
-    text: 'how long the lock outlives this command when that is killed, 15s by default',
+    text: `how long the lock outlives this command when that is killed, ${TTL} by default`,
   },
   grace: {
     value: 'DURATION',
-    text: `between SIGTERM and SIGKILL when the lock is lost, ${GRACE} by default`,
+    text: 'between SIGTERM and SIGKILL; by default 5s, or a third of a --ttl below 10s',
   },
   value: {
     value: 'TEXT',
@@ -91,25 +139,29 @@ const lock: ClientCommand = {
   usage: 'NAME -- COMMAND',
   operations: [],
   summary: 'Runs a program while it has a lock',
-  details: `One program at a time has the lock, over all machines. When the store is out of reach for too long, the program gets SIGTERM, then SIGKILL before another one can have the lock, and the exit code is ${ExitCode.lockLost}; else it is that of the program. KVSTORE_LOCK is the fencing revision, which grows with each holder: what the lock guards can refuse those before.`,
+  details: `One program at a time has the lock, over all machines. When the lock is lost, as when the store is out of reach for too long or its key is deleted, the program and its descendants get SIGTERM, then SIGKILL, and the exit code is ${ExitCode.lockLost}; else it is that of the program. After a signal, the lock is held until all descendants have ended. KVSTORE_LOCK is the fencing revision, which grows with each holder: what the lock guards can refuse those before.`,
   options: LOCK_OPTIONS,
   async run({ kv }, given) {
     const { words, program } = given;
     const [name = ''] = words;
-    const [wait, ttl, value] = ['wait', 'ttl', 'value'].map((option) => given.text(option));
-    const grace = durationOf(given.text('grace') ?? GRACE);
+    const [wait, value] = [given.text('wait'), given.text('value')];
+    const ttl = durationOf(given.text('ttl') ?? TTL);
+    const graceMs = graceOf(given, ttl);
+    const waitMs = wait === undefined ? undefined : millisecondsOf(durationOf(wait));
+    const ordinary = `${name} is an ordinary key, not a lock: delete it, or choose another name`;
+    if (waitMs !== 0 && (await isOrdinaryKey(kv, name))) notice(`waiting, because ${ordinary}`);
     const held = await kv
       .lock(name, {
+        ttl,
         // So the program has ended before another one can have the lock.
-        margin: grace,
-        ...(wait !== undefined && { wait: durationOf(wait) }),
-        ...(ttl !== undefined && { ttl: durationOf(ttl) }),
+        margin: graceMs / 1_000,
+        ...(waitMs !== undefined && { wait: waitMs / 1_000 }),
         ...(value !== undefined && { value }),
       })
-      .catch((error: unknown) => {
+      .catch(async (error: unknown) => {
         if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
         throw new CommandError(
-          `another one holds the lock ${name}`,
+          (await isOrdinaryKey(kv, name)) ? ordinary : `another one holds the lock ${name}`,
           ExitCode.unmet,
           'CONDITION_FAILED',
         );
@@ -118,8 +170,7 @@ const lock: ClientCommand = {
     try {
       const { exitCode } = await runProgram(program, {
         env,
-        end: held.signal,
-        graceMs: millisecondsOf(grace),
+        guard: { lost: held.signal, graceMs },
       });
       if (held.signal.aborted) {
         const { message } = held.signal.reason as Error;
@@ -136,5 +187,23 @@ const lock: ClientCommand = {
     }
   },
 };
+
+/** In milliseconds. It is taken from the time to live, and the renewals need the other half. */
+function graceOf(given: Arguments, ttl: Duration): number {
+  const ttlMs = millisecondsOf(ttl);
+  const grace = given.text('grace');
+  if (grace === undefined) return GRACE_MS <= ttlMs / 2 ? GRACE_MS : Math.floor(ttlMs / 3);
+  const graceMs = millisecondsOf(durationOf(grace));
+  if (graceMs <= ttlMs / 2) return graceMs;
+  throw new UsageError(
+    `--grace ${grace} is more than half of --ttl ${ttl}: lower it, or raise --ttl`,
+  );
+}
+
+/** The key of a lock has a lease. This only improves a message, so a read that fails counts as no. */
+async function isOrdinaryKey(kv: KvClient, name: string): Promise<boolean> {
+  const entry = await kv.get(name, { omitLarge: true, timeout: '2s' }).catch(() => undefined);
+  return entry !== undefined && entry.lease === undefined;
+}
 
 export const programCommands: readonly ClientCommand[] = [env, lock];

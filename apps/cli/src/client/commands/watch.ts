@@ -3,10 +3,9 @@ import type { KvClient, WatchEvent } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
-import { runProgram } from '../run-program.ts';
 import { plainBytes } from '../values.ts';
 import { shownValue } from './keys.ts';
-import { textOf } from './programs.ts';
+import { runProgram, textOf } from './programs.ts';
 
 export const watch: ClientCommand = {
   name: 'watch',

@@ -1,0 +1,82 @@
+/**
+ * Tells a signal of the terminal from one that was sent to this process alone. The terminal signals the whole process group, so a
+ * program that we started has the first kind already, and must not get it twice: many take a second Ctrl-C for "at once".
+ *
+ * Node.js does not say who sent a signal. So a small shell waits in our process group: what it got too went to the group.
+ */
+import { spawn } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+
+const OF_TERMINAL = ['INT', 'QUIT', 'TSTP', 'TTIN', 'TTOU', 'WINCH'];
+
+/** Prints the name of each signal, and answers each line with an empty one. It ends with its input. */
+const SCRIPT = `
+for name; do trap "echo SIG$name; interrupted=1" "$name"; done
+trap '' HUP TERM USR1 USR2 ALRM
+while interrupted=; read -r line && echo || [ -n "$interrupted" ]; do :; done
+`;
+
+export class GroupSignals {
+  static #shared: GroupSignals | undefined;
+  readonly #input: Socket;
+  readonly #output: Socket;
+  readonly #seen = new Set<string>();
+  readonly #waiting: (() => void)[] = [];
+  #hasEnded = false;
+
+  /** Those from now on. Undefined without a terminal. One shell serves the whole process. */
+  static async monitor(): Promise<GroupSignals | undefined> {
+    if (!hasTerminal()) return undefined;
+    const signals = (this.#shared ??= new GroupSignals());
+    await signals.#catchUp();
+    signals.#seen.clear();
+    return signals;
+  }
+
+  private constructor() {
+    const shell = spawn('/bin/sh', ['-c', SCRIPT, 'kvstore-signals', ...OF_TERMINAL], {
+      env: {},
+      stdio: ['pipe', 'pipe', 'ignore'],
+    });
+    this.#input = shell.stdin as Socket;
+    this.#output = shell.stdout as Socket;
+    const end = (): void => {
+      this.#hasEnded = true;
+      for (const resolve of this.#waiting.splice(0)) resolve();
+    };
+    shell.on('error', end).unref();
+    this.#input.on('error', end).unref();
+    createInterface(this.#output)
+      .on('line', (line) => (line === '' ? this.#waiting.shift()?.() : this.#seen.add(line)))
+      .on('close', end);
+  }
+
+  /** Whether the signal that this process has just received went to its whole group. */
+  async includes(signal: NodeJS.Signals): Promise<boolean> {
+    if (!OF_TERMINAL.includes(signal.slice('SIG'.length))) return false;
+    await this.#catchUp();
+    return this.#seen.delete(signal);
+  }
+
+  /** A shell runs the traps of pending signals before it answers. */
+  async #catchUp(): Promise<void> {
+    if (this.#hasEnded) return;
+    this.#output.ref();
+    await new Promise<void>((resolve) => {
+      this.#waiting.push(resolve);
+      this.#input.write('\n');
+    });
+    if (this.#waiting.length === 0) this.#output.unref();
+  }
+}
+
+function hasTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return true;
+  } catch {
+    return false;
+  }
+}

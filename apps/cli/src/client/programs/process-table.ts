@@ -1,0 +1,61 @@
+/** The processes of this machine that have not ended: from /proc on Linux, else from `ps`. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+
+export interface ProcessRow {
+  readonly pid: number;
+  readonly parent: number;
+  readonly group: number;
+  /** When it started: tells it from a later process with the same id. */
+  readonly start: string;
+}
+
+export function processTable(): readonly ProcessRow[] {
+  return existsSync('/proc/self/stat') ? tableOfProc() : tableOfPs();
+}
+
+/** Whether the process was started with this variable. Only Linux tells, and only of the user's own processes. */
+export function hasVariable(pid: number, name: string): boolean {
+  return readProc(pid, 'environ').includes(`${name}=`);
+}
+
+function tableOfProc(): readonly ProcessRow[] {
+  return readdirSync('/proc').flatMap((name) => {
+    const pid = Number(name);
+    const stat = Number.isInteger(pid) ? readProc(pid, 'stat') : '';
+    // The name of the program comes first, in parentheses, and may contain anything.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const [state, parent, group] = fields;
+    const [threads, start] = [fields[17], fields[19]];
+    // A process whose first thread has ended is shown as a zombie while the others run.
+    if (start === undefined || (state === 'Z' && threads === '1')) return [];
+    return { pid, parent: Number(parent), group: Number(group), start };
+  });
+}
+
+/** Empty when the process has ended, or belongs to another user. */
+function readProc(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+export function tableOfPs(): readonly ProcessRow[] {
+  const columns = ['pid', 'ppid', 'pgid', 'stat', 'lstart'].flatMap((name) => ['-o', `${name}=`]);
+  const text = execFileSync('/bin/ps', ['-A', ...columns], {
+    encoding: 'utf8',
+    maxBuffer: 1 << 26,
+  });
+  return text.split('\n').flatMap((line) => {
+    const [pid, parent, group, state, ...start] = line.trim().split(/ +/);
+    if (state === undefined || state.startsWith('Z')) return [];
+    return {
+      pid: Number(pid),
+      parent: Number(parent),
+      group: Number(group),
+      start: start.join(' '),
+    };
+  });
+}
