@@ -197,3 +197,10 @@ test('`kvstore cluster` has its own name in what it says, and one process for ea
   expect(options('--layout services --gateways 2', env)).toMatchObject({ gateways: 2 });
   expect(() => parse('--cors-origins *', env)).toThrow('is a flag of `kvstore start`');
 });
+
+test.each([
+  [['--data-dir', '--tls'], 'flag --data-dir needs a value'],
+  [['add', ''], 'an argument is empty'],
+])('%j, as from an unset variable, is refused', (argv, message) => {
+  expect(() => parseCommand(argv, {})).toThrow(message);
+});

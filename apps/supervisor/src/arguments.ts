@@ -157,6 +157,7 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   const { words, values, switches } = readArguments(argv, env);
   if (switches.has('--help') || switches.has('-h')) return { kind: 'help' };
   const settings = new Settings(values, env);
+  if (words.includes('')) throw new CommandError('an argument is empty');
   const [command, name, ...more] = words;
   if (command === undefined) {
     if (values.has('--timeout'))
@@ -251,7 +252,10 @@ function readValue(argument: string, { rest, values, env }: Reading): void {
   const flag = VALUE_FLAGS.find((each) => each === given);
   if (flag === undefined) throw unknownFlag(given, env);
   const value = equals === -1 ? rest.shift() : argument.slice(equals + 1);
-  if (value === undefined) throw new CommandError(`flag ${flag} needs a value`);
+  // Why no flag is a value: with an unset variable, `--data-dir $DIR --tls` would swallow the second one.
+  if (value === undefined || (equals === -1 && value.startsWith('--'))) {
+    throw new CommandError(`flag ${flag} needs a value`);
+  }
   if (values.has(flag)) throw new CommandError(`flag ${flag} is given twice`);
   values.set(flag, value);
 }

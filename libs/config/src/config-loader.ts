@@ -22,6 +22,7 @@ import {
 import { path as pathType } from './option-type.ts';
 import { pathValue, type PathSources } from './path-value.ts';
 import { isOfServiceLink, serviceLinkFault } from './service-links.ts';
+import { refuseUnusedFlags } from './unused-flags.ts';
 import type { ValueFault } from './value-fault.ts';
 import { yamlLeaves } from './yaml-leaves.ts';
 
@@ -85,6 +86,7 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isOfSystem = named === undefined && found?.path === SYSTEM_FILE;
   const config = values as Config;
+  refuseUnusedFlags(config, new Set(flags.settings.keys()));
   return { kind: 'config', config, set, ...(isOfSystem && { systemFile: SYSTEM_FILE }) };
 }
 
@@ -149,9 +151,15 @@ function readFlags(sources: ConfigSources): Flags {
       throw unknownName('flag', flag, [...byFlag.keys(), '--config', '--help', '--version']);
     }
     const value = equals === -1 ? rest.shift() : argument.slice(equals + 1);
-    if (value === undefined) throw configurationError(`flag ${flag} needs a value`);
+    // Why no flag is a value: with an unset variable, `--data-dir $DIR --cluster=a` would swallow the second one.
+    if (value === undefined || (equals === -1 && value.startsWith('--'))) {
+      throw configurationError(`flag ${flag} needs a value`);
+    }
+    if (value === '') throw configurationError(`flag ${flag} is empty`);
+    if (field === undefined ? configPath !== undefined : settings.has(field)) {
+      throw configurationError(`flag ${flag} is given twice`);
+    }
     if (field === undefined) configPath = value;
-    else if (settings.has(field)) throw configurationError(`flag ${flag} is given twice`);
     else settings.set(field, settingOf(sources, field, value, `flag ${flag}`));
   }
   return { kind: 'flags', settings, configPath };

@@ -1,0 +1,77 @@
+/**
+ * Flags that would have no effect. Only flags are checked: a file or a variable is often shared by processes that use different
+ * parts of it.
+ */
+import { StartError } from '@kvstore/lifecycle';
+import { type Config, type ConfigField, configTable, flagOf } from './config-table.ts';
+
+interface Dependency {
+  readonly fields: readonly ConfigField[];
+  readonly needs: string;
+  readonly isMet: (config: Config) => boolean;
+}
+
+const DEPENDENCIES: readonly Dependency[] = [
+  {
+    fields: ['tracingProtocol', 'tracingSampleRate'],
+    needs: '--tracing-endpoint',
+    isMet: ({ tracingEndpoint }) => tracingEndpoint !== undefined,
+  },
+  {
+    fields: ['requestLogSlow'],
+    needs: '--request-log slow_and_failed or all',
+    isMet: ({ requestLog }) => requestLog !== 'off',
+  },
+  {
+    fields: ['natsPassword'],
+    needs: '--nats-user',
+    isMet: ({ natsUser }) => natsUser !== undefined,
+  },
+  {
+    fields: fieldsOf('jwt'),
+    needs: '--jwt-issuer',
+    isMet: ({ jwtIssuer }) => jwtIssuer !== undefined,
+  },
+  { fields: fieldsOf('ldap'), needs: '--ldap-url', isMet: ({ ldapUrl }) => ldapUrl !== undefined },
+];
+
+/** `flags`: the options that were set by one. Throws `StartError`. */
+export function refuseUnusedFlags(config: Config, flags: ReadonlySet<ConfigField>): void {
+  for (const { fields, needs, isMet } of DEPENDENCIES) {
+    const unused = fields.find((field) => flags.has(field));
+    if (unused === undefined || isMet(config)) continue;
+    throw new StartError(
+      'CONFIGURATION',
+      `flag ${flagOf(configTable[unused])} has no effect without ${needs}`,
+      'Add that, or leave the flag out.',
+    );
+  }
+}
+
+/** For a node that runs alone. Throws `StartError`. */
+export function refuseClusterFlags(argv: readonly string[]): void {
+  const flag = argv.find((word) => /^--(peers|initial-cluster|nats-[a-z-]+)(=|$)/.test(word));
+  if (flag === undefined) return;
+  throw new StartError(
+    'CONFIGURATION',
+    `flag ${flag.split('=')[0]} has no effect on a node that runs alone`,
+    'Leave it out, join a cluster with --join, or run kvstore node.',
+  );
+}
+
+/** A warning, not an error: no setting of backups keeps a node from serving. */
+export function unusedBackupFlags(config: Config, argv: readonly string[]): string | undefined {
+  if ((config.backupType ?? config.backupFolder ?? config.backupBucket) !== undefined)
+    return undefined;
+  // Gateways use the name to reach the backup service of another process.
+  const flag = argv.find((word) => /^--backup-(?!name(=|$))/.test(word))?.split('=')[0];
+  return (
+    flag &&
+    `flag ${flag} has no effect, and no backups are made: add --backup-folder or --backup-bucket`
+  );
+}
+
+function fieldsOf(section: string): readonly ConfigField[] {
+  const fields = Object.keys(configTable) as ConfigField[];
+  return fields.filter((field) => configTable[field].section === section);
+}
