@@ -122,11 +122,11 @@ test('20 random revisions since the first backup are restored as they were ackno
 
   const maker = new BackupMaker({
     ...shared,
-    ...{ repository, pulls, storages, marked, clusterTag, version: 'test' },
+    ...{ pulls, storages, marked, clusterTag, version: 'test' },
     committed: async () => 0,
     cluster: { id: CLUSTER_ID, name: 'test' },
   });
-  const [before, first] = await Promise.all([write(1), maker.make()]);
+  const [before, first] = await Promise.all([write(1), maker.make(repository)]);
   const tail = new LogTail(first.record.position, {
     ...{ pulls, marked, timers: realTimers },
     archive: undefined,
@@ -137,7 +137,7 @@ test('20 random revisions since the first backup are restored as they were ackno
     onArchived: (last) => (archived = last),
   }).run();
   const between = await write(2);
-  const [after, second] = await Promise.all([write(3), maker.make()]);
+  const [after, second] = await Promise.all([write(3), maker.make(repository)]);
   const acknowledged = [...before, ...between, ...after, ...(await write(4))];
   const end = feed.mark?.commitIndex ?? 0;
   await eventually('all of it is archived', () => archived >= end);

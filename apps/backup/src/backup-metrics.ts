@@ -18,6 +18,11 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
     'When the next backup is due, as Unix time.',
     () => (service.state.nextAtMs ?? 0) / 1_000,
   );
+  gauge(
+    'fork_timestamp_seconds',
+    'When a copied or put-back data directory last began another history in the place of backups, as Unix time; 0 if none did.',
+    () => (service.state.forkedAtMs ?? 0) / 1_000,
+  );
   gauge('running', '1 while a backup is made, verified or restored.', () =>
     Number(service.state.running !== undefined),
   );
@@ -26,7 +31,7 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
   });
   gauge(
     'archive_lag_seconds',
-    'How long the oldest committed entry waits that is not archived.',
+    'How long the oldest committed entry waits that is not archived, or how long the leader has been silent.',
     () => service.state.lag.ms / 1_000,
   );
   gauge(
@@ -35,9 +40,13 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
     () => service.state.lag.entries,
   );
   counter('made', 'Backups that were made.', () => service.state.made);
-  counter('failures', 'Backups, verifications and removals that failed.', () => {
-    return service.state.failed;
-  });
+  counter(
+    'failures',
+    'Backups, verifications and removals that failed, and times that the archive of the log could not be continued.',
+    () => {
+      return service.state.failed;
+    },
+  );
   counter('sent_bytes', 'Bytes of files that backups sent.', () => service.state.sentBytes);
 }
 

@@ -1,4 +1,5 @@
 /** Connects the parts of a backup service: the target, what is heard of the cluster, and what makes backups of it. */
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import {
   BackupMaker,
@@ -11,12 +12,12 @@ import {
   compareWith,
   Jobs,
   openTarget,
-  Repository,
+  type Repository,
   RestoreService,
   type RestoreServiceOptions,
   withRestored,
 } from '@kvstore/backup';
-import type { ClusterClient } from '@kvstore/cluster-client';
+import type { ClusterClient, GetRequest } from '@kvstore/cluster-client';
 import { type Bus, clusterTagOf, type FrameCodec, type Subjects } from '@kvstore/contract';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
@@ -56,6 +57,13 @@ export interface OpenedService {
 
 /** A member that does not answer delays a backup by as much. */
 const STATUS_MS = 2_000;
+const ANY_KEY: GetRequest = {
+  namespace: 'default',
+  key: Uint8Array.of(0x2e),
+  consistency: { kind: 'linearizable' },
+  minRevision: undefined,
+  atRevision: undefined,
+};
 
 /** Throws `BackupError` if the settings name no target. Closing is registered with `shutdown`. */
 export async function openService(
@@ -65,13 +73,12 @@ export async function openService(
   const { bus, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
   const target = await openTarget(settings.target);
   context.shutdown.add('backup target', () => target.close());
-  const repository = new Repository(target, clusterId, settings.keys);
   const clusterTag = clusterTagOf(clusterId);
   const feed = new ClusterFeed({ bus, frames, subjects, clock, nodes, clusterTag });
   context.shutdown.add('backup feed', async () => feed.close());
   const marked = (): ClusterFeed['mark'] => feed.mark;
   const { pulls, storages } = feed;
-  const shared = { repository, pulls, marked, clock, timers };
+  const shared = { pulls, marked, clock, timers };
   const { sampleRate, schedule, retention } = settings;
   const jobs = new Jobs(clock);
   const told = {
@@ -81,7 +88,10 @@ export async function openService(
   };
   const service = new BackupService({
     ...{ ...shared, ...told },
-    archive: context.archive,
+    ...{ target, clusterId, keys: settings.keys, archive: context.archive },
+    notePath: join(context.dataPath, 'history.json'),
+    location: `${hostname()}:${context.dataPath}`,
+    confirmedCommit: () => confirmedCommit(context.client),
     maker: new BackupMaker({
       ...{ ...shared, bus, frames, subjects, storages, clusterTag, version },
       committed: async () => {
@@ -95,14 +105,24 @@ export async function openService(
     verify:
       sampleRate === undefined
         ? undefined
-        : (backup) => verify(repository, backup, sampleRate, context),
+        : (backup, repository) => verify(repository, backup, sampleRate, context),
   });
   const restores = new RestoreService({
-    ...{ ...told, target, clusterId, clock, timers, client: context.client },
+    ...{ ...told, target, clock, timers, client: context.client },
+    ownHistory: () => service.ownHistory(),
     keys: settings.keys,
     folder: join(context.dataPath, 'restore'),
   });
   return { service, restores, target: target.name };
+}
+
+/** A linearizable read shows that the leader is the present one, and has committed all that came before its term. */
+async function confirmedCommit(client: ServiceContext['client']): Promise<number | undefined> {
+  const read = await client.get(ANY_KEY, STATUS_MS);
+  if (read.kind === 'failure') return undefined;
+  const members = (await client.status(STATUS_MS)).flatMap(({ consensus }) => consensus ?? []);
+  if (!members.some(({ role }) => role === 'leader')) return undefined;
+  return Math.max(...members.map(({ commitIndex }) => commitIndex));
 }
 
 /** Restores the backup, and compares part of its keys with what the cluster had at that revision. */

@@ -50,9 +50,25 @@ export function tellBackup(log: EventLog, notice: BackupNotice): void {
         ...(notice.againInMs !== undefined && { again_in_ms: notice.againInMs }),
       });
       return;
+    case 'history-lost':
+      log.event('error', 'the archive of the log cannot be continued', {
+        cause: notice.error.message,
+        code: notice.error.code,
+        remedy: notice.error.remedy,
+      });
+      return;
+    case 'copy-found':
+      log.event('warn', 'another history of this cluster is in the place of its backups', {
+        cause: `a copy of the data directory, or one that was put back, has begun the history ${notice.history}`,
+        consequence: 'a restore asks for `--from`, and backups from before that are not removed',
+        remedy:
+          'Give a copy a place of its own, and remove the folder of a history that you do not need.',
+      });
+      return;
     case 'archive-failed':
       log.event('warn', 'the log is not archived', {
         cause: notice.error.message,
+        ...(notice.error instanceof BackupError && { remedy: notice.error.remedy }),
         consequence:
           notice.error instanceof BackupError
             ? 'what is written meanwhile can be restored when the archive has caught up'

@@ -8,6 +8,12 @@ export type BackupErrorCode =
   /** No such folder or bucket, or an address that is none. */
   | 'TARGET_INVALID'
   | 'TARGET_FULL'
+  /** The target has lost the backups that this service had written. */
+  | 'ARCHIVE_LOST'
+  /** Another service has claimed the history that this one writes to. */
+  | 'SECOND_WRITER'
+  /** No history in the target is of this cluster's log, so another one begins. */
+  | 'NEW_HISTORY'
   | 'NOT_FOUND'
   /** An object is cut short, or fails its checksum. */
   | 'DAMAGED'

@@ -39,9 +39,8 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
     storages: {
       sources: (index: number) => wanted.push(index) && [NODE],
     } as unknown as StoragePeers,
-    // No transfer is opened, so these two are not used.
+    // No transfer is opened, so this is not used.
     pulls: {} as ConsensusPulls,
-    repository: {} as Repository,
     marked: () => ({ commitIndex: 4 }) as Mark,
     committed: async () => 5,
     clock: time,
@@ -50,7 +49,7 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
     clusterTag: 1,
     version: 'test',
   });
-  const error = await maker.make().catch((thrown: unknown) => thrown);
+  const error = await maker.make({} as Repository).catch((thrown: unknown) => thrown);
   return { asked, wanted, error };
 }
 

@@ -17,7 +17,6 @@ export interface BackupMakerOptions extends Pick<
   Receiving,
   'bus' | 'frames' | 'subjects' | 'pulls' | 'marked'
 > {
-  readonly repository: Repository;
   readonly storages: StoragePeers;
   /** Asks the members for their commit index; 0 if none answers. A mark may be older than the last write. */
   readonly committed: () => Promise<number>;
@@ -45,14 +44,14 @@ export class BackupMaker {
   }
 
   /** Throws `BackupError`. Then the target has no backup more than before. */
-  async make(): Promise<MadeBackup> {
+  async make(repository: Repository): Promise<MadeBackup> {
     const { committed, marked } = this.#options;
     const minIndex = logIndex(Math.max(1, await committed(), marked()?.commitIndex ?? 0));
     const outcomes = new Map<NodeId, ReceiveOutcome>();
     for (let round = 0; round < ROUNDS_MAX; round++) {
       outcomes.clear();
       for (const source of await this.#sources(minIndex)) {
-        const made = await this.#makeFrom(source, minIndex);
+        const made = await this.#makeFrom(source, minIndex, repository);
         if (typeof made !== 'string') return made;
         outcomes.set(source, made);
       }
@@ -88,8 +87,12 @@ export class BackupMaker {
   }
 
   /** An outcome: this storage cannot give it now. */
-  async #makeFrom(source: NodeId, minIndex: LogIndex): Promise<MadeBackup | ReceiveOutcome> {
-    const { repository, clock, cluster, clusterTag, version } = this.#options;
+  async #makeFrom(
+    source: NodeId,
+    minIndex: LogIndex,
+    repository: Repository,
+  ): Promise<MadeBackup | ReceiveOutcome> {
+    const { clock, cluster, clusterTag, version } = this.#options;
     const { bus, frames, subjects, pulls, marked } = this.#options;
     const timeMs = this.#nextTime(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs);

@@ -30,6 +30,8 @@ export interface ClusterFeedOptions {
 
 /** No storage has this name: node ids end with a number, or are chosen by an operator. */
 const NO_STORAGE = nodeId('backup');
+/** A lower mark after so long is no late one: the cluster was put back to an older state. */
+const CROSSING_MS = 5_000;
 
 export class ClusterFeed {
   readonly pulls: ConsensusPulls;
@@ -38,6 +40,7 @@ export class ClusterFeed {
   readonly #subscriptions: readonly BusSubscription[];
   #clusterTag: number | undefined;
   #mark: Mark | undefined;
+  #markedMs = 0;
 
   constructor(options: ClusterFeedOptions) {
     const { bus, frames, subjects, nodes, clusterTag } = options;
@@ -71,7 +74,10 @@ export class ClusterFeed {
     const mark = this.#options.frames.receive(payload, FrameKind.mark, decodeMark)?.body;
     if (mark === undefined || !this.#isOurs(mark.clusterTag)) return;
     // Why: marks of two leaders may cross each other.
-    if (mark.commitIndex >= (this.#mark?.commitIndex ?? 0)) this.#mark = mark;
+    const nowMs = this.#options.clock.monotonicMs();
+    const isNewer = mark.commitIndex >= (this.#mark?.commitIndex ?? 0);
+    if (isNewer || nowMs - this.#markedMs > CROSSING_MS)
+      [this.#mark, this.#markedMs] = [mark, nowMs];
     this.pulls.heardMembers(mark.members);
   }
 

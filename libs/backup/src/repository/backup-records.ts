@@ -67,6 +67,7 @@ export class BackupRecords {
       );
     }
     await this.#folder.writeJson(recordName(record.id), record, this.#folder.key);
+    await this.#folder.confirm(recordName(record.id));
     await this.abandon(record.id);
   }
 

@@ -1,4 +1,4 @@
-/** The objects of one cluster in a target, by their names within its folder. */
+/** The objects of one history of a cluster in a target, by their names within its folder. */
 import type { z } from 'zod';
 import { assert } from '@kvstore/std';
 import type { BackupKey } from '../objects/backup-key.ts';
@@ -11,14 +11,30 @@ import { checkedFields, decodeCheckedJson, encodeCheckedJson } from './checked-j
 /** The record of a backup with 100,000 files has some 10 MiB. */
 const JSON_BYTES_MAX = 32 << 20;
 
+/** Keeps a second writer out of a folder. Both methods throw `BackupError` if this one may not write any more. */
+export interface WriteGuard {
+  /** Before each change. */
+  check(): Promise<void>;
+  /** After `name` was written. Removes it if another writer came first. */
+  confirm(name: string): Promise<void>;
+}
+
 export class ClusterFolder {
   readonly target: BackupTarget;
+  /** Name of the folder: the id of the cluster for its first history, else that of the history. */
   readonly clusterId: string;
   /** The first one encrypts what is written. All of them decrypt. None: nothing is encrypted. */
   readonly keys: readonly BackupKey[];
+  readonly #guard: WriteGuard | undefined;
 
-  constructor(target: BackupTarget, clusterId: string, keys: readonly BackupKey[]) {
-    assert(/^[0-9a-f-]{32,36}$/.test(clusterId), 'not the id of a cluster');
+  constructor(
+    target: BackupTarget,
+    clusterId: string,
+    keys: readonly BackupKey[],
+    guard?: WriteGuard,
+  ) {
+    assert(isClusterId(clusterId), 'not the id of a cluster');
+    this.#guard = guard;
     this.target = target;
     this.clusterId = clusterId;
     this.keys = keys;
@@ -39,28 +55,52 @@ export class ClusterFolder {
     for await (const { path } of objects) yield path.slice(skipped);
   }
 
+  async put(name: string, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void> {
+    await this.#guard?.check();
+    await this.target.put(this.pathOf(name), parts, bytes);
+  }
+
+  /** To be called after an object was written that moves the end of the history. */
+  async confirm(name: string): Promise<void> {
+    await this.#guard?.confirm(name);
+  }
+
   /** In this order, a few at a time. */
   async remove(names: readonly string[]): Promise<void> {
+    if (names.length > 0) await this.#guard?.check();
     await eachAtOnce(names, (name) => this.target.remove(this.pathOf(name)));
   }
 
   /** `key` signs it. */
   async writeJson(name: string, fields: object, key: BackupKey | undefined): Promise<void> {
-    const path = this.pathOf(name);
-    const bytes = encodeCheckedJson(path, fields, key);
-    await this.target.put(path, onePart(bytes), bytes.length);
+    const bytes = encodeCheckedJson(this.pathOf(name), fields, key);
+    await this.put(name, onePart(bytes), bytes.length);
   }
 
   /** Throws `BackupError`. */
-  async readJson<Fields>(name: string, schema: z.ZodType<Fields>): Promise<Fields> {
-    const path = this.pathOf(name);
-    const parts: Uint8Array[] = [];
-    let bytes = 0;
-    for await (const part of this.target.get(path)) {
-      bytes += part.length;
-      if (bytes > JSON_BYTES_MAX) throw damaged(path, 'is too large');
-      parts.push(part);
-    }
-    return checkedFields(path, schema, decodeCheckedJson(path, Buffer.concat(parts), this.keys));
+  readJson<Fields>(name: string, schema: z.ZodType<Fields>): Promise<Fields> {
+    return readJson(this.target, this.pathOf(name), schema, this.keys);
   }
+}
+
+/** Also the ids of histories have this form. */
+export function isClusterId(text: string): boolean {
+  return /^[0-9a-f-]{32,36}$/.test(text);
+}
+
+/** Throws `BackupError`. */
+export async function readJson<Fields>(
+  target: BackupTarget,
+  path: string,
+  schema: z.ZodType<Fields>,
+  keys: readonly BackupKey[],
+): Promise<Fields> {
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const part of target.get(path)) {
+    bytes += part.length;
+    if (bytes > JSON_BYTES_MAX) throw damaged(path, 'is too large');
+    parts.push(part);
+  }
+  return checkedFields(path, schema, decodeCheckedJson(path, Buffer.concat(parts), keys));
 }

@@ -41,8 +41,10 @@ export class LogArchive {
   }
 
   async put(piece: LogPiece, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void> {
-    const path = this.#folder.pathOf(pieceName(piece));
-    await this.#folder.target.put(path, seal(parts, { path, key: this.#folder.key }), bytes);
+    const name = pieceName(piece);
+    const path = this.#folder.pathOf(name);
+    await this.#folder.put(name, seal(parts, { path, key: this.#folder.key }), bytes);
+    await this.#folder.confirm(name);
   }
 
   /** `mustBeEncrypted`: as the backup is that the log continues. */

@@ -1,7 +1,8 @@
 /**
- * What stands in a target for one cluster:
+ * What stands in a target for one history of a cluster:
  *
  *   about.json              which cluster it is
+ *   writer.json             which service writes to it
  *   backups/<id>.json       records, written last
  *   files/<sha256>          segments and manifests of snapshots, sealed
  *   log/<first>-<last>      committed entries, sealed
@@ -11,7 +12,7 @@ import { z } from 'zod';
 import type { BackupKey } from '../objects/backup-key.ts';
 import type { BackupTarget } from '../target.ts';
 import { BackupRecords } from './backup-records.ts';
-import { ClusterFolder } from './cluster-folder.ts';
+import { ClusterFolder, type WriteGuard } from './cluster-folder.ts';
 import { LogArchive } from './log-archive.ts';
 import { StoredFiles } from './stored-files.ts';
 
@@ -35,8 +36,13 @@ export class Repository {
    * The first of `keys` encrypts what is written, all of them decrypt. Without one, nothing is
    * encrypted.
    */
-  constructor(target: BackupTarget, clusterId: string, keys: readonly BackupKey[]) {
-    this.folder = new ClusterFolder(target, clusterId, keys);
+  constructor(
+    target: BackupTarget,
+    clusterId: string,
+    keys: readonly BackupKey[],
+    guard?: WriteGuard,
+  ) {
+    this.folder = new ClusterFolder(target, clusterId, keys, guard);
     this.files = new StoredFiles(this.folder);
     this.log = new LogArchive(this.folder);
     this.backups = new BackupRecords(this.folder, this.files);
@@ -52,7 +58,7 @@ export class Repository {
   }
 }
 
-/** Ids of the clusters that have a folder in the target. Reads the whole list of its objects. */
+/** Ids of the clusters, and of their later histories, that have a folder in the target. Reads the whole list of its objects. */
 export async function clustersIn(target: BackupTarget): Promise<readonly string[]> {
   const ids: string[] = [];
   for await (const { path } of target.list('')) {

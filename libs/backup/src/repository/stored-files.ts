@@ -48,7 +48,7 @@ export class StoredFiles {
     if (await this.has(sha256)) return false;
     const path = this.#folder.pathOf(fileName(sha256));
     const sealed = seal(compared(parts, sha256, path), { path, key: this.#folder.key });
-    await this.#folder.target.put(path, sealed, bytes);
+    await this.#folder.put(fileName(sha256), sealed, bytes);
     return true;
   }
 

@@ -3,12 +3,13 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { clustersIn, Repository } from '../repository/repository.ts';
+import { readWriter } from '../repository/writer-claim.ts';
 import type { BackupTarget } from '../target.ts';
 
 export interface SourceOptions {
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
-  /** Of the cluster that is written to. */
+  /** Of the present history of the cluster that is written to. */
   readonly clusterId: string;
   /** Nothing was ever written to it, so its own backups have nothing to restore. */
   readonly isNew: boolean;
@@ -19,8 +20,11 @@ export interface SourceOptions {
 }
 
 export interface SourceCluster {
+  /** Of the history. That of a cluster's first one is the id of the cluster. */
   readonly id: string;
   readonly name: string;
+  /** Host and data directory of the service that wrote last. They tell a store from its copy. */
+  readonly writer?: string | undefined;
   readonly repository: Repository;
   /** The newest first. At least one. */
   readonly backups: readonly BackupRecord[];
@@ -66,15 +70,19 @@ async function clusterOf(
   const repository = new Repository(target, id, keys);
   const { backups, unreadable } = await repository.backups.list();
   const [newest] = backups;
-  if (newest !== undefined) return { id, name: newest.cluster.name, repository, backups };
+  if (newest !== undefined) {
+    const writer = (await readWriter(repository.folder))?.location;
+    return { id, name: newest.cluster.name, writer, repository, backups };
+  }
   if (unreadable[0] !== undefined) throw unreadable[0];
   return undefined;
 }
 
 function shown(clusters: readonly SourceCluster[], ownId: string): string {
-  const lines = clusters.slice(0, LISTED_MAX).map(({ id, name, backups: [newest] }) => {
+  const lines = clusters.slice(0, LISTED_MAX).map(({ id, name, writer, backups: [newest] }) => {
     const own = id === ownId ? ', this cluster' : '';
-    return `${id} (${name}${own}, newest backup ${newest?.time})`;
+    const at = writer === undefined ? '' : `, written at ${writer}`;
+    return `${id} (${name}${own}, newest backup ${newest?.time}${at})`;
   });
   const more = clusters.length - lines.length;
   return `${lines.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;

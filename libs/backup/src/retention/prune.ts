@@ -32,29 +32,39 @@ const BATCH = 1_000;
  */
 const RECENT_MS = 24 * 3_600_000;
 
-/** Throws `BackupError` if the target fails. */
+/**
+ * `sharedTo`: up to this entry the history is also the past of another one, and nothing is removed. Throws
+ * `BackupError` if the target fails.
+ */
 export async function prune(
   repository: Repository,
   rule: RetentionRule,
   nowMs: () => number,
+  sharedTo = -1,
 ): Promise<Pruned> {
   const { backups, unreadable } = await repository.backups.list();
   const recentMs = nowMs() - RECENT_MS;
   const kept = new Set([
     ...keptBackups(backups, rule),
-    ...backups.filter(({ time }) => Date.parse(time) > recentMs),
+    ...backups.filter(
+      ({ time, position }) => Date.parse(time) > recentMs || position.index <= sharedTo,
+    ),
   ]);
   const removed = backups.filter((backup) => !kept.has(backup)).map(({ id }) => id);
   // The oldest first: a process that dies here has kept the better ones.
   await repository.backups.remove(removed.toReversed());
-  const objects = unreadable.length > 0 ? 0 : await removeUnneeded(repository, nowMs);
+  const objects = unreadable.length > 0 ? 0 : await removeUnneeded(repository, nowMs, sharedTo);
   return { backups: removed, objects, unreadable };
 }
 
-async function removeUnneeded(repository: Repository, nowMs: () => number): Promise<number> {
+async function removeUnneeded(
+  repository: Repository,
+  nowMs: () => number,
+  sharedTo: number,
+): Promise<number> {
   let count = 0;
   for (;;) {
-    const names = await nextUnneeded(repository, nowMs());
+    const names = await nextUnneeded(repository, nowMs(), sharedTo);
     await repository.folder.remove(names);
     count += names.length;
     if (names.length < BATCH) return count;
@@ -62,13 +72,17 @@ async function removeUnneeded(repository: Repository, nowMs: () => number): Prom
 }
 
 /** Why all is read again for each batch: another process may have begun or ended a backup. */
-async function nextUnneeded(repository: Repository, nowMs: number): Promise<readonly string[]> {
+async function nextUnneeded(
+  repository: Repository,
+  nowMs: number,
+  sharedTo: number,
+): Promise<readonly string[]> {
   const names: string[] = [];
   // In this order: a backup that ends between the two is in one of them.
   const unfinished = await repository.backups.filesOfUnfinished(nowMs);
   const { backups, unreadable } = await repository.backups.list();
   if (unreadable.length > 0) return names;
-  const isUnneeded = unneededObjects(backups, unfinished);
+  const isUnneeded = unneededObjects(backups, unfinished, sharedTo);
   for (const prefix of ['files/', 'log/']) {
     for await (const name of repository.folder.list(prefix)) {
       if (isUnneeded(name)) names.push(name);

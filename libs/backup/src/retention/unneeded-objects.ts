@@ -8,18 +8,23 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
 /**
  * Tells by the name of an object whether it can go. The log stays from the oldest kept backup on, so
  * that every moment since then can be restored. Without a backup all of it stays. What is neither a file
- * nor a piece of the log always stays.
+ * nor a piece of the log always stays. Backups up to `sharedTo` keep the log up to there, and no further.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],
   unfinished: ReadonlySet<string>,
+  sharedTo = -1,
 ): (name: string) => boolean {
   const files = new Set(kept.flatMap(filesOf));
-  const oldest = Math.min(...kept.map(({ position }) => position.index));
+  const indexes = kept.map(({ position }) => position.index);
+  const oldest = Math.min(...indexes);
+  const own = indexes.filter((index) => index > sharedTo);
+  const oldestOwn = own.length === 0 ? oldest : Math.min(...own);
   return (name) => {
     const sha256 = sha256OfName(name);
     if (sha256 !== undefined) return !files.has(sha256) && !unfinished.has(sha256);
     const piece = pieceOfName(name);
-    return piece !== undefined && kept.length > 0 && piece.last <= oldest;
+    if (piece === undefined || kept.length === 0) return false;
+    return piece.last <= (piece.first > sharedTo ? oldestOwn : oldest);
   };
 }

@@ -1,8 +1,9 @@
-/** Up to where the archive continues a backup without a gap, so that an archiver can go on from there. */
+/** Where an archive ends: after a backup without a gap, for an archiver to go on, and altogether. */
 import { logIndex, type LogPosition } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import type { ArchivedEntry } from '../making/own-log.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
-import { type LogStep, pieceName } from '../repository/log-archive.ts';
+import { type LogPiece, type LogStep, pieceName } from '../repository/log-archive.ts';
 import { decodeEntries } from '../repository/log-entries.ts';
 import type { Repository } from '../repository/repository.ts';
 
@@ -22,6 +23,27 @@ export async function archiveEnd(repository: Repository, backup: Base): Promise<
   }
 }
 
+/** The furthest entry of any backup or piece. Undefined: there is none. Changes nothing. Throws `BackupError`. */
+export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry | undefined> {
+  const backup = (await repository.backups.list()).backups[0]?.position;
+  const pieces: LogPiece[] = [];
+  for await (const piece of repository.log.pieces()) {
+    if (piece.last > (backup?.index ?? 0)) pieces.push(piece);
+  }
+  for (const piece of pieces.sort((a, b) => b.last - a.last)) {
+    try {
+      return await endOf(repository, piece);
+    } catch (error) {
+      const code = error instanceof BackupError ? error.code : undefined;
+      // NOT_FOUND: a writer has joined it with others since it was listed.
+      const isUnreadable = code === 'WRONG_KEY' || code === 'NEWER_FORMAT' || code === 'NOT_FOUND';
+      if (isUnreadable) return { index: piece.last };
+      if (code !== 'DAMAGED') throw error;
+    }
+  }
+  return backup;
+}
+
 async function lastStep({ log }: Repository, { position }: Base): Promise<LogStep | undefined> {
   let last: LogStep | undefined;
   try {
@@ -33,7 +55,7 @@ async function lastStep({ log }: Repository, { position }: Base): Promise<LogSte
   return last;
 }
 
-async function endOf({ log }: Repository, piece: LogStep): Promise<LogPosition> {
+async function endOf({ log }: Repository, piece: LogPiece): Promise<LogPosition> {
   let end: LogPosition | undefined;
   const name = pieceName(piece);
   for await (const { index, term, chain } of decodeEntries(log.read(piece, false), name)) {

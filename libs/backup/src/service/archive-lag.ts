@@ -1,33 +1,51 @@
-/** How long the oldest entry waits that is committed and not in the archive yet. */
+/**
+ * How long the oldest entry waits that is committed and not in the archive yet. A service that does not hear the
+ * leader cannot know what is committed: then everything since the last mark counts as waiting.
+ */
+import type { Mark } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
 
 interface Heard {
-  readonly committed: LogIndex;
+  readonly committed: number;
   readonly atMs: number;
 }
 
 /** Beyond, the lag is told a little too short, until the archive has caught up. */
 const HEARD_MAX = 1_000;
+/** Beyond the rest that the last mark has announced. An election takes less. */
+const SILENT_MS = 10_000;
 
 export class ArchiveLag {
   /** In order. Only the first one may be archived. */
   readonly #heard: Heard[] = [];
   #archived = 0;
   #committed = 0;
+  #mark: Mark | undefined;
+  #markedMs: number;
 
-  /** The leader says that everything up to here is committed. */
-  hear(committed: LogIndex, nowMs: number): void {
-    if (committed <= this.#committed) return;
+  constructor(nowMs: number) {
+    this.#markedMs = nowMs;
+  }
+
+  /** The newest mark of the leader. */
+  hear(mark: Mark, nowMs: number): void {
+    if (mark === this.#mark) return;
+    [this.#mark, this.#markedMs] = [mark, nowMs];
+    const { commitIndex: committed } = mark;
+    if (committed === this.#committed) return;
+    if (committed < this.#committed) this.#heard.length = 0;
     this.#committed = committed;
     if (committed > this.#archived && this.#heard.length < HEARD_MAX) {
       this.#heard.push({ committed, atMs: nowMs });
     }
   }
 
-  archived(last: LogIndex): void {
-    this.#archived = Math.max(this.#archived, last);
-    while (this.#heard[0] !== undefined && this.#heard[0].committed <= this.#archived) {
-      this.#heard.shift();
+  /** Lower than before if the archive has lost its end, or another history has begun. */
+  archived(last: LogIndex, nowMs: number): void {
+    this.#archived = last;
+    while (this.#heard[0] !== undefined && this.#heard[0].committed <= last) this.#heard.shift();
+    if (this.#heard.length === 0 && this.entries > 0) {
+      this.#heard.push({ committed: this.#committed, atMs: nowMs });
     }
   }
 
@@ -36,6 +54,9 @@ export class ArchiveLag {
   }
 
   ms(nowMs: number): number {
-    return this.entries === 0 ? 0 : nowMs - (this.#heard[0]?.atMs ?? nowMs);
+    const waitsMs = this.entries === 0 ? 0 : nowMs - (this.#heard[0]?.atMs ?? nowMs);
+    const silentMs = nowMs - this.#markedMs;
+    const isSilent = silentMs > SILENT_MS + (this.#mark?.restMs ?? 0);
+    return isSilent ? Math.max(waitsMs, silentMs) : waitsMs;
   }
 }

@@ -25,4 +25,8 @@ export type BackupNotice =
       readonly error: BackupError;
       readonly againInMs: number | undefined;
     }
+  /** The history in use is gone or was taken, or it could not be continued. */
+  | { readonly kind: 'history-lost'; readonly error: BackupError }
+  /** A copy of the cluster has begun a history of its own in the same target. */
+  | { readonly kind: 'copy-found'; readonly history: string }
   | { readonly kind: 'archive-failed'; readonly error: Error; readonly againInMs: number };

@@ -1,4 +1,7 @@
 /** What a backup service tells while its target or its backups are bad. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { LogEntry, Mark } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { encodeUtf8, LOG_START, logIndex, nextChain, term, type Timers } from '@kvstore/std';
@@ -21,6 +24,7 @@ const timers: Timers = {
 };
 const DENIED = new BackupError('TARGET_DENIED', 'the credentials are refused', 'Correct them.');
 
+let folder: string;
 let target: MemoryTarget;
 let repository: Repository;
 let entries: LogEntry[];
@@ -32,12 +36,16 @@ let notices: BackupNotice[];
 let service: BackupService;
 
 beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'kvstore-backup-'));
   target = new MemoryTarget();
   repository = new Repository(target, CLUSTER, []);
   [entries, held, firstIndex, notices] = [[], [], 1, []];
   await store(repository, { ...recordOf(new Date().toISOString(), 0), position: LOG_START });
 });
-afterEach(() => service.stop());
+afterEach(async () => {
+  await service.stop();
+  rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+});
 
 function begin(options: Partial<BackupServiceOptions> = {}): void {
   const pulls = {
@@ -49,7 +57,9 @@ function begin(options: Partial<BackupServiceOptions> = {}): void {
     },
   };
   service = new BackupService({
-    ...{ repository, timers, clock: realClock, jobs: new Jobs(realClock), archive: undefined },
+    ...{ target, timers, clock: realClock, jobs: new Jobs(realClock), archive: undefined },
+    ...{ keys: [], clusterId: CLUSTER, notePath: join(folder, 'history.json'), location: 'here' },
+    confirmedCommit: () => Promise.resolve(entries.length),
     pulls: pulls as unknown as ConsensusPulls,
     marked: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,
     maker: { make: () => Promise.reject(DENIED) },
@@ -187,6 +197,36 @@ test('a target that does not answer holds up no stop', async () => {
   await eventually('the log is sent', () => isAsked);
   await service.stop();
   expect(service.state.archived).toBe(0);
+});
+
+test('a place that was away is a failure, and gets a backup when it is back', async () => {
+  const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
+  begin({
+    maker: { make: () => store(repository, record).then(() => ({ record, sentBytes: 1 })) },
+  });
+  await eventually('the backups are known', () => service.state.archived === 0);
+  const { get } = target;
+  const away = new BackupError('TARGET_INVALID', 'it is not mounted', 'Mount it.');
+  target.get = () => {
+    throw away;
+  };
+  await eventually('it is noticed without a write', () => service.state.error === away);
+  expect(service.state).toMatchObject({ failed: 1, made: 0 });
+  append();
+  target.get = get;
+  await eventually('it has a backup', () => service.state.made === 1);
+  await eventually('the log has no gap', () => service.state.archived === 1);
+});
+
+test('a service that does not hear the leader does not say that nothing waits', async () => {
+  let nowMs = 0;
+  const mark = { commitIndex: 0, restMs: 1_000 } as Mark;
+  begin({ marked: () => mark, clock: { wallMs: Date.now, monotonicMs: () => nowMs } });
+  await eventually('the backups are known', () => service.state.archived === 0);
+  nowMs = 5_000;
+  expect(service.state.lag.ms).toBe(0);
+  nowMs = 70_000;
+  expect(service.state.lag.ms).toBe(70_000);
 });
 
 test('a backup that failed says when the next one is tried', async () => {

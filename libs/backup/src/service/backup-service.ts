@@ -4,7 +4,7 @@
  *
  * A backup that was due while the service did not run is made when it starts.
  */
-import type { LogIndex, Timer, Timers } from '@kvstore/std';
+import { type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupMaker } from '../making/backup-maker.ts';
 import type { LogTailOptions } from '../making/log-tail.ts';
@@ -18,6 +18,7 @@ import { ArchiveLag } from './archive-lag.ts';
 import type { BackupNotice } from './backup-notice.ts';
 import type { BackupState } from './backup-state.ts';
 import { ContinuousArchive } from './continuous-archive.ts';
+import { Histories, type HistoriesOptions, type History } from './histories.ts';
 import { inTime } from './in-time.ts';
 import type { JobKind, Jobs } from './jobs.ts';
 import { pauseMs } from './pause.ts';
@@ -25,7 +26,8 @@ import { PromptList } from './prompt-list.ts';
 import { Troubles } from './troubles.ts';
 import { verifyBackup, type VerifyOptions } from './verify-backup.ts';
 
-export interface BackupServiceOptions extends LogTailOptions, VerifyOptions {
+export interface BackupServiceOptions
+  extends LogTailOptions, VerifyOptions, Omit<HistoriesOptions, 'clock'> {
   readonly maker: Pick<BackupMaker, 'make'>;
   readonly timers: Timers;
   /** Shared with restores from the same target. */
@@ -51,14 +53,23 @@ const TICK_MS = 250;
 /** The rest of the process needs time to stop, too. */
 const STOP_MS = 3_000;
 const FIRST_AGAIN_MS = 1_000;
+/** Between two looks for histories that copies of the cluster have begun. */
+const FORKS_MS = 30_000;
 
 export class BackupService {
   readonly #options: BackupServiceOptions;
   readonly #jobs: Jobs;
   readonly #archive: ContinuousArchive;
-  readonly #lag = new ArchiveLag();
+  readonly #histories: Histories;
+  readonly #lag: ArchiveLag;
   readonly #list: PromptList;
-  #ticks: Timer | undefined;
+  #timers: readonly Timer[] = [];
+  /** The last one that was chosen. */
+  #history: History | undefined;
+  /** The place was gone, and nothing says in what state it came back: a backup is due. */
+  #wasAway = false;
+  /** Each is counted once, though a job and the archive may both end with it. */
+  readonly #counted = new WeakSet<Error>();
   #archiving: Promise<void> = Promise.resolve();
   /** A backup that has not begun. */
   #waiting: Promise<BackupRecord> | undefined;
@@ -70,6 +81,9 @@ export class BackupService {
   #archived: LogIndex | undefined;
   /** Wall clock: not before. */
   #retryAtMs = 0;
+  #isLooking = false;
+  /** Histories of copies that were reported. */
+  readonly #copies = new Set<string>();
   #failuresInRow = 0;
   #made = 0;
   #failed = 0;
@@ -79,20 +93,32 @@ export class BackupService {
   constructor(options: BackupServiceOptions) {
     this.#options = options;
     this.#jobs = options.jobs;
-    this.#list = new PromptList(options.repository, options.timers);
+    this.#lag = new ArchiveLag(options.clock.monotonicMs());
+    this.#histories = new Histories(options, {
+      chosen: (history, isEmpty) => this.#onChosen(history, isEmpty),
+      lost: (error) => {
+        this.#count(error);
+        this.#troubles.failed('archive', error);
+        options.onNotice({ kind: 'history-lost', error });
+        this.#archive.restart();
+      },
+    });
+    const list = async (): Promise<BackupList> => (await this.#histories.lastUsed()).backups.list();
+    this.#list = new PromptList(list, options.target.name, options.timers);
     this.#archive = new ContinuousArchive({
       ...options,
+      histories: this.#histories,
       newest: () => this.#newest(),
       makeBackup: () => this.make(),
-      onArchived: (last) => {
-        this.#lag.archived(last);
-        // Why: a target that can be read may still refuse what is written.
-        const hasGoneOn = last > (this.#archived ?? 0) || this.#lag.entries === 0;
-        if (hasGoneOn) this.#troubles.wentWell('archive');
-        this.#archived = last;
+      onArchived: (last, history) => {
+        if (history === this.#history) this.#onArchived(last);
       },
       onFailure: (error, againInMs) => {
-        if (error instanceof BackupError) this.#troubles.failed('archive', error);
+        const isOfTarget = error instanceof BackupError;
+        if (isOfTarget) this.#troubles.failed('archive', error);
+        if (isOfTarget && error.code === 'TARGET_INVALID') this.#wasAway = true;
+        // Why not those that may pass: nothing is lost yet, and the lag shows if they last.
+        if (!isOfTarget || !error.retryable) this.#count(error);
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
     });
@@ -101,7 +127,10 @@ export class BackupService {
   start(): void {
     const { timers, onFatal } = this.#options;
     this.#archiving = this.#archive.run().catch(onFatal);
-    this.#ticks = timers.every(TICK_MS, () => this.#tick());
+    this.#timers = [
+      timers.every(TICK_MS, () => this.#tick()),
+      timers.every(FORKS_MS, () => void this.#lookForCopies().catch(onFatal)),
+    ];
   }
 
   /**
@@ -109,7 +138,7 @@ export class BackupService {
    * does not answer: the rest is archived after the next start. A backup that is being made is given up.
    */
   async stop(): Promise<void> {
-    this.#ticks?.cancel();
+    for (const timer of this.#timers) timer.cancel();
     this.#archive.stop();
     await inTime(this.#archiving, STOP_MS, this.#options.timers);
   }
@@ -117,7 +146,10 @@ export class BackupService {
   get state(): BackupState {
     const { clock } = this.#options;
     this.#hearMark();
+    const forkTimes = this.#histories.forks.map(({ sinceMs }) => sinceMs);
     return {
+      history: this.#history?.id,
+      forkedAtMs: forkTimes.length === 0 ? undefined : Math.max(...forkTimes),
       running: this.#jobs.running,
       nextAtMs: this.#nextAtMs,
       newest: this.#good,
@@ -140,6 +172,13 @@ export class BackupService {
     return this.#list.soon();
   }
 
+  /** Id of the history that has the cluster's own backups. */
+  async ownHistory(): Promise<string> {
+    // Why ignored: the archive reports it, and a restore needs no right to write.
+    await this.#histories.current().catch(ifBackupError);
+    return (await this.#histories.lastUsed()).folder.clusterId;
+  }
+
   /** It has everything that was written before the call. Throws `BackupError`. */
   make(): Promise<BackupRecord> {
     // Why only until it begins: later calls may follow writes that it does not have.
@@ -152,9 +191,13 @@ export class BackupService {
 
   /** Throws `BackupError`. */
   verify(id: string): Promise<Comparison> {
-    return this.#run('verification', async () =>
-      this.#verify(await this.#options.repository.backups.read(id)),
-    );
+    return this.#run('verification', async () => {
+      const { repository } = await this.#histories.checked();
+      const backup = await repository.backups.read(id);
+      const compared = await verifyBackup(backup, repository, this.#options);
+      this.#options.onNotice({ kind: 'verified', backup, compared });
+      return compared;
+    });
   }
 
   get #nextAtMs(): number | undefined {
@@ -168,7 +211,44 @@ export class BackupService {
   #hearMark(): void {
     const { marked, clock } = this.#options;
     const mark = marked();
-    if (mark !== undefined) this.#lag.hear(mark.commitIndex, clock.monotonicMs());
+    if (mark !== undefined) this.#lag.hear(mark, clock.monotonicMs());
+  }
+
+  #onChosen(history: History, isEmpty: boolean): void {
+    const isOther = isEmpty || history.id !== this.#history?.id;
+    this.#history = history;
+    if (!isOther) return;
+    this.#last = this.#good = this.#unverified = this.#archived = undefined;
+    this.#lag.archived(logIndex(0), this.#options.clock.monotonicMs());
+  }
+
+  #onArchived(last: LogIndex): void {
+    this.#lag.archived(last, this.#options.clock.monotonicMs());
+    // Why: a target that can be read may still refuse what is written.
+    const hasGoneOn = last > (this.#archived ?? 0) || this.#lag.entries === 0;
+    this.#archived = last;
+    if (!hasGoneOn) return;
+    this.#troubles.wentWell('archive');
+    // Why ignored: the job has told it.
+    if (this.#wasAway && this.#jobs.isIdle) this.make().catch(() => undefined);
+  }
+
+  #count(error: Error): void {
+    if (!this.#counted.has(error)) this.#failed += 1;
+    this.#counted.add(error);
+  }
+
+  async #lookForCopies(): Promise<void> {
+    if (this.#history === undefined || this.#isLooking) return;
+    this.#isLooking = true;
+    // Why ignored: the archive reports a target that fails.
+    const forks = await this.#histories.readForks().catch(ifBackupError);
+    this.#isLooking = false;
+    for (const { id, parent } of forks ?? []) {
+      if (this.#copies.has(id) || parent !== this.#history.id) continue;
+      this.#copies.add(id);
+      this.#options.onNotice({ kind: 'copy-found', history: id });
+    }
   }
 
   #tick(): void {
@@ -195,7 +275,9 @@ export class BackupService {
   async #make(): Promise<BackupRecord> {
     const { maker, clock, onNotice } = this.#options;
     const beganMs = clock.monotonicMs();
-    const { record, sentBytes } = await maker.make();
+    const { repository } = await this.#histories.checked();
+    const { record, sentBytes } = await maker.make(repository);
+    this.#wasAway = false;
     this.#made += 1;
     this.#sentBytes += sentBytes;
     const before = this.#good;
@@ -228,15 +310,12 @@ export class BackupService {
     await this.#run('retention', () => this.#prune()).catch(() => undefined);
   }
 
-  async #verify(backup: BackupRecord): Promise<Comparison> {
-    const compared = await verifyBackup(backup, this.#options);
-    this.#options.onNotice({ kind: 'verified', backup, compared });
-    return compared;
-  }
-
   async #prune(): Promise<void> {
-    const { repository, retention, clock, onNotice } = this.#options;
-    const pruned = await prune(repository, retention, () => clock.wallMs());
+    const { retention, clock, onNotice } = this.#options;
+    const { id, repository } = await this.#histories.checked();
+    const forks = (await this.#histories.readForks()).filter(({ parent }) => parent === id);
+    const sharedTo = Math.max(-1, ...forks.map(({ parentEnd }) => parentEnd));
+    const pruned = await prune(repository, retention, () => clock.wallMs(), sharedTo);
     onNotice({ kind: 'removed', pruned });
   }
 
@@ -256,7 +335,7 @@ export class BackupService {
         throw error;
       }
       this.#troubles.failed(kind, error);
-      this.#failed += 1;
+      this.#count(error);
       let againInMs: number | undefined;
       if (kind === 'backup') {
         const pause = pauseMs(this.#failuresInRow++);
@@ -269,4 +348,9 @@ export class BackupService {
       throw error;
     }
   }
+}
+
+function ifBackupError(error: unknown): undefined {
+  if (error instanceof BackupError) return undefined;
+  throw error;
 }

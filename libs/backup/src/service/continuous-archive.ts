@@ -1,33 +1,40 @@
 /**
  * Keeps the archive of the log up to date, from the newest backup on. It goes on after every failure:
  * where the log has a gap, it has a new backup made and continues that. What is not archived yet is held
- * in the cluster.
+ * in the cluster. Each round continues the history that `Histories` has chosen.
  */
-import { type LogIndex, logIndex, type Timers } from '@kvstore/std';
+import { type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { LogArchiver, type LogArchiverOptions } from '../making/log-archiver.ts';
+import { LogArchiver } from '../making/log-archiver.ts';
 import { LogHold } from '../making/log-hold.ts';
 import { LogChainError, LogGapError, LogTail, type LogTailOptions } from '../making/log-tail.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
-import type { Repository } from '../repository/repository.ts';
 import { archiveEnd } from './archive-end.ts';
+import type { Histories, History } from './histories.ts';
 import { pauseMs } from './pause.ts';
 
 export interface ContinuousArchiveOptions extends LogTailOptions {
-  readonly repository: Repository;
+  readonly histories: Histories;
   readonly timers: Timers;
   /** The newest backup. */
   readonly newest: () => Promise<BackupRecord | undefined>;
   readonly makeBackup: () => Promise<BackupRecord>;
-  readonly onArchived: LogArchiverOptions['onArchived'];
+  readonly onArchived: (last: LogIndex, history: History) => void;
   /** Called for each failure, with the time until the next attempt. */
   readonly onFailure: (error: Error, againInMs: number) => void;
 }
+
+interface Monitor {
+  failure: unknown;
+}
+
+const CHECK_MS = 5_000;
 
 export class ContinuousArchive {
   readonly #options: ContinuousArchiveOptions;
   readonly #hold: LogHold;
   #tail: LogTail | undefined;
+  #checks: Timer | undefined;
   #isStopped = false;
   #failures = 0;
   #endPause: () => void = () => undefined;
@@ -59,30 +66,74 @@ export class ContinuousArchive {
   stop(): void {
     this.#isStopped = true;
     this.#hold.stop();
+    this.#checks?.cancel();
     this.#tail?.stop();
     this.#endPause();
   }
 
-  async #archive(): Promise<void> {
-    const { repository, timers, newest } = this.#options;
-    const end = await archiveEnd(repository, (await newest()) ?? (await this.#makeBase()));
-    if (this.#isStopped) return;
-    this.#archivedTo(end.index);
-    this.#tail = new LogTail(end, this.#options);
-    await new LogArchiver({
-      repository,
-      tail: this.#tail,
-      timers,
-      onArchived: (last) => {
-        this.#failures = 0;
-        this.#archivedTo(last);
-      },
-    }).run();
+  /** The history in use was lost: goes on with the one that is chosen next. */
+  restart(): void {
+    this.#tail?.stop();
   }
 
-  #archivedTo(last: LogIndex): void {
+  async #archive(): Promise<void> {
+    const { histories, timers, newest } = this.#options;
+    const history = await histories.checked();
+    const { repository } = history;
+    const base = (await newest()) ?? (await this.#makeBase());
+    if ((await histories.current()) !== history) return;
+    const end = await archiveEnd(repository, base);
+    if (this.#isStopped) return;
+    this.#archivedTo(end.index, history);
+    const tail = new LogTail(end, this.#options);
+    this.#tail = tail;
+    const monitor = this.#monitor(history, tail);
+    const onArchived = (last: LogIndex): void => {
+      this.#failures = 0;
+      this.#archivedTo(last, history);
+    };
+    try {
+      await new LogArchiver({ repository, tail, timers, onArchived }).run();
+    } catch (error) {
+      if (error instanceof LogChainError) histories.forget(history);
+      throw error;
+    } finally {
+      this.#checks?.cancel();
+    }
+    if (monitor.failure !== undefined) throw monitor.failure;
+  }
+
+  /** Stops the tail if the place or the cluster has changed under it. An idle archiver would not notice. */
+  #monitor(history: History, tail: LogTail): Monitor {
+    const { histories, timers, marked } = this.#options;
+    const monitor: Monitor = { failure: undefined };
+    let isChecking = false;
+    const check = async (): Promise<void> => {
+      const { index } = tail.position;
+      await history.claim.check();
+      this.#failures = 0;
+      // A service in a process of its own outlives a cluster that is put back.
+      if ((marked()?.commitIndex ?? index) >= index) return;
+      histories.forget(history);
+      tail.stop();
+    };
+    this.#checks = timers.every(CHECK_MS, () => {
+      if (isChecking) return;
+      isChecking = true;
+      check().then(
+        () => (isChecking = false),
+        (error: unknown) => {
+          monitor.failure = error;
+          tail.stop();
+        },
+      );
+    });
+    return monitor;
+  }
+
+  #archivedTo(last: LogIndex, history: History): void {
     this.#hold.from(logIndex(last + 1));
-    this.#options.onArchived(last);
+    this.#options.onArchived(last, history);
   }
 
   /** It takes its time, and the log that follows it is needed. */

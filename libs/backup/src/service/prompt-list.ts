@@ -2,21 +2,22 @@
 import type { Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupList } from '../repository/backup-records.ts';
-import type { Repository } from '../repository/repository.ts';
 import { inTime } from './in-time.ts';
 
 /** Shorter than requests wait. */
 const ANSWER_MS = 2_500;
 
 export class PromptList {
-  readonly #repository: Repository;
+  readonly #read: () => Promise<BackupList>;
+  readonly #place: string;
   readonly #timers: Timers;
   /** One that did not come in time. The next calls wait for it, too, so there is one at most. */
   #late: Promise<BackupList> | undefined;
   #last: BackupList | undefined;
 
-  constructor(repository: Repository, timers: Timers) {
-    this.#repository = repository;
+  constructor(read: () => Promise<BackupList>, place: string, timers: Timers) {
+    this.#read = read;
+    this.#place = place;
     this.#timers = timers;
   }
 
@@ -27,7 +28,7 @@ export class PromptList {
 
   /** Takes as long as the target does. Throws `BackupError`. */
   async whole(): Promise<BackupList> {
-    return (this.#last = await this.#repository.backups.list());
+    return (this.#last = await this.#read());
   }
 
   /** Throws `BackupError`. */
@@ -42,7 +43,7 @@ export class PromptList {
     }
     throw new BackupError(
       'TARGET_UNREACHABLE',
-      `${this.#repository.folder.target.name} does not answer in time, so its backups cannot be listed now`,
+      `${this.#place} does not answer in time, so its backups cannot be listed now`,
       'Look whether it runs, and whether this machine reaches it. Backups go on by themselves.',
     );
   }

@@ -26,7 +26,7 @@ function open(target = new MemoryTarget()): RestoreService {
   return new RestoreService({
     target,
     keys: [],
-    clusterId: '01234567-89ab-cdef-0123-456789abcdef',
+    ownHistory: () => Promise.resolve('01234567-89ab-cdef-0123-456789abcdef'),
     client: { write: silent, query: silent, get: silent, advanceRevision: silent },
     jobs: new Jobs(realClock),
     folder,

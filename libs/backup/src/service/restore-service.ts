@@ -21,8 +21,8 @@ import type { Jobs } from './jobs.ts';
 export interface RestoreServiceOptions {
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
-  /** Of the cluster that is restored into. */
-  readonly clusterId: string;
+  /** Id of the history that has the backups of the cluster that is restored into. */
+  readonly ownHistory: () => Promise<string>;
   readonly client: ClusterCalls;
   /** Shared with the backups of the same target. */
   readonly jobs: Jobs;
@@ -134,6 +134,7 @@ export class RestoreService {
       await progress.save();
       await runRestore({
         ...this.#options,
+        clusterId: await this.#options.ownHistory(),
         cluster: new ClusterTarget({ client, clock, patience }),
         progress,
         scratch: { folder: this.#scratch, clock, timers },

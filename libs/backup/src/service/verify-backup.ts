@@ -6,21 +6,22 @@ import type { Repository } from '../repository/repository.ts';
 import type { Comparison } from '../restore/compare.ts';
 
 export interface VerifyOptions {
-  readonly repository: Repository;
   /** Compares a backup with the cluster. Undefined: backups are not verified by themselves. */
-  readonly verify: ((backup: BackupRecord) => Promise<Comparison>) | undefined;
+  readonly verify:
+    ((backup: BackupRecord, repository: Repository) => Promise<Comparison>) | undefined;
   readonly clock: Clock;
 }
 
 /** Throws `BackupError`, DAMAGED if they differ. */
 export async function verifyBackup(
   backup: BackupRecord,
-  { repository, verify, clock }: VerifyOptions,
+  repository: Repository,
+  { verify, clock }: VerifyOptions,
 ): Promise<Comparison> {
   if (verify === undefined) {
     throw new BackupError('SCRATCH_FAILED', 'backups are not verified here', 'Set backup_verify.');
   }
-  const compared = await verify(backup);
+  const compared = await verify(backup, repository);
   if (compared.differing > 0) {
     throw new BackupError(
       'DAMAGED',

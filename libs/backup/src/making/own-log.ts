@@ -1,0 +1,61 @@
+/** Whether an archived entry is in this cluster's log. Equal chains at one index mean equal logs up to there. */
+import { logIndex, type LogPosition, nextChain } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import type { LogTailOptions } from './log-tail.ts';
+
+/** `unknown`: the members have cut their logs after that entry. */
+export type Ancestry = 'own' | 'foreign' | 'unknown';
+
+export interface OwnLogOptions extends Pick<LogTailOptions, 'pulls' | 'marked' | 'timers'> {
+  /** Not below any entry that was committed before the call. Undefined: no leader confirms one now. */
+  readonly confirmedCommit: () => Promise<number | undefined>;
+}
+
+/** `chain` is undefined if the entry cannot be read. */
+export type ArchivedEntry = Pick<LogPosition, 'index'> & Partial<Pick<LogPosition, 'chain'>>;
+
+const ROUNDS_MAX = 20;
+const PAUSE_MS = 250;
+
+/** Throws `BackupError` NO_SOURCE if the cluster does not answer. */
+export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): Promise<Ancestry> {
+  if (entry.index === 0) return 'own';
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const found = await compare(entry, options);
+    if (found !== undefined) return found;
+    // Why not the mark: it may be that of a deposed leader, or of one that has just been elected.
+    const committed = await options.confirmedCommit();
+    if (committed !== undefined && committed < entry.index) return 'foreign';
+    await new Promise<void>((resolve) => void options.timers.after(PAUSE_MS, resolve));
+  }
+  throw new BackupError(
+    'NO_SOURCE',
+    'the cluster does not answer, so its log cannot be compared with the archive',
+    'Wait until the cluster is healthy: `kvstore status` shows it. Backups go on by themselves.',
+  );
+}
+
+/** Undefined: no member that answers has committed the entry. */
+async function compare(
+  { index, chain }: ArchivedEntry,
+  { pulls, marked }: OwnLogOptions,
+): Promise<Ancestry | undefined> {
+  const verdict = (isEqual: boolean): Ancestry =>
+    chain === undefined ? 'unknown' : isEqual ? 'own' : 'foreign';
+  let isCut = false;
+  for (const node of pulls.nodes) {
+    const reply = await pulls.pull(node, index, 1);
+    if (reply === undefined) continue;
+    const [same] = reply.entries;
+    if (same?.index === index) return verdict(same.chain === chain);
+    if (reply.firstIndex === index + 1 && chain !== undefined) {
+      const mark = marked();
+      if (mark?.commitIndex === index) return verdict(mark.chain === chain);
+      const next = (await pulls.pull(node, logIndex(index + 1), 1))?.entries[0];
+      if (next?.index !== index + 1) continue;
+      return verdict(nextChain(chain, next.index, next.term, next.kind, next.body) === next.chain);
+    }
+    isCut ||= reply.firstIndex > index;
+  }
+  return isCut ? 'unknown' : undefined;
+}

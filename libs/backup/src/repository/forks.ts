@@ -1,0 +1,66 @@
+/**
+ * The histories of a cluster beyond its first one: `histories/<cluster id>/<history id>.json`. The index spares a
+ * service the listing of the whole target. An entry whose history an operator has removed is ignored.
+ */
+import { z } from 'zod';
+import { BackupError } from '../backup-error.ts';
+import type { BackupKey } from '../objects/backup-key.ts';
+import { onePart } from '../objects/parts.ts';
+import type { BackupTarget } from '../target.ts';
+import { encodeCheckedJson } from './checked-json.ts';
+import { ClusterFolder, isClusterId, readJson } from './cluster-folder.ts';
+import { readWriter } from './writer-claim.ts';
+
+export interface Fork {
+  /** Of the history that began. */
+  readonly id: string;
+  /** The history that could not be continued. */
+  readonly parent: string;
+  /** Where the parent ended then. What it has up to this entry may be the past of both. */
+  readonly parentEnd: number;
+  /** Wall clock. */
+  readonly sinceMs: number;
+}
+
+const forkSchema = z.object({ parent: z.string(), parentEnd: z.number(), sinceMs: z.number() });
+
+export class Forks {
+  readonly #target: BackupTarget;
+  readonly #prefix: string;
+  readonly #keys: readonly BackupKey[];
+
+  constructor(target: BackupTarget, clusterId: string, keys: readonly BackupKey[]) {
+    this.#target = target;
+    this.#prefix = `histories/${clusterId}/`;
+    this.#keys = keys;
+  }
+
+  /** To be called after the history was claimed. */
+  async add({ id, ...fields }: Fork): Promise<void> {
+    const path = `${this.#prefix}${id}.json`;
+    const bytes = encodeCheckedJson(path, fields, this.#keys[0]);
+    await this.#target.put(path, onePart(bytes), bytes.length);
+  }
+
+  /** Throws `BackupError` if the target fails. */
+  async list(): Promise<readonly Fork[]> {
+    const forks: Fork[] = [];
+    for await (const { path } of this.#target.list(this.#prefix)) {
+      const id = path.slice(this.#prefix.length).replace(/[.]json$/, '');
+      if (!isClusterId(id)) continue;
+      const writer = await readWriter(new ClusterFolder(this.#target, id, this.#keys));
+      if (writer !== undefined) forks.push({ id, ...(await this.#read(path)) });
+    }
+    return forks;
+  }
+
+  async #read(path: string): Promise<Omit<Fork, 'id'>> {
+    try {
+      return await readJson(this.#target, path, forkSchema, this.#keys);
+    } catch (error) {
+      if (!(error instanceof BackupError && error.code === 'DAMAGED')) throw error;
+      // Why no error: its name is enough to find the history, and backups must go on.
+      return { parent: '', parentEnd: 0, sinceMs: 0 };
+    }
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Who writes to a history: `writer.json` has the token of one running service. Writing the file takes the history
+ * from whoever had it.
+ *
+ * Targets have no locks, so the claim is read before every change, and again after each piece of the log and each
+ * record. A new writer claims first and reads the end of the history second. So of two writers at least one sees the
+ * other: the new one finds the object, or the old one finds its claim gone and takes the object back.
+ */
+import { z } from 'zod';
+import { BackupError } from '../backup-error.ts';
+import type { ClusterFolder, WriteGuard } from './cluster-folder.ts';
+
+export interface Writer {
+  /** Random, for each start of a service. */
+  readonly token: string;
+  /** Host and data directory, by which an operator tells an original from its copy. */
+  readonly location: string;
+}
+
+const WRITER = 'writer.json';
+const writerSchema = z.object({ token: z.string(), location: z.string() });
+const NOBODY: Writer = { token: '', location: 'an unknown place' };
+
+/** Undefined: the history is empty, or version 0.1 wrote it. Throws `BackupError` if the target fails. */
+export async function readWriter(folder: ClusterFolder): Promise<Writer | undefined> {
+  try {
+    return await folder.readJson(WRITER, writerSchema);
+  } catch (error) {
+    const code = error instanceof BackupError ? error.code : undefined;
+    if (code === 'NOT_FOUND') return undefined;
+    if (code === 'DAMAGED' || code === 'NEWER_FORMAT') return NOBODY;
+    throw error;
+  }
+}
+
+export class WriterClaim implements WriteGuard {
+  readonly #folder: ClusterFolder;
+  readonly #writer: Writer;
+  readonly #onLost: (error: BackupError) => void;
+  /** A claim that is lost stays so. */
+  #lost: BackupError | undefined;
+
+  /** `folder` has no guard. `onLost` is called once. */
+  constructor(folder: ClusterFolder, writer: Writer, onLost: (error: BackupError) => void) {
+    this.#folder = folder;
+    this.#writer = writer;
+    this.#onLost = onLost;
+  }
+
+  async take(): Promise<void> {
+    await this.#folder.writeJson(WRITER, this.#writer, this.#folder.key);
+  }
+
+  async check(): Promise<void> {
+    if (this.#lost !== undefined) throw this.#lost;
+    const found = await readWriter(this.#folder);
+    if (found?.token !== this.#writer.token) throw this.#lose(found);
+  }
+
+  async confirm(name: string): Promise<void> {
+    const found = await readWriter(this.#folder);
+    if (found?.token === this.#writer.token) return;
+    if (found !== undefined) {
+      await this.#folder.remove([name]);
+      // Why: the object may have replaced one of the other writer, which now has to check its history again.
+      await this.#folder.writeJson(WRITER, { ...found, token: NOBODY.token }, this.#folder.key);
+    }
+    throw this.#lose(found);
+  }
+
+  #lose(found: Writer | undefined): BackupError {
+    if (this.#lost !== undefined) return this.#lost;
+    const { target, clusterId: history } = this.#folder;
+    this.#lost =
+      found === undefined
+        ? archiveLost(target.name, history)
+        : new BackupError(
+            'SECOND_WRITER',
+            `another backup service, at ${found.location}, writes to the history ${history} in ${target.name}`,
+            'If that is a copy of this store, give it a place of its own for its backups.',
+          );
+    this.#onLost(this.#lost);
+    return this.#lost;
+  }
+}
+
+export function archiveLost(place: string, history: string): BackupError {
+  return new BackupError(
+    'ARCHIVE_LOST',
+    `the backups of ${history} are gone from ${place}`,
+    'Find out what removed them. A full backup is made as soon as the place can be written.',
+  );
+}

@@ -1,0 +1,234 @@
+/**
+ * Chooses the history that this service writes to, and holds the claim on it.
+ *
+ * A data directory that is copied or put back keeps the cluster's id, and its log goes another way. So one cluster can
+ * have several histories in a target, each in a folder of its own. The first has the id of the cluster.
+ *
+ * Invariant: a history is continued only if its last entry is in the cluster's log. Where the log is cut and cannot
+ * tell, it is continued only if no other service has claimed it since this data directory did.
+ */
+import { randomUUID } from 'node:crypto';
+import { z } from 'zod';
+import type { Clock } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import { readLocalNote, writeLocalNote } from '../local-note.ts';
+import { type Ancestry, ancestryOf, type OwnLogOptions } from '../making/own-log.ts';
+import type { BackupKey } from '../objects/backup-key.ts';
+import { isClusterId } from '../repository/cluster-folder.ts';
+import { type Fork, Forks } from '../repository/forks.ts';
+import { Repository } from '../repository/repository.ts';
+import { archiveLost, readWriter, type Writer, WriterClaim } from '../repository/writer-claim.ts';
+import type { BackupTarget } from '../target.ts';
+import { lastEntryOf } from './archive-end.ts';
+
+export interface HistoriesOptions extends OwnLogOptions {
+  readonly target: BackupTarget;
+  readonly keys: readonly BackupKey[];
+  readonly clusterId: string;
+  /** A file in the data directory, which remembers the last claim. */
+  readonly notePath: string;
+  /** Host and data directory of this service. */
+  readonly location: string;
+  readonly clock: Pick<Clock, 'wallMs'>;
+}
+
+export interface HistoryListener {
+  /** `isEmpty`: it has no backup yet. */
+  chosen(history: History, isEmpty: boolean): void;
+  /** The history in use is gone or was taken, or it could not be continued. */
+  lost(error: BackupError): void;
+}
+
+export interface History {
+  readonly id: string;
+  /** Refuses changes once the claim is lost. */
+  readonly repository: Repository;
+  readonly claim: Pick<WriterClaim, 'check'>;
+}
+
+interface Candidate {
+  readonly id: string;
+  readonly writer: Writer | undefined;
+  /** Undefined: it is empty. */
+  readonly end: { readonly index: number; readonly ancestry: Ancestry } | undefined;
+}
+
+const noteSchema = z.object({
+  place: z.string(),
+  history: z.string().refine(isClusterId),
+  token: z.string(),
+});
+type Note = z.infer<typeof noteSchema>;
+
+export class Histories {
+  readonly #options: HistoriesOptions;
+  readonly #listener: HistoryListener;
+  readonly #writer: Writer;
+  readonly #index: Forks;
+  #note: Promise<Note | undefined> | undefined;
+  #choice: Promise<History> | undefined;
+  #current: History | undefined;
+  /** Why the last claim of this run was lost. */
+  #lost: BackupError | undefined;
+  #forks: readonly Fork[] = [];
+
+  constructor(options: HistoriesOptions, listener: HistoryListener) {
+    this.#options = options;
+    this.#listener = listener;
+    this.#writer = { token: randomUUID(), location: options.location };
+    this.#index = new Forks(options.target, options.clusterId, options.keys);
+  }
+
+  /** As they were last read. */
+  get forks(): readonly Fork[] {
+    return this.#forks;
+  }
+
+  /** Throws `BackupError`. */
+  async readForks(): Promise<readonly Fork[]> {
+    return (this.#forks = await this.#index.list());
+  }
+
+  /** Chooses one if none is claimed. Throws `BackupError`. */
+  current(): Promise<History> {
+    this.#choice ??= this.#choose().catch((error: unknown) => {
+      this.#choice = undefined;
+      throw error;
+    });
+    return this.#choice;
+  }
+
+  /** Like `current`, and chooses again if the claim is not in the target any more. */
+  async checked(): Promise<History> {
+    const history = await this.current();
+    try {
+      await history.claim.check();
+      return history;
+    } catch (error) {
+      if (this.#current === history) throw error;
+      return this.current();
+    }
+  }
+
+  /** The history that was last in use, for reading. It needs neither the cluster nor the right to write. */
+  async lastUsed(): Promise<Repository> {
+    return this.#open((await this.#readNote())?.history ?? this.#options.clusterId);
+  }
+
+  /** The next call of `current` compares the histories with the log again. */
+  forget(history: History): void {
+    if (this.#current === history) [this.#current, this.#choice] = [undefined, undefined];
+  }
+
+  async #choose(): Promise<History> {
+    const { clusterId, target, notePath } = this.#options;
+    const note = await this.#readNote();
+    const candidates: Candidate[] = [];
+    for (const id of [clusterId, ...(await this.readForks()).map((fork) => fork.id)]) {
+      candidates.push(await this.#examine(id));
+    }
+    const noted = candidates.find(({ id }) => id === note?.history);
+    if (note !== undefined && noted?.writer === undefined && noted?.end === undefined) {
+      this.#lost ??= this.#tell(archiveLost(target.name, note.history));
+    }
+    const best = this.#bestOf(candidates, note);
+    const history = await this.#claim(best?.id ?? randomUUID());
+    if (best === undefined) await this.#fork(history, parentAmong(candidates, noted));
+    else await this.#expectUnchanged(best);
+    const next = { place: target.name, history: history.id, token: this.#writer.token };
+    await writeLocalNote(notePath, next);
+    [this.#note, this.#current, this.#lost] = [Promise.resolve(next), history, undefined];
+    this.#listener.chosen(history, best?.end === undefined);
+    return history;
+  }
+
+  async #examine(id: string): Promise<Candidate> {
+    const repository = this.#open(id);
+    const writer = await readWriter(repository.folder);
+    const last = await lastEntryOf(repository);
+    const end = last && { index: last.index, ancestry: await ancestryOf(last, this.#options) };
+    return { id, writer, end };
+  }
+
+  /** Undefined: none can be continued. */
+  #bestOf(candidates: readonly Candidate[], note: Note | undefined): Candidate | undefined {
+    const isUnclaimed = ({ writer }: Candidate): boolean =>
+      writer === undefined || writer.token === note?.token || writer.token === this.#writer.token;
+    const [furthest] = candidates
+      .filter((each) => {
+        const ancestry = each.end?.ancestry;
+        return ancestry === 'own' || (ancestry === 'unknown' && isUnclaimed(each));
+      })
+      .sort((a, b) => (b.end?.index ?? 0) - (a.end?.index ?? 0));
+    if (furthest !== undefined) return furthest;
+    // Why: two services that take an empty history from each other would never finish a backup.
+    if (this.#lost?.code === 'SECOND_WRITER') return undefined;
+    const begun = candidates.find(({ id, writer, end }) => id === note?.history && writer && !end);
+    return begun ?? (candidates.some(({ end }) => end) ? undefined : candidates[0]);
+  }
+
+  async #claim(id: string): Promise<History> {
+    const { target, keys } = this.#options;
+    const claim = new WriterClaim(this.#open(id).folder, this.#writer, (error) => {
+      if (this.#current !== history) return;
+      this.forget(history);
+      this.#lost = this.#tell(error);
+    });
+    const history: History = { id, claim, repository: new Repository(target, id, keys, claim) };
+    await claim.take();
+    return history;
+  }
+
+  /** Another writer may have added to the history between its examination and the claim. */
+  async #expectUnchanged({ id, end: before }: Candidate): Promise<void> {
+    const { end } = await this.#examine(id);
+    const isSame = end?.index === before?.index && end?.ancestry !== 'foreign';
+    if (isSame || end?.ancestry === 'own') return;
+    throw new BackupError(
+      'SECOND_WRITER',
+      `another backup service writes to the history ${id} in ${this.#options.target.name}`,
+      'If that is a copy of this store, give it a place of its own for its backups.',
+    );
+  }
+
+  async #fork({ id }: History, parent: Candidate): Promise<void> {
+    const { clock, target } = this.#options;
+    const fork = { id, parent: parent.id, parentEnd: parent.end?.index ?? 0 };
+    await this.#index.add({ ...fork, sinceMs: clock.wallMs() });
+    await this.readForks();
+    const why =
+      parent.end?.ancestry === 'foreign'
+        ? `ends with entry ${parent.end.index} of another log: the data directory was put back, or a copy of it runs`
+        : 'has another writer, and nothing shows that it is of this log';
+    const where = parent.writer ? ` (last written at ${parent.writer.location})` : '';
+    this.#tell(
+      new BackupError(
+        'NEW_HISTORY',
+        `the history ${parent.id} in ${target.name}${where} ${why}. The history ${id} begins with a full backup`,
+        'A restore now asks for `--from`. Give a copy a place of its own, and remove the folder of a history that you do not need.',
+      ),
+    );
+  }
+
+  #tell(error: BackupError): BackupError {
+    this.#listener.lost(error);
+    return error;
+  }
+
+  #open(id: string): Repository {
+    return new Repository(this.#options.target, id, this.#options.keys);
+  }
+
+  #readNote(): Promise<Note | undefined> {
+    const { notePath, target } = this.#options;
+    return (this.#note ??= readLocalNote(notePath, noteSchema).then((note) =>
+      note?.place === target.name ? note : undefined,
+    ));
+  }
+}
+
+/** The one that this data directory last wrote to, if it is still there. */
+function parentAmong(candidates: readonly Candidate[], noted: Candidate | undefined): Candidate {
+  if (noted?.writer !== undefined) return noted;
+  return candidates.find(({ end }) => end) ?? (candidates[0] as Candidate);
+}
