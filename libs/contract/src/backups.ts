@@ -4,6 +4,8 @@
  */
 export type BackupRequest =
   | { readonly kind: 'list' }
+  /** Without a look at the target: the answer lists no backups. */
+  | { readonly kind: 'restore-state' }
   | { readonly kind: 'make' }
   | { readonly kind: 'verify'; readonly id: string }
   | RestoreRequest;
@@ -22,8 +24,12 @@ export interface RestoreRequest {
   readonly prefix?: string | undefined;
   /** Id or name of the cluster that the backup is of. */
   readonly from?: string | undefined;
-  /** Removes the keys that the range has. Otherwise it must have none. */
+  /** Removes the keys that the range has, except those of live leases. Otherwise it must have none. */
   readonly replace: boolean;
+  /** It came with the token of the store, which protects the keys even without users. */
+  readonly hasToken?: boolean | undefined;
+  /** SHA-256 of the ticket with which a caller without credentials follows the restore. */
+  readonly ticketHash?: string | undefined;
 }
 
 export type RestorePhase =
@@ -65,7 +71,31 @@ export interface RestoreState {
   /** The cluster's revision after the restore. */
   readonly newRevision: number | undefined;
   readonly trouble: BackupTrouble | undefined;
+  /** Keys of the cluster that stayed, because they belong to live leases. */
+  readonly keptKeys?: number | undefined;
+  readonly settings?: RestoredSettings | undefined;
+  /** Sentences for the operator. */
+  readonly warnings?: readonly string[] | undefined;
+  /** Of the trouble CHANGED: the first key that differs. Apart from the message, because not all may see it. */
+  readonly changedKey?: { readonly namespace: string; readonly key: string } | undefined;
+  /** That of the request, while the ticket is valid. */
+  readonly ticketHash?: string | undefined;
 }
+
+export type SettingOutcome =
+  /** The cluster has those of the backup. */
+  | 'restored'
+  /** It has its own, and others of the backup. */
+  | 'merged'
+  /** It has its own, unchanged. */
+  | 'kept'
+  /** Only the backup has any, and they were not restored. */
+  | 'skipped'
+  | 'none';
+
+export type RestoredSettings = Readonly<
+  Record<'users' | 'roles' | 'limits' | 'retention', SettingOutcome>
+>;
 
 export interface BackupEntry {
   /** Begins with its time, and ends with its revision. */
@@ -78,6 +108,8 @@ export interface BackupEntry {
   readonly isEncrypted: boolean;
   /** When it was last restored and compared, in ISO 8601. */
   readonly verifiedAt: string | undefined;
+  /** That verification read the files, and compared no key with the cluster. */
+  readonly isVerifiedByFiles?: boolean | undefined;
 }
 
 export interface BackupTrouble {

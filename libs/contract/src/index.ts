@@ -18,10 +18,12 @@ export type {
   BackupReport,
   BackupRequest,
   BackupTrouble,
+  RestoredSettings,
   RestorePhase,
   RestoreRequest,
   RestoreSource,
   RestoreState,
+  SettingOutcome,
 } from './backups.ts';
 export {
   appendCommand,

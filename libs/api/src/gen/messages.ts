@@ -878,8 +878,10 @@ export interface BackupEntry {
   /** Of its files, before they were compressed. Backups have most of them in common. */
   readonly bytes: number;
   readonly encrypted: boolean;
-  /** When it was last restored and compared with the cluster. */
+  /** When it was last verified: restored, and compared with the cluster. */
   readonly verified_at: number | undefined;
+  /** That verification checked the files alone. The cluster no longer had the backup's revision to compare with. */
+  readonly verified_files_only: boolean;
 }
 
 export interface BackupJob {
@@ -907,6 +909,19 @@ export interface RestoreSource {
   readonly time: number | undefined;
 }
 
+/**
+ * Each is "restored" (those of the backup), "merged" (of both), "kept" (the cluster's own), "skipped" (only the backup has any, and
+ * they were not restored) or "none" (neither has any).
+ */
+export interface RestoredSettings {
+  readonly users: string;
+  readonly roles: string;
+  /** Of namespaces. */
+  readonly limits: string;
+  /** How much history is kept. The default counts as none. */
+  readonly retention: string;
+}
+
 export interface RestoreState {
   /** When it was asked for. No two restores have the same. */
   readonly since: number | undefined;
@@ -927,6 +942,17 @@ export interface RestoreState {
   readonly new_revision: number | undefined;
   /** Why it failed. */
   readonly trouble: BackupTrouble | undefined;
+  /** Keys of the cluster that replace left as they are, because they belong to live leases. */
+  readonly kept_keys: number;
+  /** What became of everything but the keys, when it is known. */
+  readonly settings: RestoredSettings | undefined;
+  /** What may not be as it was meant, such as protected keys in a store without users. */
+  readonly warnings: readonly string[];
+  /**
+   * Only in the answer that begins a restore without credentials. If the restore brings users back, it can still be followed with
+   * this as restore_ticket, until ten minutes after its end.
+   */
+  readonly ticket: string | undefined;
 }
 
 export interface Backups {
@@ -945,7 +971,10 @@ export interface Backups {
   readonly restore: RestoreState | undefined;
 }
 
-export type BackupListRequest = Readonly<Record<never, never>>;
+export interface BackupListRequest {
+  /** The ticket of a restore. With it no credentials are needed, and the answer has that restore alone. */
+  readonly restore_ticket: string;
+}
 
 export interface BackupListResponse {
   readonly backups: Backups | undefined;
@@ -968,17 +997,17 @@ export interface BackupVerifyResponse {
 export interface RestoreRequest {
   /** Everything that was written up to then, such as "2026-12-23T02:00:00Z". At most one of time, revision and backup is set. */
   readonly time: string;
-  /** Everything up to this revision of the old cluster. */
+  /** Everything up to this revision of the old cluster. 0: not set. */
   readonly revision: number;
   /** Id of a backup, without what was written after it. */
   readonly backup: string;
   /** Empty: all namespaces. With a prefix: "default". */
   readonly only_namespace: string;
-  /** Only keys that begin with it. */
+  /** Only keys that begin with it. Empty: not set, so all keys. */
   readonly prefix: string;
   /** Id or name of the cluster that the backups are of. Needed if they are of several. */
   readonly from: string;
-  /** Removes the keys that are there. Without it, there must be none. */
+  /** Removes the keys that are there, except those of live leases. Without it, there must be none. */
   readonly replace: boolean;
 }
 

@@ -605,6 +605,7 @@ const BackupEntry = message('BackupEntry', [
   ['bytes', 4, 'uint64', 'one'],
   ['encrypted', 5, 'bool', 'one'],
   ['verified_at', 6, 'time', 'optional'],
+  ['verified_files_only', 7, 'bool', 'one'],
 ]);
 const BackupJob = message('BackupJob', [
   ['job', 1, 'text', 'one'],
@@ -622,6 +623,12 @@ const RestoreSource = message('RestoreSource', [
   ['revision', 4, 'uint64', 'one'],
   ['time', 5, 'time', 'optional'],
 ]);
+const RestoredSettings = message('RestoredSettings', [
+  ['users', 1, 'text', 'one'],
+  ['roles', 2, 'text', 'one'],
+  ['limits', 3, 'text', 'one'],
+  ['retention', 4, 'text', 'one'],
+]);
 const RestoreState = message('RestoreState', [
   ['since', 1, 'time', 'optional'],
   ['phase', 2, 'text', 'one'],
@@ -633,6 +640,10 @@ const RestoreState = message('RestoreState', [
   ['leased_keys', 8, 'uint64', 'one'],
   ['new_revision', 9, 'uint64', 'optional'],
   ['trouble', 10, BackupTrouble, 'optional'],
+  ['kept_keys', 11, 'uint64', 'one'],
+  ['settings', 12, RestoredSettings, 'optional'],
+  ['warnings', 13, 'text', 'list'],
+  ['ticket', 14, 'text', 'optional'],
 ]);
 const Backups = message('Backups', [
   ['target', 1, 'text', 'one'],
@@ -643,7 +654,9 @@ const Backups = message('Backups', [
   ['trouble', 6, BackupTrouble, 'optional'],
   ['restore', 7, RestoreState, 'optional'],
 ]);
-const BackupListRequest = message('BackupListRequest', []);
+const BackupListRequest = message('BackupListRequest', [
+  ['restore_ticket', 1, 'text', 'one'],
+]);
 const BackupListResponse = message('BackupListResponse', [
   ['backups', 1, Backups, 'optional'],
 ]);
