@@ -23,6 +23,9 @@ export function tellBackup(log: EventLog, notice: BackupNotice): void {
         keys: notice.state.keys,
         duration_ms: Math.round(notice.ms),
       });
+      for (const cause of notice.state.warnings ?? []) {
+        log.event('warn', 'a restore has ended with a warning', { cause });
+      }
       return;
     case 'refused':
       log.event('warn', 'a restore was refused, and nothing was changed', {

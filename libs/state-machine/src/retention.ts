@@ -33,7 +33,7 @@ export const HISTORY_AGE_MS_MIN = 120_000;
 /** The rule is applied once in each such period of log time. */
 const LOOK_EVERY_MS = 10_000;
 /** Must never change: from feature level 3 on, this is the rule of every store that has none. */
-const DEFAULT: RetentionRule = { ageMs: 86_400_000, revisions: 1_000_000 };
+export const DEFAULT_RETENTION: RetentionRule = { ageMs: 86_400_000, revisions: 1_000_000 };
 /**
  * The rule below feature level 3. Stores that have some history when they reach it keep this rule.
  */
@@ -70,7 +70,7 @@ export interface Retained extends RetentionRule {
 export class Retention {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
-  #rule = DEFAULT;
+  #rule = DEFAULT_RETENTION;
   #oldestAt = 0 as LogTimeMs;
 
   /** Throws `DecodeError`. */

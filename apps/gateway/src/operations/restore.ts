@@ -13,8 +13,9 @@ import { count, knownNamespace, refuseField } from './fields.ts';
 import type { Handler } from './operation.ts';
 import { timeOf } from './time-field.ts';
 
-export const restore: Handler<'Restore'> = async (request, { client, timeoutMs }) => {
-  const report = await client.backups(requestOf(request), timeoutMs);
+export const restore: Handler<'Restore'> = async (request, context) => {
+  const { client, timeoutMs, isOwner: hasToken } = context;
+  const report = await client.backups({ ...requestOf(request), hasToken }, timeoutMs);
   if (report.kind === 'failure') return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
   return { restore: report.restore && restoreDocument(report.restore) };
@@ -70,5 +71,7 @@ export function restoreDocument(state: RestoreState): Draft<Shown> {
     expired_keys: expiredKeys,
     leased_keys: leasedKeys,
     new_revision: newRevision,
+    settings: state.settings,
+    warnings: state.warnings ?? [],
   };
 }

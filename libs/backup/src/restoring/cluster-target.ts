@@ -5,15 +5,25 @@ import type {
   PutOutcome,
   RangeDeletedOutcome,
   RangeResult,
+  RetentionRule,
   WriteRequest,
 } from '@kvstore/state-machine';
 import { type Clock, prefixEnd, revision, type Revision } from '@kvstore/std';
 import { presentReader } from '../restore/cluster-reader.ts';
 import { countQuery } from '../restore/count-live.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../restore/live-keys.ts';
-import { advance, ask, type ClusterCalls, ORIGIN, uploadValue, write } from './cluster-writes.ts';
+import {
+  advance,
+  ask,
+  type ClusterCalls,
+  ORIGIN,
+  uploadValue,
+  write,
+  writeIf,
+} from './cluster-writes.ts';
 import type { Patience } from './patience.ts';
 import { END_MS_MAX, type RestoreTarget } from './restore-target.ts';
+import type { Settings } from './settings-plan.ts';
 
 export interface ClusterTargetOptions {
   readonly client: ClusterCalls;
@@ -22,6 +32,8 @@ export interface ClusterTargetOptions {
 }
 
 const NOTHING = new Uint8Array(0);
+/** These commands concern all namespaces, but every write names one. */
+const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
 const END_TRIES_MAX = 10;
 
 export class ClusterTarget implements RestoreTarget {
@@ -71,13 +83,26 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
-  async setAccess(document: Uint8Array): Promise<void> {
-    await this.#patience.until(async () => {
-      const { revision: present } = await ask(this.#client, { kind: 'access' });
-      if (present > 0) return;
-      const rules = { ...ORIGIN, namespace: 'default', replaces: 0, document };
-      await write(this.#client, { kind: 'set-access', ...rules }, 'access-set');
+  settings(): Promise<Settings> {
+    return this.#patience.until(async () => ({
+      access: await ask(this.#client, { kind: 'access' }),
+      retention: await ask(this.#client, { kind: 'retention' }),
+    }));
+  }
+
+  setAccess(document: Uint8Array, replaces: number): Promise<boolean> {
+    const request = { kind: 'set-access', ...OF_STORE, replaces, document } as const;
+    return this.#patience.until(async () => {
+      if (await writeIf(this.#client, request, 'access-set')) return true;
+      // Why: an attempt without an answer may have done it.
+      const present = await ask(this.#client, { kind: 'access' });
+      return Buffer.compare(present.document, document) === 0;
     });
+  }
+
+  async setRetention(rule: RetentionRule): Promise<void> {
+    const request = { kind: 'set-retention', ...OF_STORE, ...rule } as const;
+    await this.#patience.until(() => write(this.#client, request, 'retained'));
   }
 
   put(key: LiveKey): Promise<void> {

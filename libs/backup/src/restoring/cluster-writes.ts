@@ -36,9 +36,27 @@ export async function write<Kind extends OutcomeKind>(
   request: WriteRequest,
   kind: Kind,
 ): Promise<Decided<Kind>> {
+  return expected(await decide(client, request), kind);
+}
+
+/** Undefined: a condition of the request does not hold. */
+export async function writeIf<Kind extends OutcomeKind>(
+  client: ClusterCalls,
+  request: WriteRequest,
+  kind: Kind,
+): Promise<Decided<Kind> | undefined> {
+  const outcome = await decide(client, request);
+  const isUnmet = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
+  return isUnmet ? undefined : expected(outcome, kind);
+}
+
+async function decide(client: ClusterCalls, request: WriteRequest): Promise<Outcome> {
   const done = await client.write(request, TIMEOUT_MS);
   if (done.kind === 'failure') throw unavailable(done);
-  const { outcome } = done;
+  return done.outcome;
+}
+
+function expected<Kind extends OutcomeKind>(outcome: Outcome, kind: Kind): Decided<Kind> {
   if (outcome.kind === kind) return outcome as Decided<Kind>;
   const why = outcome.kind === 'rejected' ? outcome.detail : `it answers with ${outcome.kind}`;
   if (outcome.kind === 'rejected' && PASSING.includes(outcome.code)) {

@@ -1,6 +1,7 @@
 /** For tests: a cluster in memory that is restored into, and a target with the backups of an old one. */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
+import { DEFAULT_RETENTION, type RetentionRule } from '@kvstore/state-machine';
 import { chain, logIndex, type Revision, SeededRandom, term } from '@kvstore/std';
 import type { MemoryTarget } from '../memory-target.test-support.ts';
 import { partsOf } from '../objects/parts.test-support.ts';
@@ -16,13 +17,15 @@ import {
 } from '../restore/history.test-support.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../restore/live-keys.ts';
 import type { RestoreTarget } from './restore-target.ts';
+import type { Settings } from './settings-plan.ts';
 
 export class MemoryCluster implements RestoreTarget {
   readonly keys = new Map<string, LiveKey>();
   /** Called before each write. It may throw, like a cluster that fails. */
   onPut: (puts: number) => void = () => {};
   present = 0;
-  access: Uint8Array | undefined;
+  access: Settings['access'] = { revision: 0, document: new Uint8Array(0) };
+  retention = DEFAULT_RETENTION;
   puts = 0;
   readonly #random = new SeededRandom(1);
 
@@ -48,9 +51,18 @@ export class MemoryCluster implements RestoreTarget {
     this.present = to;
   }
 
-  async setAccess(document: Uint8Array): Promise<void> {
-    expect(this.keys.size).toBe(0);
-    this.access ??= document;
+  async settings(): Promise<Settings> {
+    return { access: this.access, retention: this.retention };
+  }
+
+  async setAccess(document: Uint8Array, replaces: number): Promise<boolean> {
+    if (replaces !== this.access.revision) return false;
+    this.access = { revision: replaces + 1, document };
+    return true;
+  }
+
+  async setRetention(rule: RetentionRule): Promise<void> {
+    this.retention = rule;
   }
 
   /** Writes that are on their way arrive in any order. */

@@ -36,6 +36,7 @@ export class RestoreProgress {
     this.#failure = error;
     const message = `${this.refusal === undefined ? '' : 'Nothing was changed: '}${error.message}`;
     this.tell({ phase: 'failed', trouble: { code, message, remedy } });
+    if (this.refusal !== undefined) this.tell({ settings: undefined, warnings: undefined });
   }
 
   /** Why the restore failed, if it has changed nothing. */

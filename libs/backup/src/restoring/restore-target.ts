@@ -1,6 +1,8 @@
 /** The cluster that a restore writes to. */
+import type { RetentionRule } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { KeptValue, KeyChoice, LiveKey } from '../restore/live-keys.ts';
+import type { Settings } from './settings-plan.ts';
 
 /** Each method waits while the cluster does not answer, with a limit. Then it rejects with `BackupError`. */
 export interface RestoreTarget {
@@ -12,8 +14,10 @@ export interface RestoreTarget {
   remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<void>;
   /** Makes `to` the present revision. The cluster must have no keys. */
   advanceRevision(to: Revision): Promise<void>;
-  /** Gives the cluster these access rules, unless it has its own. */
-  setAccess(document: Uint8Array): Promise<void>;
+  settings(): Promise<Settings>;
+  /** Replaces the access rules of revision `replaces`. False: the cluster has others by now. */
+  setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
+  setRetention(rule: RetentionRule): Promise<void>;
   /** Writes the key with all that it has. It ends at its `expiresAt`, whenever it is written. */
   put(key: LiveKey): Promise<void>;
   /** The key as it is now. */

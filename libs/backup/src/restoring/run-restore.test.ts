@@ -288,17 +288,57 @@ test('a key that a client changes meanwhile is told', async () => {
   expect(revisionOf(cluster.present)).toBeGreaterThan(0);
 });
 
-test('access rules come back before the first key, and those of a new cluster stay', async () => {
-  const ruled = await TestHistory.begin(12);
+describe('of a backup with users', () => {
+  const rules = { users: [{ username: 'ann' }], roles: [{ name: 'admin' }] };
+  const limits = [{ namespace: 'batch', requests_per_second: 1_000 }];
   const from = new MemoryTarget();
-  await ruled.write(20);
-  await ruled.rule(encodeUtf8('{"users":[]}'));
-  await archive(from, OLD, ruled, [await ruled.backup()]);
-  await restore({}, temporaryFolder(), from);
-  expect(decodeUtf8(cluster.access ?? new Uint8Array(0))).toBe('{"users":[]}');
-  cluster = new MemoryCluster();
-  const only = { namespace: 'a', from: OLD.id };
-  await restore(only, temporaryFolder(), from);
-  expect(cluster.access).toBeUndefined();
-  await ruled.close();
+  const rulesNow = (): unknown => JSON.parse(decodeUtf8(cluster.access.document));
+  const setRules = (document: object): void => {
+    const revision = cluster.access.revision + 1;
+    cluster.access = { revision, document: encodeUtf8(JSON.stringify(document)) };
+  };
+
+  beforeAll(async () => {
+    const ruled = await TestHistory.begin(12);
+    await ruled.write(20);
+    await ruled.rule(encodeUtf8(JSON.stringify(rules)));
+    await archive(from, OLD, ruled, [await ruled.backup()]);
+    await ruled.close();
+  });
+
+  test('they come back before the first key beside the limits of the cluster, also after an interruption', async () => {
+    setRules({ users: [], roles: [], limits });
+    const folder = temporaryFolder();
+    cluster.onPut = () => {
+      throw new Error('killed');
+    };
+    await expect(restore({}, folder, from)).rejects.toThrow('killed');
+    expect(rulesNow()).toEqual({ ...rules, limits });
+    cluster.onPut = () => undefined;
+    const { state } = await restore({}, folder, from);
+    expect(state.settings).toMatchObject({ users: 'restored', roles: 'restored', limits: 'kept' });
+    expect(state.warnings).toEqual([]);
+  });
+
+  test('a user that is created meanwhile is not replaced', async () => {
+    const own = { users: [{ username: 'bob' }], roles: [] };
+    const setAccess = cluster.setAccess.bind(cluster);
+    cluster.setAccess = (document, replaces) => {
+      setRules(own);
+      return setAccess(document, replaces);
+    };
+    const { state } = await restore({}, undefined, from);
+    expect([state.settings?.users, rulesNow()]).toEqual(['kept', own]);
+  });
+
+  test('a part warns if its keys land in an open store', async () => {
+    const part = { namespace: 'a', from: OLD.id, replace: true };
+    const { state } = await restore(part, undefined, from);
+    expect(cluster.access.revision).toBe(0);
+    expect(state.settings?.users).toBe('skipped');
+    expect(state.warnings).toEqual([expect.stringContaining('protected by users')]);
+    expect((await restore({ ...part, hasToken: true }, undefined, from)).state.warnings).toEqual(
+      [],
+    );
+  });
 });

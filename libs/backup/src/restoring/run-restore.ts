@@ -14,8 +14,10 @@ import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
 import { rebuild } from './rebuild.ts';
 import type { RestoreProgress } from './restore-progress.ts';
+import { restoreSettings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
 import type { RestoreTarget } from './restore-target.ts';
+import type { Settings } from './settings-plan.ts';
 
 export interface RestoreOptions extends Pick<SourceOptions, 'target' | 'keys' | 'clusterId'> {
   readonly cluster: RestoreTarget;
@@ -60,8 +62,12 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.tell({
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
+    if (isEmptied !== true) await expectEmpty(options, range);
+    // Why before the keys: those of a store that had users must not be open for a moment.
+    if (isEmptied !== true || state.settings === undefined) {
+      await restoreSettings(settingsOf(scratch), options.cluster, progress);
+    }
     if (isEmptied !== true) await makeRoom(options, range, at);
-    if (request.namespace === undefined) await restoreAccess(options.cluster, scratch);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
     await compare(options, scratch, at, range);
@@ -115,11 +121,9 @@ async function expectEmpty({ cluster, progress }: RestoreOptions, range: KeyChoi
   );
 }
 
-/** From here on the cluster changes. */
 async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision): Promise<void> {
   const { cluster, progress } = options;
   const { request } = progress.note;
-  await expectEmpty(options, range);
   await progress.save({ isChanging: true });
   for (let tries = 1; ; tries++) {
     await expectEmpty(options, range);
@@ -145,10 +149,8 @@ async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision)
   await progress.save({ isEmptied: true });
 }
 
-/** Before the keys: a store that had users must not be open for a moment. */
-async function restoreAccess(cluster: RestoreTarget, scratch: ScratchStore): Promise<void> {
-  const { revision: rules, document } = scratch.ask({ kind: 'access' });
-  if (rules > 0) await cluster.setAccess(document);
+function settingsOf(scratch: ScratchStore): Settings {
+  return { access: scratch.ask({ kind: 'access' }), retention: scratch.machine.retained };
 }
 
 async function copy(

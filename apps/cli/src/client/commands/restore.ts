@@ -42,6 +42,8 @@ export const restore: ClientCommand = {
     const state = given.has('no-wait')
       ? begun
       : await ended(session, begun, new Progress('', given.has('progress')));
+    for (const warning of state.warnings ?? [])
+      process.stderr.write(`kvstore: warning: ${warning}\n`);
     if (session.output.isJson) return session.output.json(state);
     await session.output.write(
       `${(state.phase === 'done' ? resultOf(state) : beganOf(state)).join('\n')}\n`,
@@ -138,8 +140,33 @@ function resultOf(state: State): readonly string[] {
     `They come from the cluster ${cluster} (${id}), and its backup ${backup}.`,
     ...(expired > 0 ? [`Left out ${keysOf(expired)}: their time to live had passed.`] : []),
     ...(leased > 0 ? [`Left out ${keysOf(leased)}: they end with leases of the old cluster.`] : []),
+    ...settingsOf(state),
     `The cluster is at revision ${state.new_revision}.`,
   ];
+}
+
+const SETTINGS = {
+  users: 'Users',
+  roles: 'Roles',
+  limits: 'Limits',
+  retention: 'Retention of history',
+} as const;
+const OUTCOMES: Readonly<Record<string, string>> = {
+  restored: 'restored from the backup',
+  merged: "restored from the backup, beside the cluster's own",
+  kept: 'the cluster keeps its own',
+  skipped: 'in the backup, but not restored',
+  none: 'not set in the backup or the cluster',
+};
+
+/** One line for all that had the same outcome. */
+function settingsOf({ settings }: State): readonly string[] {
+  if (settings === undefined) return [];
+  const names = Object.keys(SETTINGS) as (keyof typeof SETTINGS)[];
+  return [...Map.groupBy(names, (name) => settings[name] ?? '')].map(([outcome, group]) => {
+    const what = group.map((name, i) => (i === 0 ? SETTINGS[name] : SETTINGS[name].toLowerCase()));
+    return `${what.join(', ')}: ${OUTCOMES[outcome] ?? outcome}.`;
+  });
 }
 
 function keysOf(number: number): string {

@@ -1,0 +1,46 @@
+/** Carries out the plan for users, roles, limits and retention. It comes before any key changes. */
+import type { RestoredSettings, RestoreRequest } from '@kvstore/contract';
+import { BackupError } from '../backup-error.ts';
+import type { RestoreProgress } from './restore-progress.ts';
+import type { RestoreTarget } from './restore-target.ts';
+import { planSettings, type Settings } from './settings-plan.ts';
+
+/** Rules are changed by hand. */
+const TRIES_MAX = 10;
+
+/** Throws `BackupError`. */
+export async function restoreSettings(
+  backup: Settings,
+  cluster: Pick<RestoreTarget, 'settings' | 'setAccess' | 'setRetention'>,
+  progress: RestoreProgress,
+): Promise<void> {
+  // Why: after an interruption, what was restored before it looks like the cluster's own.
+  const { request, state: before } = progress.note;
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const own = await cluster.settings();
+    const { outcome, document, retention } = planSettings(
+      backup,
+      own,
+      request.namespace === undefined,
+    );
+    const settings = before.settings ?? outcome;
+    progress.tell({ settings, warnings: warningsOf(settings, request) });
+    if (document === undefined && retention === undefined) return;
+    await progress.save({ isChanging: true });
+    if (document && !(await cluster.setAccess(document, own.access.revision))) continue;
+    if (retention) await cluster.setRetention(retention);
+    return;
+  }
+  throw new BackupError(
+    'CHANGED',
+    'the access rules of the cluster change all the time',
+    'Stop what changes them, and restore again.',
+  );
+}
+
+function warningsOf({ users }: RestoredSettings, { hasToken }: RestoreRequest): readonly string[] {
+  if (users !== 'skipped' || hasToken === true) return [];
+  return [
+    'These keys were protected by users, and this store has none: every client that can connect may read and write them. Create users with `kvstore user set`, or restore everything.',
+  ];
+}

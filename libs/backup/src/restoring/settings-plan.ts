@@ -1,0 +1,95 @@
+/**
+ * Decides what a restore does with users, roles, limits and the retention of history.
+ *
+ * Invariants
+ *   1. After a restore of everything, a cluster has users if the backup had any.
+ *   2. A cluster that has users keeps its access rules. Any cluster keeps its own limits and retention.
+ *   3. A partial restore changes none of them.
+ */
+import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
+import {
+  ACCESS_DOCUMENT_BYTES_MAX,
+  DEFAULT_RETENTION,
+  type RetentionRule,
+} from '@kvstore/state-machine';
+import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { z } from 'zod';
+import { BackupError } from '../backup-error.ts';
+
+export interface Settings {
+  /** Revision 0: there are no rules. */
+  readonly access: { readonly revision: number; readonly document: Uint8Array };
+  readonly retention: RetentionRule;
+}
+
+export interface SettingsPlan {
+  readonly outcome: RestoredSettings;
+  /** What is to be written. Undefined: the cluster's stays. */
+  readonly document: Uint8Array | undefined;
+  readonly retention: RetentionRule | undefined;
+}
+
+/** Only gateways understand the rest of the document. It is carried over as it is. */
+const rulesSchema = z.looseObject({
+  users: z.array(z.unknown()),
+  roles: z.array(z.looseObject({ name: z.string() })),
+  limits: z.array(z.looseObject({ namespace: z.string() })).default([]),
+});
+type Rules = z.infer<typeof rulesSchema>;
+
+/** Throws `BackupError` REFUSED. */
+export function planSettings(backup: Settings, cluster: Settings, isWhole: boolean): SettingsPlan {
+  const [old, own] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
+  const takesRules = isWhole && own.users.length === 0;
+  // The backup's role wins, because its users have to be allowed what they were.
+  const ownRoles = own.roles.filter(({ name }) => !old.roles.some((role) => role.name === name));
+  const oldLimits = old.limits.filter(
+    ({ namespace }) => !own.limits.some((limit) => limit.namespace === namespace),
+  );
+  const [hasOldRetention, hasOwnRetention] = [hasRetention(backup), hasRetention(cluster)];
+  const takesRetention = isWhole && !hasOwnRetention && hasOldRetention;
+  const isChanged = takesRules && old.users.length + old.roles.length + oldLimits.length > 0;
+  const merged = { roles: [...old.roles, ...ownRoles], limits: [...own.limits, ...oldLimits] };
+  const { ageMs, revisions } = backup.retention;
+  return {
+    outcome: {
+      users: outcomeOf(old.users.length, own.users.length, takesRules),
+      roles: outcomeOf(old.roles.length, (takesRules ? ownRoles : own.roles).length, takesRules),
+      limits: outcomeOf(oldLimits.length, own.limits.length, takesRules),
+      retention: outcomeOf(Number(hasOldRetention), Number(hasOwnRetention), takesRetention),
+    },
+    document: isChanged ? encodeRules({ ...own, ...old, ...merged }) : undefined,
+    retention: takesRetention ? { ageMs, revisions } : undefined,
+  };
+}
+
+/** Of so many items of the backup, which are taken or not, and so many of the cluster, which stay. */
+function outcomeOf(old: number, own: number, isTaken: boolean): SettingOutcome {
+  if (old > 0 && isTaken) return own > 0 ? 'merged' : 'restored';
+  if (own > 0) return 'kept';
+  return old > 0 ? 'skipped' : 'none';
+}
+
+function hasRetention({ retention: { ageMs, revisions } }: Settings): boolean {
+  return ageMs !== DEFAULT_RETENTION.ageMs || revisions !== DEFAULT_RETENTION.revisions;
+}
+
+function rulesOf({ access }: Settings, whose: string): Rules {
+  if (access.revision === 0) return { users: [], roles: [], limits: [] };
+  try {
+    return rulesSchema.parse(JSON.parse(decodeUtf8(access.document)));
+  } catch (error) {
+    const what = `the access rules of the ${whose} are of a newer version`;
+    throw new BackupError('REFUSED', what, 'Upgrade the backup service.', error);
+  }
+}
+
+function encodeRules(rules: Rules): Uint8Array {
+  const document = encodeUtf8(JSON.stringify(rules));
+  if (document.length <= ACCESS_DOCUMENT_BYTES_MAX) return document;
+  throw new BackupError(
+    'REFUSED',
+    `the access rules of the backup and the cluster have ${document.length} bytes together, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}`,
+    'Remove the roles and limits of this cluster, and restore again.',
+  );
+}
