@@ -279,6 +279,17 @@ test('a part comes from the own backups only if they can be meant', async () => 
   expect(state.keys).toBeGreaterThan(0);
 });
 
+test('the revisions of restores from one backup do not meet', async () => {
+  const { id, revision } = records[0]!;
+  const revisions: number[] = [revision];
+  for (const range of [{}, {}, { namespace: 'a' }]) {
+    cluster = new MemoryCluster();
+    await restore({ backup: id, ...range });
+    for (const other of revisions) expect(Math.abs(cluster.present - other)).toBeGreaterThan(1_000);
+    revisions.push(cluster.present);
+  }
+});
+
 test('a key that a client changes meanwhile is told', async () => {
   cluster.onPut = () => {
     const [id, key] = [...cluster.keys][0] ?? [];

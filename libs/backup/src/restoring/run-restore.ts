@@ -4,7 +4,6 @@
  */
 import { rm } from 'node:fs/promises';
 import type { RestoreRequest } from '@kvstore/contract';
-import { REVISIONS_AHEAD } from '@kvstore/state-machine';
 import { encodeUtf8, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { countLive } from '../restore/count-live.ts';
@@ -12,6 +11,7 @@ import { type KeyChoice, LiveKeys } from '../restore/live-keys.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../restore/scratch-store.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
+import { firstRevisionAfter } from './first-revision.ts';
 import { rebuild } from './rebuild.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { restoreSettings } from './restore-settings.ts';
@@ -133,8 +133,10 @@ async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision)
         progress.tell({ done: progress.note.state.done + keys }),
       );
     }
-    if (request.namespace !== undefined) break;
-    const base = progress.note.base ?? Math.max(at, await cluster.revision()) + REVISIONS_AHEAD;
+    const present = await cluster.revision();
+    // A cluster that is in use keeps its revisions and its history.
+    if (request.namespace !== undefined && present > 0) break;
+    const base = progress.note.base ?? firstRevisionAfter(Math.max(at, present));
     await progress.save({ base });
     try {
       await cluster.advanceRevision(revision(base));
