@@ -10,7 +10,7 @@
  * 5: values that consist of chunks.
  * 6: an empty store can move its revision ahead.
  * 7: access rules. Commit 540eda48.
- * 8: a lease records its owner.
+ * 8: a lease records its owner; keys of leases do not keep the revision from moving ahead.
  */
 export const FEATURE_LEVEL = 8;
 

@@ -114,6 +114,10 @@ export class Keyspace {
     return this.#state.revision;
   }
 
+  get featureLevel(): number {
+    return this.#state.featureLevel;
+  }
+
   /** Number of live keys, with those that are past their end and not removed yet. */
   get keys(): number {
     return this.#state.keys;

@@ -84,6 +84,14 @@ export class LeaseTable {
     return this.#count;
   }
 
+  /** Number of keys that belong to a lease. It reads every lease. */
+  countKeys(): number {
+    const bounds = { from: leaseKey(0), to: leaseKey(this.#last + 1) };
+    let keys = 0;
+    for (const { value } of this.#store.scan(bounds)) keys += decodeLease(0, value).keys;
+    return keys;
+  }
+
   grant(namespace: string, ttlMs: number, principal: string): Lease {
     const id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
     this.#last = id;

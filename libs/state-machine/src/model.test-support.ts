@@ -213,7 +213,8 @@ export class Model {
         const detail = `revision ${to} is not above the present one, ${this.revision}`;
         return this.rejected(1, detail);
       }
-      const { keys } = this.statistics;
+      const leased = [...this.keys.values()].filter((key) => newest(key)?.lease !== undefined);
+      const keys = this.statistics.keys - (this.level < 8 ? 0 : leased.length);
       if (keys > 0) return this.rejected(11, `the store is not empty (keys: ${keys})`);
       this.advances.push({ revision: to, updatedAt: this.logTime });
       this.revision = to;

@@ -106,6 +106,26 @@ test('is refused while there are keys, and changes nothing', () => {
   ]);
 });
 
+test('keys of leases stay, and count only below feature level 8', () => {
+  machine = new TestMachine();
+  machine.raise(7);
+  const [granted] = machine.run([{ kind: 'lease-grant', ...write, ttlMs: MINUTE }]);
+  const { lease } = granted as { readonly lease: number };
+  machine.run([put('lock', 'held', { lease })]);
+  expect(machine.run([advance(FAR)])).toMatchObject([{ kind: 'rejected', code: 11 }]);
+  machine.raise(8);
+  expect(machine.run([put('k', 'v'), advance(FAR), del('k'), advance(FAR)])).toMatchObject([
+    {},
+    { kind: 'rejected', detail: 'the store is not empty (keys: 1)' },
+    {},
+    { kind: 'retained', revision: FAR },
+  ]);
+  expect(machine.text('lock')).toBe('held');
+  expect(machine.run([{ kind: 'lease-revoke', ...write, lease }])).toMatchObject([
+    { revision: FAR + 1, deleted: 1 },
+  ]);
+});
+
 test('a key past its end counts until it is removed', () => {
   const keys = Array.from({ length: 80 }, (_, n) => put(`k${n}`, 'v', { ttlMs: 1 }));
   machine.run(keys, { stamp: MINUTE });

@@ -1,6 +1,7 @@
 /**
  * Moves the present revision of an empty store ahead, and drops all history. A restored store goes on
  * from there, so that no revision that a client remembers from before the restore means something else.
+ * From feature level 8 on, keys of leases do not count and stay as they are: a restore takes no lock away.
  *
  * As with `compact`, the namespace only names the log. A repeated command is refused, because the
  * revision is reached.
@@ -21,6 +22,7 @@ export interface AdvanceRevisionCommand extends Write {
 
 /** As many revisions can follow as can be passed over. */
 const TO_MAX = 2 ** 52;
+const LEASED_KEYS_LEVEL = 8;
 const NOTHING = new Uint8Array(0);
 
 export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
@@ -36,11 +38,12 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     to: revision(reader.u64()),
   }),
   invalidReason: ({ to }) => (to > TO_MAX ? 'a revision advances to 2^52 at most' : undefined),
-  apply({ retention, revision: present, keys }, { to }) {
+  apply({ retention, revision: present, keys: all, leases, featureLevel }, { to }) {
     if (to <= present) {
       const detail = `revision ${to} is not above the present one, ${present}`;
       return rejected(RejectCode.invalidArgument, present, detail);
     }
+    const keys = all - (featureLevel < LEASED_KEYS_LEVEL ? 0 : leases.countKeys());
     // Why also keys that are past their end: their removal needs a revision of its own.
     if (keys > 0)
       return rejected(RejectCode.notEmpty, present, `the store is not empty (keys: ${keys})`);
