@@ -70,6 +70,7 @@ export function restoreDocument(state: RestoreState): Draft<Shown> {
     },
     expired_keys: expiredKeys,
     leased_keys: leasedKeys,
+    kept_keys: state.keptKeys ?? 0,
     new_revision: newRevision,
     settings: state.settings,
     warnings: state.warnings ?? [],

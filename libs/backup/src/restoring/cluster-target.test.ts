@@ -9,8 +9,10 @@ import {
   realClock,
   realTimers,
 } from '@kvstore/testing';
-import type { LiveKey } from '../restore/live-keys.ts';
+import { differenceOf } from '../restore/compare.ts';
+import type { KeptValue, LiveKey } from '../restore/live-keys.ts';
 import { ClusterTarget } from './cluster-target.ts';
+import { entryOf, ORIGIN, write } from './cluster-writes.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
 import { Patience } from './patience.ts';
@@ -68,9 +70,10 @@ test('keys arrive with all that they have, also when the leader goes meanwhile',
     for (let n = 0; n < KEYS; n++) yield keyOf(n, endMs);
   };
   const nowMs = realClock.wallMs;
+  const held = new Set<string>();
   let stopped: NodeId | undefined;
   const copied = await copyKeys(keys(), {
-    ...{ target, nowMs, before: { restored: 0, expired: 0 } },
+    ...{ target, nowMs, held, before: { restored: 0, expired: 0 } },
     onCopied: async ({ restored }) => {
       if (restored < KEYS / 3 || stopped !== undefined) return;
       stopped = cluster.leader;
@@ -79,7 +82,7 @@ test('keys arrive with all that they have, also when the leader goes meanwhile',
   });
   expect(stopped).toBeDefined();
   expect(copied).toEqual({ restored: KEYS, expired: 0 });
-  const compared = await compareKeys(keys(), { target, nowMs, onCompared: () => undefined });
+  const compared = await compareKeys(keys(), { target, nowMs, held, onCompared: () => undefined });
   expect(compared).toEqual({ equal: KEYS, differing: 0, example: undefined });
 });
 
@@ -102,6 +105,46 @@ test('ranges are counted and removed, and only an empty cluster skips revisions'
   await target.advanceRevision(to);
   expect(await target.revision()).toBe(to);
 });
+
+test('keys of a live lease are neither removed nor replaced, and other keys are', async () => {
+  const endMs = realClock.wallMs() + 10 * MINUTE;
+  const origin = { ...ORIGIN, namespace: 'b' };
+  const grant = { kind: 'lease-grant', ...origin, ttlMs: 10 * MINUTE } as const;
+  const { lease } = await write(client, grant, 'leased');
+  // A small value, a large one, and one with a time to live.
+  const [locks, others] = [
+    [1, 50, 11],
+    [2, 100, 22],
+  ].map((numbers) => numbers.map((n) => keyOf(n, endMs))) as [LiveKey[], LiveKey[]];
+  const content = { value: encodeUtf8('mine'), contentType: '', tags: [], ttlMs: undefined };
+  const put = { kind: 'put', ...origin, ...content, conditions: [] } as const;
+  for (const { key } of locks) await write(client, { ...put, key, lease }, 'put');
+  for (const { key } of others) await write(client, { ...put, key }, 'put');
+  const heldNow = () => Promise.all(locks.map((lock) => entryOf(client, lock)));
+  const before = await heldNow();
+
+  for (const key of locks) expect(await target.put(key)).toBe(false);
+  for (const key of others) {
+    expect(await target.put(key)).toBe(true);
+    expect(
+      await differenceOf({ ...key, expiresAt: undefined }, await withoutEnd(key)),
+    ).toBeUndefined();
+  }
+  // More than one transaction takes, by their number and by their size.
+  const long = (n: number) => encodeUtf8(`${n}`.padEnd(n < 200 ? 1_024 : 4, '.'));
+  await Promise.all(
+    Array.from({ length: 800 }, (_, n) => write(client, { ...put, key: long(n) }, 'put')),
+  );
+  expect(await target.remove({}, () => undefined)).toBe(locks.length);
+  expect(await target.count({})).toBe(locks.length);
+  await target.advanceRevision(revision(2_000_000));
+  expect(await heldNow()).toEqual(before);
+});
+
+async function withoutEnd(key: LiveKey): Promise<KeptValue | undefined> {
+  const found = await target.read(key);
+  return found && { ...found, expiresAt: undefined };
+}
 
 test('what a stopped service waits for ends', async () => {
   stopping.abort(new Error('stopped'));

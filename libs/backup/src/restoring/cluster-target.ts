@@ -1,14 +1,14 @@
 /** A running cluster as what a restore writes to. */
 import type {
+  Condition,
   NamespaceCount,
   NamespacesResult,
   PutOutcome,
-  RangeDeletedOutcome,
   RangeResult,
   RetentionRule,
   WriteRequest,
 } from '@kvstore/state-machine';
-import { type Clock, prefixEnd, revision, type Revision } from '@kvstore/std';
+import { type Clock, revision, type Revision } from '@kvstore/std';
 import { presentReader } from '../restore/cluster-reader.ts';
 import { countQuery } from '../restore/count-live.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../restore/live-keys.ts';
@@ -16,7 +16,9 @@ import {
   advance,
   ask,
   type ClusterCalls,
+  entryOf,
   ORIGIN,
+  removeUnleased,
   uploadValue,
   write,
   writeIf,
@@ -34,7 +36,9 @@ export interface ClusterTargetOptions {
 const NOTHING = new Uint8Array(0);
 /** These commands concern all namespaces, but every write names one. */
 const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
-const END_TRIES_MAX = 10;
+const PUT_TRIES_MAX = 10;
+/** What one transaction can compare and delete. */
+const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
 
 export class ClusterTarget implements RestoreTarget {
   readonly #client: ClusterCalls;
@@ -58,22 +62,24 @@ export class ClusterTarget implements RestoreTarget {
     return (await this.#namespaces()).reduce((sum, { keys }) => sum + keys, 0);
   }
 
-  async remove(choice: KeyChoice, onRemoved: (keys: number) => void): Promise<void> {
+  async remove(choice: KeyChoice, onRemoved: (keys: number) => void): Promise<number> {
     const { namespace, prefix = NOTHING } = choice;
     const names =
       namespace === undefined ? (await this.#namespaces()).map(({ name }) => name) : [namespace];
-    const to = prefixEnd(prefix, prefix.length);
+    let kept = 0;
     for (const name of names) {
-      let from: Uint8Array | undefined = prefix;
-      while (from !== undefined) {
-        const range = { namespace: name, from, to, notAfter: undefined };
-        const removed: RangeDeletedOutcome = await this.#patience.until(() =>
-          write(this.#client, { kind: 'delete-range', ...ORIGIN, ...range }, 'range-deleted'),
-        );
-        onRemoved(removed.deleted);
-        from = removed.next;
-      }
+      let resumeAt: Uint8Array | undefined;
+      do {
+        const query = { ...countQuery(name, prefix, { resumeAt }), ...REMOVAL_PAGE };
+        const page: RangeResult = await this.#patience.until(() => ask(this.#client, query));
+        const keys = page.entries.map(({ key }) => key);
+        const removed = await this.#patience.until(() => removeUnleased(this.#client, name, keys));
+        kept += keys.length - removed;
+        onRemoved(removed);
+        ({ resumeAt } = page);
+      } while (resumeAt !== undefined);
     }
+    return kept;
   }
 
   async advanceRevision(to: Revision): Promise<void> {
@@ -105,7 +111,7 @@ export class ClusterTarget implements RestoreTarget {
     await this.#patience.until(() => write(this.#client, request, 'retained'));
   }
 
-  put(key: LiveKey): Promise<void> {
+  put(key: LiveKey): Promise<boolean> {
     return this.#patience.until(() => this.#put(key));
   }
 
@@ -113,34 +119,46 @@ export class ClusterTarget implements RestoreTarget {
     return this.#patience.until(() => presentReader(this.#client)(key));
   }
 
-  async #put(live: LiveKey): Promise<void> {
+  /** Each write names the version that it replaces, so that it never replaces a key of a lease. */
+  async #put(live: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } = live;
-    for (let tries = 1; ; tries++) {
+    let replaces: Revision | undefined;
+    for (let tries = 1; tries <= PUT_TRIES_MAX; tries++) {
       const sentMs = this.#clock.wallMs();
       const request = {
-        ...{ ...ORIGIN, namespace, key, conditions: [], contentType, tags },
+        ...{ ...ORIGIN, namespace, key, conditions: [conditionOf(replaces)], contentType, tags },
         ...(contentEncoding !== undefined && { contentEncoding }),
         ttlMs: expiresAt && Math.max(1, Math.round(expiresAt - sentMs - this.#aheadMs)),
       };
       const done =
         value instanceof Uint8Array
-          ? await write(this.#client, { kind: 'put', ...request, value }, 'put')
+          ? await writeIf(this.#client, { kind: 'put', ...request, value }, 'put')
           : await this.#putChunks(request, value, bytes);
-      if (expiresAt === undefined || done.expiresAt === undefined) return;
+      if (done === undefined) {
+        const present = await entryOf(this.#client, live);
+        if (present?.lease !== undefined) return false;
+        replaces = present?.modRevision;
+        continue;
+      }
+      if (expiresAt === undefined || done.expiresAt === undefined) return true;
       this.#aheadMs = done.updatedAt - sentMs;
-      const isNear = Math.abs(done.expiresAt - expiresAt) <= END_MS_MAX;
-      if (isNear || tries === END_TRIES_MAX) return;
+      if (Math.abs(done.expiresAt - expiresAt) <= END_MS_MAX) return true;
+      replaces = done.revision;
     }
+    // If the key is not as in the backup, the comparison at the end reports it.
+    return true;
   }
 
   async #putChunks(
     request: Omit<Extract<WriteRequest, { kind: 'put' }>, 'kind' | 'value'>,
     parts: AsyncIterable<Uint8Array>,
     bytes: number,
-  ): Promise<PutOutcome> {
-    const { checksum, ...chunks } = await uploadValue(this.#client, request, parts, bytes);
+  ): Promise<PutOutcome | undefined> {
+    const uploaded = await uploadValue(this.#client, request, parts, bytes);
+    if (uploaded === undefined) return undefined;
+    const { checksum, ...chunks } = uploaded;
     const last = { kind: 'put-upload', ...request, value: NOTHING, chunks, checksum } as const;
-    return write(this.#client, last, 'put');
+    return writeIf(this.#client, last, 'put');
   }
 
   /** At one state of the cluster. */
@@ -168,4 +186,10 @@ export class ClusterTarget implements RestoreTarget {
     } while (page.resumeAt !== undefined);
     return counts;
   }
+}
+
+function conditionOf(replaces: Revision | undefined): Condition {
+  return replaces === undefined
+    ? { kind: 'absent' }
+    : { kind: 'mod-revision-in', revisions: [replaces] };
 }

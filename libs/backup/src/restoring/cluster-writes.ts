@@ -1,9 +1,15 @@
 /** Single steps of a restore in a cluster. Answers that are no success are `BackupError`. */
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import {
+  type GetRequest,
+  type KvClient,
+  type KvEntry,
+  LINEARIZABLE,
+} from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import {
   CHUNK_BYTES_MAX,
   type Chunks,
+  type Condition,
   type Outcome,
   type Query,
   RejectCode,
@@ -78,6 +84,40 @@ export async function ask<Asked extends Query>(
   return answer.result;
 }
 
+export async function entryOf(
+  client: ClusterCalls,
+  { namespace, key }: Pick<GetRequest, 'namespace' | 'key'>,
+): Promise<KvEntry | undefined> {
+  const request = { namespace, key, ...LINEARIZABLE, atRevision: undefined };
+  const found = await client.get(request, TIMEOUT_MS);
+  if (found.kind === 'failure') throw unavailable(found);
+  return found.kind === 'found' ? found.entry : undefined;
+}
+
+/**
+ * Removes those of the keys that have no lease, and returns their number. The transaction itself looks at the
+ * leases, so a lock that is taken meanwhile stays, too.
+ */
+export async function removeUnleased(
+  client: ClusterCalls,
+  namespace: string,
+  all: readonly Uint8Array[],
+): Promise<number> {
+  let keys = all;
+  while (keys.length > 0) {
+    const request: WriteRequest = {
+      ...{ kind: 'transaction', ...ORIGIN, namespace, failure: [] },
+      compares: keys.map((key) => ({ key, target: 'lease', relation: 'equal', operand: 0 })),
+      success: keys.map((key) => ({ kind: 'delete', key })),
+    };
+    const { succeeded, failed } = await write(client, request, 'transaction');
+    if (succeeded) break;
+    const leased = new Set(failed.map(({ place }) => place));
+    keys = keys.filter((_, place) => !leased.has(place));
+  }
+  return keys.length;
+}
+
 /** Throws `BackupError` NOT_EMPTY if the cluster has keys. */
 export async function advance(client: ClusterCalls, to: Revision): Promise<void> {
   const done = await client.advanceRevision(to, TIMEOUT_MS);
@@ -86,20 +126,29 @@ export async function advance(client: ClusterCalls, to: Revision): Promise<void>
   throw new BackupError(
     'NOT_EMPTY',
     `clients write to the cluster while it is restored: ${done.detail}`,
-    'Stop the clients, and restore again with `replace`.',
+    'Stop the clients, and restore again with `replace`. Until an upgrade is complete, their locks count, too.',
   );
 }
 
-/** Stores the chunks of a value, which the last command then makes the value of a key. */
+interface Upload extends Pick<GetRequest, 'namespace' | 'key'> {
+  readonly conditions: readonly Condition[];
+}
+
+/**
+ * Stores the chunks of a value, which the last command then makes the value of a key. Undefined: a condition does
+ * not hold.
+ */
 export async function uploadValue(
   client: ClusterCalls,
-  { namespace, key }: { readonly namespace: string; readonly key: Uint8Array },
+  { namespace, key, conditions }: Upload,
   parts: AsyncIterable<Uint8Array>,
   bytes: number,
-): Promise<Chunks & { readonly checksum: number }> {
+): Promise<(Chunks & { readonly checksum: number }) | undefined> {
   const origin = { ...ORIGIN, namespace };
-  const begin = { kind: 'upload-begin', ...origin, key, conditions: [], bytes } as const;
-  const { upload } = await write(client, begin, 'upload');
+  const begin = { kind: 'upload-begin', ...origin, key, conditions, bytes } as const;
+  const begun = await writeIf(client, begin, 'upload');
+  if (begun === undefined) return undefined;
+  const { upload } = begun;
   /** On their way, in their order. */
   const sent: Promise<void>[] = [];
   const send = async (n: number, piece: Uint8Array): Promise<void> => {

@@ -1,7 +1,7 @@
 /** Compares every restored key with what the cluster has. */
 import { differenceOf } from '../restore/compare.ts';
 import type { KeptValue, LiveKey } from '../restore/live-keys.ts';
-import { hasEnded } from './copy-keys.ts';
+import { hasEnded, idOf } from './copy-keys.ts';
 import { inOrder } from './in-order.ts';
 import { END_MS_MAX, type RestoreTarget } from './restore-target.ts';
 
@@ -14,6 +14,8 @@ export interface Compared {
 
 export interface CompareOptions {
   readonly target: Pick<RestoreTarget, 'read'>;
+  /** As `copyKeys` has left it. These keys were not restored. */
+  readonly held: ReadonlySet<string>;
   readonly nowMs: () => number;
   readonly onCompared: (keys: number) => void;
 }
@@ -21,11 +23,11 @@ export interface CompareOptions {
 /** Keys that have ended meanwhile are equal. */
 export async function compareKeys(
   keys: AsyncIterable<LiveKey>,
-  { target, nowMs, onCompared }: CompareOptions,
+  { target, held, nowMs, onCompared }: CompareOptions,
 ): Promise<Compared> {
   /** The key, if it differs. */
   const compare = async (key: LiveKey): Promise<LiveKey | undefined> => {
-    if (hasEnded(key, nowMs())) return undefined;
+    if (hasEnded(key, nowMs()) || (held.size > 0 && held.has(idOf(key)))) return undefined;
     const found = await target.read(key);
     const isEqual = (await differenceOf(key, found && withEndOf(key, found))) === undefined;
     return isEqual || (found === undefined && hasEnded(key, nowMs() + END_MS_MAX))

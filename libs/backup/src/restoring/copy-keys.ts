@@ -17,6 +17,8 @@ export interface CopyOptions {
   readonly target: Pick<RestoreTarget, 'put'>;
   /** What an earlier call has done, with the same keys in the same order. */
   readonly before: Copied;
+  /** By `idOf`: keys that were not written, because a live lease has their name. The copy adds to it. */
+  readonly held: Set<string>;
   readonly nowMs: () => number;
   /** Called after each key. The copy waits for it. */
   readonly onCopied: (copied: Copied) => Promise<void> | void;
@@ -24,19 +26,25 @@ export interface CopyOptions {
 
 export async function copyKeys(
   keys: AsyncIterable<LiveKey>,
-  { target, before, nowMs, onCopied }: CopyOptions,
+  { target, before, held, nowMs, onCopied }: CopyOptions,
 ): Promise<Copied> {
-  const copy = async (key: LiveKey): Promise<keyof Copied> => {
+  /** The key itself, if a lease holds its name. */
+  const copy = async (key: LiveKey): Promise<keyof Copied | LiveKey> => {
     if (hasEnded(key, nowMs())) return 'expired';
-    await target.put(key);
-    return 'restored';
+    return (await target.put(key)) ? 'restored' : key;
   };
   let copied = before;
-  for await (const done of inOrder(without(keys, before.restored + before.expired), copy)) {
-    copied = { ...copied, [done]: copied[done] + 1 };
+  const rest = without(keys, before.restored + before.expired + held.size);
+  for await (const done of inOrder(rest, copy)) {
+    if (typeof done === 'string') copied = { ...copied, [done]: copied[done] + 1 };
+    else held.add(idOf(done));
     await onCopied(copied);
   }
   return copied;
+}
+
+export function idOf({ namespace, key }: Pick<LiveKey, 'namespace' | 'key'>): string {
+  return `${namespace}/${Buffer.from(key).toString('latin1')}`;
 }
 
 export function hasEnded({ expiresAt }: Pick<LiveKey, 'expiresAt'>, nowMs: number): boolean {

@@ -21,6 +21,8 @@ import type { Settings } from './settings-plan.ts';
 
 export class MemoryCluster implements RestoreTarget {
   readonly keys = new Map<string, LiveKey>();
+  /** Those of `keys` that belong to a lease. */
+  readonly leased = new Set<string>();
   /** Called before each write. It may throw, like a cluster that fails. */
   onPut: (puts: number) => void = () => {};
   present = 0;
@@ -37,17 +39,18 @@ export class MemoryCluster implements RestoreTarget {
     return this.#within(range).length;
   }
 
-  async remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<void> {
-    for (const id of this.#within(range)) {
+  async remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<number> {
+    for (const id of this.#within(range).filter((each) => !this.leased.has(each))) {
       this.keys.delete(id);
       this.present += 1;
       onRemoved(1);
     }
+    return this.#within(range).length;
   }
 
   async advanceRevision(to: Revision): Promise<void> {
     if (this.present >= to) return;
-    expect(this.keys.size).toBe(0);
+    expect(this.keys.size).toBe(this.leased.size);
     this.present = to;
   }
 
@@ -66,12 +69,14 @@ export class MemoryCluster implements RestoreTarget {
   }
 
   /** Writes that are on their way arrive in any order. */
-  async put(key: LiveKey): Promise<void> {
+  async put(key: LiveKey): Promise<boolean> {
     for (let turns = this.#random.below(4); turns > 0; turns--) await setImmediate();
     this.onPut((this.puts += 1));
+    if (this.leased.has(idOf(key))) return false;
     const value = await wholeOf(key.value);
     this.present += 1;
     this.keys.set(idOf(key), { ...key, value });
+    return true;
   }
 
   async read(key: LiveKey): Promise<KeptValue | undefined> {

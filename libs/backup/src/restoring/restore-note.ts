@@ -16,6 +16,8 @@ export interface RestoreNote {
   readonly base?: number | undefined;
   /** The cluster has keys of this restore only, as far as the range goes. */
   readonly isEmptied?: boolean;
+  /** Keys of the backup that were not written, because a live lease had their name. */
+  readonly held?: readonly string[];
   /** Wall clock. */
   readonly savedMs: number;
 }

@@ -50,8 +50,8 @@ export class RestoreProgress {
     await writeNote(this.#path, this.#note);
   }
 
-  /** Saves what was told, if the note is older than a second. */
-  async saveNowAndThen(): Promise<void> {
-    if (Math.abs(this.#clock.wallMs() - this.#note.savedMs) >= SAVE_MS) await this.save();
+  /** The note is older than a second. */
+  get isSaveDue(): boolean {
+    return Math.abs(this.#clock.wallMs() - this.#note.savedMs) >= SAVE_MS;
   }
 }

@@ -10,16 +10,22 @@ export interface RestoreTarget {
   revision(): Promise<Revision>;
   /** Number of live keys. */
   count(range: KeyChoice): Promise<number>;
-  /** Removes all keys of the range. `onRemoved` hears how many went with each step. */
-  remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<void>;
-  /** Makes `to` the present revision. The cluster must have no keys. */
+  /**
+   * Removes the keys of the range, except those of live leases, and returns how many of these stayed.
+   * `onRemoved` hears how many went with each step.
+   */
+  remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<number>;
+  /** Makes `to` the present revision. The cluster must have no keys but those of leases. */
   advanceRevision(to: Revision): Promise<void>;
   settings(): Promise<Settings>;
   /** Replaces the access rules of revision `replaces`. False: the cluster has others by now. */
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
-  /** Writes the key with all that it has. It ends at its `expiresAt`, whenever it is written. */
-  put(key: LiveKey): Promise<void>;
+  /**
+   * Writes the key with all that it has. It expires at its `expiresAt`, whenever it is written. False: a live
+   * lease has a key of this name, which stays.
+   */
+  put(key: LiveKey): Promise<boolean>;
   /** The key as it is now. */
   read(key: LiveKey): Promise<KeptValue | undefined>;
 }

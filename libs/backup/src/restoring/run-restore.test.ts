@@ -290,6 +290,25 @@ test('the revisions of restores from one backup do not meet', async () => {
   }
 });
 
+test('a key of a live lease stays in place of that of the backup, also after an interruption', async () => {
+  const request = { backup: records[0]!.id, replace: true };
+  const { state: first } = await restore(request);
+  const [id, key] = [...cluster.keys].toSorted(([a], [b]) => (a < b ? -1 : 1))[0]!;
+  cluster.keys.set(id, { ...key, contentType: 'lock' });
+  cluster.leased.add(id);
+  const before = await cluster.lines();
+  const last = cluster.puts + first.keys;
+  cluster.onPut = (puts) => {
+    if (puts === last) throw new Error('killed');
+  };
+  const folder = temporaryFolder();
+  await expect(restore(request, folder)).rejects.toThrow('killed');
+  const { state } = await restore(request, folder);
+  expect(await cluster.lines()).toEqual(before);
+  expect(state).toMatchObject({ phase: 'done', keys: first.keys - 1, keptKeys: 1 });
+  expect(state.warnings).toEqual([expect.stringContaining('the same names as 1 of the backup')]);
+});
+
 test('a key that a client changes meanwhile is told', async () => {
   cluster.onPut = () => {
     const [id, key] = [...cluster.keys][0] ?? [];

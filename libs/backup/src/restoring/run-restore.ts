@@ -13,6 +13,7 @@ import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import { rebuild } from './rebuild.ts';
+import type { RestoreNote } from './restore-note.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { restoreSettings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
@@ -74,8 +75,17 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   } finally {
     await scratch.close();
   }
-  progress.tell({ newRevision: await options.cluster.revision() });
+  const newRevision = await options.cluster.revision();
+  progress.tell({ newRevision, warnings: warningsOf(progress.note) });
   progress.begin('done');
+}
+
+function warningsOf({ state: { warnings = [] }, held = [] }: RestoreNote): readonly string[] {
+  if (held.length === 0) return warnings;
+  return [
+    ...warnings,
+    `Live leases have keys with the same names as ${held.length} of the backup, which were not restored. To get them, restore again when these leases have ended.`,
+  ];
 }
 
 /** To be called when the restore will not go on. */
@@ -129,9 +139,10 @@ async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision)
     await expectEmpty(options, range);
     if (request.replace) {
       progress.begin('removing', await cluster.count(range));
-      await cluster.remove(range, (keys) =>
+      const keptKeys = await cluster.remove(range, (keys) =>
         progress.tell({ done: progress.note.state.done + keys }),
       );
+      progress.tell({ keptKeys });
     }
     const present = await cluster.revision();
     // A cluster that is in use keeps its revisions and its history.
@@ -163,18 +174,21 @@ async function copy(
 ): Promise<void> {
   const keys = new LiveKeys(scratch, at, range);
   const { keys: restored, expiredKeys: expired } = progress.note.state;
+  const held = new Set(progress.note.held);
   await copyKeys(keys, {
     target,
+    held,
     before: { restored, expired },
     nowMs: () => clock.wallMs(),
     onCopied: async (copied) => {
       signal.throwIfAborted();
-      const done = copied.restored + copied.expired + keys.leftOut.keys;
+      const done = copied.restored + copied.expired + held.size + keys.leftOut.keys;
       progress.tell({ keys: copied.restored, expiredKeys: copied.expired, done });
-      await progress.saveNowAndThen();
+      if (progress.isSaveDue) await progress.save({ held: [...held] });
     },
   });
   progress.tell({ leasedKeys: keys.leftOut.keys });
+  await progress.save({ held: [...held] });
 }
 
 async function compare(
@@ -184,9 +198,11 @@ async function compare(
   range: KeyChoice,
 ): Promise<void> {
   const { keys, expiredKeys } = progress.note.state;
-  progress.begin('comparing', keys + expiredKeys);
+  const held = new Set(progress.note.held);
+  progress.begin('comparing', keys + expiredKeys + held.size);
   const { differing, example } = await compareKeys(new LiveKeys(scratch, at, range), {
     target,
+    held,
     nowMs: () => clock.wallMs(),
     onCompared: (done) => {
       signal.throwIfAborted();

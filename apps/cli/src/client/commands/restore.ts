@@ -27,7 +27,9 @@ export const restore: ClientCommand = {
     backup: { value: 'ID', text: 'as this backup has it' },
     prefix: { value: 'TEXT', text: 'only keys that begin with it' },
     from: { value: 'CLUSTER', text: 'id or name of the old cluster, if there are several' },
-    replace: { text: 'removes the keys that are there' },
+    replace: {
+      text: 'removes the keys that are there, except locks and other keys of live leases',
+    },
     'no-wait': { text: 'ends when the restore has begun' },
     progress: { text: 'tells how far it is, also when that goes to no terminal' },
   },
@@ -134,12 +136,14 @@ function beganOf({ since }: State): readonly string[] {
 
 function resultOf(state: State): readonly string[] {
   const { source = {}, keys = 0, expired_keys: expired = 0, leased_keys: leased = 0 } = state;
+  const kept = state.kept_keys ?? 0;
   const { cluster = '', cluster_id: id = '', revision = 0, time = '', backup = '' } = source;
   return [
     `Restored ${keysOf(keys)} as of ${time}, revision ${revision}.`,
     `They come from the cluster ${cluster} (${id}), and its backup ${backup}.`,
     ...(expired > 0 ? [`Left out ${keysOf(expired)}: their time to live had passed.`] : []),
     ...(leased > 0 ? [`Left out ${keysOf(leased)}: they end with leases of the old cluster.`] : []),
+    ...(kept > 0 ? [`Kept ${keysOf(kept)} of live leases, such as locks.`] : []),
     ...settingsOf(state),
     `The cluster is at revision ${state.new_revision}.`,
   ];
