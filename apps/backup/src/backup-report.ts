@@ -20,7 +20,8 @@ export async function answerBackupRequest(
       : undefined;
   // Why: a job that ends while the list is read may be missing in it, and so is not told as ended.
   const { running: before } = service.state;
-  const listed = request.kind === 'restore' ? NOTHING : await service.list().catch(troubleOf);
+  const isOfRestore = request.kind === 'restore' || request.kind === 'restore-state';
+  const listed = isOfRestore ? NOTHING : await service.list().catch(troubleOf);
   const { running = before, nextAtMs, archived, lag, error } = service.state;
   // Why the last one: an empty list would say that there are no backups.
   const list = 'backups' in listed ? listed : service.lastList;

@@ -57,6 +57,7 @@ function doneOf({ from = '', backup = '', ...point }: RestoreRequest, time: stri
     ...{ since: time, phase: 'done', done: 3, of: 3, keys: 3, expiredKeys: 2, leasedKeys: 1 },
     source: { ...source, revision: point.revision ?? 0, time: point.time ?? time },
     newRevision: 9,
+    ticketHash: point.ticketHash,
     trouble: undefined,
   };
 }

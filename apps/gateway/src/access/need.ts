@@ -132,7 +132,8 @@ export function needsOfMembers({ kind }: MemberRequest): readonly Need[] {
 }
 
 export function needsOfBackups(request: BackupRequest): readonly Need[] {
-  const backups: Need = { service: 'backup', verb: request.kind === 'list' ? 'read' : 'write' };
+  const isRead = request.kind === 'list' || request.kind === 'restore-state';
+  const backups: Need = { service: 'backup', verb: isRead ? 'read' : 'write' };
   if (request.kind !== 'restore') return [backups];
   // The backup service writes in its own name, so this is the only check of these keys.
   const { namespace, prefix = '' } = request;

@@ -3,12 +3,13 @@
  * nothing reaches the cluster without a judgement.
  */
 import type { KvClient } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import type { Failure, RestoreState } from '@kvstore/contract';
 import type { Caller } from '../auth/gate.ts';
 import { KvApi } from '../kv/kv-api.ts';
 import type { Access } from './access.ts';
 import { Limits } from './limits.ts';
 import { GuardedClient } from './guarded-client.ts';
+import { restoreOfTicket } from './restore-ticket.ts';
 
 export interface Store {
   readonly client: GuardedClient;
@@ -35,6 +36,11 @@ export class Stores {
   enter(caller: Caller): Store | Failure {
     const store = this.of(caller);
     return store.client.refusalOfRequest() ?? store;
+  }
+
+  /** All that a ticket allows. */
+  restoreOf(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
+    return restoreOfTicket(this.#client, ticket, timeoutMs);
   }
 
   of(caller: Caller): Store {

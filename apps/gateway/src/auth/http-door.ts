@@ -23,6 +23,9 @@ const PAGES: ReadonlySet<string> = new Set([
   '/openapi.json',
 ]);
 
+/** With the ticket of a restore, which the operation checks. */
+const BACKUPS = '/api/v1/admin/backups';
+
 /** `refusalOf`: of what a known caller may not ask for, and no operation judges. */
 export function refusalAtDoor(
   gate: Gate,
@@ -43,5 +46,6 @@ function isPublic({ method, url = '', headers }: IncomingMessage): boolean {
   if (method !== 'GET' && method !== 'HEAD') return false;
   const path = url.replace(/\?.*$/s, '');
   if (path === '/graphql') return wantsPage(headers.accept);
+  if (path === BACKUPS) return /[?&]restore_ticket=[^&]/.test(url);
   return HEALTH.has(url) || PAGES.has(path);
 }

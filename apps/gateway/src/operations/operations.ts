@@ -28,6 +28,7 @@ import { namespaces } from './namespaces.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { Handler, Handlers, OperationContext } from './operation.ts';
 import { put } from './put.ts';
+import { restoreDocument } from './restore.ts';
 import { compact, retention, setRetention } from './retention.ts';
 import { setTtl } from './set-ttl.ts';
 import { status } from './status.ts';
@@ -95,6 +96,8 @@ export class Operations {
     request: RequestOf<Name>,
     options: CallOptions,
   ): Promise<ReplyOf<Name> | Failure> {
+    const ticket = name === 'BackupList' && (request as RequestOf<'BackupList'>).restore_ticket;
+    if (ticket) return this.#followRestore(ticket, options) as Promise<ReplyOf<Name> | Failure>;
     const handler = handlers[name] as Handler<Name>;
     return this.#answer(name, options, (context) => handler(request, context));
   }
@@ -102,6 +105,16 @@ export class Operations {
   /** A listing without pages. Never rejects, but reading its parts may throw `FailureException`. */
   listAll(request: RequestOf<'List'>, options: CallOptions): Promise<WholeListing | Failure> {
     return this.#answer('List', options, (context) => listAll(request, context));
+  }
+
+  /** The only request that the gate does not judge: its ticket takes the place of credentials. */
+  async #followRestore(
+    ticket: string,
+    { timeoutMs }: CallOptions,
+  ): Promise<ReplyOf<'BackupList'> | Failure> {
+    const state =
+      checkTimeout(timeoutMs) ?? (await this.#parts.stores.restoreOf(ticket, timeoutMs));
+    return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };
   }
 
   async #answer<Answer>(

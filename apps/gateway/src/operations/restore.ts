@@ -8,17 +8,24 @@ import {
   type RestoreRequest,
   type RestoreState,
 } from '@kvstore/contract';
+import { newTicket } from '../access/restore-ticket.ts';
+import { ANONYMOUS } from '../auth/gate.ts';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { count, knownNamespace, refuseField } from './fields.ts';
 import type { Handler } from './operation.ts';
 import { timeOf } from './time-field.ts';
 
 export const restore: Handler<'Restore'> = async (request, context) => {
-  const { client, timeoutMs, isOwner: hasToken } = context;
-  const report = await client.backups({ ...requestOf(request), hasToken }, timeoutMs);
+  const { client, timeoutMs, principal, isOwner: hasToken } = context;
+  const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
+  const asked = { ...requestOf(request), hasToken, ticketHash: hash };
+  const report = await client.backups(asked, timeoutMs);
   if (report.kind === 'failure') return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
-  return { restore: report.restore && restoreDocument(report.restore) };
+  const { restore: state } = report;
+  // An older backup service knows no tickets.
+  const valid = state?.ticketHash === hash ? ticket : undefined;
+  return { restore: state && { ...restoreDocument(state), ticket: valid } };
 };
 
 function requestOf(request: RequestOf<'Restore'>): RestoreRequest {

@@ -3,6 +3,7 @@ import 'reflect-metadata';
 import { KvClient, KvError } from '@kvstore/client';
 import { encodeDocument, type User } from '../../src/access/access-document.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { userGate } from '../../test-support/user-gate.ts';
 
 const USERS: Readonly<Record<string, Partial<User>>> = {
@@ -13,9 +14,12 @@ const USERS: Readonly<Record<string, Partial<User>>> = {
 };
 
 const gateway = new GatewayHarness();
+/** Of a restore that began while the store was open. */
+let ticket: string | undefined;
 
 beforeAll(async () => {
   await gateway.start({}, [], userGate(gateway));
+  ({ ticket } = (await clientOf().call('Restore', {})).restore ?? {});
   await addUsers();
 });
 afterAll(() => gateway.close());
@@ -32,10 +36,10 @@ async function addUsers(): Promise<void> {
   await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
 }
 
-function clientOf(user: string): KvClient {
+function clientOf(user?: string): KvClient {
   const headers = { authorization: `Basic ${Buffer.from(`${user}:pw`).toString('base64')}` };
   const address = `127.0.0.1:${gateway.gateway.httpPort}`;
-  return new KvClient(address, { headers, retry: false, timeout: '60s' });
+  return new KvClient(address, { ...(user && { headers }), retry: false, timeout: '60s' });
 }
 
 const codeOf = (call: Promise<unknown>): Promise<unknown> =>
@@ -43,6 +47,28 @@ const codeOf = (call: Promise<unknown>): Promise<unknown> =>
     () => 'OK',
     (error: unknown) => (KvError.is(error) ? error.code : error),
   );
+
+test('a ticket shows its restore without credentials, and nothing else', async () => {
+  const asked = { restore_ticket: ticket ?? '' };
+  const grpc = new GrpcTestClient(gateway.gateway.grpcPort);
+  const done = { backups: { restore: { phase: 'done' } } };
+  expect(await grpc.call('BackupList', asked)).toMatchObject(done);
+  grpc.close();
+  for (const user of [undefined, 'stranger']) {
+    expect(await clientOf(user).call('BackupList', asked)).toMatchObject(done);
+  }
+  const path = '/api/v1/admin/backups?restore_ticket=';
+  const { text } = await gateway.request(`${path}${ticket}`);
+  expect(text).not.toMatch(/"\/backups"|ticket/);
+  for (const other of [path, `${path}0`, `/api/v1/admin/status?restore_ticket=${ticket}`]) {
+    expect([other, (await gateway.request(other)).status]).toEqual([other, 401]);
+  }
+
+  // A user needs none, and the next restore ends the last one's.
+  const { restore } = await clientOf('all').call('Restore', { replace: true });
+  expect(restore?.ticket).toBeUndefined();
+  expect(await codeOf(clientOf().call('BackupList', asked))).toBe('UNAUTHENTICATED');
+});
 
 test.each([
   [{}, ['all']],

@@ -8,7 +8,7 @@ import type { BackupNotice } from './backup-notice.ts';
 import { Jobs } from './jobs.ts';
 import { RestoreService } from './restore-service.ts';
 
-const REQUEST = { kind: 'restore', replace: false } as const;
+const REQUEST = { kind: 'restore', replace: false, ticketHash: 'hash' } as const;
 const DAY_MS = 86_400_000;
 
 let folder: string;
@@ -77,6 +77,16 @@ test('one that has ended is only told, and one of last week is given up', async 
   expect(next.state).toMatchObject({ phase: 'failed', trouble: { code: 'BUSY' } });
   expect(notices).toHaveLength(1);
   await next.stop();
+});
+
+test.each([
+  [0, 'hash'],
+  [DAY_MS, undefined],
+])('%i ms after the end of a restore, its ticket is %s', async (ms, ticketHash) => {
+  noteOf('done', realClock.wallMs() - ms);
+  const service = open();
+  await service.start();
+  expect(service.state).toMatchObject({ phase: 'done', ticketHash });
 });
 
 test('a target that does not answer holds up no stop', async () => {

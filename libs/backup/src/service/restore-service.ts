@@ -37,6 +37,8 @@ export interface RestoreServiceOptions {
 
 /** After a longer pause, the cluster may be in use again, and is left alone. */
 const RESUME_MS_MAX = 24 * 3_600_000;
+/** How long the ticket of a restore is valid after its end. */
+const TICKET_MS = 10 * 60_000;
 /** How long a request waits for a refusal. */
 const REFUSAL_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
@@ -76,7 +78,10 @@ export class RestoreService {
 
   /** The restore that runs, or the last one. */
   get state(): RestoreState | undefined {
-    return this.#progress?.note.state;
+    const note = this.#progress?.note;
+    if (note === undefined) return undefined;
+    const isOver = hasEnded(note) && this.#options.clock.wallMs() - note.savedMs > TICKET_MS;
+    return { ...note.state, ticketHash: isOver ? undefined : note.request.ticketHash };
   }
 
   /**

@@ -81,6 +81,8 @@ function requestOf(given: Arguments) {
 
 /** Polls until the restore has ended. Throws if it failed. */
 async function ended({ kv }: Session, begun: State, progress: Progress): Promise<State> {
+  // Why a ticket: the restore may bring users back, and then the credentials of this command no longer do.
+  const asked = { restore_ticket: begun.ticket ?? '' };
   let state = begun;
   let heardMs = performance.now();
   let phase = { name: '', sinceMs: 0 };
@@ -99,7 +101,7 @@ async function ended({ kv }: Session, begun: State, progress: Progress): Promise
     progress.tell(() => `${shownProgress(shown)}${left}`);
     await sleep(POLL_MS);
     try {
-      state = (await kv.call('BackupList', {})).backups?.restore ?? {};
+      state = (await kv.call('BackupList', asked)).backups?.restore ?? {};
       heardMs = performance.now();
     } catch (error) {
       const passes = error instanceof KvError && error.retryable;

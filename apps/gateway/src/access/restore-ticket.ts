@@ -1,0 +1,34 @@
+/**
+ * A restore that is begun without credentials may bring users back, and so lock out whoever began it. That caller gets a
+ * ticket, which shows the state of this one restore and nothing else. The backup service keeps its hash, so it is valid at
+ * every gateway and after a restart.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import type { KvClient } from '@kvstore/cluster-client';
+import { failure, type Failure, type RestoreState } from '@kvstore/contract';
+
+const TICKET_BYTES = 16;
+const INVALID = failure(
+  'UNAUTHENTICATED',
+  'The ticket is not that of the last restore, or has expired. Send credentials without it.',
+);
+
+export function newTicket(): { readonly ticket: string; readonly hash: string } {
+  const ticket = randomBytes(TICKET_BYTES).toString('hex');
+  return { ticket, hash: hashOf(ticket) };
+}
+
+export async function restoreOfTicket(
+  client: Pick<KvClient, 'backups'>,
+  ticket: string,
+  timeoutMs: number,
+): Promise<RestoreState | Failure> {
+  const report = await client.backups({ kind: 'restore-state' }, timeoutMs);
+  if (report.kind === 'failure') return report;
+  const { restore } = report;
+  return restore?.ticketHash === hashOf(ticket) ? { ...restore, changedKey: undefined } : INVALID;
+}
+
+function hashOf(ticket: string): string {
+  return createHash('sha256').update(ticket).digest('hex');
+}
