@@ -221,8 +221,11 @@ export class GuardedClient implements KvClient {
 
   async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
     const ask = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
-    if (request.kind === 'list') return this.#report(needsOfBackups, request, ask);
-    return (await this.#judgeNow(needsOfBackups, request, timeoutMs)) ?? ask();
+    const report =
+      request.kind === 'list'
+        ? await this.#report(needsOfBackups, request, ask)
+        : ((await this.#judgeNow(needsOfBackups, request, timeoutMs)) ?? (await ask()));
+    return report.kind === 'failure' ? report : this.#visibleReport(report);
   }
 
   /** What this caller is to the store. */
@@ -310,6 +313,16 @@ export class GuardedClient implements KvClient {
   get #known(): KnownUser | undefined {
     const user = this.#user;
     return user === undefined || 'code' in user ? undefined : user;
+  }
+
+  /** Leaves out the name of a key that the caller may not list. */
+  #visibleReport(report: BackupReport): BackupReport {
+    const [user, { restore }] = [this.#known, report];
+    if (user === undefined || restore?.changedKey === undefined) return report;
+    const { namespace, key } = restore.changedKey;
+    const keys = onlyKey(Buffer.from(key));
+    if (allows(user, { service: 'kvstore', verb: 'list', namespace, keys })) return report;
+    return { ...report, restore: { ...restore, changedKey: undefined } };
   }
 
   /** Leaves out what the caller may not know of. */

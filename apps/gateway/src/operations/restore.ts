@@ -66,8 +66,10 @@ function refusalOf({ code: reason, message, remedy }: BackupTrouble): Failure {
 export function restoreDocument(state: RestoreState): Draft<Shown> {
   const { since, phase, done, of, source, keys, expiredKeys, leasedKeys, newRevision, trouble } =
     state;
+  const example = state.changedKey ? `, such as to ${JSON.stringify(state.changedKey.key)}` : '';
   return {
-    ...{ since: Date.parse(since), phase, done, of, keys, trouble },
+    ...{ since: Date.parse(since), phase, done, of, keys },
+    trouble: trouble && { ...trouble, message: `${trouble.message}${example}` },
     source: source && {
       cluster_id: source.clusterId,
       cluster: source.cluster,

@@ -1,6 +1,7 @@
 /** The backup service writes in its own name, so the gateway decides who may restore which keys. */
 import 'reflect-metadata';
 import { KvClient, KvError } from '@kvstore/client';
+import type { BackupReport } from '@kvstore/contract';
 import { encodeDocument, type User } from '../../src/access/access-document.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../test-support/grpc-client.ts';
@@ -84,5 +85,18 @@ test.each([
     expect([user, code]).toEqual([user, allowed.includes(user) ? 'OK' : 'PERMISSION_DENIED']);
   }
   expect(asked).toHaveBeenCalledTimes(allowed.length);
+  asked.mockRestore();
+});
+
+test('a failed restore names a key only to users that may list it', async () => {
+  const report = (await gateway.client.backups({ kind: 'list' }, 1_000)) as BackupReport;
+  const trouble = { code: 'CHANGED', message: 'clients have written meanwhile', remedy: '' };
+  const changedKey = { namespace: 'default', key: 'secret:1' };
+  const restore = { ...report.restore!, trouble, changedKey };
+  const asked = jest.spyOn(gateway.client, 'backups').mockResolvedValue({ ...report, restore });
+  const messageFor = async (user: string): Promise<string | undefined> =>
+    (await clientOf(user).call('BackupList', {})).backups?.restore?.trouble?.message;
+  expect(await messageFor('all')).toBe('clients have written meanwhile, such as to "secret:1"');
+  expect(await messageFor('app')).toBe('clients have written meanwhile');
   asked.mockRestore();
 });

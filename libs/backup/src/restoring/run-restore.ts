@@ -209,11 +209,12 @@ async function compare(
       progress.tell({ done });
     },
   });
-  if (differing === 0) return;
-  const first = JSON.stringify(Buffer.from(example?.key ?? []).toString());
+  if (example === undefined) return;
+  const key = Buffer.from(example.key).toString();
+  progress.tell({ changedKey: { namespace: example.namespace, key } });
   throw new BackupError(
     'CHANGED',
-    `${differing} of ${keys} restored keys are not as in the backup, such as ${first}: clients have written meanwhile`,
+    `${differing} of ${keys} restored keys are not as in the backup: clients have written meanwhile`,
     'If these writes are not wanted, stop the clients, and restore again with `replace`.',
   );
 }
