@@ -49,6 +49,7 @@ function entryOf({ id, time, revision, files, keyId, verified }: BackupRecord): 
     bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     isEncrypted: keyId !== undefined,
     verifiedAt: verified?.time,
+    isVerifiedByFiles: verified?.how === 'read',
   };
 }
 

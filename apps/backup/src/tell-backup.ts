@@ -12,6 +12,17 @@ export function tellBackup(log: EventLog, notice: BackupNotice): void {
       });
       return;
     case 'verified':
+      if (notice.compared.isFilesOnly) {
+        log.event(
+          'info',
+          'the files of a backup are intact; it was not compared with the cluster',
+          {
+            backup: notice.backup.id,
+            keys: notice.compared.keys,
+          },
+        );
+        return;
+      }
       log.event('info', 'a backup was restored, and is equal to the cluster', {
         backup: notice.backup.id,
         keys: notice.compared.compared,

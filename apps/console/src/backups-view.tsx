@@ -68,7 +68,11 @@ export function BackupsView({ session: { kv, standing } }: { session: Session })
           ['#Revision', ({ revision }) => count(revision)],
           ['#Size', (backup) => bytes(backup.bytes)],
           ['Encrypted', ({ encrypted }) => (encrypted ? 'yes' : 'no')],
-          ['Verified', (backup) => time(backup.verified_at)],
+          [
+            'Verified',
+            (backup) =>
+              `${time(backup.verified_at)}${backup.verified_files_only ? ' (files only)' : ''}`,
+          ],
           mayChange && [
             'Actions',
             ({ id = '' }) => (

@@ -30,13 +30,14 @@ function documentOf(report: BackupReport): Draft<Backups> {
   const { target, backups, running, nextAt, archiveLagMs, trouble, restore: last } = report;
   return {
     target,
-    backups: backups.map(({ id, time, revision, bytes, isEncrypted, verifiedAt }) => ({
+    backups: backups.map(({ id, time, revision, bytes, isEncrypted, verifiedAt, ...more }) => ({
       id,
       time: Date.parse(time),
       revision,
       bytes,
       encrypted: isEncrypted,
       verified_at: verifiedAt === undefined ? undefined : Date.parse(verifiedAt),
+      verified_files_only: more.isVerifiedByFiles === true,
     })),
     running: running && { job: running.job, since: Date.parse(running.since) },
     next_at: nextAt === undefined ? undefined : Date.parse(nextAt),

@@ -17,7 +17,7 @@ export interface BackupFile {
 export interface Verification {
   /** ISO 8601, in UTC. */
   readonly time: string;
-  /** What was done: `read` compared all checksums, `restored` built a store from it. */
+  /** What was done: `read` checked the files alone, `restored` also compared keys with the cluster. */
   readonly how: string;
 }
 

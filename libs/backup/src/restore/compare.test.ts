@@ -1,4 +1,5 @@
 import { encodeUtf8, SeededRandom } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
 import { compareWith, type ComparisonOptions } from './compare.ts';
 import {
   cleanUp,
@@ -47,7 +48,24 @@ function compare(
 
 test('equal keys have no difference, however their values are cut', async () => {
   const result = await compare((_, n) => all[n]);
-  expect(result).toEqual({ keys: all.length, compared: all.length, differing: 0, differences: [] });
+  expect(result).toEqual({
+    keys: all.length,
+    compared: all.length,
+    differing: 0,
+    differences: [],
+    isFilesOnly: false,
+  });
+});
+
+test('all keys are still read if the other source no longer has the revision', async () => {
+  const failing = (code: 'OUT_OF_RANGE' | 'NO_SOURCE') => (): never => {
+    throw new BackupError(code, 'it cannot be read', '');
+  };
+  expect(await compare(failing('OUT_OF_RANGE'))).toMatchObject({
+    ...{ keys: all.length, compared: 0, differing: 0 },
+    isFilesOnly: true,
+  });
+  await expect(compare(failing('NO_SOURCE'))).rejects.toMatchObject({ code: 'NO_SOURCE' });
 });
 
 test('each kind of difference is named with its key', async () => {

@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Random, Revision } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
 import { type KeptValue, type KeyChoice, type LiveKey, LiveKeys } from './live-keys.ts';
 import type { ScratchStore } from './scratch-store.ts';
 
@@ -14,7 +15,10 @@ export interface ComparisonOptions {
   /** Part of the keys that is compared, from 0 to 1. */
   readonly rate: number;
   readonly random: Random;
-  /** What another source has at the same revision. Undefined: it does not have the key. */
+  /**
+   * What another source has at the same revision. Undefined: it does not have the key. Rejects with
+   * `BackupError` OUT_OF_RANGE if it no longer has the revision.
+   */
   readonly read: (key: LiveKey) => Promise<KeptValue | undefined>;
 }
 
@@ -32,6 +36,8 @@ export interface Comparison {
   readonly differing: number;
   /** The first hundred. */
   readonly differences: readonly Difference[];
+  /** The other source no longer has the revision, or nothing was to be compared. The keys were only read. */
+  readonly isFilesOnly?: boolean;
 }
 
 const ATTRIBUTES = [
@@ -51,19 +57,27 @@ export async function compareWith(
 ): Promise<Comparison> {
   const differences: Difference[] = [];
   let [keys, compared, differing] = [0, 0, 0];
+  let isFilesOnly = rate === 0;
   for await (const live of new LiveKeys(scratch, revision, choice)) {
     keys += 1;
     // Why the first one in any case: a store with few keys would be equal without a look at one.
-    const isChosen = random.below(STEPS) < rate * STEPS || (keys === 1 && rate > 0);
-    if (!isChosen) continue;
+    const isChosen = random.below(STEPS) < rate * STEPS || keys === 1;
+    if (!isChosen || isFilesOnly) continue;
+    let place: Difference['in'] | undefined;
+    try {
+      place = await differenceOf(live, await read(live));
+    } catch (error) {
+      if (!(error instanceof BackupError && error.code === 'OUT_OF_RANGE')) throw error;
+      isFilesOnly = true;
+      continue;
+    }
     compared += 1;
-    const place = await differenceOf(live, await read(live));
     if (place === undefined) continue;
     differing += 1;
     const { namespace, key } = live;
     if (differences.length < DIFFERENCES_MAX) differences.push({ namespace, key, in: place });
   }
-  return { keys, compared, differing, differences };
+  return { keys, compared, differing, differences, isFilesOnly };
 }
 
 /** Undefined: the two are equal. */

@@ -30,6 +30,7 @@ export async function verifyBackup(
     );
   }
   const time = new Date(clock.wallMs()).toISOString();
-  await repository.backups.noteVerified(backup.id, { time, how: 'restored' });
+  const how = compared.isFilesOnly ? 'read' : 'restored';
+  await repository.backups.noteVerified(backup.id, { time, how });
   return compared;
 }

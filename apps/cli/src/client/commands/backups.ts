@@ -69,6 +69,11 @@ const verify: ClientCommand = {
       entries.find((each) => each.id === id && each.verified_at !== last),
     );
     await session.output.rows([rowOf(verified)]);
+    if (verified.verified_files_only === true) {
+      process.stderr.write(
+        'Only the files were verified: they are intact, and can be restored. No key was compared, because the cluster no longer keeps this revision, or the sample rate is 0.\n',
+      );
+    }
   },
 };
 
@@ -101,6 +106,22 @@ function errorOf({ code, message, remedy }: NonNullable<Backups['trouble']>): Co
   return new CommandError(`${message}. ${remedy}`, ExitCode.failed, code);
 }
 
-function rowOf({ id, time, revision, bytes, encrypted, verified_at }: Entry): Row {
-  return { id, time, revision, bytes, encrypted, verified: verified_at ?? '' };
+function rowOf({
+  id,
+  time,
+  revision,
+  bytes,
+  encrypted,
+  verified_at,
+  verified_files_only,
+}: Entry): Row {
+  return {
+    id,
+    time,
+    revision,
+    bytes,
+    encrypted,
+    verified: verified_at ?? '',
+    files_only: verified_files_only === true,
+  };
 }
