@@ -1,12 +1,8 @@
 /** The backup methods. The backup service begins long work, and answers at once with what it has and does. */
 import type { Backups, Draft } from '@kvstore/api';
 import type { BackupReport, BackupRequest, Failure } from '@kvstore/contract';
-import { refuseField } from './fields.ts';
 import type { Handlers, OperationContext } from './operation.ts';
-import { restore, restoreDocument } from './restore.ts';
-
-/** As the ids are that the service gives. */
-const ID = /^\d{8}T\d{6}Z-\d{1,16}$/;
+import { backupIdOf, restore, restoreDocument } from './restore.ts';
 
 async function ask(
   request: BackupRequest,
@@ -19,10 +15,8 @@ async function ask(
 export const backupHandlers = {
   BackupList: (_request, context) => ask({ kind: 'list' }, context),
   Backup: (_request, context) => ask({ kind: 'make' }, context),
-  BackupVerify: async ({ id }, context) => {
-    if (!ID.test(id)) refuseField(`id is "${id}", and not that of a backup`);
-    return ask({ kind: 'verify', id }, context);
-  },
+  BackupVerify: async ({ id }, context) =>
+    ask({ kind: 'verify', id: backupIdOf(id, 'id') }, context),
   Restore: restore,
 } satisfies Partial<Handlers>;
 

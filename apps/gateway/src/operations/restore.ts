@@ -10,8 +10,8 @@ import {
 } from '@kvstore/contract';
 import { newTicket } from '../access/restore-ticket.ts';
 import { ANONYMOUS } from '../auth/gate.ts';
-import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
-import { count, knownNamespace, refuseField } from './fields.ts';
+import { checkKey, DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
+import { bytesOf, count, knownNamespace, refuseField } from './fields.ts';
 import type { Handler } from './operation.ts';
 import { timeOf } from './time-field.ts';
 
@@ -33,17 +33,26 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
   const points = { time: time !== '', revision: revision !== 0, backup: backup !== '' };
   const given = Object.entries(points).flatMap(([name, isGiven]) => (isGiven ? [name] : []));
   if (given.length > 1) refuseField(`${given[1]} is set beside ${given[0]}: give one of them`);
+  const refusal = prefix === '' ? undefined : checkKey(bytesOf(prefix));
+  if (refusal !== undefined) refuseField('prefix is longer than a key can be');
   const isWhole = namespace === '' && prefix === '';
   return {
     kind: 'restore',
     time: points.time ? new Date(timeOf(time, 'time')).toISOString() : undefined,
     revision: points.revision ? count(revision, 'revision') : undefined,
-    backup: backup || undefined,
+    backup: points.backup ? backupIdOf(backup, 'backup') : undefined,
     namespace: isWhole ? undefined : knownNamespace({ namespace: namespace || DEFAULT_NAMESPACE }),
     prefix: prefix || undefined,
     from: from || undefined,
     replace,
   };
+}
+
+/** As the ids are that the service gives. */
+const BACKUP_ID = /^\d{8}T\d{6}Z-\d{1,16}$/;
+
+export function backupIdOf(id: string, field: string): string {
+  return BACKUP_ID.test(id) ? id : refuseField(`${field} is "${id}", and not the id of a backup`);
 }
 
 /** Everything else is a state of the cluster or of the backups that does not allow it. */

@@ -100,6 +100,13 @@ export const restore: OperationCases = {
       { ask: { time: '2026-02-30T02:00:00Z' }, reply: 'INVALID_ARGUMENT', says: /not a time such/ },
       { ask: { time: 'yesterday' }, reply: 'INVALID_ARGUMENT', says: /"yesterday"/ },
     ],
+    'a backup or a prefix that there cannot be': [
+      { ask: { backup: '../about' }, reply: 'INVALID_ARGUMENT', says: /not the id of a backup/ },
+      { ask: { prefix: 'k'.repeat(1_025) }, reply: 'INVALID_ARGUMENT', says: /longer than a key/ },
+    ],
+    'defaults mean unset': [
+      { ask: { prefix: '', revision: 0, time: '' }, reply: { restore: { phase: 'done' } } },
+    ],
     'two points': [
       { ask: { revision: 1, backup: ID }, reply: 'INVALID_ARGUMENT', says: /give one of them/ },
     ],
