@@ -1,7 +1,8 @@
 /** Restores as an operator has them: all data is lost, and a fresh node gets back what was acknowledged. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -218,6 +219,57 @@ test.each(EACH_LAYOUT)('%s: a cluster takes over what one node had', async (_lay
   expect(backup({ rest }, 'restore')).toMatchObject({ status: 0, stderr: '' });
   expect(await contentOf({ rest })).toEqual(writes.at(Infinity));
   cluster.expectAllRun();
+});
+
+test('a protected store comes back protected, with its settings, and a lock stays', async () => {
+  const month = { age_seconds: 30 * 86_400, revisions: 0 };
+  const password = 'a-password-of-ann';
+  const headers = { authorization: `Basic ${Buffer.from(`ann:${password}`).toString('base64')}` };
+  const passwordFile = join(directory.path, 'ann.password');
+  writeFileSync(passwordFile, password);
+  const asAnn = ['--user', 'ann', '--password-file', passwordFile];
+
+  const old = await start('old');
+  let kv = new KvClient(old.rest, { timeout: '60s' });
+  for (const namespace of ['one', 'two']) await kv.call('Put', { namespace, key: 'k', value: 'v' });
+  await kv.call('SetRetention', month);
+  await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*', 'backup:*'] });
+  await kv.call('UserSet', { username: 'ann', roles: ['admin'], password });
+  expect(backup(old, 'now', ...asAnn).status).toBe(0);
+  await old.stop();
+
+  const node = await start('new');
+  kv = new KvClient(node.rest, { timeout: '60s' });
+  await kv.call('LimitSet', { namespace: 'batch', requests_per_second: 1_000 });
+  const part = backup(node, 'restore', '--namespace', 'one');
+  expect(part).toMatchObject({ status: 0, rows: [{ keys: 1, settings: { users: 'skipped' } }] });
+  expect(part.stderr).toContain('warning: These keys were protected by users');
+  const [{ id: own }] = backup(node, 'now').rows as [Restored & { readonly id: string }];
+  expect(backup(node, 'restore', '--namespace', 'two').stderr).toContain('(SEVERAL_CLUSTERS)');
+
+  const { lease = 0 } = await kv.call('LeaseGrant', { ttl_seconds: 600 });
+  await kv.call('LockAcquire', { name: 'job/lock', lease });
+  const from = ['--from', part.rows[0]!.source.cluster_id];
+  const settings = { users: 'restored', roles: 'restored', limits: 'kept', retention: 'restored' };
+  expect(backup(node, 'restore', ...from, '--replace')).toMatchObject({
+    ...{ status: 0, stderr: '' },
+    rows: [{ phase: 'done', keys: 2, kept_keys: 1, settings }],
+  });
+  await expect(kv.call('Get', { namespace: 'two', key: 'k' })).rejects.toMatchObject({
+    code: 'UNAUTHENTICATED',
+  });
+  kv = new KvClient(node.rest, { headers, timeout: '60s' });
+  expect(await kv.call('LockGet', { name: 'job/lock' })).toMatchObject({ lease });
+  expect(await kv.call('Retention', {})).toMatchObject(month);
+  expect(await kv.call('LimitList', {})).toMatchObject({ limits: [{ namespace: 'batch' }] });
+
+  // The restore has dropped the history that this backup could be compared with.
+  expect(backup(node, 'verify', own, ...asAnn)).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining('Only the files were verified') as string,
+    rows: [{ id: own, files_only: true }],
+  });
+  await node.stop();
 });
 
 test('a wrong key harms nothing', async () => {
