@@ -4,7 +4,6 @@ import { KvClient, KvError } from '@kvstore/client';
 import type { BackupReport } from '@kvstore/contract';
 import { encodeDocument, type User } from '../../src/access/access-document.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
-import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { userGate } from '../../test-support/user-gate.ts';
 
 const USERS: Readonly<Record<string, Partial<User>>> = {
@@ -51,10 +50,7 @@ const codeOf = (call: Promise<unknown>): Promise<unknown> =>
 
 test('a ticket shows its restore without credentials, and nothing else', async () => {
   const asked = { restore_ticket: ticket ?? '' };
-  const grpc = new GrpcTestClient(gateway.gateway.grpcPort);
   const done = { backups: { restore: { phase: 'done' } } };
-  expect(await grpc.call('BackupList', asked)).toMatchObject(done);
-  grpc.close();
   for (const user of [undefined, 'stranger']) {
     expect(await clientOf(user).call('BackupList', asked)).toMatchObject(done);
   }

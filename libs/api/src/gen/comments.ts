@@ -230,7 +230,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "BackupEntry.verified_files_only": "That verification checked the files alone. The cluster no longer had the backup's revision to compare with.",
     "BackupJob.job": "\"backup\", \"verification\", \"retention\" or \"restore\".",
     "BackupTrouble.remedy": "What to do.",
-    "BackupListRequest.restore_ticket": "The ticket of a restore. With it no credentials are needed, and the answer has that restore alone.",
+    "BackupListRequest.restore_ticket": "The ticket of a restore. With it the answer has that restore alone, and REST needs no credentials. gRPC always needs them.",
     "RestoreRequest.time": "Everything that was written up to then, such as \"2026-12-23T02:00:00Z\". At most one of time, revision and backup is set.",
     "RestoreRequest.revision": "Everything up to this revision of the old cluster. 0: not set.",
     "RestoreRequest.backup": "Id of a backup, without what was written after it.",

@@ -972,7 +972,7 @@ export interface Backups {
 }
 
 export interface BackupListRequest {
-  /** The ticket of a restore. With it no credentials are needed, and the answer has that restore alone. */
+  /** The ticket of a restore. With it the answer has that restore alone, and REST needs no credentials. gRPC always needs them. */
   readonly restore_ticket: string;
 }
 
