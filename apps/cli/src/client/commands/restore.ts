@@ -22,15 +22,19 @@ export const restore: ClientCommand = {
   details:
     'Without a point it restores the latest state that was archived. Without --namespace and --prefix it restores everything, and the cluster must be empty, or --replace is given. The restore goes on when this command is interrupted: kvstore backup list shows how far it is.',
   options: {
-    time: { value: 'TIME', text: 'as it was then, such as 2026-12-23T02:00:00Z' },
-    revision: { value: 'N', text: 'as it was at this revision' },
+    time: {
+      value: 'TIME',
+      text: 'as it was then, such as 2026-12-23T02:00:00Z',
+      excludes: ['revision', 'backup'],
+    },
+    revision: { value: 'N', text: 'as it was at this revision', excludes: ['backup'] },
     backup: { value: 'ID', text: 'as this backup has it' },
     prefix: { value: 'TEXT', text: 'only keys that begin with it' },
     from: { value: 'CLUSTER', text: 'id or name of the old cluster, if there are several' },
     replace: {
       text: 'removes the keys that are there, except locks and other keys of live leases',
     },
-    'no-wait': { text: 'ends when the restore has begun' },
+    'no-wait': { text: 'ends when the restore has begun', excludes: ['progress'] },
     progress: { text: 'tells how far it is, also when that goes to no terminal' },
   },
   async run(session, given) {
@@ -44,14 +48,17 @@ export const restore: ClientCommand = {
     const state = given.has('no-wait')
       ? begun
       : await ended(session, begun, new Progress('', given.has('progress')));
-    for (const warning of state.warnings ?? [])
-      process.stderr.write(`kvstore: warning: ${warning}\n`);
+    for (const warning of state.warnings ?? []) warn(warning);
     if (session.output.isJson) return session.output.json(state);
     await session.output.write(
       `${(state.phase === 'done' ? resultOf(state) : beganOf(state)).join('\n')}\n`,
     );
   },
 };
+
+function warn(text: string): void {
+  process.stderr.write(`kvstore: warning: ${text}\n`);
+}
 
 /** The same error whether the service refuses at once, or later. */
 function failed(message: string, reason: string): CommandError {
@@ -66,11 +73,15 @@ function refused(error: unknown): never {
 
 function requestOf(given: Arguments) {
   const prefix = given.text('prefix') ?? '';
+  const variable = process.env['KVSTORE_NAMESPACE'] ?? '';
   // Why not the variable alone: it would silently leave out all other namespaces.
-  const other = prefix === '' ? '' : (process.env['KVSTORE_NAMESPACE'] ?? '');
+  const other = prefix === '' ? '' : variable;
+  if (variable !== other && !given.has('namespace')) {
+    warn('all namespaces are restored, whatever KVSTORE_NAMESPACE says: --namespace restores one');
+  }
   return {
     time: given.text('time') ?? '',
-    revision: given.number('revision') ?? 0,
+    revision: given.number('revision', 1) ?? 0,
     backup: given.text('backup') ?? '',
     only_namespace: given.text('namespace') ?? other,
     prefix,
