@@ -133,6 +133,13 @@ function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[
   );
 }
 
+/** For the fields of the API that have whole seconds. */
+export function secondsOf(text: string, what: string): number {
+  const seconds = millisecondsOf(durationOf(text)) / 1_000;
+  if (Number.isInteger(seconds)) return seconds;
+  throw new UsageError(`${what} is a whole number of seconds, not ${text}`);
+}
+
 /** `30s`, or a number of seconds. */
 export function durationOf(text: string): Duration {
   // Why: a time to live that is rounded to 0 would never end.

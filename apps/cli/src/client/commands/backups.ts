@@ -1,6 +1,7 @@
 /** Backups, of which the service only begins to make one: a command waits for it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../../command-error.ts';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
@@ -30,7 +31,7 @@ const list: ClientCommand = {
       const progress = running.job === 'restore' && restore ? `: ${shownProgress(restore)}` : '';
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
     }
-    if (trouble) process.stderr.write(`kvstore: ${trouble.message}. ${trouble.remedy}\n`);
+    if (trouble) notice(`${trouble.message}. ${trouble.remedy}`);
   },
 };
 

@@ -3,11 +3,11 @@
  * and required ones are words, the others are options; the comments of the declaration are the help.
  */
 import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvstore/api';
-import { millisecondsOf, type OperationName } from '@kvstore/client';
+import type { OperationName } from '@kvstore/client';
 import { type Option, wholeNumber } from '../arguments.ts';
 import { type ClientCommand, commentOf, type Declared } from '../client-command.ts';
 import type { Row } from '../output.ts';
-import { durationOf } from '../session.ts';
+import { secondsOf } from '../session.ts';
 import { readObject, readValue } from '../values.ts';
 
 /** Which the rule below would call otherwise. */
@@ -95,8 +95,7 @@ async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<R
   const { name, type, rule } = field;
   const [text = ''] = texts.slice(-1);
   if (type === 'bool') return { [name]: true };
-  if (isDuration(field))
-    return { [name]: text === 'none' ? 0 : millisecondsOf(durationOf(text)) / 1_000 };
+  if (isDuration(field)) return { [name]: text === 'none' ? 0 : secondsOf(text, wordOf(field)) };
   if (type === 'bytes') {
     const value = await readValue(text);
     if (typeof value === 'string') return { [name]: value };

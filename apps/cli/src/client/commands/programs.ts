@@ -1,12 +1,12 @@
 /** Commands that start a program: with keys as variables, or while it has a lock. */
 import { CommandError } from '../../command-error.ts';
-import { type Duration, type Entry, type KvClient, KvError, millisecondsOf } from '@kvstore/client';
+import { type Entry, type KvClient, KvError, millisecondsOf } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import { type Arguments, type Options, UsageError } from '../arguments.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Ended, RunOptions } from '../programs/run-program.ts';
-import { durationOf } from '../session.ts';
+import { durationOf, secondsOf } from '../session.ts';
 import { plainBytes } from '../values.ts';
 
 /** Why loaded here: most commands start no program, and loading what that needs takes as long as they do. */
@@ -145,7 +145,7 @@ const lock: ClientCommand = {
     const { words, program } = given;
     const [name = ''] = words;
     const [wait, value] = [given.text('wait'), given.text('value')];
-    const ttl = durationOf(given.text('ttl') ?? TTL);
+    const ttl = secondsOf(given.text('ttl') ?? TTL, '--ttl');
     const graceMs = graceOf(given, ttl);
     const waitMs = wait === undefined ? undefined : millisecondsOf(durationOf(wait));
     const ordinary = `${name} is an ordinary key, not a lock: delete it, or choose another name`;
@@ -189,14 +189,14 @@ const lock: ClientCommand = {
 };
 
 /** In milliseconds. It is taken from the time to live, and the renewals need the other half. */
-function graceOf(given: Arguments, ttl: Duration): number {
-  const ttlMs = millisecondsOf(ttl);
+function graceOf(given: Arguments, ttlSeconds: number): number {
+  const ttlMs = ttlSeconds * 1_000;
   const grace = given.text('grace');
   if (grace === undefined) return GRACE_MS <= ttlMs / 2 ? GRACE_MS : Math.floor(ttlMs / 3);
   const graceMs = millisecondsOf(durationOf(grace));
   if (graceMs <= ttlMs / 2) return graceMs;
   throw new UsageError(
-    `--grace ${grace} is more than half of --ttl ${ttl}: lower it, or raise --ttl`,
+    `--grace ${grace} is more than half of --ttl ${ttlSeconds}s: lower it, or raise --ttl`,
   );
 }
 

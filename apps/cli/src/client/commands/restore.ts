@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
+import { notice } from '../../terminal.ts';
 import type { Arguments } from '../arguments.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
@@ -57,7 +58,7 @@ export const restore: ClientCommand = {
 };
 
 function warn(text: string): void {
-  process.stderr.write(`kvstore: warning: ${text}\n`);
+  notice(`warning: ${text}`);
 }
 
 /** The same error whether the service refuses at once, or later. */

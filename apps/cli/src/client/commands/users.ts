@@ -1,5 +1,5 @@
 /** Users, whose passwords must not stand on a command line, where every process of the machine reads them. */
-import { decodeLine } from '@kvstore/std';
+import { DecodeError, decodeLine } from '@kvstore/std';
 import type { ClientCommand } from '../client-command.ts';
 import { conflict, UsageError } from '../arguments.ts';
 import type { Row } from '../output.ts';
@@ -65,12 +65,16 @@ const set: ClientCommand = {
   async run({ kv, output }, given) {
     const [username = ''] = given.words;
     const file = given.text('new-password-file');
+    const method = given.text('method') ?? 'password';
+    if (file !== undefined && method !== 'password') {
+      throw conflict('--new-password-file', `--method ${method}`);
+    }
     const limits = numbers.map((name) => [name.replaceAll('-', '_'), given.number(name) ?? 0]);
     const reply = await kv.call('UserSet', {
       ...Object.fromEntries(limits),
       username,
       roles: [...given.all('role')],
-      auth_method: given.text('method') ?? 'password',
+      auth_method: method,
       namespace_prefix: given.text('key-prefix') ?? '',
       namespaces: [...given.all('in-namespace')],
       password: file === undefined ? '' : await passwordIn(file),
@@ -79,13 +83,23 @@ const set: ClientCommand = {
   },
 };
 
+/** Why not empty: the store takes that for "keep the password". */
 async function passwordIn(file: string): Promise<string> {
-  if (file !== '-') return readText(file, 'the password', decodeLine);
+  const password =
+    file === '-' ? await typedPassword() : await readText(file, 'the password', decodeLine);
+  if (password !== '') return password;
+  throw new UsageError(`${file === '-' ? 'standard input' : file} has no password`);
+}
+
+async function typedPassword(): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
-  const text = decodeLine(Buffer.concat(chunks));
-  if (text === '') throw new UsageError('standard input has no password');
-  return text;
+  try {
+    return decodeLine(Buffer.concat(chunks));
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new UsageError(`cannot use the password on standard input: ${error.message}`);
+  }
 }
 
 const list: ClientCommand = {
