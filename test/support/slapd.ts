@@ -17,6 +17,14 @@ const slapd = process.env['KV_SLAPD'] ?? 'slapd';
 export const hasSlapd = spawnSync(slapd, ['-VV']).error === undefined;
 
 export const PEOPLE = 'ou=people,dc=kv,dc=test';
+export const GROUPS = 'ou=groups,dc=kv,dc=test';
+
+interface Group {
+  readonly name: string;
+  readonly kind: 'groupOfNames' | 'groupOfUniqueNames' | 'posixGroup';
+  /** Their uids. */
+  readonly members: readonly string[];
+}
 
 export interface Slapd {
   readonly port: number;
@@ -34,13 +42,14 @@ export interface Slapd {
 export async function startSlapd(
   users: Readonly<Record<string, string>>,
   identity?: Issued,
+  groups: readonly Group[] = [],
 ): Promise<Slapd> {
   const folder = temporaryDirectory();
   mkdirSync(join(folder.path, 'db'));
   const config = join(folder.path, 'slapd.conf');
   const entries = join(folder.path, 'entries.ldif');
   writeFileSync(config, configOf(folder.path, identity));
-  writeFileSync(entries, entriesOf(users));
+  writeFileSync(entries, entriesOf(users, groups));
   execFileSync(slapd, ['-T', 'add', '-f', config, '-l', entries], { stdio: 'pipe' });
   const [port, securePort] = (await anyFreePorts(2)) as [number, number];
   const urls = [
@@ -89,31 +98,49 @@ function logonProxy(port: number, uids: Readonly<Record<string, string>>): Serve
 }
 
 function configOf(folder: string, identity: Issued | undefined): string {
-  const schemas = ['core', 'cosine', 'inetorgperson'];
+  const schemas = ['core', 'cosine', 'inetorgperson', 'nis'];
   return [
     ...schemas.map((name) => `include /etc/ldap/schema/${name}.schema`),
     ...(identity
       ? [`TLSCertificateFile ${identity.certFile}`, `TLSCertificateKeyFile ${identity.keyFile}`]
       : []),
+    // Attributes of Active Directory.
+    ...['userPrincipalName', 'sAMAccountName'].map(
+      (name, i) =>
+        `attributetype ( 1.1.2.${i} NAME '${name}' EQUALITY caseIgnoreMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.15 )`,
+    ),
     'modulepath /usr/lib/ldap',
     'moduleload back_mdb',
     'database mdb',
     'suffix dc=kv,dc=test',
+    'access to * by * write',
     `directory ${join(folder, 'db')}`,
     '',
   ].join('\n');
 }
 
-function entriesOf(users: Readonly<Record<string, string>>): string {
+function entriesOf(users: Readonly<Record<string, string>>, groups: readonly Group[]): string {
   const people = Object.entries(users).map(
     ([uid, password]) =>
-      `dn: uid=${uid},${PEOPLE}\nobjectClass: inetOrgPerson\ncn: user\nsn: user\nuserPassword: ${password}\n`,
+      `dn: uid=${uid},${PEOPLE}\nobjectClass: inetOrgPerson\ncn: user\nsn: user\nuserPassword: ${password}\n` +
+      `objectClass: extensibleObject\nuserPrincipalName: ${uid}@kv.test\nsAMAccountName: ${uid}\n`,
   );
   return [
     'dn: dc=kv,dc=test\nobjectClass: dcObject\nobjectClass: organization\no: kv\n',
     `dn: ${PEOPLE}\nobjectClass: organizationalUnit\n`,
     ...people,
+    `dn: ${GROUPS}\nobjectClass: organizationalUnit\n`,
+    ...groups.map(groupEntry),
   ].join('\n');
+}
+
+function groupEntry({ name, kind, members }: Group): string {
+  const attribute = kind === 'groupOfNames' ? 'member' : 'uniqueMember';
+  const lines =
+    kind === 'posixGroup'
+      ? ['gidNumber: 100', ...members.map((uid) => `memberUid: ${uid}`)]
+      : members.map((uid) => `${attribute}: uid=${uid},${PEOPLE}`);
+  return [`dn: cn=${name},${GROUPS}`, `objectClass: ${kind}`, ...lines, ''].join('\n');
 }
 
 function isListening(port: number): Promise<boolean> {

@@ -191,6 +191,22 @@ export const configTable = {
     ...row('jwt_user_claim', text('claim'), 'sub', 'Claim of these tokens that has the username.'),
     ...within('jwt', 'user_claim'),
   },
+  jwtGroupRoles: {
+    ...optionalRow(
+      'jwt_group_roles',
+      documents,
+      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`. With it, every request needs credentials. Unset: only users log in.',
+    ),
+    ...within('jwt', 'group_roles'),
+  },
+  jwtGroupsClaim: {
+    ...optionalRow(
+      'jwt_groups_claim',
+      text('claim'),
+      'Claim that has these groups, such as `roles`, `cognito:groups` or `realm_access.roles`. Unset: `groups`.',
+    ),
+    ...within('jwt', 'groups_claim'),
+  },
   jwtCaFile: {
     ...optionalRow(
       'jwt_ca_file',
@@ -214,6 +230,22 @@ export const configTable = {
       'Entry of a user there, such as `uid={username},ou=people,dc=example,dc=org`, or a logon name of Active Directory: `{username}@example.org`, `EXAMPLE\\{username}`.',
     ),
     ...within('ldap', 'user_dn'),
+  },
+  ldapGroupRoles: {
+    ...optionalRow(
+      'ldap_group_roles',
+      documents,
+      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN. With it, every request needs credentials. Unset: only users log in.',
+    ),
+    ...within('ldap', 'group_roles'),
+  },
+  ldapUserBase: {
+    ...optionalRow(
+      'ldap_user_base',
+      text('dn'),
+      'Entry that all users are below, such as `dc=example,dc=org`. Needed for `ldap.group_roles` where `ldap.user_dn` is a logon name.',
+    ),
+    ...within('ldap', 'user_base'),
   },
   ldapStartTls: {
     ...optionalRow(
@@ -607,9 +639,13 @@ type OptionalField =
   | 'jwtAudience'
   | 'jwtAudienceClaim'
   | 'jwtKeys'
+  | 'jwtGroupRoles'
+  | 'jwtGroupsClaim'
   | 'jwtCaFile'
   | 'ldapUrl'
   | 'ldapUserDn'
+  | 'ldapGroupRoles'
+  | 'ldapUserBase'
   | 'ldapStartTls'
   | 'ldapCaFile'
   | 'tlsEnabled'

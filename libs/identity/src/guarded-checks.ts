@@ -13,8 +13,6 @@ export interface GuardedChecksOptions {
   readonly clock?: Clock | undefined;
 }
 
-type Answer = boolean | Failure;
-
 const WAITING_MAX = 64;
 const WRONG_MAX = 5;
 const WRONG_WITHIN_MS = 60_000;
@@ -26,7 +24,7 @@ export class GuardedChecks {
   readonly #clock: Clock;
   readonly #waiting: (() => void)[] = [];
   #running = 0;
-  readonly #underWay = new Map<string, Promise<Answer>>();
+  readonly #underWay = new Map<string, Promise<unknown>>();
   /** When the checks of a username began that were wrong or are under way. The name that was asked for last is the last. */
   readonly #wrong = new Map<string, readonly number[]>();
 
@@ -38,24 +36,28 @@ export class GuardedChecks {
   /**
    * `credentials` tell checks apart: equal ones share an answer while it is under way, as when a client opens many
    * connections at once. `wasRight`: the caller has kept that they are, and asks again. Then the wrong ones of others do not
-   * count.
+   * count. The answer `false` means a wrong password.
    */
-  check(
+  check<Answer>(
     username: string,
     credentials: readonly (string | undefined)[],
     ask: () => Promise<Answer>,
     wasRight = false,
-  ): Promise<Answer> {
+  ): Promise<Answer | Failure> {
     const key = JSON.stringify([username, ...credentials, wasRight]);
     const same = this.#underWay.get(key);
-    if (same !== undefined) return same;
+    if (same !== undefined) return same as Promise<Answer | Failure>;
     const name = username.slice(0, NAME_LENGTH_MAX);
     const answer = this.#check(name, ask, wasRight).finally(() => this.#underWay.delete(key));
     this.#underWay.set(key, answer);
     return answer;
   }
 
-  async #check(name: string, ask: () => Promise<Answer>, wasRight: boolean): Promise<Answer> {
+  async #check<Answer>(
+    name: string,
+    ask: () => Promise<Answer>,
+    wasRight: boolean,
+  ): Promise<Answer | Failure> {
     const nowMs = this.#clock.monotonicMs();
     const wrong = this.#wrongOf(name, nowMs);
     if (wrong.length >= WRONG_MAX && !wasRight) {
@@ -80,7 +82,7 @@ export class GuardedChecks {
     }
   }
 
-  async #inTurn(ask: () => Promise<Answer>): Promise<Answer> {
+  async #inTurn<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
     if (this.#running < this.#atOnce) this.#running += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     try {

@@ -184,6 +184,18 @@ test.each([
   expect(await verifier.verify(await signed(ed, ofToken))).toEqual(ANN);
 });
 
+test.each([
+  ['groups', { groups: ['a', 7, ['c'], 'b'] }, ['a', 'b']],
+  ['role', { role: 'a b' }, ['a b']],
+  ['realm_access.roles', { realm_access: { roles: ['a'] } }, ['a']],
+  ['https://example.org/roles', { 'https://example.org/roles': ['a'] }, ['a']],
+  ['realm_access.roles', { realm_access: null }, []],
+  ['constructor.name', {}, []],
+])('the groups in the claim %s of %j', async (groupsClaim, claims, groups) => {
+  const verifier = await open({ groupsClaim });
+  expect(await verifier.verify(await signed(p256, 'ES256', claims))).toEqual({ ...ANN, groups });
+});
+
 test('a file with keys is read as editors save it', async () => {
   const text = jwksOf(p256);
   const variants = [

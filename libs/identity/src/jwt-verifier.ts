@@ -20,6 +20,8 @@ import { ALGORITHMS, refusalOf, refusedAt, refusedToken } from './refused-token.
 /** Whose credentials a request has. */
 export interface Proven {
   readonly username: string;
+  /** Only with the option `groupsClaim`. */
+  readonly groups?: readonly string[];
   /** Wall clock. Undefined: until something changes. */
   readonly validUntilMs: number | undefined;
 }
@@ -33,6 +35,8 @@ export interface JwtOptions {
   readonly keys: string;
   /** The claim that has the username. */
   readonly userClaim: string;
+  /** The claim that has the groups or roles of the user. Dots lead into nested objects. */
+  readonly groupsClaim?: string | undefined;
   /** Wall clock. */
   readonly clock?: () => number;
   /** Authorities of the server at the address, in place of the public ones. In PEM. */
@@ -190,7 +194,7 @@ export class JwtVerifier {
     if (iat > this.#nowMs() / 1_000 + CLOCKS_APART_S) {
       return refusedAt(this.#nowMs(), 'the token was issued in the future');
     }
-    const { userClaim } = this.#options;
+    const { userClaim, groupsClaim } = this.#options;
     const username = payload[userClaim];
     if (username === undefined) return refusedToken(`the token has no claim ${userClaim}`);
     if (!isUsername(username)) {
@@ -203,7 +207,8 @@ export class JwtVerifier {
         `the identity provider has not verified the ${userClaim} in the token (${userClaim}_verified)`,
       );
     }
-    return { username, validUntilMs: (exp + CLOCKS_APART_S) * 1_000 };
+    const groups = groupsClaim === undefined ? {} : { groups: groupsIn(payload, groupsClaim) };
+    return { username, ...groups, validUntilMs: (exp + CLOCKS_APART_S) * 1_000 };
   }
 
   #nowMs(): number {
@@ -233,6 +238,14 @@ function audienceFault(
 function isUnverified(payload: JWTPayload, claim: string): boolean {
   const verified = payload[`${claim}_verified`];
   return verified !== undefined && verified !== true && verified !== 'true';
+}
+
+/** One string is one group. A claim with the whole name comes first: many are URLs, which have dots. */
+function groupsIn(payload: JWTPayload, claim: string): readonly string[] {
+  const member = (value: unknown, name: string): unknown =>
+    typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;
+  const value = payload[claim] ?? claim.split('.').reduce(member, payload);
+  return [value].flat().filter((each) => typeof each === 'string');
 }
 
 function wrong(message: string, remedy: string): StartError {

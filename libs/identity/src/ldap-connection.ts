@@ -73,3 +73,9 @@ export async function withConnection<Result>(
     plain.destroy();
   }
 }
+
+/** Of RFC 4511. Undefined: the error is not an answer of the server. */
+export function resultCodeOf(error: unknown): number | undefined {
+  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  return typeof code === 'number' ? code : undefined;
+}

@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { StartError } from '@kvstore/lifecycle';
+import { foldUsername } from '@kvstore/std';
 import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
-import { hasSlapd, PEOPLE, type Slapd, startSlapd } from '../../../test/support/slapd.ts';
+import { GROUPS, hasSlapd, PEOPLE, type Slapd, startSlapd } from '../../../test/support/slapd.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { type LdapOptions, LdapLogin } from './ldap-login.ts';
-import { escapeDn, ldapUsername } from './ldap-names.ts';
+import { escapeDn } from './ldap-names.ts';
 
 const USER_DN = `uid={username},${PEOPLE}`;
 const folder = temporaryDirectory();
@@ -28,6 +29,9 @@ test('options that cannot be right end the start', () => {
     [{ url: 'ldap://directory.test', startTls: false }, 'is not encrypted and leaves this machine'],
     [{ url: 'ldaps://directory.test', startTls: true }, 'is encrypted from the start'],
     [{ url: 'https://directory.example.org' }, 'does not begin with ldaps:// or ldap://'],
+    [{ groups: ['admins'] }, 'the group admins in ldap.group_roles is no DN'],
+    [{ groups: ['cn=a'], userDn: '{username}@corp.test' }, 'needs ldap.user_base'],
+    [{ userBase: PEOPLE }, 'ldap.user_base is used only with'],
     [{ userDn: PEOPLE }, 'has no {username}'],
     [{ userDn: '{username}' }, 'is no DN'],
   ];
@@ -148,7 +152,7 @@ withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () =>
     // The directory takes these for the same.
     for (const typed of ['ANN', ' ann ']) {
       expect(await login.check(typed, 'password of ann')).toBe(true);
-      expect(ldapUsername(typed)).toBe('ann');
+      expect(foldUsername(typed)).toBe('ann');
     }
   });
 
@@ -166,6 +170,35 @@ withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () =>
     }
     const direct = LdapLogin.open({ url: `ldap://127.0.0.1:${slapd.port}`, userDn });
     expect(await direct.check('ann', 'password of ann')).toMatchObject(unavailable('ldap.user_dn'));
+  });
+
+  test('groups of each kind are found, for DNs and for logon names', async () => {
+    const odd = String.raw`smith\, bob (*)`;
+    const passwords = { ann: 'pw', [odd]: 'pw', eve: 'pw' };
+    slapd = await startSlapd(passwords, undefined, [
+      { name: 'plain', kind: 'groupOfNames', members: ['ann', odd] },
+      { name: 'unique', kind: 'groupOfUniqueNames', members: ['ann'] },
+      { name: 'posix', kind: 'posixGroup', members: ['ann'] },
+    ]);
+    const [plain, unique, posix, gone] = ['plain', 'unique', 'posix', 'gone'].map(
+      (name) => `CN=${name}, ${GROUPS}`,
+    ) as [string, string, string, string];
+    const groups = [plain, unique, posix, gone];
+    const byDn = LdapLogin.open({ url: `ldap://127.0.0.1:${slapd.port}`, userDn: USER_DN, groups });
+    expect(await byDn.groupsOf('ANN', 'pw')).toEqual([plain, unique, posix]);
+    expect(await byDn.groupsOf('smith, bob (*)', 'pw')).toEqual([plain]);
+    expect(await byDn.groupsOf('eve', 'pw')).toEqual([]);
+    expect(await byDn.groupsOf('ann', 'a guess')).toBe(false);
+
+    const port = await slapd.withLogonNames({ 'ann@kv.test': 'ann', 'KV\\ann': 'ann' });
+    for (const userDn of ['{username}@kv.test', 'KV\\{username}']) {
+      const options = { url: `ldap://127.0.0.1:${port}`, userDn, groups };
+      const below = (userBase: string) =>
+        LdapLogin.open({ ...options, userBase }).groupsOf('ann', 'pw');
+      expect(await below('dc=kv,dc=test')).toEqual([plain, unique]);
+      expect(await below(GROUPS)).toMatchObject({ code: 'UNAUTHENTICATED' });
+      expect(await below('no DN')).toMatchObject(unavailable('ldap.user_base'));
+    }
   });
 
   test('a server without StartTLS is not asked in plain text', async () => {

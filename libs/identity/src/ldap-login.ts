@@ -6,11 +6,18 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode, StartError } from '@kvstore/lifecycle';
-import { isLoopback, isUsername } from '@kvstore/std';
+import { foldUsername, isLoopback, isUsername } from '@kvstore/std';
+import type { Client } from 'ldapts';
 import { GuardedChecks } from './guarded-checks.ts';
 import { AddressRefused } from './judged-lookup.ts';
-import { type LdapServer, StartTlsRefused, withConnection } from './ldap-connection.ts';
-import { BindNames, ldapUsername } from './ldap-names.ts';
+import {
+  type LdapServer,
+  resultCodeOf,
+  StartTlsRefused,
+  withConnection,
+} from './ldap-connection.ts';
+import { groupsAmong } from './ldap-groups.ts';
+import { BindNames } from './ldap-names.ts';
 import { refusedAddress, targetOf } from './refused-address.ts';
 
 export interface LdapOptions {
@@ -20,10 +27,20 @@ export interface LdapOptions {
   readonly userDn: string;
   /** Authorities of the server, in place of the public ones. In PEM. */
   readonly ca?: string | undefined;
+  /** DNs of the groups that `groupsOf` asks about. */
+  readonly groups?: readonly string[];
+  /** Where `groupsOf` searches for the entry of a logon name. */
+  readonly userBase?: string | undefined;
   /** For `ldap://`. Undefined: yes, unless the server is on this machine. */
   readonly startTls?: boolean | undefined;
   /** For the connection, and again for each answer. */
   readonly timeoutMs?: number;
+}
+
+interface Login {
+  readonly username: string;
+  readonly password: string;
+  readonly wasRight: boolean;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -41,6 +58,7 @@ const REFUSALS: ReadonlySet<unknown> = new Set([
 ]);
 
 export class LdapLogin {
+  readonly #options: LdapOptions;
   readonly #server: LdapServer;
   readonly #names: BindNames;
   readonly #checks = new GuardedChecks({ atOnce: AT_ONCE });
@@ -48,6 +66,8 @@ export class LdapLogin {
   private constructor(options: LdapOptions) {
     this.#server = serverOf(options);
     this.#names = new BindNames(options.userDn);
+    this.#options = options;
+    checkGroupOptions(options, this.#names);
   }
 
   /** Connects to nothing yet. Throws `StartError` if the options cannot be right. */
@@ -59,23 +79,61 @@ export class LdapLogin {
    * A directory takes names for the same that differ in case or spaces, so callers must know their users by the exact
    * name. `wasRight`: the password is asked about again (`GuardedChecks`).
    */
-  async check(username: string, password: string, wasRight = false): Promise<boolean | Failure> {
+  check(username: string, password: string, wasRight = false): Promise<boolean | Failure> {
+    return this.#bound({ username, password, wasRight }, 'check', async () => true);
+  }
+
+  /** Like `check`. With the right password: those of the option `groups` that the user is in. */
+  groupsOf(
+    username: string,
+    password: string,
+    wasRight = false,
+  ): Promise<readonly string[] | false | Failure> {
+    const { groups = [], userBase } = this.#options;
+    return this.#bound({ username, password, wasRight }, 'groups', (client, name) => {
+      const where = {
+        base: userBase ?? name,
+        scope: userBase === undefined ? 'base' : 'sub',
+      } as const;
+      return groupsAmong(client, { ...where, ...this.#names.attributeOf(username) }, groups);
+    });
+  }
+
+  /** Binds as the user, then runs `use`. Equal logins with the same `purpose` share an answer. */
+  async #bound<Answer>(
+    { username, password, wasRight }: Login,
+    purpose: string,
+    use: (client: Client, name: string) => Promise<Answer>,
+  ): Promise<Answer | false | Failure> {
     // Why: a bind without a password is an anonymous one, which succeeds (RFC 4513, section 5.1.2). Some servers end
     // a password at its first NUL.
     if (password === '' || password.includes('\0') || !isUsername(username)) return false;
     const name = this.#names.of(username);
     if (name === undefined) return false;
-    const ask = (): Promise<boolean | Failure> => this.#ask(name, password);
-    return await this.#checks.check(ldapUsername(username), [password], ask, wasRight);
+    const ask = (): Promise<Answer | false | Failure> =>
+      withConnection(this.#server, async (client) => {
+        await client.bind(name, password);
+        return use(client, name);
+      }).catch((error: unknown) =>
+        REFUSALS.has(resultCodeOf(error)) ? false : unavailable(error),
+      );
+    return await this.#checks.check(foldUsername(username), [password, purpose], ask, wasRight);
   }
+}
 
-  async #ask(name: string, password: string): Promise<boolean | Failure> {
-    try {
-      await withConnection(this.#server, (client) => client.bind(name, password));
-      return true;
-    } catch (error) {
-      return REFUSALS.has(resultCodeOf(error)) ? false : unavailable(error);
-    }
+function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: BindNames): void {
+  const bare = groups.find((group) => !group.includes('='));
+  if (bare !== undefined) {
+    const remedy = `Write it as cn=${bare},ou=groups,dc=example,dc=org.`;
+    throw wrong(`the group ${bare} in ldap.group_roles is no DN`, remedy);
+  }
+  const needsBase = groups.length > 0 && !isDn;
+  if (needsBase && userBase === undefined) {
+    const remedy = 'Set it to the entry that all users are below, such as dc=example,dc=org.';
+    throw wrong('ldap.group_roles needs ldap.user_base where ldap.user_dn is a logon name', remedy);
+  }
+  if (!needsBase && userBase !== undefined) {
+    throw wrong('ldap.user_base is used only with ldap.group_roles and logon names', 'Remove it.');
   }
 }
 
@@ -96,11 +154,6 @@ function serverOf({ url, startTls, ca, timeoutMs = TIMEOUT_MS }: LdapOptions): L
   }
   const security = (startTls ?? !isLoopback(host)) ? 'start-tls' : 'none';
   return { host, port: Number(port || 389), security, ca, timeoutMs };
-}
-
-function resultCodeOf(error: unknown): number | undefined {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  return typeof code === 'number' ? code : undefined;
 }
 
 function unavailable(error: unknown): Failure {

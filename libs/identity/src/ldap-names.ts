@@ -7,16 +7,24 @@ const DOWN_LEVEL_NAME = /^[\w.-]+\\\{username\}$/;
 /** Logon names have no escapes. With these, a username could name another domain or a DN. */
 const NOT_IN_LOGON_NAMES = /["/\\[\]:;|=,+*?<>@]/;
 
+const ATTRIBUTE_WITH_PLACE = /([\w-]+)=([^,+=]*\{username\}[^,+]*)/;
+
+export interface NamingAttribute {
+  readonly attribute: string;
+  readonly value: string;
+}
+
 export class BindNames {
   readonly #template: string;
-  readonly #isDn: boolean;
+  /** Otherwise they are logon names. */
+  readonly isDn: boolean;
 
   /** Throws `StartError`. */
   constructor(template: string) {
     this.#template = template;
     // Why no other forms: ldapts takes some bare words for the names of login methods.
-    this.#isDn = template.includes(PLACE) && template.includes('=');
-    if (!this.#isDn && !PRINCIPAL_NAME.test(template) && !DOWN_LEVEL_NAME.test(template)) {
+    this.isDn = template.includes(PLACE) && template.includes('=');
+    if (!this.isDn && !PRINCIPAL_NAME.test(template) && !DOWN_LEVEL_NAME.test(template)) {
       throw new StartError(
         'CONFIGURATION',
         `ldap.user_dn has no ${PLACE}, or is no DN and no logon name`,
@@ -25,16 +33,23 @@ export class BindNames {
     }
   }
 
+  /** What the entry of this user has, and no other entry beside it. */
+  attributeOf(username: string): NamingAttribute {
+    const filled = (template: string): string => template.replaceAll(PLACE, () => username);
+    if (this.isDn) {
+      const [, attribute = 'uid', value = PLACE] = ATTRIBUTE_WITH_PLACE.exec(this.#template) ?? [];
+      return { attribute, value: filled(value) };
+    }
+    return PRINCIPAL_NAME.test(this.#template)
+      ? { attribute: 'userPrincipalName', value: filled(this.#template) }
+      : { attribute: 'sAMAccountName', value: username };
+  }
+
   /** Undefined: no user of the directory can have this username. */
   of(username: string): string | undefined {
-    if (!this.#isDn && NOT_IN_LOGON_NAMES.test(username)) return undefined;
-    return this.#template.replaceAll(PLACE, () => (this.#isDn ? escapeDn(username) : username));
+    if (!this.isDn && NOT_IN_LOGON_NAMES.test(username)) return undefined;
+    return this.#template.replaceAll(PLACE, () => (this.isDn ? escapeDn(username) : username));
   }
-}
-
-/** The one name of all that a directory takes for the same. */
-export function ldapUsername(typed: string): string {
-  return typed.normalize('NFKC').toLowerCase().trim().replaceAll(/\s+/g, ' ');
 }
 
 /** As a value within a DN (RFC 4514). Usernames have no NUL, which has a form of its own. */

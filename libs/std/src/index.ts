@@ -57,6 +57,6 @@ export {
 export { certificateOption, shellWord, tokenOption } from './shell-word.ts';
 export { decodeLine, decodeText } from './text.ts';
 export { clientTokenIn, tokensIn } from './token-text.ts';
-export { isUsername, USERNAME_FORM } from './username.ts';
+export { foldUsername, isUsername, USERNAME_FORM } from './username.ts';
 export { decodeUtf8, encodeUtf8 } from './utf8.ts';
 export { xxh32 } from './xxh32.ts';

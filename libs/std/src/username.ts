@@ -17,3 +17,8 @@ export function isUsername(name: unknown): name is string {
     !REFUSED.test(name)
   );
 }
+
+/** One form for all usernames that differ only in case or spaces, as directories compare them. */
+export function foldUsername(name: string): string {
+  return name.normalize('NFKC').toLowerCase().trim().replaceAll(/\s+/g, ' ');
+}

@@ -74,8 +74,12 @@ export function documentFault({ roles, users, limits = [] }: AccessDocument): st
   return undefined;
 }
 
+export function isRoleName(name: unknown): name is string {
+  return typeof name === 'string' && ROLE.test(name);
+}
+
 function roleFault({ name, permissions }: Role): string | undefined {
-  if (!ROLE.test(name)) {
+  if (!isRoleName(name)) {
     return 'has another name than letters, digits, ".", "_" and "-", 63 at most';
   }
   const faults = permissions.map(parsePermission).filter((each) => typeof each === 'string');

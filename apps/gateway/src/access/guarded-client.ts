@@ -302,9 +302,10 @@ export class GuardedClient implements KvClient {
 
   /** Undefined: it may do everything. */
   get #user(): KnownUser | Failure | undefined {
-    const { isOwner, revoked, principal, isKnown } = this.#caller;
+    const { isOwner, revoked, principal, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;
     const { rules } = this.#access;
+    if (mapped !== undefined) return rules.mappedUserOf(mapped) ?? unknownCaller(this.#caller);
     if (isOwner === true || !rules.hasUsers) return undefined;
     return (isKnown === true ? rules.userOf(principal) : undefined) ?? unknownCaller(this.#caller);
   }

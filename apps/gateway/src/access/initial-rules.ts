@@ -3,7 +3,7 @@ import { decodeJson, FieldError, operationOf } from '@kvstore/api';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { type AccessDocument, documentFault, type Role, type User } from './access-document.ts';
-import { lockoutOf, type LoginConfig, loginsOf } from './logins.ts';
+import { lockoutOf, type LoginConfig, loginsOf, mapsGroups } from './logins.ts';
 
 type Settings = Pick<Config, 'roles' | 'users' | 'authTokenFile'> & LoginConfig;
 
@@ -42,12 +42,14 @@ function isPassword(method: string): boolean {
 
 /** A store that nothing can administer would stay closed. */
 function refuseLockout(document: AccessDocument, config: Settings): void {
-  if (document.users.length === 0 || config.authTokenFile !== undefined) return;
-  const lockout = lockoutOf(document, loginsOf(config));
+  const logins = loginsOf(config);
+  const isOpen = document.users.length === 0 && !mapsGroups(logins);
+  if (isOpen || config.authTokenFile !== undefined) return;
+  const lockout = lockoutOf(document, logins);
   if (lockout === undefined) return;
   if (lockout.kind === 'no-administrator') {
     throw refused(
-      'no user of the configuration has a role with the permission cluster:access',
+      'no user or group of the configuration has a role with the permission cluster:access',
       'Give it to one of them, or set auth_token_file.',
     );
   }

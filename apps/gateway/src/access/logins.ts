@@ -1,17 +1,26 @@
 /** The ways to log in that a gateway is configured for, and whether they lock all administrators out. */
 import type { Config } from '@kvstore/config';
 import type { AccessDocument, AuthMethod } from './access-document.ts';
-import { administratorsOf } from './rules.ts';
+import { type GroupRoles, type GroupSource, readGroupRoles } from './group-roles.ts';
+import { administratorRoles } from './rules.ts';
 
 export type LoginConfig = Partial<
-  Pick<Config, 'tlsEnabled' | 'tlsClientAuth' | 'jwtIssuer' | 'ldapUrl'>
+  Pick<
+    Config,
+    'tlsEnabled' | 'tlsClientAuth' | 'jwtIssuer' | 'jwtGroupRoles' | 'ldapUrl' | 'ldapGroupRoles'
+  >
 >;
 
 export interface Logins {
   /** For each method that does not work, the option that it needs. */
   readonly missing: Readonly<Partial<Record<AuthMethod, string>>>;
+  readonly groupRoles: Readonly<Record<GroupSource, GroupRoles>>;
 }
 
+/** No method is missing, and no group is mapped. */
+export const ALL_LOGINS: Logins = { missing: {}, groupRoles: { jwt: new Map(), ldap: new Map() } };
+
+/** Throws `StartError`. */
 export function loginsOf(config: LoginConfig): Logins {
   const { tlsEnabled, tlsClientAuth = 'no_client_cert', jwtIssuer, ldapUrl } = config;
   return {
@@ -21,7 +30,16 @@ export function loginsOf(config: LoginConfig): Logins {
       ...(jwtIssuer === undefined && { jwt: 'jwt.issuer' }),
       ...(ldapUrl === undefined && { ldap: 'ldap.url' }),
     },
+    groupRoles: {
+      jwt: readGroupRoles('jwt', config.jwtGroupRoles),
+      ldap: readGroupRoles('ldap', config.ldapGroupRoles),
+    },
   };
+}
+
+/** Then every request needs credentials, even in a store without users. */
+export function mapsGroups({ groupRoles: { jwt, ldap } }: Logins): boolean {
+  return jwt.size + ldap.size > 0;
 }
 
 export type Lockout =
@@ -29,9 +47,16 @@ export type Lockout =
   /** `options`: each of them would let one in, as in `jwt.issuer or ldap.url`. */
   | { readonly kind: 'no-login'; readonly options: string };
 
-/** Undefined: an administrator of `document` can log in. */
+/** Undefined: an administrator of `document` can log in, or a group makes its members one. */
 export function lockoutOf(document: AccessDocument, logins: Logins): Lockout | undefined {
-  const missing = administratorsOf(document).map((user) => logins.missing[user.auth_method]);
+  const administrating = administratorRoles(document);
+  const administrates = (roles: readonly string[]): boolean =>
+    roles.some((role) => administrating.has(role));
+  const { jwt, ldap } = logins.groupRoles;
+  if ([...jwt.values(), ...ldap.values()].some(administrates)) return undefined;
+  const missing = document.users
+    .filter(({ roles }) => administrates(roles))
+    .map((user) => logins.missing[user.auth_method]);
   if (missing.length === 0) return { kind: 'no-administrator' };
   if (missing.includes(undefined)) return undefined;
   return { kind: 'no-login', options: [...new Set(missing)].join(' or ') };

@@ -3,6 +3,7 @@
  *
  * Invariant: what no role allows is refused. A document that this build cannot read allows nothing.
  */
+import { foldUsername } from '@kvstore/std';
 import {
   type AccessDocument,
   decodeDocument,
@@ -10,6 +11,7 @@ import {
   NO_DOCUMENT,
   type User,
 } from './access-document.ts';
+import type { MappedUser } from './group-roles.ts';
 import { ALL_KEYS, common, covers, type KeyRange, keysWithPrefix } from './key-range.ts';
 import type { Need } from './need.ts';
 import { parsePermission, type Permission, type Service, type Verb } from './permission.ts';
@@ -35,6 +37,10 @@ export class Rules {
   readonly isUnreadable: boolean;
   readonly #users: ReadonlyMap<string, KnownUser>;
   readonly #limits: ReadonlyMap<string, NamespaceLimit>;
+  /** By role. */
+  readonly #permissions: ReadonlyMap<string, readonly string[]>;
+  readonly #mapped = new WeakMap<MappedUser, KnownUser>();
+  #foldedNames: ReadonlySet<string> | undefined;
 
   constructor(revision: number, stored: Uint8Array | undefined) {
     const document = stored === undefined ? NO_DOCUMENT : decodeDocument(stored);
@@ -43,14 +49,8 @@ export class Rules {
     this.isUnreadable = document === undefined;
     const { roles, users, limits = [] } = this.document;
     this.#limits = new Map(limits.map((limit) => [limit.namespace, limit]));
-    const permissions = new Map(roles.map((role) => [role.name, role.permissions]));
-    this.#users = new Map(
-      users.map((user) => {
-        const own = new Set(user.roles.flatMap((role) => permissions.get(role) ?? []));
-        const allowed = [...own];
-        return [user.username, { ...user, allowed, grants: grantsOf(user, allowed) }];
-      }),
-    );
+    this.#permissions = new Map(roles.map((role) => [role.name, role.permissions]));
+    this.#users = new Map(users.map((user) => [user.username, this.#withGrants(user)]));
   }
 
   limitOf(namespace: string): NamespaceLimit | undefined {
@@ -65,20 +65,43 @@ export class Rules {
   userOf(username: string): KnownUser | undefined {
     return this.#users.get(username);
   }
+
+  /** Whether a user has this name in any spelling. Its entry then decides, and no group does. */
+  hasNameLike(name: string): boolean {
+    this.#foldedNames ??= new Set(Array.from(this.#users.keys(), foldUsername));
+    return this.#foldedNames.has(foldUsername(name));
+  }
+
+  /** With those of its roles that exist. Undefined: a user of the store has its name. */
+  mappedUserOf(mapped: MappedUser): KnownUser | undefined {
+    let user = this.#mapped.get(mapped);
+    if (user !== undefined) return user;
+    if (this.hasNameLike(mapped.sourceName) || this.hasNameLike(mapped.username)) return undefined;
+    user = this.#withGrants({
+      ...mapped,
+      roles: mapped.roles.filter((role) => this.#permissions.has(role)),
+    });
+    this.#mapped.set(mapped, user);
+    return user;
+  }
+
+  #withGrants(user: User): KnownUser {
+    const allowed = [...new Set(user.roles.flatMap((role) => this.#permissions.get(role) ?? []))];
+    return { ...user, allowed, grants: grantsOf(user, allowed) };
+  }
 }
 
 export const NO_RULES = new Rules(0, undefined);
 
-/** Users that may change the rules. */
-export function administratorsOf({ roles, users }: AccessDocument): readonly User[] {
-  const administrate = new Set(
+/** Names of the roles that may change the rules. */
+export function administratorRoles({ roles }: AccessDocument): ReadonlySet<string> {
+  return new Set(
     roles
       .filter(({ permissions }) =>
         permissions.map(parsePermission).some((each) => isOf(each, 'cluster', 'access')),
       )
       .map(({ name }) => name),
   );
-  return users.filter((user) => user.roles.some((role) => administrate.has(role)));
 }
 
 function isOf(permission: Permission | string, service: Service, verb: Verb): boolean {

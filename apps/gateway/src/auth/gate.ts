@@ -5,6 +5,7 @@
  * What a caller may do is not decided here, but by the access rules (`GuardedClient`).
  */
 import type { Failure } from '@kvstore/contract';
+import type { MappedUser } from '../access/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
 
 /**
@@ -22,6 +23,8 @@ export interface Caller {
   readonly isOwner?: boolean;
   /** It has shown that it is the user `principal`. */
   readonly isKnown?: boolean;
+  /** It is no user of the store, and has its roles from its groups. */
+  readonly mapped?: MappedUser | undefined;
   /** Why its credentials are not valid any more. */
   readonly revoked?: Failure | undefined;
   /** Its credentials were not looked at, because the store had no users. */

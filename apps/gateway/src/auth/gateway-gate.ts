@@ -1,10 +1,10 @@
 /**
  * The gate of a gateway. A token of `auth_token_file` owns the store. All others are users of the
- * access rules. While there are neither tokens nor users, every request is served.
+ * access rules, or members of mapped groups. While there is none of the three, every request is served.
  */
 import type { Failure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
-import type { Logins } from '../access/logins.ts';
+import { ALL_LOGINS, type Logins, mapsGroups } from '../access/logins.ts';
 import { ANONYMOUS, type Caller, type Credentials, type Gate } from './gate.ts';
 import { Identities } from './identities.ts';
 import type { Proofs } from './proofs.ts';
@@ -19,20 +19,22 @@ export interface GatewayGateParts {
 }
 
 export class GatewayGate implements Gate {
-  readonly logins: Logins | undefined;
+  readonly logins: Logins;
+  readonly #mapsGroups: boolean;
   readonly #access: Access;
   readonly #tokens: TokenGate | undefined;
   readonly #identities: Identities;
   readonly #listeners: (() => void)[] = [];
 
-  constructor({ access, proofs, logins, tokens }: GatewayGateParts) {
+  constructor({ access, proofs, logins = ALL_LOGINS, tokens }: GatewayGateParts) {
     const tell = (): void => {
       for (const listener of this.#listeners) listener();
     };
     this.logins = logins;
+    this.#mapsGroups = mapsGroups(logins);
     this.#access = access;
     this.#tokens = tokens;
-    this.#identities = new Identities(access, proofs, tell);
+    this.#identities = new Identities(access, proofs, logins.groupRoles, tell);
     tokens?.onRevoked(tell);
   }
 
@@ -41,7 +43,7 @@ export class GatewayGate implements Gate {
   }
 
   get isProtected(): boolean {
-    return this.#tokens !== undefined;
+    return this.#tokens !== undefined || this.#mapsGroups;
   }
 
   prove(credentials: Credentials): Promise<void> | undefined {
@@ -54,7 +56,7 @@ export class GatewayGate implements Gate {
     const { hasUsers } = this.#access.rules;
     const owner = this.#tokens?.admit(credentials);
     if (owner?.kind === 'caller') return owner;
-    if (hasUsers) return this.#identities.admit(credentials);
+    if (hasUsers || this.#mapsGroups) return this.#identities.admit(credentials);
     if (credentials === undefined) return owner ?? ANONYMOUS;
     // Perhaps there are users that this gateway has not heard of.
     const prove = async (): Promise<Caller | Failure> => {

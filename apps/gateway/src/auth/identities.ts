@@ -4,14 +4,17 @@
  *
  * Invariants
  *   1. A refusal is never based on outdated rules: they are read again before.
- *   2. A caller is revoked as soon as the rules change how its user is known, or its JWT ends.
+ *   2. A caller is revoked as soon as the rules change how its user is known, its JWT ends, or its
+ *      groups give it other roles.
  *   3. At most `ENTRIES_MAX` users are kept. What began with an older one, such as a watch, ends.
  *   4. No number of wrong credentials ends what a user has begun.
  */
 import { failure, type Failure } from '@kvstore/contract';
+import { foldUsername, isUsername } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
-import type { AuthMethod } from '../access/access-document.ts';
-import type { KnownUser } from '../access/rules.ts';
+import type { AuthMethod, User as StoredUser } from '../access/access-document.ts';
+import { type GroupSource, type MappedUser, mapUser } from '../access/group-roles.ts';
+import type { Logins } from '../access/logins.ts';
 import { readCredentials, type Shown } from './credentials.ts';
 import type { Caller } from './gate.ts';
 import type { Proofs } from './proofs.ts';
@@ -45,9 +48,11 @@ class User implements Caller {
   readonly principal: string;
   /** How the rules say that it is known. */
   readonly knownBy: string;
+  readonly mapped: MappedUser | undefined;
   revoked: Failure | undefined;
 
-  constructor(user: KnownUser) {
+  constructor(user: StoredUser | MappedUser) {
+    this.mapped = 'sourceName' in user ? user : undefined;
     this.principal = user.username;
     this.knownBy = knownByOf(user);
   }
@@ -65,13 +70,14 @@ interface Entry {
 }
 
 interface Found {
-  readonly user: KnownUser;
+  readonly user: StoredUser | MappedUser;
   readonly validUntilMs?: number | undefined;
 }
 
 export class Identities {
   readonly #access: Access;
   readonly #proofs: Proofs;
+  readonly #groupRoles: Logins['groupRoles'];
   /** By credentials. The oldest ones come first. */
   readonly #entries = new Map<string, Entry>();
   /** In the same way. */
@@ -79,9 +85,15 @@ export class Identities {
   readonly #pending = new Map<string, Promise<void>>();
   readonly #onRevoked: () => void;
 
-  constructor(access: Access, proofs: Proofs, onRevoked: () => void) {
+  constructor(
+    access: Access,
+    proofs: Proofs,
+    groupRoles: Logins['groupRoles'],
+    onRevoked: () => void,
+  ) {
     this.#access = access;
     this.#proofs = proofs;
+    this.#groupRoles = groupRoles;
     this.#onRevoked = onRevoked;
     access.onChange(() => this.#rulesChanged());
     proofs.onOtherKeys?.(() => void this.#checkTokens());
@@ -116,13 +128,17 @@ export class Identities {
       else if (this.#access.revision !== revision) found = await this.#check(shown, wasRight);
     }
     // Why again: another password may have been set while this one was checked.
-    if (!('code' in found) && !this.#isPresent(found.user)) return this.#find(credentials);
+    if (!('code' in found) && !this.#isPresent(new User(found.user)))
+      return this.#find(credentials);
     this.#keep(credentials, found, shown);
   }
 
-  #isPresent(user: KnownUser): boolean {
-    const present = this.#access.rules.userOf(user.username);
-    return present !== undefined && knownByOf(present) === knownByOf(user);
+  /** Whether the present rules still know it in the way in which it was proven. */
+  #isPresent({ principal, knownBy, mapped }: User): boolean {
+    const { rules } = this.#access;
+    if (mapped !== undefined) return rules.mappedUserOf(mapped) !== undefined;
+    const present = rules.userOf(principal);
+    return present !== undefined && knownByOf(present) === knownBy;
   }
 
   #keep(credentials: string, found: Found | Failure, shown?: Shown): void {
@@ -142,6 +158,10 @@ export class Identities {
       // Why the same object: what it has begun goes on, and has to end with it.
       const isSame = before?.answer.knownBy === knownByOf(found.user);
       const answer = isSame ? before.answer : new User(found.user);
+      if (before !== undefined && !isSame) {
+        this.#revoke(credentials, EXPIRED);
+        this.#onRevoked();
+      }
       clearTimeout(before?.end);
       this.#entries.delete(credentials);
       this.#refusals.delete(credentials);
@@ -192,24 +212,31 @@ export class Identities {
     const { rules } = this.#access;
     this.#refusals.clear();
     for (const [credentials, { answer }] of this.#entries) {
-      const user = rules.userOf(answer.principal);
-      const isSame = user !== undefined && knownByOf(user) === answer.knownBy;
-      if (!isSame) this.#revoke(credentials, user === undefined ? goneUser() : EXPIRED);
+      if (this.#isPresent(answer)) continue;
+      const isGone = answer.mapped === undefined && rules.userOf(answer.principal) === undefined;
+      this.#revoke(credentials, isGone ? goneUser() : EXPIRED);
     }
     this.#onRevoked();
   }
 
   async #check(shown: Shown, wasRight: boolean): Promise<Found | Failure> {
     if (shown.kind === 'jwt') return this.#checkToken(shown.token);
-    const user = this.#access.rules.userOf(shown.username);
     if (shown.kind === 'certificate') {
+      const user = this.#access.rules.userOf(shown.username);
       if (shown.username === '') return NAMELESS;
       return user?.auth_method === 'certificate'
         ? { user }
         : unknownName(shown.username, 'certificate');
     }
     const { username, password } = shown;
-    const { ldap } = this.#proofs;
+    const { ldap, ldapGroups } = this.#proofs;
+    if (ldapGroups !== undefined && (await this.#isUnknown(username))) {
+      const name = foldUsername(username);
+      const groups = await ldapGroups(name, password, wasRight);
+      if (groups === false) return WRONG;
+      return 'code' in groups ? groups : this.#mapGroups('ldap', name, groups);
+    }
+    const user = this.#access.rules.userOf(username);
     if (user?.auth_method === 'ldap' && ldap === undefined) {
       const detail = 'This gateway knows no directory: set ldap.url and ldap.user_dn.';
       return failure('UNAVAILABLE', detail);
@@ -231,15 +258,41 @@ export class Identities {
     }
     const proven = await jwt(token);
     if ('code' in proven) return proven;
-    const { username, validUntilMs } = proven;
+    const { username, groups, validUntilMs } = proven;
+    if (groups !== undefined && !this.#access.rules.hasNameLike(username)) {
+      const found = this.#mapGroups('jwt', username, groups);
+      return 'code' in found ? found : { ...found, validUntilMs };
+    }
     const user = this.#access.rules.userOf(username);
     return user?.auth_method === 'jwt' ? { user, validUntilMs } : unknownName(username, 'jwt');
+  }
+
+  /** Reads the rules before it says yes: the password of a user of the store must not go to the directory. */
+  async #isUnknown(username: string): Promise<boolean> {
+    if (!this.#access.rules.hasNameLike(username)) await this.#access.glance();
+    return !this.#access.rules.hasNameLike(username);
+  }
+
+  #mapGroups(source: GroupSource, name: string, groups: readonly string[]): Found | Failure {
+    const user = mapUser(source, name, groups, this.#groupRoles[source]);
+    const known = isUsername(user.username) ? this.#access.rules.mappedUserOf(user) : undefined;
+    if (known === undefined) return unknownName(name, source);
+    if (known.roles.length > 0) return { user };
+    const why =
+      user.roles.length === 0
+        ? `is in no group of ${source}.group_roles`
+        : `the roles of its groups do not exist: ${user.roles.join(', ')}`;
+    return failure(
+      'UNAUTHENTICATED',
+      `${JSON.stringify(name)} is no user of the store, and ${why}.`,
+    );
   }
 }
 
 /** Another password, or another way to be known, ends what was proven before. */
-function knownByOf({ auth_method: method, password_hash: hash = '' }: KnownUser): string {
-  return `${method} ${hash}`;
+function knownByOf(user: StoredUser | MappedUser): string {
+  if ('sourceName' in user) return `groups ${user.roles.join()}`;
+  return `${user.auth_method} ${user.password_hash ?? ''}`;
 }
 
 function goneUser(): Failure {

@@ -25,8 +25,9 @@ export async function gateOf(
 ): Promise<Gate> {
   const { access } = parts;
   const tokens = await tokensOf(config.authTokenFile, parts);
-  const proofs = await openProofs(config, parts);
-  return new GatewayGate({ access, tokens, proofs, logins: loginsOf(config) });
+  const logins = loginsOf(config);
+  const proofs = await openProofs(config, parts, logins);
+  return new GatewayGate({ access, tokens, proofs, logins });
 }
 
 async function tokensOf(

@@ -31,7 +31,7 @@ const ANSWER_MS = 1_000;
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 10_000;
 const REMEDY =
-  'give every gateway the same auth_token_file and tls.client_auth, and restart the open ones';
+  'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';
 
 export class OpenGateways {
   readonly #parts: Parts;

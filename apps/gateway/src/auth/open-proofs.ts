@@ -5,6 +5,7 @@ import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/logs';
 import { followFiles } from '@kvstore/process';
 import { readAuthorities } from '@kvstore/tls';
+import { ALL_LOGINS, type Logins } from '../access/logins.ts';
 import type { Proofs } from './proofs.ts';
 
 export type ProofConfig = Pick<Config, 'jwtUserClaim'> &
@@ -17,7 +18,11 @@ interface Parts {
 }
 
 /** Throws `StartError`. */
-export async function openProofs(config: ProofConfig, parts: Parts): Promise<Proofs> {
+export async function openProofs(
+  config: ProofConfig,
+  parts: Parts,
+  { groupRoles }: Logins = ALL_LOGINS,
+): Promise<Proofs> {
   let passwords: Identity.PasswordChecks | undefined;
   let otherKeys = (): void => undefined;
   return {
@@ -25,7 +30,7 @@ export async function openProofs(config: ProofConfig, parts: Parts): Promise<Pro
       if (passwords === undefined) passwords = new (await load()).PasswordChecks();
       return passwords.check(username, password, hash);
     },
-    ldap: await ldapOf(config),
+    ...(await ldapOf(config, [...groupRoles.ldap.keys()])),
     jwt: await jwtOf(config, parts, () => otherKeys()),
     onOtherKeys(listener) {
       otherKeys = listener;
@@ -36,20 +41,27 @@ export async function openProofs(config: ProofConfig, parts: Parts): Promise<Pro
 /** Why later: most stores have no users, and it costs start time. */
 const load = (): Promise<typeof Identity> => import('@kvstore/identity');
 
-async function ldapOf(config: ProofConfig): Promise<Proofs['ldap']> {
+async function ldapOf(
+  config: ProofConfig,
+  groups: readonly string[],
+): Promise<Pick<Proofs, 'ldap' | 'ldapGroups'>> {
   const { ldapUrl: url, ldapUserDn: userDn, ldapCaFile: caFile } = config;
-  if (url === undefined && userDn === undefined) return undefined;
+  const { ldapUserBase: userBase, ldapStartTls: startTls } = config;
+  const isOff = [url, userDn, userBase, startTls, ...groups].every((each) => each === undefined);
+  if (isOff) return { ldap: undefined };
   if (url === undefined || userDn === undefined) {
     throw missing('ldap', url === undefined ? 'url' : 'user_dn');
   }
   const { LdapLogin } = await load();
   const directory = LdapLogin.open({
-    url,
-    userDn,
-    startTls: config.ldapStartTls && config.ldapStartTls === 'true',
+    ...{ url, userDn, userBase, groups },
+    startTls: startTls && startTls === 'true',
     ca: await authoritiesIn('ldap.ca_file', caFile),
   });
-  return (username, password, wasRight) => directory.check(username, password, wasRight);
+  return {
+    ldap: directory.check.bind(directory),
+    ...(groups.length > 0 && { ldapGroups: directory.groupsOf.bind(directory) }),
+  };
 }
 
 async function jwtOf(
@@ -60,7 +72,13 @@ async function jwtOf(
   const { jwtIssuer: issuer, jwtAudience: audience, jwtKeys: keys, jwtCaFile: caFile } = config;
   const given = { issuer, audience, keys };
   const absent = Object.entries(given).filter(([, value]) => value === undefined);
-  if (absent.length === 3) return undefined;
+  const { jwtAudienceClaim: audienceClaim, jwtGroupRoles = [], jwtGroupsClaim } = config;
+  const mapsGroups = jwtGroupRoles.length > 0;
+  if (jwtGroupsClaim !== undefined && !mapsGroups) {
+    const remedy = 'Set it, or remove jwt.groups_claim.';
+    throw new StartError('CONFIGURATION', 'jwt has a groups_claim and no group_roles', remedy);
+  }
+  if (absent.length === 3 && !mapsGroups && audienceClaim === undefined) return undefined;
   if (issuer === undefined || audience === undefined || keys === undefined) {
     throw missing('jwt', absent.map(([name]) => name).join(' and no '));
   }
@@ -68,7 +86,8 @@ async function jwtOf(
   const verifier = await JwtVerifier.open(
     {
       ...{ issuer, audience, keys, userClaim: config.jwtUserClaim },
-      audienceClaim: config.jwtAudienceClaim ?? 'aud',
+      audienceClaim: audienceClaim ?? 'aud',
+      groupsClaim: mapsGroups ? (jwtGroupsClaim ?? 'groups') : undefined,
       ca: await authoritiesIn('jwt.ca_file', caFile),
     },
     { ...parts, follow: followFiles, onKeysChanged },

@@ -13,6 +13,12 @@ export interface Proofs {
   readonly ldap:
     | ((username: string, password: string, wasRight: boolean) => Promise<boolean | Failure>)
     | undefined;
+  /** Like `ldap`. With the right password: the mapped groups of the user. Undefined: none is mapped. */
+  readonly ldapGroups?: (
+    username: string,
+    password: string,
+    wasRight: boolean,
+  ) => Promise<readonly string[] | false | Failure>;
   /** Undefined: the configuration names no issuer. */
   readonly jwt: ((token: string) => Promise<Proven | Failure>) | undefined;
   /** Calls `listener` whenever the issuer has other keys, by which tokens have to be checked again. */

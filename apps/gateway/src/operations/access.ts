@@ -15,7 +15,7 @@ import {
   NO_DOCUMENT,
   type User,
 } from '../access/access-document.ts';
-import { lockoutOf } from '../access/logins.ts';
+import { ALL_LOGINS, lockoutOf, mapsGroups } from '../access/logins.ts';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { refuseField } from './fields.ts';
 import type { Handlers, OperationContext } from './operation.ts';
@@ -152,14 +152,14 @@ function tooLarge({ length }: Uint8Array): Failure | undefined {
 
 /** A store that nothing can administer could only be opened with its token. */
 function lockedOut(
-  { isOwner, logins = { missing: {} } }: OperationContext,
+  { isOwner, logins = ALL_LOGINS }: OperationContext,
   before: AccessDocument,
   next: AccessDocument,
 ): Failure | undefined {
   const lockout = isOwner ? undefined : lockoutOf(next, logins);
   if (lockout === undefined) return undefined;
   // It is open, and stays so.
-  if (before.users.length === 0 && next.users.length === 0) return undefined;
+  if (before.users.length === 0 && next.users.length === 0 && !mapsGroups(logins)) return undefined;
   if (lockout.kind === 'no-login') {
     return refused(
       `no administrator could log in, because this gateway has no ${lockout.options}. Set that first, or keep an administrator with a password`,

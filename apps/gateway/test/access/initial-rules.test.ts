@@ -25,6 +25,11 @@ test.each([
   ['no administrator', { users: [{ ...ann, roles: [] }] }, 'cluster:access'],
   ['no certificates', { tlsClientAuth: 'no_client_cert' }, 'without tls.client_auth'],
   ['TLS turned off', { tlsEnabled: 'false' }, 'without tls.enabled'],
+  [
+    'groups and no administrator',
+    { users: [], jwtGroupRoles: [{ group: 'a', roles: ['app'] }] },
+    'no user or group',
+  ],
   ['no issuer', { users: [{ ...ann, auth_method: 'jwt' }] }, 'without jwt.issuer'],
   [
     'a name that no login can carry',
