@@ -2,11 +2,12 @@
  * Several changes that are made together or not at all: `kv.atomic().check(…).set(…).commit()`. Nothing is sent before
  * `commit`.
  */
-import { type Duration, millisecondsOf } from './duration.ts';
+import { checkCount, checkInteger, checkName, checkOptions, rule } from './checks.ts';
+import { wholeSeconds } from './duration.ts';
 import type { Entry, JsonEntry } from './entry.ts';
-import { KvError } from './errors.ts';
 import type { Compare, TransactionOperation, TransactionResult } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
+import { PLAIN_WRITE_RULES, SET_RULES, type SetOptions } from './options.ts';
 import { encodeValue, jsonBytesOf } from './value.ts';
 
 export interface Check {
@@ -15,14 +16,10 @@ export interface Check {
   readonly revision: number;
 }
 
-export interface SetOptions {
-  readonly ttl?: Duration;
-  readonly contentType?: string;
-  /** `gzip`, `br` or `zstd`: the value is packed so already. */
-  readonly contentEncoding?: string;
-  readonly tags?: Readonly<Record<string, string>>;
-  readonly lease?: number;
-}
+const checkIsCheck = rule(
+  'an entry, or { key, revision: 0 } for a key that does not exist',
+  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+);
 
 /** `ok` is false when a check failed: nothing was changed then. */
 export type Committed =
@@ -73,13 +70,19 @@ export class Atomic {
 
   /** The keys are as they were read: `check(entry)`, or `check({ key, revision: 0 })` for one that was not there. */
   check(...checks: readonly Check[]): this {
-    for (const { key, revision } of checks) {
+    for (const check of checks) {
+      checkIsCheck(check, 'a check');
+      const { key, revision } = check;
+      checkName(key, 'the key');
+      checkCount(revision, 'the revision of a check');
       this.#compare.push({ key, target: 'mod_revision', number: revision });
     }
     return this;
   }
 
   set(key: string, value: unknown, options: SetOptions = {}): this {
+    checkName(key, 'the key');
+    checkOptions(options, SET_RULES);
     const { ttl, contentType, contentEncoding, tags, lease } = options;
     const encoded = encodeValue(value, contentType);
     this.#success.push({
@@ -89,7 +92,7 @@ export class Atomic {
       content_type: encoded.contentType,
       ...(contentEncoding !== undefined && { content_encoding: contentEncoding }),
       ...(ttl !== undefined && { ttl_seconds: wholeSeconds(ttl) }),
-      ...(tags && { tags }),
+      ...(tags && { tags: { ...tags } }),
       ...(lease !== undefined && { lease }),
     });
     return this;
@@ -101,23 +104,28 @@ export class Atomic {
   }
 
   delete(key: string): this {
+    checkName(key, 'the key');
     this.#success.push({ type: 'delete', key });
     return this;
   }
 
   /** Adds to an integer; a missing key counts as 0. */
   add(key: string, by = 1): this {
+    checkName(key, 'the key');
+    checkInteger(by, 'the amount');
     this.#success.push({ type: 'add', key, by });
     return this;
   }
 
   /** Reads a key as the operations before this one leave it. */
   get(key: string): this {
+    checkName(key, 'the key');
     this.#success.push({ type: 'get', key });
     return this;
   }
 
   async commit(options: CallOptions = {}): Promise<Committed> {
+    checkOptions(options, PLAIN_WRITE_RULES);
     const transaction = { compare: this.#compare, success: this.#success };
     const { succeeded, revision = 0, results = [] } = await this.#commit(transaction, options);
     if (succeeded !== true) return { ok: false, revision };
@@ -130,10 +138,4 @@ export class Atomic {
     }));
     return { ok: true, revision, results: await Promise.all(told) };
   }
-}
-
-export function wholeSeconds(ttl: Duration): number {
-  const ms = millisecondsOf(ttl);
-  if (ms > 0 && ms % 1_000 === 0) return ms / 1_000;
-  throw new KvError('INVALID_ARGUMENT', `${ttl} is no time to live: it needs whole seconds here`);
 }

@@ -2,6 +2,7 @@
  * Typed values below a prefix, checked by a schema that the program brings: of Zod, Valibot, ArkType or any other library of
  * https://standardschema.dev. Keys are without the prefix here.
  */
+import { checkFunction, checkText, rule } from './checks.ts';
 import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
 import type { CallOptions } from './http/transport.ts';
@@ -43,39 +44,48 @@ interface Keys {
   list(prefix: string, options?: ListOptions): AsyncIterable<Entry>;
 }
 
+const checkSchema = rule(
+  'a Standard Schema, as Zod and Valibot make them',
+  (value) =>
+    typeof (value as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function',
+);
+
 export class Collection<Schema extends StandardSchema> {
   readonly #kv: Keys;
   readonly #prefix: string;
   readonly #schema: Schema;
 
   constructor(kv: Keys, prefix: string, schema: Schema) {
+    checkText(prefix, 'the prefix');
+    checkSchema(schema, 'the schema');
     this.#kv = kv;
     this.#prefix = prefix;
     this.#schema = schema;
   }
 
   async get(key: string, options?: ReadOptions): Promise<Entry<OutputOf<Schema>> | undefined> {
-    const entry = await this.#kv.get(this.#prefix + key, options);
+    const entry = await this.#kv.get(this.#keyOf(key), options);
     return entry && this.#checked(entry);
   }
 
   async put(key: string, value: InputOf<Schema>, options?: PutOptions): Promise<Written> {
     await this.#check(key, value);
-    return this.#kv.put(this.#prefix + key, value, options);
+    return this.#kv.put(this.#keyOf(key), value, options);
   }
 
-  delete(key: string, options?: DeleteOptions): Promise<boolean> {
-    return this.#kv.delete(this.#prefix + key, options);
+  async delete(key: string, options?: DeleteOptions): Promise<boolean> {
+    return this.#kv.delete(this.#keyOf(key), options);
   }
 
   /** Changes a value that others change, too: see `KvClient.update`. */
-  update(
+  async update(
     key: string,
     change: (value: OutputOf<Schema> | undefined) => InputOf<Schema> | undefined,
     options?: CallOptions,
   ): Promise<Written | undefined> {
+    checkFunction(change, 'change');
     return this.#kv.update(
-      this.#prefix + key,
+      this.#keyOf(key),
       async (value) => {
         const next = change(value === undefined ? undefined : await this.#check(key, value));
         if (next !== undefined) await this.#check(key, next);
@@ -89,9 +99,21 @@ export class Collection<Schema extends StandardSchema> {
     for await (const entry of this.#kv.list(this.#prefix, options)) yield this.#checked(entry);
   }
 
+  #keyOf(key: string): string {
+    checkText(key, 'the key');
+    return this.#prefix + key;
+  }
+
   async #checked(entry: Entry): Promise<Entry<OutputOf<Schema>>> {
     const key = entry.key.slice(this.#prefix.length);
-    return entry.as(key, await this.#check(key, entry.value));
+    let value: unknown;
+    try {
+      ({ value } = entry);
+    } catch (thrown) {
+      // Invalid JSON, or a large value that was left out: a listing goes on.
+      return entry.unreadable(key, thrown);
+    }
+    return entry.as(key, await this.#check(key, value));
   }
 
   async #check(key: string, value: unknown): Promise<OutputOf<Schema>> {

@@ -1,8 +1,17 @@
 /** What the clients of several namespaces share: gateways, batches under way, and the socket of the watches. */
 import { Batches } from './batches.ts';
-import { type Duration, millisecondsOf } from './duration.ts';
+import {
+  checkBoolean,
+  checkFunction,
+  checkObject,
+  checkOptions,
+  invalid,
+  type Rules,
+  shown,
+} from './checks.ts';
+import { checkTimeout, type Duration, millisecondsOf } from './duration.ts';
 import { KvError } from './errors.ts';
-import { type Token, type User, userToken } from './http/token.ts';
+import { checkedToken, type Token, type User, userToken } from './http/token.ts';
 import { type Fetch, Transport } from './http/transport.ts';
 import { LargeValues } from './large-values.ts';
 import type { Lease } from './lease.ts';
@@ -35,6 +44,27 @@ export interface ConnectionOptions {
   readonly WebSocket?: typeof WebSocket;
 }
 
+const RULES: Rules = {
+  timeout: checkTimeout,
+  retry: checkBoolean,
+  token: (token) => typeof token === 'function' || checkedToken(token),
+  headers: checkHeaders,
+  fetch: checkFunction,
+  WebSocket: checkFunction,
+};
+
+/** Why here: `fetch` would fail as if the store were unreachable. The message shows no value, which may be a secret. */
+function checkHeaders(headers: unknown, name: string): void {
+  checkObject(headers, name);
+  for (const [field, value] of Object.entries(headers as object)) {
+    const isText = typeof value === 'string' && /^[\t\x20-\x7e\x80-\xff]*$/.test(value.trim());
+    if (isText && /^[\w!#$%&'*+.^`|~-]+$/.test(field)) continue;
+    throw invalid(
+      `the header ${shown(field)} needs a valid name, and one line of text as its value`,
+    );
+  }
+}
+
 export class Connection {
   readonly transport: Transport;
   readonly writes: Batches<WriteItem>;
@@ -47,7 +77,9 @@ export class Connection {
   #socket: WatchSocket | undefined;
 
   constructor(endpoints: readonly string[], options: ConnectionOptions) {
+    checkOptions(options, RULES);
     const { timeout = '10s', retry = true, headers = {}, user } = options;
+    if (user !== undefined && options.token) throw invalid('give either user or token, not both');
     const token = user === undefined ? options.token : userToken(user);
     this.#token = token;
     this.transport = new Transport(endpoints, {

@@ -17,6 +17,8 @@ interface More<Value> {
   readonly parts?: () => AsyncGenerator<Uint8Array, void>;
   /** Why a large value cannot be read. */
   readonly why?: KvError;
+  /** What `value` throws. */
+  readonly valueError?: unknown;
 }
 
 export class Entry<Value = unknown> {
@@ -32,7 +34,7 @@ export class Entry<Value = unknown> {
     if ('is' in more) this.#value = { is: more.is };
   }
 
-  /** What was put: parsed JSON, a text, or bytes, as the content type says. */
+  /** What was put: parsed JSON, a text, or bytes, as the content type says. Throws a `KvError` if its JSON is invalid. */
   get value(): Value {
     this.#value ??= { is: this.#decoded() as Value };
     return this.#value.is;
@@ -41,7 +43,7 @@ export class Entry<Value = unknown> {
   text(): string {
     const { value = '', encoding, omitted_bytes: omitted } = this.#json;
     const isText = omitted === undefined && encoding !== 'base64';
-    return isText ? value : new TextDecoder().decode(this.bytes());
+    return isText ? value : new TextDecoder('utf-8', { ignoreBOM: true }).decode(this.bytes());
   }
 
   bytes(): Uint8Array {
@@ -74,9 +76,22 @@ export class Entry<Value = unknown> {
     return new Entry<Checked>({ ...this.#json, key }, { ...this.#more, is });
   }
 
+  /** The same with another name, and a value that throws when it is used. */
+  unreadable<Checked>(key: string, why: unknown): Entry<Checked> {
+    const { is: _, ...more } = this.#more;
+    return new Entry<Checked>({ ...this.#json, key }, { ...more, valueError: why });
+  }
+
   #decoded(): unknown {
-    if (this.#json.omitted_bytes === undefined) return decodeValue(this.#json, this.contentType);
-    return decodeBytes(this.bytes(), this.contentType);
+    if (this.#more.valueError !== undefined) throw this.#more.valueError;
+    const large = this.#json.omitted_bytes === undefined ? undefined : this.bytes();
+    const { contentType } = this;
+    try {
+      return large ? decodeBytes(large, contentType) : decodeValue(this.#json, contentType);
+    } catch (cause) {
+      const message = `the value of ${JSON.stringify(this.key)} has the type ${contentType}, but is not valid JSON: text() reads it as it is`;
+      throw new KvError('INVALID_ARGUMENT', message, { cause, problem: { key: this.key } });
+    }
   }
 
   get namespace(): string {

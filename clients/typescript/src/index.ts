@@ -1,6 +1,6 @@
 /** The client of KVStore for Node.js and browsers. */
 export { Atomic } from './atomic.ts';
-export type { Check, Committed, OperationResult, SetOptions } from './atomic.ts';
+export type { Check, Committed, OperationResult } from './atomic.ts';
 export { Collection } from './collection.ts';
 export type { InputOf, OutputOf, StandardSchema } from './collection.ts';
 export { millisecondsOf } from './duration.ts';
@@ -22,6 +22,7 @@ export type {
   ListOptions,
   PutOptions,
   ReadOptions,
+  SetOptions,
   WriteConditions,
 } from './options.ts';
 export type { ByteSource } from './parts.ts';

@@ -1,8 +1,9 @@
 /** The store as a program has it: `const kv = new KvClient('http://127.0.0.1:8080')`. */
-import { Atomic, wholeSeconds } from './atomic.ts';
+import { Atomic } from './atomic.ts';
+import { checkArray, checkFunction, checkName, checkOptions, invalid, rule } from './checks.ts';
 import { Collection, type StandardSchema } from './collection.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
-import type { Duration } from './duration.ts';
+import { type Duration, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import { KvError } from './errors.ts';
 import {
@@ -17,17 +18,24 @@ import { Lease, type LeaseOptions } from './lease.ts';
 import { pagesOf } from './listing.ts';
 import { Lock, type LockOptions } from './lock.ts';
 import {
+  CALL_RULES,
+  callOptionsOf,
   type DeleteOptions,
+  HISTORY_RULES,
   type ListOptions,
+  PLAIN_WRITE_RULES,
+  PUT_RULES,
   type PutOptions,
+  READ_RULES,
   readFields,
   type ReadOptions,
+  UPDATE_RULES,
   type WriteConditions,
 } from './options.ts';
-import { type ByteSource, collected } from './parts.ts';
+import { type ByteSource, collected, isByteSource } from './parts.ts';
 import { type KeyRange, rangeOf } from './range.ts';
 import { additionOf, deleteOf, orAbsent, putOf, readOf } from './single-keys.ts';
-import { suits } from './value.ts';
+import { isBytes, suits } from './value.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
 
@@ -36,22 +44,23 @@ export interface KvClientOptions extends ConnectionOptions {
   readonly namespace?: string;
 }
 
+const checkSource = rule('a stream, a Blob or a File', isByteSource);
+
 export class KvClient implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #namespace: string;
 
   /** `endpoints`: the addresses of one or more gateways. */
-  constructor(
-    endpoints: string | readonly string[] | Connection,
-    { namespace = 'default', ...options }: KvClientOptions = {},
-  ) {
-    this.#namespace = namespace;
+  constructor(endpoints: string | readonly string[] | Connection, options: KvClientOptions = {}) {
+    checkOptions(options, { namespace: checkName });
+    this.#namespace = options.namespace ?? 'default';
     this.#connection =
       endpoints instanceof Connection ? endpoints : new Connection([endpoints].flat(), options);
   }
 
   /** The same store with other keys. */
   namespace(name: string): KvClient {
+    checkName(name, 'namespace');
     return new KvClient(this.#connection, { namespace: name });
   }
 
@@ -70,15 +79,17 @@ export class KvClient implements AsyncDisposable {
     key: string,
     options: ReadOptions = {},
   ): Promise<ReadableStream<Uint8Array> | undefined> {
+    checkOptions(options, READ_RULES);
     return (await this.get(key, { ...options, omitLarge: true }))?.stream();
   }
 
   /** In the order of the keys. */
-  getMany<Value = unknown>(
+  async getMany<Value = unknown>(
     keys: readonly string[],
     options?: ReadOptions,
   ): Promise<(Entry<Value> | undefined)[]> {
-    return Promise.all(keys.map((key) => this.get<Value>(key, options)));
+    checkArray(keys, 'keys');
+    return Promise.all(Array.from(keys, (key) => this.get<Value>(key, options)));
   }
 
   /** `value`: a text, bytes, or anything that JSON can hold. */
@@ -92,9 +103,12 @@ export class KvClient implements AsyncDisposable {
    * 16 MiB.
    */
   async putStream(key: string, source: ByteSource, options: PutOptions = {}): Promise<Written> {
+    checkName(key, 'the key');
+    checkSource(source, 'the source');
+    checkOptions(options, PUT_RULES);
     const type = 'type' in source ? source.type : '';
     const bytes = await collected(source);
-    return this.put(key, bytes, { ...(type !== '' && { contentType: type }), ...options });
+    return this.put(key, bytes, { ...options, contentType: options.contentType || type });
   }
 
   /** Whether it was there. */
@@ -104,38 +118,41 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** Adds to an integer, which a missing key has as 0, and answers the sum. */
-  increment(key: string, by = 1, options: CallOptions = {}): Promise<number> {
+  async increment(key: string, by = 1, options: CallOptions = {}): Promise<number> {
     const item = additionOf({ namespace: this.#namespace, key }, by, options);
     return this.#connection.writes.run(item) as Promise<number>;
   }
 
   /** Gives the key another time to live, from now on; `null`: it does not end. False when it is not there. */
-  async expire(key: string, ttl: Duration | null, options?: CallOptions): Promise<boolean> {
+  async expire(key: string, ttl: Duration | null, options: CallOptions = {}): Promise<boolean> {
+    checkName(key, 'the key');
+    checkOptions(options, PLAIN_WRITE_RULES);
     const ttl_seconds = ttl === null ? 0 : wholeSeconds(ttl);
+    // Why: other stores delete the key then.
+    if (ttl !== null && ttl_seconds === 0) {
+      throw invalid(`${ttl} is no time to live here: null removes the expiry, delete() the key`);
+    }
     return (await orAbsent(this.call('SetTtl', { key, ttl_seconds }, options))) !== undefined;
   }
 
   /**
    * Changes a value that others change, too: `change` is given what is there, and is called again when another write came first.
-   * It may answer undefined, to leave the key as it is. The time to live stays, if no other is given.
+   * It may answer undefined, to leave the key as it is. Time to live or lease, tags and content type stay, unless the
+   * options have others.
    */
   async update<Value = unknown>(
     key: string,
     change: (value: Value | undefined, entry: Entry<Value> | undefined) => unknown,
     options: Omit<PutOptions, keyof WriteConditions> = {},
   ): Promise<Written | undefined> {
+    checkFunction(change, 'change');
+    checkOptions(options, UPDATE_RULES);
     for (;;) {
-      const entry = await this.get<Value>(key, options);
+      const entry = await this.get<Value>(key, callOptionsOf(options));
       const value = await change(entry?.value, entry);
       if (value === undefined) return undefined;
       try {
-        return await this.put(key, value, {
-          ...(entry !== undefined && { ttl: 'keep' }),
-          ...(entry !== undefined &&
-            suits(value, entry.contentType) && { contentType: entry.contentType }),
-          ...options,
-          ifRevision: entry?.revision ?? 0,
-        });
+        return await this.put(key, value, replacing(entry, value, options));
       } catch (thrown) {
         if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
       }
@@ -159,12 +176,14 @@ export class KvClient implements AsyncDisposable {
   }
 
   async count(range: KeyRange = '', options: ReadOptions = {}): Promise<number> {
+    checkOptions(options, READ_RULES);
     const request = { ...rangeOf(range), ...readFields(options), count_only: true };
     return (await this.call('List', request, options)).count ?? 0;
   }
 
   /** How many there were. More than 1,000 keys are removed in several steps. */
-  async deleteRange(range: KeyRange, options?: CallOptions): Promise<number> {
+  async deleteRange(range: KeyRange, options: CallOptions = {}): Promise<number> {
+    checkOptions(options, PLAIN_WRITE_RULES);
     return (await this.call('DeleteRange', rangeOf(range), options)).deleted ?? 0;
   }
 
@@ -173,6 +192,8 @@ export class KvClient implements AsyncDisposable {
     key: string,
     options: CallOptions & Pick<ReadOptions, 'omitLarge'> = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
+    checkName(key, 'the key');
+    checkOptions(options, HISTORY_RULES);
     let cursor: string | undefined = '';
     while (cursor !== undefined) {
       const page: ReplyOf<'History'> = await this.call('History', { key, cursor }, options);
@@ -221,6 +242,7 @@ export class KvClient implements AsyncDisposable {
     job: (lock: Lock) => Promise<Result> | Result,
     options?: LockOptions,
   ): Promise<Result> {
+    checkFunction(job, 'job');
     const lock = await this.lock(name, options);
     try {
       return await job(lock);
@@ -235,11 +257,12 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** Any operation of the API by its name, with the fields that the reference of the API has. */
-  call<Name extends OperationName>(
+  async call<Name extends OperationName>(
     name: Name,
     request: RequestOf<Name>,
     options: CallOptions = {},
   ): Promise<ReplyOf<Name>> {
+    checkOptions(options, CALL_RULES);
     const call = callOf(name, request, { namespace: this.#namespace });
     return this.#connection.transport.run(call, options, (answer) => replyOf(name, answer));
   }
@@ -268,4 +291,21 @@ export class KvClient implements AsyncDisposable {
     request: RequestOf<Name>,
     options?: CallOptions,
   ): Promise<ReplyOf<Name>> => this.call(name, request, options);
+}
+
+/** Of a put that replaces exactly this entry, and keeps all of it that `options` does not change. */
+function replacing(entry: Entry | undefined, value: unknown, options: PutOptions): PutOptions {
+  if (entry === undefined) return { ...options, ifRevision: 0 };
+  const { contentType, contentEncoding, tags, expiresAt, lease } = entry;
+  const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);
+  const keepsType = Boolean(encoding) || suits(value, contentType);
+  const keepsTtl = !options.lease && Boolean(expiresAt ?? lease);
+  return {
+    ...options,
+    ...(options.ttl === undefined && keepsTtl && { ttl: 'keep' }),
+    ...(options.contentType === undefined && keepsType && { contentType }),
+    ...(encoding && { contentEncoding: encoding }),
+    tags: options.tags ?? tags,
+    ifRevision: entry.revision,
+  };
 }

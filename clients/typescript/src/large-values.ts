@@ -7,7 +7,7 @@ import { errorOf, KvError, type Problem } from './errors.ts';
 import { callOf, isAddressable } from './http/operation-call.ts';
 import { sleep } from './http/timer.ts';
 import type { CallOptions, Transport } from './http/transport.ts';
-import type { ReadOptions } from './options.ts';
+import { callOptionsOf, type ReadOptions } from './options.ts';
 import { joined, type PartsReader, readerOf } from './parts.ts';
 import type { Slots } from './slots.ts';
 import { fromJsonBytes } from './value.ts';
@@ -39,14 +39,9 @@ export class LargeValues {
   async complete(entry: Entry, options: ReadOptions = {}): Promise<Entry> {
     if (entry.hasValue) return entry;
     const json = entry.toJSON();
-    const { timeout, signal, retry, omitLarge = false } = options;
-    const call: CallOptions = {
-      ...(timeout !== undefined && { timeout }),
-      ...(signal && { signal }),
-      ...(retry !== undefined && { retry }),
-    };
+    const call = callOptionsOf(options);
     const parts = () => this.#parts(json, call);
-    if (omitLarge) return new Entry(json, { parts });
+    if (options.omitLarge === true) return new Entry(json, { parts });
     return this.#slots.run(async () => {
       const all: Uint8Array[] = [];
       for await (const part of parts()) all.push(part);

@@ -2,11 +2,13 @@
  * A lease that is kept alive until it is released: keys that are written with it end when this program does. `signal` aborts
  * when it may have ended: what depends on it has to stop then.
  */
-import { type Duration, millisecondsOf } from './duration.ts';
+import { checkOptions } from './checks.ts';
+import { checkDuration, type Duration, wholeSeconds } from './duration.ts';
 import { KvError } from './errors.ts';
 import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 import { sleep, unref } from './http/timer.ts';
 import type { CallOptions } from './http/transport.ts';
+import { CALL_RULES } from './options.ts';
 
 export type Call = <Name extends OperationName>(
   name: Name,
@@ -33,13 +35,11 @@ export class Lease implements AsyncDisposable {
   #endsAt: number;
   #limitTimer: ReturnType<typeof setTimeout> | undefined;
 
-  static async grant(
-    call: Call,
-    ttl: Duration,
-    { margin = 0, ...options }: LeaseOptions = {},
-  ): Promise<Lease> {
-    const marginMs = millisecondsOf(margin);
-    const ttl_seconds = millisecondsOf(ttl) / 1_000;
+  static async grant(call: Call, ttl: Duration, given: LeaseOptions = {}): Promise<Lease> {
+    checkOptions(given, CALL_RULES);
+    const { margin = 0, ...options } = given;
+    const marginMs = checkDuration(margin, 'margin');
+    const ttl_seconds = wholeSeconds(ttl);
     if (marginMs > ttl_seconds * 500) {
       const message = `the time to stop, ${margin}, is at most half of the time to live, ${ttl}`;
       throw new KvError('INVALID_ARGUMENT', message);
@@ -66,6 +66,7 @@ export class Lease implements AsyncDisposable {
 
   /** Ends the lease at once, and its keys and locks with it. */
   async release(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, CALL_RULES);
     this.#lose('the lease was released');
     try {
       await this.#call('LeaseRevoke', { lease: this.id }, options);

@@ -1,7 +1,8 @@
 /** Pages of a listing, all of one revision. */
+import { checkOptions } from './checks.ts';
 import type { JsonEntry } from './entry.ts';
 import type { Call } from './lease.ts';
-import { type ListOptions, readFields } from './options.ts';
+import { callOptionsOf, LIST_RULES, type ListOptions, readFields } from './options.ts';
 import type { Range } from './range.ts';
 
 export interface Page {
@@ -17,6 +18,7 @@ export async function* pagesOf(
   options: ListOptions,
   keysOnly = false,
 ): AsyncGenerator<Page, void, undefined> {
+  checkOptions(options, LIST_RULES);
   const { reverse = false, limit = Infinity } = options;
   let left = limit;
   let cursor: string | undefined;
@@ -30,7 +32,11 @@ export async function* pagesOf(
       limit: Math.min(limit, PAGE),
       ...(cursor !== undefined && { cursor }),
     };
-    const { entries = [], revision = 0, next_cursor } = await call('List', request, options);
+    const {
+      entries = [],
+      revision = 0,
+      next_cursor,
+    } = await call('List', request, callOptionsOf(options));
     yield { revision, entries: entries.slice(0, left) as readonly JsonEntry[] };
     left -= entries.length;
     if (next_cursor === undefined) return;

@@ -2,12 +2,13 @@
  * A lock that has one holder at a time, over all programs that use the store. It is lost when its lease ends, and when its key
  * is deleted or replaced.
  */
-import { type Duration, millisecondsOf } from './duration.ts';
+import { checkName, checkOptions } from './checks.ts';
+import { checkDuration, type Duration } from './duration.ts';
 import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
 import { sleep, unref } from './http/timer.ts';
 import type { Call, Lease, LeaseOptions } from './lease.ts';
-import type { ReadOptions } from './options.ts';
+import { CALL_RULES, callOptionsOf, type ReadOptions } from './options.ts';
 import { encodeValue, type JsonBytes, jsonBytesOf } from './value.ts';
 
 /** What a lock needs of a client. */
@@ -17,11 +18,11 @@ interface Leasing {
   lease(ttl: Duration, options?: LeaseOptions): Promise<Lease>;
 }
 
-export interface LockOptions extends Pick<LeaseOptions, 'signal' | 'margin'> {
+export interface LockOptions extends LeaseOptions {
   /** For how long the lock outlives a holder that crashes; by default 15 seconds. */
   readonly ttl?: Duration;
   /**
-   * How long to wait while another one holds it, by default until it is free. When the time is over the error is
+   * How long to wait while another one holds it, by default for `timeout`, or else until it is free. When the time is over the error is
    * `CONDITION_FAILED`; 0 asks once.
    */
   readonly wait?: Duration;
@@ -56,12 +57,15 @@ export class Lock implements AsyncDisposable {
   }
 
   static async acquire(kv: Leasing, name: string, options: LockOptions = {}): Promise<Lock> {
-    const { ttl = '15s', wait, value = '', signal, margin } = options;
-    const waiting = new Waiting(kv, name, jsonBytesOf(encodeValue(value)), signal);
-    const endsAt = performance.now() + (wait === undefined ? Infinity : millisecondsOf(wait));
+    checkName(name, 'the name of a lock');
+    checkOptions(options, CALL_RULES);
+    const { ttl = '15s', wait = options.timeout, value = '', signal, margin } = options;
+    const waiting = new Waiting(kv, name, jsonBytesOf(encodeValue(value)), options);
+    const endsAt =
+      performance.now() + (wait === undefined ? Infinity : checkDuration(wait, 'wait'));
     for (;;) {
       const lease = await kv.lease(ttl, {
-        ...(signal && { signal }),
+        ...callOptionsOf(options),
         ...(margin !== undefined && { margin }),
       });
       try {
@@ -123,19 +127,19 @@ class Waiting {
   readonly #kv: Leasing;
   readonly #name: string;
   readonly #value: JsonBytes;
-  readonly #signal: AbortSignal | undefined;
+  readonly #options: LockOptions;
 
-  constructor(kv: Leasing, name: string, value: JsonBytes, signal: AbortSignal | undefined) {
+  constructor(kv: Leasing, name: string, value: JsonBytes, options: LockOptions) {
     this.#kv = kv;
     this.#name = name;
     this.#value = value;
-    this.#signal = signal;
+    this.#options = options;
   }
 
   /** Its fencing revision. */
   async hold(lease: Lease, endsAt: number): Promise<number> {
-    const signal =
-      this.#signal === undefined ? lease.signal : AbortSignal.any([this.#signal, lease.signal]);
+    const options = callOptionsOf(this.#options);
+    const signal = options.signal ? AbortSignal.any([options.signal, lease.signal]) : lease.signal;
     for (;;) {
       const leftMs = endsAt - performance.now();
       const wait = leftMs > 0;
@@ -143,12 +147,17 @@ class Waiting {
       // Why more than is left: the store waits for three quarters of it.
       const timeout = (wait ? Math.min((leftMs * 4) / 3 + 100, WAIT_MS) : ASK_MS) / 1_000;
       try {
-        const { revision = 0 } = await this.#kv.call('LockAcquire', ask, { timeout, signal });
+        const { revision = 0 } = await this.#kv.call('LockAcquire', ask, {
+          ...options,
+          timeout,
+          signal,
+        });
         return revision;
       } catch (thrown) {
         if (!(thrown instanceof KvError) || performance.now() >= endsAt) throw thrown;
-        const isTaken = thrown.code === 'CONDITION_FAILED';
-        if (!isTaken && !thrown.retryable && thrown.code !== 'COMMIT_UNKNOWN') throw thrown;
+        if (thrown.code === 'CONDITION_FAILED') continue;
+        const mayRetry = thrown.retryable || thrown.code === 'COMMIT_UNKNOWN';
+        if (!mayRetry || options.retry === false) throw thrown;
       }
     }
   }

@@ -1,6 +1,18 @@
-/** What calls can be given. */
-import type { SetOptions } from './atomic.ts';
-import type { Duration } from './duration.ts';
+/** What calls can be given, and the rules that check it. */
+import {
+  checkBoolean,
+  checkCount,
+  checkName,
+  checkObject,
+  checkPrintable,
+  checkText,
+  invalid,
+  rule,
+  type Rules,
+  shown,
+  unsupported,
+} from './checks.ts';
+import { checkDuration, checkTimeout, type Duration } from './duration.ts';
 import type { Conditions, Consistency } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
 
@@ -21,8 +33,18 @@ export interface WriteOptions extends CallOptions, WriteConditions {
   readonly idempotencyKey?: string;
 }
 
+export interface SetOptions {
+  /** 0: the key does not expire. */
+  readonly ttl?: Duration;
+  readonly contentType?: string;
+  /** `gzip`, `br` or `zstd`: the value is compressed so already. */
+  readonly contentEncoding?: string;
+  readonly tags?: Readonly<Record<string, string>>;
+  readonly lease?: number;
+}
+
 export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
-  /** `keep` leaves the end that the key has; without: the key does not end. */
+  /** `keep` leaves the expiry that the key has; without, or 0: the key does not expire. */
   readonly ttl?: Duration | 'keep';
 }
 
@@ -48,10 +70,108 @@ export interface ListOptions extends ReadOptions {
   readonly limit?: number;
 }
 
+/** Null is no signal, as in `fetch`. */
+export const checkSignal = rule(
+  'an AbortSignal',
+  (value) => value === null || (typeof value === 'object' && 'throwIfAborted' in value),
+);
+
+export function checkTags(tags: unknown, name: string): void {
+  if (tags === null) return;
+  checkObject(tags, name);
+  for (const [tag, text] of Object.entries(tags as object)) {
+    // Why: in a URL, the name ends there.
+    if (tag.includes('=')) throw invalid(`the name of a tag cannot have "=": ${shown(tag)}`);
+    checkText(text, `the tag ${shown(tag)}`);
+  }
+}
+
+const CONSISTENCIES: readonly unknown[] = ['linearizable', 'lease', 'session', 'eventual'];
+
+export const CALL_RULES: Rules = {
+  timeout: checkTimeout,
+  signal: checkSignal,
+  retry: checkBoolean,
+};
+
+export const HISTORY_RULES: Rules = { ...CALL_RULES, omitLarge: checkBoolean };
+
+export const READ_RULES: Rules = {
+  ...HISTORY_RULES,
+  consistency: rule(`one of ${CONSISTENCIES.join(', ')}`, (value) => CONSISTENCIES.includes(value)),
+  minRevision: checkCount,
+  revision: checkCount,
+};
+
+export const LIST_RULES: Rules = {
+  ...READ_RULES,
+  reverse: checkBoolean,
+  limit: (value, name) => value === Infinity || checkCount(value, name),
+};
+
+export const WRITE_RULES: Rules = {
+  ...CALL_RULES,
+  ifRevision: checkCount,
+  ifVersion: checkCount,
+  ifExists: checkBoolean,
+  idempotencyKey: (value, name) => {
+    checkName(value, name);
+    checkPrintable(value, name);
+  },
+};
+
+const CONTENT_RULES: Rules = {
+  ttl: checkDuration,
+  contentType: checkPrintable,
+  contentEncoding: checkPrintable,
+  tags: checkTags,
+  lease: checkCount,
+};
+
+export const PUT_RULES: Rules = {
+  ...WRITE_RULES,
+  ...CONTENT_RULES,
+  ttl: (value, name) => value === 'keep' || checkDuration(value, name),
+};
+
+function noConditions(remedy: string): Rules {
+  const refuse = unsupported(remedy);
+  return { ifRevision: refuse, ifVersion: refuse, ifExists: refuse };
+}
+
+export const UPDATE_RULES: Rules = {
+  ...PUT_RULES,
+  ...noConditions('let the function decide, which is given the entry'),
+};
+
+export const SET_RULES: Rules = { ...CONTENT_RULES, ...noConditions('use atomic().check()') };
+
+/** Of writes other than `put` and `delete`. To ignore these options would write more, or for longer, than the caller allowed. */
+export const PLAIN_WRITE_RULES: Rules = {
+  ...CALL_RULES,
+  ...noConditions('use atomic().check()'),
+  idempotencyKey: unsupported('use call() with the field idempotency_key'),
+  ttl: unsupported('use expire(key, ttl)'),
+};
+
+/** Without what else the options have. */
+export function callOptionsOf({ timeout, signal, retry }: CallOptions): CallOptions {
+  return {
+    ...(timeout !== undefined && { timeout }),
+    ...(signal && { signal }),
+    ...(retry !== undefined && { retry }),
+  };
+}
+
 export function conditionsOf(options: WriteConditions): Conditions | undefined {
   const { ifRevision, ifVersion, ifExists } = options;
   if (ifRevision === undefined && ifVersion === undefined && ifExists === undefined)
     return undefined;
+  if (ifRevision === 0 && ifExists === true) {
+    throw invalid(
+      'ifRevision: 0 means that the key does not exist, which contradicts ifExists: true',
+    );
+  }
   const exists = ifRevision === 0 ? false : ifExists;
   return {
     ...(exists !== undefined && { exists }),

@@ -1,4 +1,5 @@
 /** Bytes that come in parts: web streams, Node.js streams and files. */
+import { typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
 /** What `putStream` takes. A Node.js stream is an `AsyncIterable`, and a `File` is a `Blob`. */
@@ -41,7 +42,7 @@ export async function collected(source: ByteSource): Promise<Uint8Array> {
   for (;;) {
     const { done = false, value } = await reader.next();
     if (done) return joined(parts, bytes);
-    if (!(value instanceof Uint8Array)) {
+    if (value === undefined || typeOf(value) !== 'Uint8Array') {
       await reader.cancel();
       throw new KvError(
         'INVALID_ARGUMENT',

@@ -3,6 +3,7 @@
  * Writes go together as one transaction: the store remembers one request for all of them, and a retry repeats none.
  */
 import type { AloneCall, BatchItem, BatchKind } from './batches.ts';
+import { checkInteger, checkName, checkOptions } from './checks.ts';
 import { millisecondsOf } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import { errorOf, KvError, type Problem } from './errors.ts';
@@ -15,6 +16,11 @@ import type {
 import { callOf, isAddressable } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import {
+  callOptionsOf,
+  PLAIN_WRITE_RULES,
+  PUT_RULES,
+  READ_RULES,
+  WRITE_RULES,
   conditionsOf,
   type DeleteOptions,
   type PutOptions,
@@ -126,16 +132,19 @@ const TEXT_TOGETHER_MAX = 64 * KIB;
 const SMALL_MAX = 320 * KIB;
 
 export function putOf(place: Place, value: unknown, options: PutOptions): WriteItem {
+  checkName(place.key, 'the key');
+  checkOptions(options, PUT_RULES);
   const encoded = encodeValue(value, options.contentType);
   const { ttl, tags, lease, contentEncoding } = options;
   const keeps = ttl === 'keep';
   const seconds = ttl === undefined || keeps ? undefined : millisecondsOf(ttl) / 1_000;
   const conditions = conditionsOf(options);
+  const once = onceIn(options);
   const fields = {
     content_type: encoded.contentType,
     ...(contentEncoding !== undefined && { content_encoding: contentEncoding }),
     ...(seconds !== undefined && { ttl_seconds: seconds }),
-    ...(tags && { tags }),
+    ...(tags && { tags: { ...tags } }),
     ...(lease !== undefined && { lease }),
   };
   if (keeps && !isAddressable(place.key)) {
@@ -151,7 +160,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     isAlone: needsRequest(options) || isApart || !isWhole || keeps,
     // Of a text at least: it has up to three bytes for each unit.
     isLarge: bytes > SMALL_MAX || units > SMALL_MAX / 3,
-    once: onceIn(options),
+    once,
     // Why not at once: a large value that goes alone is not written as text.
     get operation() {
       const value = jsonBytesOf(encoded);
@@ -168,7 +177,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
         const asked = {
           ...place,
           ...fields,
-          ...onceIn(options),
+          ...once,
           ...(conditions && { conditions }),
         };
         return { ...callOf('Put', asked, { keeps }), body: bytesOf(encoded) };
@@ -182,11 +191,14 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
 }
 
 export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
+  checkName(place.key, 'the key');
+  checkOptions(options, WRITE_RULES);
+  const once = onceIn(options);
   const conditions = conditionsOf(options);
   return {
     ...itemOf(place, options),
     isAlone: needsRequest(options),
-    once: onceIn(options),
+    once,
     operation: { type: 'delete', key: place.key, ...conditionsIn(conditions) },
     // Strict: it says whether the key was there.
     alone: addressed(place, {
@@ -194,7 +206,7 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
         callOf('Delete', {
           ...place,
           strict: true,
-          ...onceIn(options),
+          ...once,
           ...(conditions && { conditions }),
         }),
       read: () => true,
@@ -203,11 +215,16 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
 }
 
 export function additionOf(place: Place, by: number, options: CallOptions): WriteItem {
+  checkName(place.key, 'the key');
+  checkInteger(by, 'the amount');
+  checkOptions(options, PLAIN_WRITE_RULES);
   const operation = { type: 'add', key: place.key, by } as const;
   return { ...itemOf(place, options), operation, alone: undefined };
 }
 
 export function readOf(place: Place, options: ReadOptions): GetItem {
+  checkName(place.key, 'the key');
+  checkOptions(options, READ_RULES);
   const read = readFields(options);
   const { consistency = '', min_revision: minRevision = '', revision } = read;
   return {
@@ -231,17 +248,8 @@ function onceIn({ idempotencyKey }: WriteOptions) {
   return idempotencyKey === undefined ? {} : { idempotency_key: idempotencyKey };
 }
 
-function itemOf(place: Place, { timeout, signal, retry }: CallOptions) {
-  return {
-    ...place,
-    scope: place.namespace,
-    isAlone: false,
-    options: {
-      ...(timeout !== undefined && { timeout }),
-      ...(signal && { signal }),
-      ...(retry !== undefined && { retry }),
-    },
-  };
+function itemOf(place: Place, options: CallOptions) {
+  return { ...place, scope: place.namespace, isAlone: false, options: callOptionsOf(options) };
 }
 
 function addressed({ key }: Place, alone: AloneCall): AloneCall | undefined {

@@ -2,7 +2,8 @@
  * Values: a text, bytes, or anything that JSON can hold. The content type that is stored with a value says what it is read
  * as, so that what was put comes back.
  */
-import { KvError } from './errors.ts';
+import { checkText, invalid, shown, typeOf } from './checks.ts';
+import { toJson } from './json.ts';
 import { isByteSource } from './parts.ts';
 
 /** As the store's JSON has bytes. */
@@ -25,24 +26,23 @@ const IS_JSON = /^application\/(json|[^;]+\+json)\s*(;|$)/i;
 
 const encoder = new TextEncoder();
 
+/** A copy: the caller may change the value before it is sent. Refuses what would not be read as it was. */
 export function encodeValue(value: unknown, contentType?: string): Encoded {
+  if (isBytes(value)) return { bytes: copyOf(value), contentType: contentType || BYTES };
+  if (contentType === '') throw invalid('contentType is empty: name a type, or leave it out');
   if (typeof value === 'string' && !IS_JSON.test(contentType ?? TEXT)) {
+    checkText(value, 'the value');
     return { text: value, contentType: contentType ?? TEXT };
   }
-  if (value instanceof ArrayBuffer) return encodeValue(new Uint8Array(value), contentType);
-  if (ArrayBuffer.isView(value)) {
-    const bytes = new Uint8Array(value.buffer as ArrayBuffer, value.byteOffset, value.byteLength);
-    return { bytes, contentType: contentType ?? BYTES };
-  }
-  if (isByteSource(value)) {
-    throw new KvError('INVALID_ARGUMENT', 'a stream or a file is written by putStream');
-  }
-  const text = JSON.stringify(value) as string | undefined;
-  if (text === undefined) {
-    const type = value === undefined ? 'undefined' : `a ${typeof value}`;
-    throw new KvError('INVALID_ARGUMENT', `${type} is no value: delete removes a key`);
-  }
+  if (isByteSource(value)) throw invalid('a stream or a file is written by putStream');
+  const text = toJson(value);
+  if (text === undefined) throw invalid(`${shown(value)} is no value: delete removes a key`);
   return { text, contentType: contentType ?? JSON_TYPE };
+}
+
+function copyOf(value: ArrayBuffer | ArrayBufferView): Uint8Array {
+  if (!ArrayBuffer.isView(value)) return new Uint8Array(value).slice();
+  return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
 }
 
 /** Whether a value that is stored with this type is read as it was. */
@@ -51,8 +51,8 @@ export function suits(value: unknown, contentType: string): boolean {
   return isBytes(value) || (typeof value === 'string' && contentType !== BYTES);
 }
 
-function isBytes(value: unknown): boolean {
-  return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+export function isBytes(value: unknown): value is ArrayBuffer | ArrayBufferView {
+  return ArrayBuffer.isView(value) || typeOf(value) === 'ArrayBuffer';
 }
 
 export function bytesOf({ text, bytes }: Encoded): Uint8Array {

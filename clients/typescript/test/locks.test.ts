@@ -14,9 +14,9 @@ test.each([
     return ++acquired <= 2 ? { revision: 7 } : answer;
   });
   const kv = new KvClient(store.address);
-  const { signal } = await kv.lock('job', { ttl: '1h' });
-  await once(signal, 'abort');
+  const lock = await kv.lock('job', { ttl: '1h' });
+  await once(lock.signal, 'abort');
   expect(acquired).toBe(3);
-  await kv.close();
+  await lock.release();
   store.close();
 });

@@ -3,6 +3,7 @@
  * under way; one that failed is left alone for a time that doubles. One that was not used is asked again now and then:
  * what was measured counts half after a few seconds.
  */
+import { checkText } from '../checks.ts';
 import { KvError } from '../errors.ts';
 
 const HALF_LIFE_MS = 5_000;
@@ -77,6 +78,7 @@ export class Endpoints {
 
 /** `host:port` is enough. */
 function urlOf(address: string): string {
+  checkText(address, 'the address of a gateway');
   const text = /^[a-z][a-z\d+.-]*:\/\//i.test(address) ? address : `http://${address}`;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isPlain = url !== undefined && url.search === '' && url.hash === '';

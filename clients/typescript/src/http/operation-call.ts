@@ -1,6 +1,21 @@
 /** Any declared operation as a request of its HTTP route. */
-import { KvError } from '../errors.ts';
+import {
+  checkArray,
+  checkBoolean,
+  checkCount,
+  checkMembers,
+  checkObject,
+  checkPrintable,
+  checkText,
+  invalid,
+  rule,
+  type Rules,
+  shown,
+} from '../checks.ts';
+import { checkDuration } from '../duration.ts';
 import { type Operations, routes } from '../gen/operations.ts';
+import { toJson } from '../json.ts';
+import { checkTags } from '../options.ts';
 import { fromJsonBytes } from '../value.ts';
 import type { Answer, HttpCall } from './transport.ts';
 
@@ -19,6 +34,24 @@ interface Conditions {
   readonly mod_revision_not_in?: readonly number[];
 }
 
+function checkRevisions(revisions: unknown, name: string): void {
+  checkArray(revisions, name);
+  for (const revision of revisions as readonly unknown[]) checkCount(revision, name);
+}
+
+const CONDITION_RULES: Rules = {
+  exists: checkBoolean,
+  version: checkCount,
+  mod_revision_in: checkRevisions,
+  mod_revision_not_in: checkRevisions,
+};
+
+const checkScalar = rule(
+  'a string, a finite number or a boolean',
+  (value) => typeof value === 'boolean' || Number.isFinite(value),
+);
+const checkEncoding = rule('utf8 or base64', (value) => value === 'utf8' || value === 'base64');
+
 interface Also {
   /** Of an operation that has one and does not name it. */
   readonly namespace?: string;
@@ -31,27 +64,33 @@ export function callOf<Name extends OperationName>(
   request: RequestOf<Name>,
   { namespace = '', keeps = false }: Also = {},
 ): HttpCall {
+  if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${shown(name)}`);
+  checkObject(request, 'the request');
   const { method, path: template, body, once, namespaced } = routes[name];
-  const left: Fields = { ...(namespaced && namespace !== '' && { namespace }), ...request };
+  const left: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
+  for (const [field, each] of Object.entries(request)) {
+    if (each !== undefined && (each !== null || body === '*')) left[field] = each;
+  }
   /** A field that has a place of its own. */
-  const take = (field: string): string => {
-    const value = textOf(left[field]);
+  const take = (field: string, check = checkPrintable): string => {
+    const value = left[field] ?? '';
     delete left[field];
-    return value;
+    check(value, field);
+    return textOf(value, field);
   };
   const path = template.replaceAll(/\{(\w+)[^}]*\}/g, (_all, field: string) =>
-    pathPart(take(field)),
+    pathPart(take(field, textOf), field),
   );
   const headers: Record<string, string> = {};
-  const key = take('idempotency_key');
-  if (once && key !== '') headers['idempotency-key'] = key;
+  const key = once ? take('idempotency_key') : '';
+  if (key !== '') headers['idempotency-key'] = key;
   const writes = method !== 'GET' && name !== 'BatchGet';
   const sort = { writes, needsKey: once && key === '' };
   if (body === '*') {
     headers['content-type'] = 'application/json';
-    return { method, path, headers, body: JSON.stringify(left), ...sort };
+    return { method, path, headers, body: toJson(left) ?? '', ...sort };
   }
-  const value = body === '' ? undefined : fromJsonBytes(left);
+  const value = body === '' ? undefined : valueIn(left);
   if (value !== undefined) {
     delete left['value'];
     delete left['encoding'];
@@ -70,8 +109,19 @@ export function callOf<Name extends OperationName>(
   return { method, path: whole, headers, ...sort, ...(value !== undefined && { body: value }) };
 }
 
-function textOf(value: unknown): string {
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+function textOf(value: unknown, field: string): string {
+  (typeof value === 'string' ? checkText : checkScalar)(value, field);
+  return String(value);
+}
+
+function valueIn(fields: Fields): Uint8Array {
+  checkText(fields['value'] ?? '', 'value');
+  checkEncoding(fields['encoding'] ?? 'utf8', 'encoding');
+  try {
+    return fromJsonBytes(fields);
+  } catch (thrown) {
+    throw invalid('value is not base64', thrown);
+  }
 }
 
 export function replyOf<Name extends OperationName>(
@@ -91,26 +141,28 @@ export function isAddressable(key: string): boolean {
   return key !== '.' && key !== '..' && key !== '';
 }
 
-function pathPart(text: string): string {
-  if (text.isWellFormed()) return encodeURIComponent(text);
-  throw new KvError('INVALID_ARGUMENT', `${JSON.stringify(text)} has half of a surrogate pair`);
+function pathPart(text: string, field: string): string {
+  if (text !== '.' && text !== '..') return encodeURIComponent(text);
+  throw invalid(`this operation has its ${field} in a URL, which cannot hold ${shown(text)}`);
 }
 
 function conditionsInto(
   headers: Record<string, string>,
   query: URLSearchParams,
-  {
+  conditions: Conditions = {},
+): void {
+  checkMembers(conditions, 'conditions', CONDITION_RULES);
+  const {
     exists,
     version,
     mod_revision_in: within = [],
     mod_revision_not_in: outside = [],
-  }: Conditions = {},
-): void {
+  } = conditions;
   if (version !== undefined) query.set('if_version', String(version));
   if (exists === true) headers['if-match'] = '*';
   if (exists === false) headers['if-none-match'] = '*';
   if (within.length > 0) headers['if-match'] = tagsOf(within);
-  if (outside.length > 0) headers['if-none-match'] = tagsOf(outside);
+  if (outside.length > 0 && exists !== false) headers['if-none-match'] = tagsOf(outside);
 }
 
 function tagsOf(revisions: readonly number[]): string {
@@ -120,14 +172,17 @@ function tagsOf(revisions: readonly number[]): string {
 /** What is at the default of the declaration is left out. */
 function queryInto(query: URLSearchParams, operation: string, name: string, value: unknown): void {
   if (name === 'tags') {
+    checkTags(value, name);
     for (const [tag, text] of Object.entries(value as object))
       query.append('tag', `${tag}=${text}`);
   } else if (name === 'ttl_seconds') {
     const isNone = value === 0;
-    const ms = Math.round(Number(value) * 1_000);
+    const ms = checkDuration(
+      typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value,
+      name,
+    );
     if (!isNone || operation === 'SetTtl') query.set('ttl', isNone ? 'none' : `${ms}ms`);
-  } else {
-    const text = value === true ? 'true' : textOf(value);
-    if (text !== '' && text !== '0') query.set(name, text);
+  } else if (value !== '' && value !== 0 && value !== false) {
+    query.set(name, textOf(value, name));
   }
 }

@@ -106,7 +106,8 @@ export class Transport {
       endpoint = this.endpoints.pick(endpoint);
       try {
         const authorized = { ...call, headers: await this.#headersOf(call, options) };
-        return read(await this.#try(endpoint, authorized, tryMs, signal));
+        const answer = await this.#try(endpoint, authorized, tryMs, signal);
+        return readAnswer(read, answer, endpoint);
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
@@ -145,7 +146,7 @@ export class Transport {
   async #headersOf(call: HttpCall, options: CallOptions): Promise<Record<string, string>> {
     const { headers, token } = this.#options;
     const given = token === undefined ? undefined : currentToken(token);
-    const text = given instanceof Promise ? await this.within(given, options) : given;
+    const text = typeof given === 'object' ? await this.within(given, options) : given;
     return { ...headers, ...(text !== undefined && authorizationOf(text)), ...call.headers };
   }
 
@@ -198,6 +199,24 @@ export class Transport {
   }
 }
 
+function readAnswer<Result>(
+  read: (answer: Answer) => Result,
+  answer: Answer,
+  endpoint: Endpoint,
+): Result {
+  try {
+    return read(answer);
+  } catch (cause) {
+    if (cause instanceof KvError) throw cause;
+    throw new KvError('UNAVAILABLE', foreignAnswer(answer, endpoint), { cause });
+  }
+}
+
+function foreignAnswer({ status, text }: Answer, { url }: Endpoint): string {
+  const shown = text.trim().slice(0, 100);
+  return `${url} answered ${status}, which is not of the store: ${JSON.stringify(shown)}`;
+}
+
 function sendMs({ body = '' }: HttpCall): number {
   return Math.floor(body.length / BYTES_PER_SECOND) * 1_000;
 }
@@ -206,14 +225,14 @@ function withKey(call: HttpCall, timeoutMs: number): HttpCall {
   return { ...call, headers: { ...call.headers, 'idempotency-key': idempotencyKey(timeoutMs) } };
 }
 
-function refusalIn({ status, headers, text }: Answer, { url }: Endpoint, writes: boolean): KvError {
+function refusalIn(answer: Answer, endpoint: Endpoint, writes: boolean): KvError {
+  const { status, headers, text } = answer;
   if (headers.get('content-type')?.startsWith('application/problem+json') === true) {
     const problem = JSON.parse(text) as Problem;
     const seconds = Number(headers.get('retry-after') ?? 0);
     return errorOf({ ...problem, ...(seconds > 0 && { retry_after_seconds: seconds }) });
   }
-  const shown = text.trim().slice(0, 100);
-  const message = `${url} answered ${status}, which is not of the store: ${JSON.stringify(shown)}`;
+  const message = foreignAnswer(answer, endpoint);
   // Of a proxy that lost the answer, or never passed the request on.
   if (status >= 500 && writes) return new KvError('COMMIT_UNKNOWN', message);
   return new KvError('UNAVAILABLE', message, { retryable: status >= 500 });

@@ -81,18 +81,17 @@ export class WatchSocket {
     if (this.#token === undefined) return this.#connect();
     if (this.#isOpening) return;
     this.#isOpening = true;
-    this.#readToken().then(
-      (token) => {
+    this.#readToken()
+      .then((token) => {
         this.#isOpening = false;
         this.#sent = token;
         // The watches may have ended in the meantime.
         if (this.#subscriptions.size > 0) this.#connect();
-      },
-      (error: unknown) => {
+      })
+      .catch((error: unknown) => {
         this.#isOpening = false;
         this.#endAll(error);
-      },
-    );
+      });
   }
 
   async #readToken(): Promise<string | undefined> {

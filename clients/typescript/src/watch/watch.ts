@@ -2,10 +2,12 @@
  * Changes of keys, in order and once, for `for await`. It goes on by itself after an interruption. What the program has not
  * taken yet waits here up to a limit; then the store keeps it, and is asked for it again.
  */
+import { checkBoolean, checkCount, checkOptions, type Rules } from '../checks.ts';
 import { Entry } from '../entry.ts';
 import { KvError } from '../errors.ts';
 import { sleep } from '../http/timer.ts';
 import type { Page } from '../listing.ts';
+import { checkSignal } from '../options.ts';
 import type { Range } from '../range.ts';
 import {
   completed,
@@ -45,6 +47,14 @@ export interface WatchOf {
   readonly complete: (entry: Entry) => Promise<Entry>;
 }
 
+const RULES: Rules = {
+  current: checkBoolean,
+  fromRevision: checkCount,
+  previous: checkBoolean,
+  signal: checkSignal,
+  omitLarge: checkBoolean,
+};
+
 const EVENTS_MAX = 10_000;
 /** Before a large value is asked for again. */
 const PAUSE_MS = 200;
@@ -71,6 +81,7 @@ export class Watch<Value = unknown>
   #room: (() => void) | undefined;
 
   constructor(of: WatchOf, options: WatchOptions) {
+    checkOptions(options, RULES);
     this.#of = of;
     this.#options = options;
     this.#known = options.current === true ? new Set() : undefined;

@@ -1,0 +1,97 @@
+/**
+ * Checks of arguments, for programs without types and for what types cannot say. A call is checked before it joins others, so a
+ * bad argument fails that call alone. Limits that the store may change are left to the store.
+ */
+import { KvError } from './errors.ts';
+
+/** Throws `INVALID_ARGUMENT`. `name` is that of the argument or option. */
+export type Rule = (value: unknown, name: string) => void;
+export type Rules = Readonly<Record<string, Rule>>;
+
+export function invalid(message: string, cause?: unknown): KvError {
+  return new KvError('INVALID_ARGUMENT', message, { cause });
+}
+
+export function rule(expected: string, holds: (value: unknown) => boolean): Rule {
+  return (value, name) => {
+    if (!holds(value)) throw invalid(`${name} must be ${expected}, not ${shown(value)}`);
+  };
+}
+
+/** For an option that the caller would rely on, although this call cannot carry it out. */
+export function unsupported(remedy: string): Rule {
+  return (_value, name) => {
+    throw invalid(`this call does not support ${name}: ${remedy}`);
+  };
+}
+
+const SHOWN_MAX = 60;
+
+export function shown(value: unknown): string {
+  if (typeof value === 'string') {
+    return JSON.stringify(value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}…` : value);
+  }
+  if (typeof value === 'bigint') return `the BigInt ${value}`;
+  if (typeof value === 'function' || typeof value === 'symbol') return `a ${typeof value}`;
+  if (typeof value !== 'object' || value === null) return String(value);
+  const type = typeOf(value);
+  return `${/^[AEIO]/.test(type) ? 'an' : 'a'} ${type}`;
+}
+
+/** `Map`, `Date`, `Object` …. Why not `instanceof`: the value may be of another realm. */
+export function typeOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
+}
+
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then === 'function';
+}
+
+export const checkBoolean = rule('true or false', (value) => typeof value === 'boolean');
+export const checkFunction = rule('a function', (value) => typeof value === 'function');
+export const checkArray = rule('an array', Array.isArray);
+export const checkObject = rule('an object', (value) => typeOf(value) === 'Object');
+export const checkInteger = rule('an integer within ±(2^53-1)', Number.isSafeInteger);
+export const checkCount = rule(
+  'an integer from 0 to 2^53-1',
+  (value) => Number.isSafeInteger(value) && (value as number) >= 0,
+);
+
+const checkString = rule('a string', (value) => typeof value === 'string');
+
+/** A string that UTF-8 can hold. */
+export function checkText(value: unknown, name: string): void {
+  checkString(value, name);
+  if ((value as string).isWellFormed()) return;
+  throw invalid(`${name} has half of a surrogate pair, which UTF-8 cannot hold: ${shown(value)}`);
+}
+
+export function checkName(value: unknown, name: string): void {
+  checkText(value, name);
+  if (value === '') throw invalid(`${name} is empty`);
+}
+
+/** A value of a header field. */
+export const checkPrintable = rule(
+  'a string of printable ASCII characters',
+  (value) => typeof value === 'string' && /^[\x20-\x7e]*$/.test(value),
+);
+
+/** Members that are undefined are not given. Members without a rule are tolerated. */
+export function checkOptions(options: unknown, rules: Rules): void {
+  checkObject(options, 'options');
+  for (const name in options as object) {
+    const value = (options as Readonly<Record<string, unknown>>)[name];
+    if (value !== undefined && Object.hasOwn(rules, name)) rules[name]?.(value, name);
+  }
+}
+
+/** As `checkOptions`, where a misspelled member would change which keys are affected. */
+export function checkMembers(value: unknown, name: string, rules: Rules): void {
+  checkObject(value, name);
+  for (const [member, each] of Object.entries(value as object)) {
+    if (each === undefined || Object.hasOwn(rules, member)) continue;
+    throw invalid(`${name} has no member ${member}: it has ${Object.keys(rules).join(', ')}`);
+  }
+  checkOptions(value, rules);
+}
