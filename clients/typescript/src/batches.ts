@@ -1,6 +1,6 @@
 /**
  * Calls about single keys of one turn of the event loop go to the store together. A turn with one of them sends it as it
- * is.
+ * is. `CallOrder` lets a write come here only when no other call on its key is under way.
  */
 import { KvError } from './errors.ts';
 import type { Answer, CallOptions, HttpCall, Transport } from './http/transport.ts';
@@ -12,8 +12,6 @@ export interface BatchKind<Item> {
   readonly itemsMax: number;
   readonly bytesMax: number;
   readonly bytes: (item: Item) => number;
-  /** A request has each key once, and those of one turn with the same key go one after the other. */
-  readonly isOrdered: boolean;
   readonly together: (items: readonly Item[]) => HttpCall;
   /** In the order of the items; an error where one was refused. */
   readonly readAll: (answer: Answer) => readonly unknown[];
@@ -57,13 +55,7 @@ export class Batches<Item extends BatchItem> {
   }
 
   run(item: Item): Promise<unknown> {
-    const { signal } = item.options;
-    if (signal?.aborted === true) return Promise.reject(signal.reason as Error);
-    return new Promise((resolve, reject) => {
-      const plain = { item, resolve, reject };
-      const waiting = signal === undefined ? plain : untilAborted(signal, plain);
-      this.#turns.add(waiting);
-    });
+    return new Promise((resolve, reject) => this.#turns.add({ item, resolve, reject }));
   }
 
   #send(all: readonly Waiting<Item>[]): void {
@@ -71,52 +63,34 @@ export class Batches<Item extends BatchItem> {
       const { timeout = '', retry = '' } = options;
       return `${scope} ${timeout} ${retry}`;
     });
-    for (const items of scopes.values()) this.#sendScope(items);
-  }
-
-  #sendScope(items: readonly Waiting<Item>[]): void {
-    /** The last part that has the key. */
-    const last = new Map<string, Promise<unknown>>();
-    for (const part of this.#parts(items)) {
-      const keys = this.#kind.isOrdered ? part.map(({ item }) => item.key) : [];
-      const before = keys.flatMap((key) => last.get(key) ?? []);
-      const sent =
-        before.length === 0
-          ? this.#sendPart(part)
-          : Promise.all(before).then(() => this.#sendPart(part));
-      for (const key of keys) last.set(key, sent);
+    for (const items of scopes.values()) {
+      for (const part of this.#parts(items)) void this.#sendPart(part);
     }
   }
 
   *#parts(items: readonly Waiting<Item>[]): Iterable<readonly Waiting<Item>[]> {
-    const { bytes: bytesOf, bytesMax, isOrdered } = this.#kind;
+    const { bytes: bytesOf, bytesMax } = this.#kind;
     let part: Waiting<Item>[] = [];
     let bytes = 0;
-    const keys = new Set<string>();
     for (const each of items) {
       if (each.item.isAlone) {
-        if (part.length > 0) yield part;
         yield [each];
-        part = [];
-        bytes = 0;
-        keys.clear();
         continue;
       }
       const more = bytesOf(each.item);
-      if (part.length > 0 && (bytes + more > bytesMax || keys.has(each.item.key))) {
+      if (part.length > 0 && bytes + more > bytesMax) {
         yield part;
         part = [];
         bytes = 0;
-        keys.clear();
       }
       part.push(each);
       bytes += more;
-      if (isOrdered) keys.add(each.item.key);
     }
     if (part.length > 0) yield part;
   }
 
-  async #sendPart(part: readonly Waiting<Item>[]): Promise<void> {
+  async #sendPart(all: readonly Waiting<Item>[]): Promise<void> {
+    const part = withoutAborted(all);
     const [first] = part;
     if (first === undefined) return;
     const { item } = first;
@@ -127,7 +101,8 @@ export class Batches<Item extends BatchItem> {
         first.resolve(await (item.isLarge === true ? this.#slots.run(send) : send()));
         return;
       }
-      const { signal: _, ...options } = item.options;
+      const { signal: _, ...shared } = item.options;
+      const options = part.length === 1 ? item.options : shared;
       const call = this.#kind.together(part.map((each) => each.item));
       const results = await this.#transport.run(call, options, this.#kind.readAll);
       part.forEach(({ resolve, reject }, i) => {
@@ -151,19 +126,11 @@ export class Batches<Item extends BatchItem> {
   }
 }
 
-function untilAborted<Item>(signal: AbortSignal, waiting: Waiting<Item>): Waiting<Item> {
-  const abort = (): void => waiting.reject(signal.reason);
-  signal.addEventListener('abort', abort, { once: true });
-  const stop = (): void => signal.removeEventListener('abort', abort);
-  return {
-    item: waiting.item,
-    resolve: (result) => {
-      stop();
-      waiting.resolve(result);
-    },
-    reject: (error) => {
-      stop();
-      waiting.reject(error);
-    },
-  };
+/** Rejects the others: they are not sent. */
+function withoutAborted<Item extends BatchItem>(all: readonly Waiting<Item>[]): Waiting<Item>[] {
+  return all.filter(({ item: { options }, reject }) => {
+    if (options.signal?.aborted !== true) return true;
+    reject(options.signal.reason);
+    return false;
+  });
 }

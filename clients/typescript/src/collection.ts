@@ -2,7 +2,7 @@
  * Typed values below a prefix, checked by a schema that the program brings: of Zod, Valibot, ArkType or any other library of
  * https://standardschema.dev. Keys are without the prefix here.
  */
-import { checkFunction, checkText, rule } from './checks.ts';
+import { checkFunction, checkText, isThenable, rule } from './checks.ts';
 import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
 import type { CallOptions } from './http/transport.ts';
@@ -50,17 +50,22 @@ const checkSchema = rule(
     typeof (value as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function',
 );
 
+/** Takes its place in the order of calls now, and writes when the value is there. */
+type PutLater = (key: string, value: Promise<unknown>, options?: PutOptions) => Promise<Written>;
+
 export class Collection<Schema extends StandardSchema> {
   readonly #kv: Keys;
   readonly #prefix: string;
   readonly #schema: Schema;
+  readonly #putLater: PutLater;
 
-  constructor(kv: Keys, prefix: string, schema: Schema) {
+  constructor(kv: Keys, prefix: string, schema: Schema, putLater?: PutLater) {
     checkText(prefix, 'the prefix');
     checkSchema(schema, 'the schema');
     this.#kv = kv;
     this.#prefix = prefix;
     this.#schema = schema;
+    this.#putLater = putLater ?? (async (key, value, options) => kv.put(key, await value, options));
   }
 
   async get(key: string, options?: ReadOptions): Promise<Entry<OutputOf<Schema>> | undefined> {
@@ -69,8 +74,14 @@ export class Collection<Schema extends StandardSchema> {
   }
 
   async put(key: string, value: InputOf<Schema>, options?: PutOptions): Promise<Written> {
-    await this.#check(key, value);
-    return this.#kv.put(this.#keyOf(key), value, options);
+    const whole = this.#keyOf(key);
+    const result = this.#schema['~standard'].validate(value);
+    const valid = (validated: Validated<unknown>): unknown => {
+      this.#outputOf(key, validated);
+      return value;
+    };
+    if (!isThenable(result)) return this.#kv.put(whole, valid(result), options);
+    return this.#putLater(whole, result.then(valid), options);
   }
 
   async delete(key: string, options?: DeleteOptions): Promise<boolean> {
@@ -117,7 +128,10 @@ export class Collection<Schema extends StandardSchema> {
   }
 
   async #check(key: string, value: unknown): Promise<OutputOf<Schema>> {
-    const result = await this.#schema['~standard'].validate(value);
+    return this.#outputOf(key, await this.#schema['~standard'].validate(value));
+  }
+
+  #outputOf(key: string, result: Validated<unknown>): OutputOf<Schema> {
     if (result.issues === undefined) return result.value;
     const issues = result.issues.map(({ message, path = [] }) => {
       const place = path.map((part) => String(typeof part === 'object' ? part.key : part));

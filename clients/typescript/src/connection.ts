@@ -1,5 +1,6 @@
-/** What the clients of several namespaces share: gateways, batches under way, and the socket of the watches. */
+/** What the clients of several namespaces share: gateways, the order of calls, batches under way, and the socket of the watches. */
 import { Batches } from './batches.ts';
+import { CallOrder } from './call-order.ts';
 import {
   checkBoolean,
   checkFunction,
@@ -67,6 +68,7 @@ function checkHeaders(headers: unknown, name: string): void {
 
 export class Connection {
   readonly transport: Transport;
+  readonly order: CallOrder;
   readonly writes: Batches<WriteItem>;
   readonly gets: Batches<GetItem>;
   readonly large: LargeValues;
@@ -89,6 +91,7 @@ export class Connection {
       token,
       fetch: options.fetch ?? fetch.bind(globalThis),
     });
+    this.order = new CallOrder(this.transport);
     this.#webSocket = options.WebSocket;
     // Large values wait for each other here, and not in the store, which has only so much room for them.
     const slots = new Slots(LARGE_AT_ONCE);

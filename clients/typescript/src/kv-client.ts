@@ -1,6 +1,8 @@
 /** The store as a program has it: `const kv = new KvClient('http://127.0.0.1:8080')`. */
 import { Atomic } from './atomic.ts';
+import type { Claim } from './call-order.ts';
 import { checkArray, checkFunction, checkName, checkOptions, invalid, rule } from './checks.ts';
+import { claimOf } from './claims.ts';
 import { Collection, type StandardSchema } from './collection.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { type Duration, wholeSeconds } from './duration.ts';
@@ -34,7 +36,7 @@ import {
 } from './options.ts';
 import { type ByteSource, collected, isByteSource } from './parts.ts';
 import { type KeyRange, rangeOf } from './range.ts';
-import { additionOf, deleteOf, orAbsent, putOf, readOf } from './single-keys.ts';
+import { additionOf, deleteOf, orAbsent, putOf, readOf, type WriteItem } from './single-keys.ts';
 import { isBytes, suits } from './value.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
@@ -70,7 +72,9 @@ export class KvClient implements AsyncDisposable {
     options: ReadOptions = {},
   ): Promise<Entry<Value> | undefined> {
     const item = readOf({ namespace: this.#namespace, key }, options);
-    const entry = (await orAbsent(this.#connection.gets.run(item))) as Entry<Value> | undefined;
+    const { order, gets } = this.#connection;
+    const read = order.run(this.#claim(key, false), item.options, () => gets.run(item));
+    const entry = (await orAbsent(read)) as Entry<Value> | undefined;
     return entry === undefined || entry.hasValue ? entry : this.#complete(entry, options);
   }
 
@@ -95,7 +99,7 @@ export class KvClient implements AsyncDisposable {
   /** `value`: a text, bytes, or anything that JSON can hold. */
   async put(key: string, value: unknown, options: PutOptions = {}): Promise<Written> {
     const item = putOf({ namespace: this.#namespace, key }, value, options);
-    return this.#connection.writes.run(item) as Promise<Written>;
+    return this.#write(item) as Promise<Written>;
   }
 
   /**
@@ -107,20 +111,20 @@ export class KvClient implements AsyncDisposable {
     checkSource(source, 'the source');
     checkOptions(options, PUT_RULES);
     const type = 'type' in source ? source.type : '';
-    const bytes = await collected(source);
-    return this.put(key, bytes, { ...options, contentType: options.contentType || type });
+    const contentType = options.contentType || type;
+    return this.#putLater(key, collected(source), { ...options, contentType });
   }
 
   /** Whether it was there. */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
     const item = deleteOf({ namespace: this.#namespace, key }, options);
-    return (await orAbsent(this.#connection.writes.run(item))) === true;
+    return (await orAbsent(this.#write(item))) === true;
   }
 
   /** Adds to an integer, which a missing key has as 0, and answers the sum. */
   async increment(key: string, by = 1, options: CallOptions = {}): Promise<number> {
     const item = additionOf({ namespace: this.#namespace, key }, by, options);
-    return this.#connection.writes.run(item) as Promise<number>;
+    return this.#write(item) as Promise<number>;
   }
 
   /** Gives the key another time to live, from now on; `null`: it does not end. False when it is not there. */
@@ -147,16 +151,25 @@ export class KvClient implements AsyncDisposable {
   ): Promise<Written | undefined> {
     checkFunction(change, 'change');
     checkOptions(options, UPDATE_RULES);
-    for (;;) {
-      const entry = await this.get<Value>(key, callOptionsOf(options));
-      const value = await change(entry?.value, entry);
-      if (value === undefined) return undefined;
-      try {
-        return await this.put(key, value, replacing(entry, value, options));
-      } catch (thrown) {
-        if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+    const place = { namespace: this.#namespace, key };
+    const given = { ...options };
+    const read = readOf(place, callOptionsOf(given));
+    const { order, gets, writes } = this.#connection;
+    return order.runSteps(this.#claim(key, true), read.options, async (position) => {
+      for (;;) {
+        const found = (await orAbsent(position.step(() => gets.run(read)))) as
+          Entry<Value> | undefined;
+        const entry = found && (await this.#complete(found, read.options));
+        const value = await position.hold(change(entry?.value, entry));
+        if (value === undefined) return undefined;
+        const item = putOf(place, value, replacing(entry, value, given));
+        try {
+          return (await position.step(() => writes.run(item))) as Written;
+        } catch (thrown) {
+          if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+        }
       }
-    }
+    });
   }
 
   /** Entries in the order of their keys, of one revision: `for await (const entry of kv.list('users/'))`. */
@@ -253,7 +266,7 @@ export class KvClient implements AsyncDisposable {
 
   /** Typed values below a prefix. */
   collection<Schema extends StandardSchema>(prefix: string, schema: Schema): Collection<Schema> {
-    return new Collection(this, prefix, schema);
+    return new Collection(this, prefix, schema, (...put) => this.#putLater(...put));
   }
 
   /** Any operation of the API by its name, with the fields that the reference of the API has. */
@@ -264,7 +277,11 @@ export class KvClient implements AsyncDisposable {
   ): Promise<ReplyOf<Name>> {
     checkOptions(options, CALL_RULES);
     const call = callOf(name, request, { namespace: this.#namespace });
-    return this.#connection.transport.run(call, options, (answer) => replyOf(name, answer));
+    const { order, transport } = this.#connection;
+    const given = callOptionsOf(options);
+    const send = () => transport.run(call, given, (answer) => replyOf(name, answer));
+    const claim = claimOf(name, request, this.#namespace);
+    return claim === undefined ? send() : order.run(claim, given, send);
   }
 
   /** Ends the watches, leases and locks of this client, and of all that share its connection through `namespace`. */
@@ -274,6 +291,28 @@ export class KvClient implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #claim(key: string, writes: boolean): Claim {
+    return { namespace: this.#namespace, keys: [key], writes };
+  }
+
+  #write(item: WriteItem): Promise<unknown> {
+    const { order, writes } = this.#connection;
+    return order.run(this.#claim(item.key, true), item.options, () => writes.run(item));
+  }
+
+  /** Takes its place in the order of calls now, and writes when the value is there. */
+  #putLater(key: string, value: Promise<unknown>, options: PutOptions = {}): Promise<Written> {
+    // Why: it may fail before it is awaited.
+    value.catch(() => undefined);
+    checkOptions(options, PUT_RULES);
+    const given = { ...options };
+    const { order, writes } = this.#connection;
+    return order.runSteps(this.#claim(key, true), callOptionsOf(given), async (position) => {
+      const item = putOf({ namespace: this.#namespace, key }, await position.hold(value), given);
+      return position.step(() => writes.run(item)) as Promise<Written>;
+    });
   }
 
   /** Why no promise for most: a listing has many. */

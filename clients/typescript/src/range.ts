@@ -28,3 +28,34 @@ export function rangeOf(range: KeyRange): Range {
     ...(end !== undefined && { end }),
   };
 }
+
+/** The keys from `from` on and before `to`, both as `sortable` has them. */
+export interface Interval {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Above the first unit of every character, as `sortable` has it. */
+const LAST = '\uffff';
+
+export function intervalOf({ prefix = '', start = '', end = '' }: Range): Interval {
+  const [first, from, to] = [sortable(prefix), sortable(start), sortable(end) || LAST];
+  return { from: from > first ? from : first, to: to < first + LAST ? to : first + LAST };
+}
+
+export function isWithin(key: string, { from, to }: Interval): boolean {
+  const text = sortable(key);
+  return from <= text && text < to;
+}
+
+export function overlaps(one: Interval, other: Interval): boolean {
+  return one.from < other.to && other.from < one.to;
+}
+
+/** The store orders keys by their UTF-8, where surrogate pairs come after all other characters. */
+function sortable(key: string): string {
+  return key.replaceAll(/[\ud800-\uffff]/g, (unit) => {
+    const code = unit.charCodeAt(0);
+    return String.fromCharCode(code < 0xe000 ? code + 0x2000 : code - 0x800);
+  });
+}

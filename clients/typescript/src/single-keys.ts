@@ -58,7 +58,6 @@ export const writes: BatchKind<WriteItem> = {
   bytesMax: 340 * KIB,
   bytes: ({ key, operation: { value = '', tags = {} } }) =>
     FIELDS_BYTES + 3 * (key.length + value.length) + TAG_BYTES * Object.keys(tags).length,
-  isOrdered: true,
   together: (items) =>
     callOf('Transaction', {
       namespace: items[0]?.namespace ?? '',
@@ -93,7 +92,6 @@ export const gets: BatchKind<GetItem> = {
   itemsMax: 256,
   bytesMax: 1_000 * KIB,
   bytes: ({ key }) => 3 * key.length + 3,
-  isOrdered: false,
   together: (items) =>
     callOf('BatchGet', {
       namespace: items[0]?.namespace ?? '',

@@ -60,6 +60,39 @@ test('writes of one key are made in their order', async () => {
   expect(store.asked.map(({ method }) => method)).toEqual(['POST', 'PUT', 'DELETE']);
 });
 
+test('calls that wait for their keys still share requests', async () => {
+  const kv = await storeOfWrites();
+  const round = () => Array.from({ length: 100 }, (_, i) => kv.put(`k${i}`, ''));
+  await Promise.all([...round(), ...round(), ...round()]);
+  expect(store.asked.map((asked) => bodyOf(asked).operations?.length)).toEqual([100, 100, 100]);
+});
+
+test('a key that is not answered holds up only its own calls, until their timeout', async () => {
+  store = await ScriptedStore.start(({ path }) => (path.endsWith('/stuck') ? 'hang' : {}));
+  const kv = new KvClient(store.address);
+  const giveUp = new AbortController();
+  const first = kv.put('stuck', '1', { timeout: '1h', signal: giveUp.signal });
+  await expect(kv.delete('stuck', { timeout: '50ms' })).rejects.toMatchObject({
+    code: 'DEADLINE_EXCEEDED',
+    message: expect.stringContaining('it was not sent') as string,
+  });
+  await kv.put('other', '');
+  await kv.deleteRange({ start: 'a', end: 'stuck' });
+  giveUp.abort(new Error('enough'));
+  await expect(first).rejects.toThrow('enough');
+  await kv.deleteRange('s');
+  const deletes = store.asked.filter(({ method }) => method === 'DELETE');
+  expect(deletes.map(({ path }) => path)).toEqual(['/api/v1/keys', '/api/v1/keys']);
+});
+
+test('a queue ends within the timeout when the store does not answer', async () => {
+  store = await ScriptedStore.start(() => 'hang');
+  const kv = new KvClient(store.address, { timeout: '200ms' });
+  const results = await Promise.allSettled(Array.from({ length: 50 }, () => kv.put('k', '')));
+  expect(results.at(-1)).toMatchObject({ reason: { code: 'DEADLINE_EXCEEDED' } });
+  expect(store.asked.length).toBeLessThanOrEqual(2);
+});
+
 test('a key that no URL can have is written under its own idempotency key, too', async () => {
   const kv = await storeOfWrites();
   await kv.put('..', 'x', { idempotencyKey: 'mine' });
@@ -103,13 +136,14 @@ test('a key that is not there is undefined', async () => {
   expect(found.map((entry) => entry?.value)).toEqual(['1', undefined, '1']);
 });
 
-test('a call that is given up is not waited for by the others', async () => {
+test('a call that is given up before its turn ends is not sent', async () => {
   const kv = await storeOfWrites();
   const giveUp = new AbortController();
   const left = kv.put('a', '', { signal: giveUp.signal });
   const stays = kv.put('b', '');
   giveUp.abort(new Error('enough'));
   await expect(left).rejects.toThrow('enough');
-  expect(await stays).toEqual({ version: 2, revision: 1 });
+  await stays;
+  expect(store.asked.map(({ path }) => path)).toEqual(['/api/v1/keys/b']);
   expect(KvError.is(await left.catch((thrown: unknown) => thrown))).toBe(false);
 });

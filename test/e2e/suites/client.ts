@@ -2,6 +2,7 @@
 import { createServer, connect, type Socket } from 'node:net';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
+import { gzipSync } from 'node:zlib';
 import { KvClient, KvError, type WatchEvent } from '@kvstore/client';
 import type { Store } from '../../support/store.ts';
 
@@ -89,6 +90,31 @@ export function testClient(store: Store): void {
     const add = () => kv.update<number>('sum', (sum = 0) => sum + 1);
     await Promise.all(Array.from({ length: 20 }, add));
     expect((await kv.get('sum'))?.value).toBe(20);
+  });
+
+  test('the function of an update may call the client about the same key', async () => {
+    const seen: unknown[] = [];
+    await kv.update<number>('own', async (value = 0) => {
+      if (seen.push(value) === 1) await kv.put('own', 10);
+      return value + 1;
+    });
+    expect([seen, (await kv.get('own'))?.value]).toEqual([[0, 10], 11]);
+  });
+
+  test('an update keeps the encoding and the lease, or takes the lease that it is given', async () => {
+    const first = await kv.lease('1m');
+    const second = await kv.lease('1m');
+    const kept = { contentType: 'application/json', contentEncoding: 'gzip', tags: { a: 'b' } };
+    await kv.put('k', gzipSync('1'), { ...kept, lease: first.id });
+    await kv.update('k', () => gzipSync('2'));
+    expect(await kv.get('k')).toMatchObject({ ...kept, lease: first.id });
+    await kv.update('k', () => 3, { lease: second.id });
+    expect(await kv.get('k')).toMatchObject({
+      value: 3,
+      contentEncoding: undefined,
+      lease: second.id,
+    });
+    await kv.close();
   });
 
   test('a changed value is read as it was written, whatever type the key had', async () => {

@@ -78,10 +78,21 @@ const BYTES_PER_SECOND = 256 * 1_024;
 export class Transport {
   readonly endpoints: Endpoints;
   readonly #options: TransportOptions;
+  #progressAt = 0;
 
   constructor(addresses: readonly string[], options: TransportOptions) {
     this.endpoints = new Endpoints(addresses);
     this.#options = options;
+  }
+
+  /** Of calls without their own. */
+  get timeoutMs(): number {
+    return this.#options.timeoutMs;
+  }
+
+  /** When the store last gave a final answer, or until when a large value may take to be sent. */
+  get progressAt(): number {
+    return this.#progressAt;
   }
 
   /** `read` makes the result of an answer; a `KvError` of it that is `retryable` leads to another try. */
@@ -95,6 +106,7 @@ export class Transport {
     const timeoutMs = this.#timeOf(options) + (options.timeout === undefined ? sendMs(asked) : 0);
     const call = asked.needsKey ? withKey(asked, timeoutMs) : asked;
     const endsAt = performance.now() + timeoutMs;
+    if (sendMs(asked) > 0) this.#progress(sendMs(asked));
     const hasOthers = this.endpoints.all.length > 1;
     let mayBeApplied = false;
     let pauseMs = PAUSE_MIN_MS;
@@ -107,12 +119,15 @@ export class Transport {
       try {
         const authorized = { ...call, headers: await this.#headersOf(call, options) };
         const answer = await this.#try(endpoint, authorized, tryMs, signal);
-        return readAnswer(read, answer, endpoint);
+        const result = readAnswer(read, answer, endpoint);
+        this.#progress();
+        return result;
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
         const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
         mayBeApplied ||= isUnknown;
+        if (!thrown.retryable && !isUnknown) this.#progress();
         const waitMs = Math.max(pauseMs * (0.5 + Math.random()), retryAfterMs(thrown));
         const isLast = performance.now() + waitMs >= endsAt;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
@@ -148,6 +163,10 @@ export class Transport {
     const given = token === undefined ? undefined : currentToken(token);
     const text = typeof given === 'object' ? await this.within(given, options) : given;
     return { ...headers, ...(text !== undefined && authorizationOf(text)), ...call.headers };
+  }
+
+  #progress(aheadMs = 0): void {
+    this.#progressAt = Math.max(this.#progressAt, performance.now() + aheadMs);
   }
 
   #timeOf({ timeout }: CallOptions): number {

@@ -1,0 +1,179 @@
+/**
+ * Calls on one key take effect in the order in which they were made.
+ *
+ * Invariants
+ *   1. a write starts when all earlier calls on its keys have ended, a read when all earlier writes have
+ *   2. a call that waits for none starts at once, so calls on different keys still share requests
+ *   3. a call that was given up while it waited is never sent
+ */
+import { isThenable } from './checks.ts';
+import { millisecondsOf } from './duration.ts';
+import { KvError } from './errors.ts';
+import type { CallOptions, Transport } from './http/transport.ts';
+import { type Interval, intervalOf, isWithin, overlaps, type Range } from './range.ts';
+
+/** What a call reads or writes. */
+export interface Claim {
+  readonly namespace: string;
+  readonly keys: readonly string[];
+  /** Of a write. */
+  readonly range?: Range;
+  readonly writes: boolean;
+}
+
+/** The place in the order of a call that has several steps, with code of the program between them. */
+export interface Position {
+  /** Awaits the program. That may itself wait for a later call on the key, so the position is given up after `HOLD_MS`. */
+  hold<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
+  /** Runs at once while the position is held, and otherwise after the calls that were made until now. */
+  step<Result>(job: () => Promise<Result>): Promise<Result>;
+}
+
+const HOLD_MS = 1_000;
+
+/** Resolves when a call has ended, however it did. */
+type End = Promise<void>;
+
+/** Of one key: the last write, and the reads since. */
+interface Queue {
+  write?: End | undefined;
+  reads?: Set<End> | undefined;
+}
+
+interface Pending {
+  readonly keys: Map<string, Queue>;
+  readonly ranges: Map<End, Interval>;
+}
+
+export class CallOrder {
+  readonly #transport: Transport;
+  /** By namespace. Only what has not ended. */
+  readonly #pending = new Map<string, Pending>();
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /** An abort rejects at once, but later calls wait until `job` has ended: its request may still be under way. */
+  run<Result>(
+    claim: Claim,
+    options: CallOptions,
+    job: (leave: () => void) => Promise<Result>,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      const { signal } = options;
+      signal?.throwIfAborted();
+      const { earlier, leave } = this.#enter(claim);
+      let isGivenUp = false;
+      let stopWaiting: (() => void) | undefined;
+      const giveUp = (reason: unknown): void => {
+        isGivenUp = true;
+        stopWaiting?.();
+        reject(reason);
+      };
+      const abort = (): void => giveUp(signal?.reason);
+      signal?.addEventListener('abort', abort, { once: true });
+      const start = async (): Promise<void> => {
+        stopWaiting?.();
+        try {
+          if (!isGivenUp) resolve(await job(leave));
+        } catch (thrown) {
+          reject(thrown);
+        }
+        signal?.removeEventListener('abort', abort);
+        leave();
+      };
+      if (earlier.length === 0) return void start();
+      stopWaiting = this.#limitWait(options, giveUp);
+      void Promise.all(earlier).then(start);
+    });
+  }
+
+  runSteps<Result>(
+    claim: Claim,
+    options: CallOptions,
+    steps: (position: Position) => Promise<Result>,
+  ): Promise<Result> {
+    return this.run(claim, options, (leave) => {
+      let isHeld = true;
+      const giveUp = (): void => {
+        isHeld = false;
+        leave();
+      };
+      return steps({
+        hold: async (pending) => {
+          if (!isThenable(pending)) return pending;
+          const timer = setTimeout(giveUp, Math.min(HOLD_MS, this.#transport.timeoutMs / 2));
+          try {
+            return await pending;
+          } finally {
+            clearTimeout(timer);
+          }
+        },
+        step: (job) => (isHeld ? job() : this.run(claim, options, job)),
+      });
+    });
+  }
+
+  #enter({ namespace, keys, range, writes }: Claim): { earlier: End[]; leave: () => void } {
+    const pending: Pending = this.#pending.get(namespace) ?? { keys: new Map(), ranges: new Map() };
+    this.#pending.set(namespace, pending);
+    const { promise: end, resolve } = Promise.withResolvers<void>();
+    const earlier: End[] = [];
+    const follow = ({ write, reads }: Queue): void => {
+      if (write !== undefined && write !== end) earlier.push(write);
+      if (writes) for (const read of reads ?? []) earlier.push(read);
+    };
+    for (const key of keys) {
+      const queue = pending.keys.get(key) ?? {};
+      follow(queue);
+      for (const [other, interval] of pending.ranges) {
+        if (isWithin(key, interval)) earlier.push(other);
+      }
+      if (!writes) (queue.reads ??= new Set()).add(end);
+      pending.keys.set(key, writes ? { write: end } : queue);
+    }
+    if (range !== undefined) {
+      const own = intervalOf(range);
+      for (const [key, queue] of pending.keys) if (isWithin(key, own)) follow(queue);
+      for (const [other, interval] of pending.ranges) {
+        if (overlaps(own, interval)) earlier.push(other);
+      }
+      pending.ranges.set(end, own);
+    }
+    const leave = (): void => {
+      this.#remove(namespace, keys, end);
+      resolve();
+    };
+    return { earlier, leave };
+  }
+
+  #remove(namespace: string, keys: readonly string[], end: End): void {
+    const pending = this.#pending.get(namespace);
+    if (pending === undefined) return;
+    for (const key of keys) {
+      const queue = pending.keys.get(key) ?? {};
+      if (queue.write === end) queue.write = undefined;
+      queue.reads?.delete(end);
+      if (queue.write === undefined && !queue.reads?.size) pending.keys.delete(key);
+    }
+    pending.ranges.delete(end);
+    if (pending.keys.size + pending.ranges.size === 0) this.#pending.delete(namespace);
+  }
+
+  /** A call with its own timeout waits that long. Others wait as long as the store answers: a long queue is no failure. */
+  #limitWait({ timeout }: CallOptions, giveUp: (error: KvError) => void): () => void {
+    const limitMs = timeout === undefined ? this.#transport.timeoutMs : millisecondsOf(timeout);
+    const check = (): void => {
+      const leftMs = this.#transport.progressAt + limitMs - performance.now();
+      if (timeout === undefined && leftMs > 0) {
+        timer = setTimeout(check, Math.min(leftMs, limitMs));
+        return;
+      }
+      const message = `it was not sent: earlier calls on the same key did not end within ${limitMs} ms`;
+      giveUp(new KvError('DEADLINE_EXCEEDED', message, { retryable: true }));
+    };
+    let timer = setTimeout(check, limitMs);
+    return () => clearTimeout(timer);
+  }
+}

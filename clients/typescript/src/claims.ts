@@ -1,0 +1,35 @@
+/** Which keys an operation of the API is about, for the order of calls. The store checks the form of the request. */
+import type { Claim } from './call-order.ts';
+import type { OperationName } from './http/operation-call.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const READS: ReadonlySet<OperationName> = new Set(['Get', 'History', 'BatchGet']);
+const WRITES: ReadonlySet<OperationName> = new Set([
+  'Put',
+  'Delete',
+  'SetTtl',
+  'BatchPut',
+  'BatchDelete',
+  'Transaction',
+]);
+/** Fields whose items are keys, or have one. */
+const LISTS = ['keys', 'entries', 'operations', 'compare', 'success', 'failure'];
+
+/** Undefined: it waits for no other call, as listings, leases and locks. */
+export function claimOf(name: OperationName, request: object, own: string): Claim | undefined {
+  const fields = request as Fields;
+  const text = (field: string): string => (typeof fields[field] === 'string' ? fields[field] : '');
+  const namespace = (fields['namespace'] ?? own) === own ? own : text('namespace') || 'default';
+  if (name === 'DeleteRange') {
+    const range = { prefix: text('prefix'), start: text('start'), end: text('end') };
+    return { namespace, keys: [], range, writes: true };
+  }
+  const writes = WRITES.has(name);
+  if (!writes && !READS.has(name)) return undefined;
+  const items = [fields, ...LISTS.flatMap((list) => fields[list] ?? [])];
+  const keys = items.map((item) =>
+    typeof item === 'object' ? (item as Fields | null)?.['key'] : item,
+  );
+  return { namespace, keys: keys.filter((key) => typeof key === 'string'), writes };
+}
