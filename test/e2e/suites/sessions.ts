@@ -53,6 +53,10 @@ export function testSessions(store: Store): void {
       await new Promise((resolve) => own.destroy(resolve));
       return 'bye';
     }
+    if (path === '/save') {
+      await new Promise((resolve) => own.save(resolve));
+      return String(own.cookie.maxAge);
+    }
     if (path === '/slow') {
       slowRequest.emit('waits');
       await once(slowRequest, 'goes on');
@@ -86,6 +90,35 @@ export function testSessions(store: Store): void {
     expect(Number(after?.expiresAt)).toBeGreaterThan(Number(before?.expiresAt));
     await ask('/logout', cookie);
     expect(await stored()).toBeUndefined();
+  });
+
+  test('a session that was extended beyond the time in its stored cookie survives a save', async () => {
+    const { cookie } = await ask('/add');
+    const { key = '', value } = (await stored()) ?? {};
+    // As `touch` leaves it, after more than `maxAge` without a change.
+    const aged = { ...(value as Cart), cookie: { originalMaxAge: 600_000, expires: new Date(1) } };
+    await kv.put(key, aged, { ttl: 'keep' });
+    expect(Number((await ask('/save', cookie)).text)).toBeGreaterThan(0);
+    expect((await ask('/read', cookie)).text).toBe('1');
+    // A request that has read the session before others extended it.
+    const id = key.slice('session/'.length);
+    const late = { ...aged, cart: 5 };
+    await new Promise((resolve) => sessionStore(kv).set(id, late, resolve));
+    expect((await ask('/read', cookie)).text).toBe('5');
+    await ask('/logout', cookie);
+  });
+
+  test('a bad session is an error of the callback, and a time to live of 0 is none', async () => {
+    const sessions = sessionStore(kv, { ttl: 0 });
+    const set = (data: object) =>
+      new Promise((resolve) => sessions.set('s', { cookie: {}, ...data }, resolve));
+    expect(await set({ cart: new Map() })).toMatchObject({ code: 'INVALID_ARGUMENT' });
+    expect(await set({ cart: 1 })).toBeNull();
+    expect(await stored()).toMatchObject({ value: { cart: 1 }, expiresAt: undefined });
+    await kv.put('session/s', Buffer.from('{bad'), { contentType: 'application/json' });
+    const error = await new Promise((resolve) => sessions.get('s', resolve));
+    expect(error).toMatchObject({ code: 'INVALID_ARGUMENT', details: { key: 'session/s' } });
+    await kv.delete('session/s');
   });
 
   test('a slower request does not make a destroyed session again', async () => {

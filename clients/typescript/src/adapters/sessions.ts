@@ -4,8 +4,10 @@
  * A request that began before its session was destroyed, and ends later, does not make it again. Extending a session writes no
  * data.
  */
-import { type Duration, millisecondsOf } from '../duration.ts';
+import { checkFunction, checkName, checkObject, checkOptions, invalid } from '../checks.ts';
+import { checkDuration, type Duration, millisecondsOf } from '../duration.ts';
 import { KvError } from '../errors.ts';
+import { toJson } from '../json.ts';
 import { KvClient } from '../kv-client.ts';
 
 export interface SessionStoreOptions<Store> {
@@ -13,12 +15,15 @@ export interface SessionStoreOptions<Store> {
   readonly Store?: abstract new () => Store;
   /** Of the store. By default `sessions`. */
   readonly namespace?: string;
-  /** Of sessions whose cookie does not say when it ends. By default a day. */
+  /** Of sessions whose cookie does not say when it ends. By default a day; 0: they do not expire. */
   readonly ttl?: Duration;
 }
 
 export interface Session {
-  readonly cookie: { readonly expires?: Date | string | null | undefined };
+  readonly cookie: {
+    readonly expires?: Date | string | null | undefined;
+    readonly originalMaxAge?: number | null | undefined;
+  };
 }
 
 export interface SessionMethods {
@@ -33,7 +38,11 @@ const SMALL_MAX = 320 * 1_024;
 /** No request lasts longer. */
 const REQUEST_MAX = '1h';
 
-const placeOf = (id: string): string => `session/${id}`;
+function placeOf(id: string): string {
+  checkName(id, 'the session id');
+  return `session/${id}`;
+}
+
 /** It is there after the session was destroyed. */
 const endOf = (id: string): string => `ended/${id}`;
 
@@ -42,17 +51,22 @@ export function sessionStore<Store = object>(
   store: string | readonly string[] | KvClient,
   options: SessionStoreOptions<Store> = {},
 ): Store & SessionMethods {
+  checkOptions(options, { Store: checkFunction, ttl: checkDuration });
   const { Store = Object, namespace = 'sessions', ttl = '1d' } = options;
   const kv = (store instanceof KvClient ? store : new KvClient(store)).namespace(namespace);
 
-  const secondsOf = ({ cookie: { expires } }: Session): number => {
-    const ms = expires ? new Date(expires).getTime() - Date.now() : millisecondsOf(ttl);
-    return Math.ceil(ms / 1_000);
+  /** 0: it does not expire. Undefined: its cookie has expired. */
+  const secondsOf = (session: Session): number | undefined => {
+    checkObject(session?.cookie, 'the cookie of a session');
+    const { expires } = session.cookie;
+    if (!expires) return Math.ceil(millisecondsOf(ttl) / 1_000);
+    const ms = new Date(expires).getTime() - Date.now();
+    if (Number.isNaN(ms)) throw invalid('cookie.expires of the session is no date');
+    return ms > 0 ? Math.ceil(ms / 1_000) : undefined;
   };
   /** For a session that is too large for a transaction. It fails when another request has changed or destroyed the session since. */
-  const writeLarge = async (id: string, session: Session, seconds: number): Promise<void> => {
+  const writeLarge = async (id: string, session: Session, ttl: number): Promise<void> => {
     const place = placeOf(id);
-    const ttl = Math.max(seconds, 1);
     for (;;) {
       const before = await kv.get(place, { omitLarge: true });
       if ((await kv.get(endOf(id))) !== undefined) return;
@@ -77,40 +91,63 @@ export function sessionStore<Store = object>(
   const end = (id: string) =>
     kv.atomic().delete(placeOf(id)).set(endOf(id), '', { ttl: REQUEST_MAX }).commit();
 
+  const read = async (id: string): Promise<Session | undefined> => {
+    const entry = await kv.get<Session>(placeOf(id));
+    if (entry === undefined) return undefined;
+    const { value: session, expiresAt } = entry;
+    // Why: Express extends a session by `touch`, which leaves the old time in the stored cookie.
+    if (Store === Object || !session?.cookie?.expires || expiresAt === undefined) return session;
+    return { ...session, cookie: { ...session.cookie, expires: expiresAt.toISOString() } };
+  };
+  const write = async (id: string, session: Session): Promise<unknown> => {
+    const place = placeOf(id);
+    const ttl = secondsOf(session);
+    if (ttl === undefined) {
+      if (!(Number(session.cookie.originalMaxAge) > 0)) return end(id);
+      // The cookie has expired during this request, but others may have extended the session.
+      return kv.put(place, session, { ttl: 'keep', ifExists: true }).catch((thrown: unknown) => {
+        if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+      });
+    }
+    // Why a third: a unit of a text may have so many bytes.
+    if ((toJson(session) ?? '').length > SMALL_MAX / 3) return writeLarge(id, session, ttl);
+    return kv
+      .atomic()
+      .check({ key: endOf(id), revision: 0 })
+      .set(place, session, { ttl })
+      .commit();
+  };
+  const extend = (id: string, session: Session): Promise<unknown> => {
+    const ttl = secondsOf(session);
+    return ttl === undefined ? end(id) : kv.expire(placeOf(id), ttl === 0 ? null : ttl);
+  };
+
   class SessionStore extends (Store as new () => object) implements SessionMethods {
     get(id: string, done: (error: unknown, session?: unknown) => void): void {
-      tell(kv.get(placeOf(id)), (error, entry) => done(error, entry?.value));
+      tell(() => read(id), done);
     }
 
     set(id: string, session: Session, done?: (error?: unknown) => void): void {
-      const seconds = secondsOf(session);
-      const text = JSON.stringify(session);
-      // Why a third: a unit of a text may have so many bytes.
-      if (seconds > 0 && text.length > SMALL_MAX / 3)
-        return tell(writeLarge(id, session, seconds), done);
-      const write = kv.atomic().check({ key: endOf(id), revision: 0 });
-      write.set(placeOf(id), session, { ttl: Math.max(seconds, 1) });
-      tell(seconds > 0 ? write.commit() : end(id), done);
+      tell(() => write(id, session), done);
     }
 
     touch(id: string, session: Session, done?: (error?: unknown) => void): void {
-      const seconds = secondsOf(session);
-      tell<unknown>(seconds > 0 ? kv.expire(placeOf(id), seconds) : end(id), done);
+      tell(() => extend(id, session), done);
     }
 
     destroy(id: string, done?: (error?: unknown) => void): void {
-      tell(end(id), done);
+      tell(() => end(id), done);
     }
   }
   return new SessionStore() as Store & SessionMethods;
 }
 
 function tell<Result>(
-  call: Promise<Result>,
+  call: () => Promise<Result>,
   done: (error: unknown, result?: Result) => void = () => undefined,
 ): void {
   // Why a timer: what `done` throws is not of this call.
-  call.then(
+  new Promise<Result>((resolve) => resolve(call())).then(
     (result) => setTimeout(done, 0, null, result),
     (error: unknown) => setTimeout(done, 0, error),
   );
