@@ -21,12 +21,15 @@ afterAll(() => {
   directory.remove();
 });
 
+/** It gives one store object to two namespaces, which is refused. A test below has a store for each. */
+const SHARES_A_STORE = "iterator() doesn't yield values from other namespaces";
+
 /** As the suite expects of Vitest. It is of keyv 5: what 6 answers otherwise is left out there. */
 const runnerWithout = (name: string) => ({
   beforeEach,
   afterEach,
   it: (each: string, run: (context: object) => unknown) =>
-    each === name || it(each, async () => run({ expect })),
+    each === name || each === SHARES_A_STORE || it(each, async () => run({ expect })),
 });
 const store = () => new KeyvKvStore(node.rest);
 
@@ -73,6 +76,20 @@ describe.each([
     expect(await new KvClient(node.rest).namespace('keyv').count()).toBe(0);
   });
 
+  test('a second namespace on one store object is refused, and the first one stays', async () => {
+    const shared = store();
+    const a = new Keyv({ store: shared, namespace: 'a' });
+    await a.set('k', 'of a');
+    expect(() => new Keyv({ store: shared, namespace: 'b' })).toThrow('create another one for "b"');
+    expect(await a.get('k')).toBe('of a');
+    expect(await new Keyv({ store: shared, namespace: 'a' }).get('k')).toBe('of a');
+    const plain = store();
+    expect(await new Keyv({ store: plain }).get('k')).toBeUndefined();
+    expect(() => new Keyv({ store: plain, namespace: 'a' })).toThrow('is in use');
+    const renamed = Object.assign(new Keyv({ store: store(), namespace: 'b' }), { namespace: 'a' });
+    expect(await renamed.get('k')).toBe('of a');
+  });
+
   test('many keys are one request', async () => {
     let requests = 0;
     const counting: typeof fetch = (...asked) => {
@@ -115,6 +132,16 @@ describe.each([
     expect(await keyv.set('a', 1)).toBe(false);
     expect(errors).toHaveLength(2);
   });
+});
+
+test('namespaces of keyv 5 are separate without its key prefix, too', async () => {
+  const keyvOf = (namespace: string) =>
+    new Keyv5({ store: store(), namespace, useKeyPrefix: false });
+  const [one, two] = [keyvOf('one'), keyvOf('two')];
+  await one.set('k', 1);
+  expect([await one.get('k'), await two.get('k')]).toEqual([1, undefined]);
+  await one.clear();
+  expect(await one.get('k')).toBeUndefined();
 });
 
 test('cache-manager keeps its values in the store', async () => {

@@ -4,6 +4,7 @@
  * Keyv 5 and 6 ask a store for different things, and say in no call which of them asks. But only keyv 5 reads `opts`, before its
  * first call.
  */
+import { checkOptions, checkText, invalid, shown } from '../checks.ts';
 import { KvClient } from '../kv-client.ts';
 
 export interface KeyvKvStoreOptions {
@@ -19,7 +20,7 @@ interface KeyvEntry {
   readonly expires?: number;
 }
 
-/** For one `Keyv`: it is told the namespace. */
+/** For one namespace of keyv: it is told the namespace once, and not with each call. */
 export class KeyvKvStore {
   /** Keyv 6 gives points in time to a store that has this. */
   readonly capabilities = { expires: true };
@@ -29,12 +30,14 @@ export class KeyvKvStore {
   readonly #opts = { dialect: 'etcd' };
   #isOfKeyv5 = false;
   #namespace: string | undefined;
+  /** A `Keyv` listens for errors, and then sets or reads the namespace. */
+  #hasKeyv = false;
+  #hasSecondKeyv = false;
 
   /** `store`: the addresses of one or more gateways, or a client. */
-  constructor(
-    store: string | readonly string[] | KvClient,
-    { namespace = 'keyv' }: KeyvKvStoreOptions = {},
-  ) {
+  constructor(store: string | readonly string[] | KvClient, options: KeyvKvStoreOptions = {}) {
+    checkOptions(options, {});
+    const { namespace = 'keyv' } = options;
     const kv = store instanceof KvClient ? store : new KvClient(store);
     this.#kv = kv.namespace(namespace);
   }
@@ -46,15 +49,25 @@ export class KeyvKvStore {
 
   /** Why keyv 5 is told none: its iterator would drop keys by it. */
   get namespace(): string | undefined {
+    this.#hasKeyv ||= this.#listeners.length > 0;
     return this.#isOfKeyv5 ? undefined : this.#namespace;
   }
 
   set namespace(namespace: string | undefined) {
-    this.#namespace = namespace === '' ? undefined : namespace;
+    const next = namespace === '' ? undefined : namespace;
+    if (this.#hasSecondKeyv && next !== this.#namespace) {
+      throw invalid(
+        `this KeyvKvStore is in use for the namespace ${shown(this.#namespace ?? '')}: create another one for ${shown(next ?? '')}`,
+      );
+    }
+    this.#hasKeyv ||= this.#listeners.length > 0;
+    this.#namespace = next;
   }
 
   on(event: string, listener: (error: unknown) => void): this {
-    if (event === 'error') this.#listeners.push(listener);
+    if (event !== 'error') return this;
+    this.#hasSecondKeyv = this.#hasKeyv;
+    this.#listeners.push(listener);
     return this;
   }
 
@@ -113,9 +126,9 @@ export class KeyvKvStore {
   async *iterator(): AsyncGenerator<[key: string, value: unknown], void> {
     const prefix = this.#prefix;
     // Keyv 5 takes all up to the first colon for the namespace. No key begins like this one.
-    const shown = this.#isOfKeyv5 ? '\0:' : '';
+    const lead = this.#isOfKeyv5 ? '\0:' : '';
     for await (const { key, value } of this.#kv.list(prefix)) {
-      yield [shown + key.slice(prefix.length), value];
+      yield [lead + key.slice(prefix.length), value];
     }
   }
 
@@ -123,17 +136,21 @@ export class KeyvKvStore {
     return prefixOf(this.#namespace);
   }
 
-  /** Keyv 5 has put the namespace before the key. */
+  /** Keyv 5 has put the namespace before the key, unless its `useKeyPrefix` is off. */
   #placeOf(key: string): string {
-    if (!this.#isOfKeyv5) return this.#prefix + key;
+    checkText(key, 'the key');
     const given = `${this.#namespace}:`;
-    return key.startsWith(given) ? this.#prefix + key.slice(given.length) : key;
+    const hasPrefix = this.#isOfKeyv5 && this.#namespace !== undefined && key.startsWith(given);
+    return this.#prefix + (hasPrefix ? key.slice(given.length) : key);
   }
 
   #secondsUntil(end: number | undefined): number | undefined {
-    if (end === undefined || !Number.isFinite(end)) return undefined;
-    if (this.#isOfKeyv5) return end / 1_000;
-    const seconds = (end - Date.now()) / 1_000;
+    if (end === undefined || end === null || end === Infinity) return undefined;
+    if (typeof end !== 'number' || Number.isNaN(end)) {
+      throw invalid(`a time to live must be a number of milliseconds, not ${shown(end)}`);
+    }
+    if (this.#isOfKeyv5) return end === 0 ? undefined : Math.ceil(end) / 1_000;
+    const seconds = Math.ceil(end - Date.now()) / 1_000;
     // Why whole ones: such writes go together. Keyv itself looks at the end that is in the value.
     return seconds < 1 ? seconds : Math.ceil(seconds);
   }
