@@ -94,3 +94,37 @@ test('changes that others make are told', async () => {
   await stop();
   await other.dispose();
 });
+
+test('a watch reports a failure or a listener that throws, and misses no change', async () => {
+  const errors: unknown[] = [];
+  const told: string[] = [];
+  const sockets: WebSocket[] = [];
+  class Recorded extends WebSocket {
+    constructor(...given: ConstructorParameters<typeof WebSocket>) {
+      super(...given);
+      sockets.push(this);
+    }
+  }
+  const client = new KvClient(node.rest, { WebSocket: Recorded });
+  const driver = kvstore({ client, base: 'app', onError: (error) => errors.push(error) });
+  await driver.watch((_event, key) => {
+    if (told.push(key) === 1) throw new Error('of the listener');
+  });
+  // What the store sends when its token has changed.
+  const data = JSON.stringify({ op: 'error', code: 'UNAUTHENTICATED', detail: 'wrong token' });
+  sockets[0]?.dispatchEvent(new MessageEvent('message', { data }));
+  await eventually('the failure is reported', () => errors.length === 1);
+  await storage.setItem('a', 1);
+  await storage.setItem('b', 1);
+  await eventually('both are told', () => told.length === 2);
+  expect(told).toEqual(['a', 'b']);
+  expect(errors).toMatchObject([{ code: 'UNAUTHENTICATED' }, { message: 'of the listener' }]);
+  await driver.dispose();
+  expect(sockets.at(-1)?.readyState).toBeGreaterThan(WebSocket.OPEN);
+});
+
+test('options that would be ignored are refused', async () => {
+  const client = new KvClient(node.rest);
+  expect(() => kvstore({ client, token: 'unused' })).toThrow('token has no effect beside client');
+  await expect(storage.setItem('a', 1, { ttl: NaN })).rejects.toThrow('NaN is no duration');
+});

@@ -1,5 +1,8 @@
 /** A driver for unstorage, and so for the storage of Nitro and Nuxt: `createStorage({ driver: kvstore({ endpoints }) })`. */
+import { checkFunction, checkOptions, checkText, invalid, rule, type Rules } from '../checks.ts';
+import { checkDuration } from '../duration.ts';
 import { KvError } from '../errors.ts';
+import { sleep } from '../http/timer.ts';
 import { KvClient, type KvClientOptions } from '../kv-client.ts';
 import type { Watch } from '../watch/watch.ts';
 
@@ -12,8 +15,10 @@ export interface KvDriverOptions extends KvClientOptions {
   readonly namespace?: string;
   /** Before all keys. */
   readonly base?: string;
-  /** In seconds, of items that are set without one. */
+  /** In seconds, of items that are set without one. 0: they do not expire. */
   readonly ttl?: number;
+  /** Gets the errors of watches, which are retried, and of their listeners. By default `console.error`. */
+  readonly onError?: (error: unknown) => void;
 }
 
 interface ItemOptions {
@@ -27,29 +32,78 @@ interface Item {
 
 type Changed = (event: 'update' | 'remove', key: string) => unknown;
 
+const RULES: Rules = {
+  client: rule(
+    'a KvClient',
+    (value) => typeof (value as KvClient | null)?.namespace === 'function',
+  ),
+  base: checkText,
+  ttl: (value, name) => value === null || checkDuration(value, name),
+  onError: checkFunction,
+};
+/** A given client has its own. */
+const CONNECTION = [
+  'endpoints',
+  'timeout',
+  'retry',
+  'token',
+  'user',
+  'headers',
+  'fetch',
+  'WebSocket',
+] as const;
+
+/** Before a watch that has failed is started again. */
+const PAUSE_MIN_MS = 500;
+const PAUSE_MAX_MS = 30_000;
+
+function logError(error: unknown): void {
+  console.error('kvstore: error in a watch of unstorage, which goes on:', error);
+}
+
 // Why: Nitro loads a driver by the name of its module.
 // oxlint-disable-next-line import/no-default-export
 export default function kvstore(options: KvDriverOptions) {
+  checkOptions(options, RULES);
   const { endpoints, client, namespace = 'unstorage', base = '', ttl, ...more } = options;
+  const { onError = logError } = options;
   if (endpoints === undefined && client === undefined) {
-    throw new KvError('INVALID_ARGUMENT', 'the driver needs endpoints or a client');
+    throw invalid('the driver needs endpoints or a client');
   }
+  const unused = client && CONNECTION.find((name) => options[name] !== undefined);
+  if (unused) throw invalid(`${unused} has no effect beside client: give it to that client`);
   const kv = client?.namespace(namespace) ?? new KvClient(endpoints ?? [], { ...more, namespace });
   const prefix = base === '' ? '' : `${base.replace(/:$/, '')}:`;
 
   const put = async (key: string, value: unknown, given?: ItemOptions): Promise<void> => {
-    const seconds = given?.ttl ?? ttl;
-    await kv.put(prefix + key, value, seconds ? { ttl: seconds } : {});
+    await kv.put(prefix + key, value, { ttl: given?.ttl ?? ttl ?? 0 });
   };
-  const tell = async (changes: Watch, changed: Changed, signal: AbortSignal): Promise<void> => {
-    try {
-      for await (const { type, key } of changes) {
-        changed(type === 'put' ? 'update' : 'remove', key.slice(prefix.length));
+  const watches = new Set<AbortController>();
+  /** Never rejects: unstorage has no way to report the error of a watch, and the process would end. */
+  const follow = async (first: Watch, changed: Changed, signal: AbortSignal): Promise<void> => {
+    let changes = first;
+    let fromRevision: number | undefined = first.revision;
+    let pauseMs = PAUSE_MIN_MS;
+    while (!signal.aborted) {
+      try {
+        for await (const { type, key } of changes) {
+          pauseMs = PAUSE_MIN_MS;
+          const event = type === 'put' ? 'update' : 'remove';
+          new Promise((resolve) => resolve(changed(event, key.slice(prefix.length)))).catch(
+            onError,
+          );
+        }
+        return;
+      } catch (thrown) {
+        onError(thrown);
+        // After a time longer than history is kept, it goes on from now.
+        const isGap = KvError.is(thrown, 'REVISION_COMPACTED');
+        fromRevision = isGap ? undefined : changes.revision || fromRevision;
+        if (!isGap) await sleep(pauseMs, signal).catch(() => undefined);
+        pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS);
       }
-    } catch (thrown) {
-      if (!KvError.is(thrown, 'REVISION_COMPACTED')) throw thrown;
-      // The store was away for longer than history is kept.
-      await tell(kv.watch(prefix, { signal, omitLarge: true }), changed, signal);
+      const from = fromRevision === undefined ? {} : { fromRevision };
+      changes = kv.watch(prefix, { signal, omitLarge: true, ...from });
     }
   };
 
@@ -99,10 +153,12 @@ export default function kvstore(options: KvDriverOptions) {
       const end = new AbortController();
       const changes = kv.watch(prefix, { signal: end.signal, omitLarge: true });
       await changes.ready;
-      void tell(changes, changed, end.signal);
+      watches.add(end);
+      void follow(changes, changed, end.signal).finally(() => watches.delete(end));
       return () => end.abort();
     },
     dispose: async () => {
+      for (const end of watches) end.abort();
       if (client === undefined) await kv.close();
     },
   };
