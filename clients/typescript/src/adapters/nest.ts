@@ -6,6 +6,14 @@ import {
   Module,
   type ModuleMetadata,
 } from '@nestjs/common';
+import {
+  checkArray,
+  checkBoolean,
+  checkFunction,
+  checkName,
+  checkObject,
+  checkOptions,
+} from '../checks.ts';
 import { KvClient, type KvClientOptions } from '../kv-client.ts';
 
 export interface KvModuleOptions extends KvClientOptions {
@@ -50,6 +58,8 @@ export class KvModule {
   }
 
   static forRootAsync(options: KvModuleAsyncOptions): DynamicModule {
+    checkOptions(options, { name: checkName, isGlobal: checkBoolean, inject: checkArray });
+    checkFunction(options.useFactory, 'useFactory');
     const { name, isGlobal = true, imports = [], inject = [], useFactory } = options;
     const token = kvToken(name);
     return {
@@ -61,7 +71,9 @@ export class KvModule {
           provide: token,
           inject,
           useFactory: async (...given: unknown[]) => {
-            const { endpoints, ...more } = await useFactory(...given);
+            const made = await useFactory(...given);
+            checkObject(made, 'the result of useFactory');
+            const { endpoints, ...more } = made;
             return new KvClient(endpoints, more);
           },
         },
