@@ -51,6 +51,10 @@ export function testRecipes(store: Store): void {
     let told = '';
     program.stdout.on('data', (chunk: Buffer) => (told += chunk.toString()));
     await eventually('it has what is there', () => told.includes("{ color: 'red' }"));
+    let errors = '';
+    program.stderr.on('data', (chunk: Buffer) => (errors += chunk.toString()));
+    await kv.put('config/color', Buffer.from('{bad'), { contentType: 'application/json' });
+    await eventually('it names the invalid value', () => errors.includes('"config/color"'));
     await kv.put('config/size', 5);
     await eventually('it has what came', () => told.includes("{ color: 'red', size: 5 }"));
     await kv.delete('config/color');
