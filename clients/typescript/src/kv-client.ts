@@ -134,7 +134,7 @@ export class KvClient implements AsyncDisposable {
     const ttl_seconds = ttl === null ? 0 : wholeSeconds(ttl);
     // Why: other stores delete the key then.
     if (ttl !== null && ttl_seconds === 0) {
-      throw invalid(`${ttl} is no time to live here: null removes the expiry, delete() the key`);
+      throw invalid(`${ttl} is no time to live here: remove the expiry (null), or delete the key`);
     }
     return (await orAbsent(this.call('SetTtl', { key, ttl_seconds }, options))) !== undefined;
   }

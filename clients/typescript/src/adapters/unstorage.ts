@@ -58,6 +58,7 @@ const PAUSE_MIN_MS = 500;
 const PAUSE_MAX_MS = 30_000;
 
 function logError(error: unknown): void {
+  // oxlint-disable-next-line no-console
   console.error('kvstore: error in a watch of unstorage, which goes on:', error);
 }
 
