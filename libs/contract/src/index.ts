@@ -68,6 +68,16 @@ export {
 } from './control.ts';
 export { decodeDiskStart } from './disk-start.ts';
 export type { DiskStart, OwnStart, StartMark } from './disk-start.ts';
+export {
+  checkContentEncoding,
+  checkKeyLength,
+  checkMediaType,
+  checkTags,
+  checkTtl,
+  CONTENT_CODINGS,
+  isContentCoding,
+} from './entry-checks.ts';
+export type { ContentCoding } from './entry-checks.ts';
 export { requestHello } from './hello.ts';
 export type { Hello, HelloRequest, MemberHello } from './hello.ts';
 export {

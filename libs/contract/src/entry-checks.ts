@@ -1,0 +1,70 @@
+/**
+ * What a key and the attributes of its value may be. The gateway checks each write with these, and `kvstore import` a whole file
+ * before its first write. Each check returns a `Failure`, or undefined if the input is valid.
+ */
+import type { Tag } from '@kvstore/state-machine';
+import { encodeUtf8 } from '@kvstore/std';
+import { failure, type Failure } from './errors.ts';
+import { Limits } from './limits.ts';
+
+const TAG_NAME = /^[a-z0-9._-]{1,64}$/;
+/** In Unicode mode a pair is one code point, so this matches only half of a pair. */
+const LONE_SURROGATE = /\p{Surrogate}/u;
+const PRINTABLE = /^[\x20-\x7e]+$/;
+
+export function checkKeyLength(bytes: number): Failure | undefined {
+  if (bytes === 0) return invalid('The key is empty.');
+  if (bytes <= Limits.keyBytesMax) return undefined;
+  return failure('KEY_TOO_LONG', `The key has ${bytes} bytes, the limit is ${Limits.keyBytesMax}.`);
+}
+
+export function checkMediaType(contentType: string): Failure | undefined {
+  const fits = contentType.length <= Limits.contentTypeBytesMax && PRINTABLE.test(contentType);
+  if (fits) return undefined;
+  return invalid(
+    `A content type is 1 to ${Limits.contentTypeBytesMax} printable ASCII characters.`,
+  );
+}
+
+/** Codings in which a value may be stored, by their names in HTTP. */
+export const CONTENT_CODINGS = ['gzip', 'br', 'zstd'] as const;
+export type ContentCoding = (typeof CONTENT_CODINGS)[number];
+
+export function isContentCoding(name: string): name is ContentCoding {
+  return CONTENT_CODINGS.some((each) => each === name);
+}
+
+export function checkContentEncoding(name: string | undefined): Failure | undefined {
+  if (name === undefined || isContentCoding(name)) return undefined;
+  return invalid(`A content encoding is one of ${CONTENT_CODINGS.join(', ')}.`);
+}
+
+export function checkTags(tags: readonly Tag[]): Failure | undefined {
+  if (tags.length === 0) return undefined;
+  if (tags.length > Limits.tagsMax) return invalid(`A key has at most ${Limits.tagsMax} tags.`);
+  const names = new Set<string>();
+  for (const { name, value } of tags) {
+    if (!TAG_NAME.test(name)) return invalid('A tag name must match [a-z0-9._-]{1,64}.');
+    if (names.has(name)) return invalid(`The tag ${name} is given twice.`);
+    if (LONE_SURROGATE.test(value) || isLonger(value, Limits.tagValueBytesMax)) {
+      return invalid(`A tag value is at most ${Limits.tagValueBytesMax} bytes of UTF-8.`);
+    }
+    names.add(name);
+  }
+  return undefined;
+}
+
+export function checkTtl(ttlMs: number | 'keep' | undefined): Failure | undefined {
+  if (ttlMs === undefined || ttlMs === 'keep') return undefined;
+  if (Number.isSafeInteger(ttlMs) && ttlMs >= 1 && ttlMs <= Limits.ttlMsMax) return undefined;
+  return invalid('A time to live is 1 ms to 36500 days.');
+}
+
+/** Encodes only a text that may be too long: a UTF-16 unit takes up to three bytes. */
+function isLonger(text: string, bytes: number): boolean {
+  return 3 * text.length > bytes && encodeUtf8(text).length > bytes;
+}
+
+function invalid(detail: string): Failure {
+  return failure('INVALID_ARGUMENT', detail);
+}
