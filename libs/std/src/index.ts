@@ -22,7 +22,7 @@ export { crc32c } from './crc32c.ts';
 export type { Disk, DiskFile } from './disk.ts';
 export { asDiskError, DiskError, systemCodeOf } from './disk-error.ts';
 export type { DiskErrorCode } from './disk-error.ts';
-export { nearestName } from './edit-distance.ts';
+export { editDistance, nearestName } from './edit-distance.ts';
 export { sizeText } from './size-text.ts';
 export {
   chain,

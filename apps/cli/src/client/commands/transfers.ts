@@ -1,10 +1,14 @@
 /** Many keys into a file and back, also from other stores. */
 import { CommandError } from '../../command-error.ts';
 import { createReadStream } from 'node:fs';
-import { type Entry, KvError } from '@kvstore/client';
+import { stat } from 'node:fs/promises';
+import type { Entry } from '@kvstore/client';
+import { notice } from '../../terminal.ts';
+import { UsageError } from '../arguments.ts';
 import type { ClientCommand } from '../client-command.ts';
-import { exitCodeOf } from '../exit-codes.ts';
-import { type Imported, importedFrom } from '../import-formats.ts';
+import { checked } from '../import/checks.ts';
+import { type Format, FORMATS, ImportFile } from '../import/formats.ts';
+import { ImportWriter } from '../import/writer.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 
@@ -54,83 +58,75 @@ function lineOf(entry: Entry): Row {
   };
 }
 
-/** What is written at once, as several requests. */
-const PART = 4_000;
-const PART_BYTES = 8_388_608;
-
 const importKeys: ClientCommand = {
   name: 'import',
   usage: 'FILE',
   operations: [],
   summary: 'Writes the keys of a file, or of standard input: -',
-  details:
-    'It reads what kvstore export, consul kv export and etcdctl get --prefix -w json print, and a flat JSON object. When it was interrupted, repeat it: keys are written again with the same values. Keys that had a lease in etcd are left out. It prints how many keys were written, existed already with --if-absent, and were left out.',
+  details: [
+    'It reads what kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json print, a flat JSON object, and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
+    'When it was interrupted, repeat it: keys are written again with the same values. Keys that had a lease are left out. It prints how many keys were written, existed already with --if-absent, and had a lease.',
+  ].join('\n'),
   options: {
     ...PROGRESS,
     prefix: { value: 'TEXT', text: 'stands before each key' },
     'if-absent': { text: 'keys that exist stay as they are' },
+    format: { value: 'NAME', text: `${FORMATS.join(', ')}; by default the content decides` },
   },
-  async run({ kv, output }, given) {
-    const [file = ''] = given.words;
-    const [prefix = '', isCareful] = [given.text('prefix'), given.has('if-absent')];
+  async run({ kv, output, namespace }, given) {
+    const [path = ''] = given.words;
+    const format = formatOf(given.text('format'));
+    const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
+    const target = {
+      prefix: given.text('prefix') ?? '',
+      namespace,
+      isNamespaceGiven: given.has('namespace') || Boolean(process.env['KVSTORE_NAMESPACE']),
+    };
     const progress = new Progress('keys written', given.has('progress'));
-    let [kept, leased] = [0, 0];
-    const write = async ({ place, key, value, isLeased, ...options }: Imported): Promise<void> => {
-      if (isLeased === true) return void leased++;
-      // Why bytes: a text of the type JSON would be written as a string of JSON.
-      const bytes = typeof value === 'string' ? Buffer.from(value) : value;
-      const condition = isCareful ? { ifVersion: 0 } : {};
-      const contentType = options.contentType ?? 'application/octet-stream';
-      try {
-        await kv.put(prefix + key, bytes, { ...options, contentType, ...condition });
-        progress.add(1);
-      } catch (error) {
-        if (isCareful && KvError.is(error, 'CONDITION_FAILED')) return void kept++;
-        const code = error instanceof KvError ? error.code : undefined;
-        throw new CommandError(
-          `${place}: ${key}: ${(error as Error).message}`,
-          exitCodeOf(error),
-          code,
-        );
-      }
-    };
-    let part: Imported[] = [];
-    let bytes = 0;
-    /** Of one key the last value stays, as in the file. */
-    const keys = new Set<string>();
-    const flush = async (): Promise<void> => {
-      const written = await Promise.allSettled(part.map(write));
-      for (const each of written) if (each.status === 'rejected') throw each.reason;
-      part = [];
-      bytes = 0;
-      keys.clear();
-    };
+    const writer = new ImportWriter(kv, given.has('if-absent'), progress);
+    const file = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: notice });
+    let count = 0;
     try {
-      for await (const entry of importedFrom(bytesOf(file))) {
-        if (part.length === PART || bytes >= PART_BYTES || keys.has(entry.key)) await flush();
-        part.push(entry);
-        bytes += entry.value.length;
-        keys.add(entry.key);
+      if (path !== '-' && (await stat(path).catch(() => undefined))?.isFile() === true) {
+        const trial = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
+        for await (const _ of checked(trial.records(), target));
       }
-      await flush();
+      try {
+        for await (const record of checked(file.records(), target)) {
+          count++;
+          await writer.add(record);
+        }
+      } catch (error) {
+        if (file.hasLines) await writer.flush();
+        throw error;
+      }
+      await writer.flush();
     } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      const message = `${error.message.replace(/[.]$/, '')}. Stopped after ${progress.toString()}`;
+      throw new CommandError(message, error.exitCode, error.code);
+    } finally {
       progress.end();
-      if (progress.count > 0) {
-        process.stderr.write(`kvstore: stopped after ${progress.toString()}\n`);
-      }
-      throw error;
     }
-    progress.end();
-    await output.rows([{ written: progress.count, existed: kept, leased }]);
+    const { existed, leased, expired } = writer;
+    if (count === 0) notice(`${path === '-' ? 'standard input' : path} has no keys`);
+    if (expired > 0) notice(`left out ${expired} keys that have expired since the file was made`);
+    await output.rows([{ written: progress.count, existed, leased }]);
   },
 };
 
-async function* bytesOf(file: string): AsyncGenerator<Uint8Array> {
+function formatOf(name: string | undefined): Format | undefined {
+  if (name === undefined) return undefined;
+  const format = FORMATS.find((each) => each === name);
+  if (format !== undefined) return format;
+  throw new UsageError(`--format is one of ${FORMATS.join(', ')}, not ${JSON.stringify(name)}`);
+}
+
+async function* bytesOf(path: string): AsyncGenerator<Uint8Array> {
   try {
-    yield* file === '-' ? process.stdin : createReadStream(file);
+    yield* path === '-' ? process.stdin : createReadStream(path);
   } catch (error) {
-    if (error instanceof CommandError) throw error;
-    throw new CommandError(`cannot read ${file} (${(error as NodeJS.ErrnoException).code})`);
+    throw new CommandError(`cannot read ${path} (${(error as NodeJS.ErrnoException).code})`);
   }
 }
 

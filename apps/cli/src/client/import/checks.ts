@@ -1,0 +1,77 @@
+/** Whether the keys of a file can be written as they are. The store's limits are checked here too, before anything is sent. */
+import { KvError } from '@kvstore/client';
+import {
+  checkContentEncoding,
+  checkKeyLength,
+  checkMediaType,
+  checkTags,
+  checkTtl,
+  failure,
+  type Failure,
+  Limits,
+} from '@kvstore/contract';
+import { CommandError } from '../../command-error.ts';
+import { exitCodeOf } from '../exit-codes.ts';
+import { quoted } from '../json-scanner.ts';
+import { type Imported, Unreadable, utf8Of } from './imported.ts';
+
+export interface Target {
+  readonly prefix: string;
+  readonly namespace: string;
+  /** The user has named it, so keys of another namespace may be copied into it. */
+  readonly isNamespaceGiven: boolean;
+}
+
+/** The records with the prefix before their keys. Throws `CommandError` at the first one that cannot be written. */
+export async function* checked(
+  records: AsyncIterable<Imported>,
+  target: Target,
+): AsyncGenerator<Imported> {
+  let source = target.isNamespaceGiven ? undefined : target.namespace;
+  let previous: Imported | undefined;
+  for await (const given of records) {
+    const record = { ...given, key: target.prefix + given.key };
+    const { place, key, namespace, revision = Infinity } = record;
+    source ??= namespace;
+    if (namespace !== undefined && namespace !== source) {
+      const cause = target.isNamespaceGiven
+        ? `earlier keys are of ${quoted(source ?? '')}: import each namespace by itself`
+        : 'name the namespace to import into with --namespace';
+      throw new Unreadable(place, `the key is of the namespace ${quoted(namespace)}; ${cause}`);
+    }
+    if (key === previous?.key && revision < (previous.revision ?? 0)) {
+      const cause = `an older version of ${quoted(key)} would replace the newer one: keep only one`;
+      throw new Unreadable(place, cause);
+    }
+    const refusal = refusalOf(record);
+    if (refusal !== undefined) throw writeError(record, new KvError(refusal.code, refusal.detail));
+    previous = record;
+    yield record;
+  }
+}
+
+function refusalOf(record: Imported): Failure | undefined {
+  const { place, key, value, contentType, contentEncoding, tags = {}, ttlMs, expiresAt } = record;
+  const max = needsTransaction(record) ? Limits.inlineBytesMax : Limits.valueBytesMax;
+  if (value.length > max) {
+    return failure('VALUE_TOO_LARGE', `The value has ${value.length} bytes, the limit is ${max}.`);
+  }
+  return (
+    checkKeyLength(utf8Of(key, place).length) ??
+    (contentType === undefined ? undefined : checkMediaType(contentType)) ??
+    checkContentEncoding(contentEncoding) ??
+    checkTags(Object.entries(tags).map(([name, text]) => ({ name, value: text }))) ??
+    checkTtl(expiresAt === undefined ? ttlMs : Math.max(expiresAt - Date.now(), 1))
+  );
+}
+
+/** A URL cannot name the keys `.` and `..`, and a header loses the spaces around a content type. */
+export function needsTransaction({ key, contentType = '' }: Imported): boolean {
+  return key === '.' || key === '..' || contentType !== contentType.trim();
+}
+
+export function writeError({ place, key }: Imported, error: unknown): CommandError {
+  const code = error instanceof KvError ? error.code : undefined;
+  const message = `${place}: ${quoted(key)}: ${(error as Error).message}`;
+  return new CommandError(message, exitCodeOf(error), code);
+}

@@ -1,0 +1,73 @@
+/**
+ * A `.env` file, with the values that the package dotenv reads from it. Variables in values are not expanded. Where dotenv skips a
+ * line in silence, the file is refused.
+ */
+import { positionAfter } from '../json-scanner.ts';
+import { type Imported, Unreadable } from './imported.ts';
+
+const BLANK_LINE = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
+const ASSIGNMENT = /[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*=|(:)[^\S\n])[^\S\n]*/y;
+const UNQUOTED = /[^#\n]*/y;
+const QUOTES = new Set(['"', "'", '`']);
+
+export interface DotenvOptions {
+  readonly firstLine: number;
+  /** `NAME: value` is an assignment only then. Otherwise YAML would be read as a `.env` file, and lose its structure. */
+  readonly isDeclared: boolean;
+  readonly warn: (message: string) => void;
+}
+
+/** Of a name that is assigned twice, the last value counts. */
+export function dotenvRecords(file: string, options: DotenvOptions): Iterable<Imported> {
+  const text = file.replaceAll(/\r\n?/g, '\n');
+  const records = new Map<string, Imported>();
+  for (let [at, line] = [0, options.firstLine]; at < text.length;) {
+    const start = at;
+    if (matchAt(BLANK_LINE, text, at) === null) {
+      const place = `line ${line}`;
+      const [assignment, key, colon] = matchAt(ASSIGNMENT, text, at) ?? [''];
+      if (key === undefined || (colon !== undefined && !options.isDeclared)) {
+        const cause = records.size > 0 || options.isDeclared ? 'not' : 'neither JSON nor';
+        throw new Unreadable(
+          place,
+          `this is ${cause} NAME=VALUE of a .env file; kvstore import --help lists the formats`,
+        );
+      }
+      at += assignment.length;
+      const source = quotedAt(text, at) ?? matchAt(UNQUOTED, text, at)?.[0] ?? '';
+      at += source.length;
+      if (text[at] === '#' && !/[\s"'`]/.test(text.charAt(at - 1))) {
+        options.warn(`${place}: the value of ${key} ends at its #; quote it to keep the rest`);
+      }
+      records.set(key, { place, key, value: valueOf(source), contentType: 'text/plain' });
+    }
+    at += matchAt(BLANK_LINE, text, at)?.[0].length ?? 0;
+    line += positionAfter(text.slice(start, at)).line - 1;
+  }
+  return records.values();
+}
+
+function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
+  pattern.lastIndex = at;
+  return pattern.exec(text);
+}
+
+/** The longest value in quotes that only a comment follows in its line. It has its own quote only after a backslash. */
+function quotedAt(text: string, start: number): string | undefined {
+  const quote = text.charAt(start);
+  if (!QUOTES.has(quote)) return undefined;
+  let found: string | undefined;
+  for (let end = text.indexOf(quote, start + 1); end !== -1; end = text.indexOf(quote, end + 1)) {
+    if (matchAt(BLANK_LINE, text, end + 1) !== null) found = text.slice(start, end + 1);
+    if (text[end - 1] !== '\\') break;
+  }
+  return found;
+}
+
+function valueOf(source: string): Uint8Array {
+  const text = source.trim();
+  const first = text.charAt(0);
+  const isQuoted = QUOTES.has(first) && text.length > 1 && text.endsWith(first);
+  const inner = isQuoted ? text.slice(1, -1) : text;
+  return Buffer.from(first === '"' ? inner.replaceAll('\\n', '\n').replaceAll('\\r', '\r') : inner);
+}

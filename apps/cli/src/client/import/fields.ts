@@ -1,0 +1,87 @@
+/** The members of one JSON object of an import, read strictly: an unknown or repeated name is refused, and so is another type. */
+import { editDistance, nearestName } from '@kvstore/std';
+import { isRounded, quoted } from '../json-scanner.ts';
+import { Unreadable } from './imported.ts';
+
+export type Member = readonly [name: string, source: string];
+
+const UINT64_MAX = 2n ** 64n - 1n;
+
+export class Fields<Name extends string> {
+  readonly place: string;
+  readonly #sources = new Map<Name, string>();
+
+  constructor(members: Iterable<Member>, names: readonly Name[], place: string) {
+    this.place = place;
+    for (const [given, source] of members) {
+      const name = names.find((each) => each === given) ?? this.#refuseUnknown(given, names);
+      if (this.#sources.has(name)) this.refuse(`"${name}" is given twice`);
+      this.#sources.set(name, source);
+    }
+  }
+
+  /** Undefined if the member is missing or null, which `jq` writes for a missing one. */
+  source(name: Name): string | undefined {
+    const source = this.#sources.get(name);
+    return source === 'null' ? undefined : source;
+  }
+
+  isNull(name: Name): boolean {
+    return this.#sources.get(name) === 'null';
+  }
+
+  text(name: Name): string | undefined {
+    const source = this.source(name);
+    if (source === undefined) return undefined;
+    return source.startsWith('"') ? (JSON.parse(source) as string) : this.wrong(name, 'a string');
+  }
+
+  number(name: Name): number | undefined {
+    const source = this.source(name);
+    if (source === undefined) return undefined;
+    const isExact = /^\d/.test(source) && !isRounded(source);
+    return isExact ? Number(source) : this.wrong(name, 'a number of 0 or more');
+  }
+
+  /** Of 64 bits. Tools write these as strings, too. */
+  integer(name: Name): bigint | undefined {
+    const source = this.source(name);
+    if (source === undefined) return undefined;
+    const digits = /^("?)(\d{1,20})\1$/.exec(source)?.[2];
+    if (digits !== undefined && BigInt(digits) <= UINT64_MAX) return BigInt(digits);
+    return this.wrong(name, 'a whole number of 0 to 2^64-1');
+  }
+
+  base64(name: Name): Uint8Array | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const isBase64 = /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.length % 4 === 0;
+    return isBase64 ? Buffer.from(text, 'base64') : this.refuse(`"${name}" is not base64`);
+  }
+
+  missing(name: Name): never {
+    return this.refuse(`"${name}" is missing`);
+  }
+
+  wrong(name: Name, expected: string): never {
+    return this.refuse(`"${name}" must be ${expected}`);
+  }
+
+  refuse(cause: string): never {
+    throw new Unreadable(this.place, cause);
+  }
+
+  #refuseUnknown(given: string, names: readonly string[]): never {
+    const nearest = similarName(given, names);
+    const hint = nearest === undefined ? 'remove it' : `the nearest is "${nearest}"`;
+    return this.refuse(`there is no field ${quoted(given)}; ${hint}`);
+  }
+}
+
+/** The name that was probably meant: `ttl_seconds` for `ttl`, `value` for `Value`. */
+export function similarName(given: string, names: readonly string[]): string | undefined {
+  const name = given.slice(0, 64);
+  const nearest = nearestName(name, names) ?? '';
+  const isTypo = editDistance(name, nearest) <= Math.min(2, name.length >> 1);
+  return isTypo || nearest.split('_').includes(name.toLowerCase()) ? nearest : undefined;
+}

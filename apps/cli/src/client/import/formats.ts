@@ -1,0 +1,250 @@
+/**
+ * The formats that `kvstore import` reads, and how they are told apart. The keys are exactly those that the file has, in its order.
+ * A file that is incomplete, or could be of two formats, is refused with its line and the cause.
+ */
+import { Limits } from '@kvstore/contract';
+import { compacted, JsonScanner, quoted } from '../json-scanner.ts';
+import { dotenvRecords } from './dotenv.ts';
+import { Fields, type Member, similarName } from './fields.ts';
+import { type Imported, Unreadable, utf8Of } from './imported.ts';
+import { Input, RECORD_CHARS_MAX, tooLarge } from './input.ts';
+import { consulRecord, etcdRecord, OWN_FIELDS, ownRecord } from './records.ts';
+
+export const FORMATS = ['export', 'consul', 'etcd', 'object', 'env'] as const;
+export type Format = (typeof FORMATS)[number];
+
+export interface ReadOptions {
+  /** Without it, the content decides. */
+  readonly format?: Format | undefined;
+  /** The name of the file says that it is a `.env` file. JSON in it is read as JSON all the same. */
+  readonly isNamedEnv?: boolean;
+  readonly warn: (message: string) => void;
+}
+
+const [ARRAY, OBJECT] = [['[', ']'] as const, ['{', '}'] as const];
+const ETCD_FIELDS = ['header', 'kvs', 'more', 'count'] as const;
+/** An object with more members is no record of any format. */
+const FIELDS_MAX = 32;
+/** Of a JSON object, so many names are compared with those that follow. */
+const NAMES_MAX = 1_000_000;
+/** A dump of etcd that begins with so many empty values counts as one without values. */
+const EMPTY_VALUES_MAX = 100_000;
+
+/** A member of the outermost object. The array `kvs` has no source: it is still to be read. */
+interface TopMember {
+  readonly name: string;
+  readonly source: string | undefined;
+  readonly line: number;
+}
+
+export class ImportFile {
+  readonly #input: Input;
+  readonly #options: ReadOptions;
+  /** Whether it has turned out to be lines of an export, each of which stands for itself. */
+  hasLines = false;
+
+  constructor(chunks: AsyncIterable<Uint8Array>, options: ReadOptions) {
+    this.#input = new Input(chunks);
+    this.#options = options;
+  }
+
+  async *records(): AsyncGenerator<Imported, void> {
+    const { format } = this.#options;
+    try {
+      const first = await this.#input.peek();
+      if (first === '') return;
+      if (format === 'env' || (format === undefined && first !== '{' && first !== '[')) {
+        return yield* await this.#dotenv();
+      }
+      const isList = first === '[' && format !== 'etcd' && format !== 'object';
+      if (!isList && (first !== '{' || format === 'consul')) {
+        throw new Unreadable(`line ${this.#input.line}`, `this is not the format ${format}`);
+      }
+      yield* isList ? this.#list() : format === 'export' ? this.#lines() : this.#object();
+      await this.#input.expect('');
+    } finally {
+      await this.#input.close();
+    }
+  }
+
+  async #dotenv(): Promise<Iterable<Imported, void>> {
+    const { format, isNamedEnv = false, warn } = this.#options;
+    const { line: firstLine } = this.#input;
+    const max = Limits.valueBytesMax;
+    const text = await this.#input.lookAhead(max + 1);
+    if (text.length <= max) {
+      return dotenvRecords(text, { firstLine, isDeclared: isNamedEnv || format === 'env', warn });
+    }
+    const cause = `this is not JSON, and a .env file has at most ${max} characters`;
+    throw new Unreadable(`line ${firstLine}`, cause);
+  }
+
+  async *#lines(): AsyncGenerator<Imported, void> {
+    this.hasLines = true;
+    while ((await this.#input.peek()) !== '') {
+      const place = `line ${this.#input.line}`;
+      yield ownRecord(await this.#record(place), place);
+    }
+  }
+
+  /** Of Consul, or the lines of an export as `jq --slurp` joins them. */
+  async *#list(): AsyncGenerator<Imported, void> {
+    let { format } = this.#options;
+    for await (const item of this.#input.elements(ARRAY)) {
+      const place = `line ${this.#input.line}, item ${item}`;
+      const members = await this.#record(place);
+      format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
+      yield (format === 'consul' ? consulRecord : ownRecord)(members, place);
+    }
+  }
+
+  async #record(place: string): Promise<readonly Member[]> {
+    const source = await this.#input.value();
+    if (!source.startsWith('{')) throw new Unreadable(place, 'this is not an object with a key');
+    const members: Member[] = [];
+    for (const member of new JsonScanner(source).members()) {
+      if (members.push(member) > FIELDS_MAX) break;
+    }
+    return members;
+  }
+
+  /** The first line of an export, a dump of etcd, or an object of keys. Its first members decide. */
+  async *#object(): AsyncGenerator<Imported, void> {
+    const { format } = this.#options;
+    const { line } = this.#input;
+    const rest = this.#topMembers();
+    const head: TopMember[] = [];
+    let [chars, isWhole] = [0, false];
+    while (head.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
+      const { value: member } = await rest.next();
+      isWhole = member === undefined;
+      if (member === undefined) break;
+      head.push(member);
+      if (member.source === undefined) break;
+      chars += member.source.length;
+    }
+    const all = joined(head, rest);
+    const members = head.map(({ name, source = '[]' }): Member => [name, source]);
+    const hasKvs = head.some(({ source }) => source === undefined);
+    if (format === 'etcd' || (format === undefined && (hasKvs || isEmptyEtcd(members)))) {
+      return yield* this.#etcd(all, line);
+    }
+    if (format === undefined && (await this.#isExport(members, line, isWhole))) {
+      if (chars > RECORD_CHARS_MAX) throw tooLarge(line);
+      yield ownRecord(members, `line ${line}`);
+      return yield* this.#lines();
+    }
+    yield* objectRecords(all);
+  }
+
+  async *#topMembers(): AsyncGenerator<TopMember, void> {
+    const input = this.#input;
+    for await (const _ of input.elements(OBJECT)) {
+      const { line } = input;
+      const name = await input.name();
+      const isList = (await input.peek()) === '[';
+      const isKvs = name === 'kvs' && isList && this.#options.format !== 'object';
+      yield { name, line, source: isKvs ? undefined : await input.value() };
+    }
+  }
+
+  /** `{"key": "a", "value": "1"}` is the key a, and `{"host": "db", "key": "secret"}` is two keys. */
+  async #isExport(members: readonly Member[], line: number, isWhole: boolean): Promise<boolean> {
+    const isOneLine = this.#input.line === line;
+    const names = members.map(([name]) => name);
+    if (!names.includes('key')) return false;
+    if (isOneLine && (names.includes('value') || names.includes('omitted_bytes'))) return true;
+    if (!isWhole) return false;
+    if ((await this.#input.peek()) === '{') return true;
+    const isField = (name: string): boolean => similarName(name, OWN_FIELDS) !== undefined;
+    const others = names.filter((name) => name !== 'key');
+    const mayBeExport = isOneLine
+      ? others.length === 0 || others.some(isField)
+      : others.includes('value') && others.every(isField);
+    if (!mayBeExport) return false;
+    throw new Unreadable(
+      `line ${line}`,
+      'this may be one key with its fields, or several keys of which one is named "key": add --format export or --format object',
+    );
+  }
+
+  async *#etcd(all: AsyncIterable<TopMember>, line: number): AsyncGenerator<Imported, void> {
+    const members: Member[] = [];
+    const fieldsSoFar = () => new Fields(members, ETCD_FIELDS, `line ${line}`);
+    let found = 0;
+    for await (const { name, source } of all) {
+      members.push([name, source ?? '[]']);
+      if (!ETCD_FIELDS.some((each) => each === name)) {
+        const cause = `a dump of etcd has no field ${quoted(name)}; --format object reads an object of keys`;
+        throw new Unreadable(`line ${line}`, cause);
+      }
+      if (!/^(\[\])?$/.test(fieldsSoFar().source('kvs') ?? '')) {
+        fieldsSoFar().wrong('kvs', 'a list');
+      }
+      if (source === undefined) found = yield* this.#etcdRecords();
+    }
+    const fields = fieldsSoFar();
+    const [more = 'false', count = 0n] = [fields.source('more'), fields.integer('count')];
+    if (more !== 'true' && more !== 'false') fields.wrong('more', 'true or false');
+    if (more === 'true' || count > found) {
+      fields.refuse(
+        `the dump has only ${found} of ${count > found ? count : 'more'} keys: make it without --limit and --count-only, or remove "more" and "count" to import this part`,
+      );
+    }
+  }
+
+  /** Returns their number. Empty values are held back until there is another one: `--keys-only` prints every value as empty. */
+  async *#etcdRecords(): AsyncGenerator<Imported, number> {
+    const held: Imported[] = [];
+    let [count, hasValues] = [0, this.#options.format === 'etcd'];
+    for await (count of this.#input.elements(ARRAY)) {
+      const place = `line ${this.#input.line}, item ${count} of kvs`;
+      const record = etcdRecord(await this.#record(place), place);
+      hasValues ||= record.value.length > 0;
+      if (held.push(record) > EMPTY_VALUES_MAX) break;
+      if (hasValues) yield* held.splice(0);
+    }
+    const empty = held.find(({ isLeased }) => isLeased !== true);
+    if (empty !== undefined || held.length > EMPTY_VALUES_MAX) {
+      throw new Unreadable(
+        `line ${this.#input.line}`,
+        'the dump has no values: make it without --keys-only, or add --format etcd if they are all empty',
+      );
+    }
+    yield* held;
+    return count;
+  }
+}
+
+/** etcd leaves `kvs` out when there are no keys. */
+function isEmptyEtcd(members: readonly Member[]): boolean {
+  const header = members.find(([name]) => name === 'header')?.[1] ?? '';
+  const hasRevision = header.startsWith('{') && /"revision"\s*:/.test(header);
+  return hasRevision && members.every(([name]) => ETCD_FIELDS.some((each) => each === name));
+}
+
+/** A string is the value. Anything else is stored as JSON, with its numbers as they are written. */
+async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator<Imported, void> {
+  const names = new Set<string>();
+  for await (const { name: key, source, line } of members) {
+    const place = `line ${line}`;
+    if (source === undefined) {
+      throw new Unreadable(place, '"kvs" is a field of etcd; --format object reads it as a key');
+    }
+    if (names.has(key)) throw new Unreadable(place, `${quoted(key)} is given twice`);
+    if (names.size < NAMES_MAX) names.add(key);
+    yield source.startsWith('"')
+      ? {
+          place,
+          key,
+          value: utf8Of(JSON.parse(source) as string, place),
+          contentType: 'text/plain',
+        }
+      : { place, key, value: compacted(source), contentType: 'application/json' };
+  }
+}
+
+async function* joined<Item>(head: Iterable<Item>, rest: AsyncIterable<Item>) {
+  yield* head;
+  yield* rest;
+}

@@ -1,0 +1,216 @@
+/**
+ * The text of an import, read as far as it is needed: UTF-8, or UTF-16 with a byte-order mark. Only one JSON value is in memory at a
+ * time, so a file may have any size. An error is thrown when the reader reaches it, after everything before it has been read.
+ */
+import { Limits } from '@kvstore/contract';
+import { JsonError, JsonScanner, type Position, positionAfter } from '../json-scanner.ts';
+import { Unreadable } from './imported.ts';
+
+/** An export spells a control character with six characters, and has a little beside the value. */
+export const RECORD_CHARS_MAX = 6 * Limits.valueBytesMax + 65_536;
+/** The same without what escapes add: the largest value in base64, and a little. */
+const CONTENT_CHARS_MAX = 1.5 * Limits.valueBytesMax;
+/** The longest start of a token that is not a token itself: `\u000`. */
+const PARTIAL_TOKEN_MAX = 5;
+
+class NotText extends Error {}
+
+export class Input {
+  readonly #texts: AsyncIterator<string, void>;
+  #text = '';
+  #position: Position = { line: 1, column: 1 };
+  #failure: NotText | undefined;
+
+  constructor(chunks: AsyncIterable<Uint8Array>) {
+    this.#texts = decoded(chunks);
+  }
+
+  get line(): number {
+    return this.#position.line;
+  }
+
+  /** Skips white space. Returns the next character, or '' at the end. */
+  async peek(): Promise<string> {
+    for (;;) {
+      const scanner = new JsonScanner(this.#text);
+      const char = scanner.peek();
+      this.#consume(scanner.at);
+      if (char !== '' || !(await this.#readMore())) return char;
+    }
+  }
+
+  async takes(char: string): Promise<boolean> {
+    if ((await this.peek()) !== char) return false;
+    this.#consume(char.length);
+    return true;
+  }
+
+  /** `char`: '' for the end of the text. */
+  async expect(char: string): Promise<void> {
+    if (!(await this.takes(char))) throw this.#refusal(new JsonError(0));
+  }
+
+  /** Pauses before each element of the array or object that comes next. */
+  async *elements([open, close]: readonly [string, string]): AsyncGenerator<number> {
+    await this.expect(open);
+    if (await this.takes(close)) return;
+    let count = 0;
+    do {
+      await this.peek();
+      yield ++count;
+    } while (await this.takes(','));
+    await this.expect(close);
+  }
+
+  /** Of the member that comes next. Its value comes next afterwards. */
+  async name(): Promise<string> {
+    if ((await this.peek()) !== '"') throw this.#refusal(new JsonError(0));
+    const name = JSON.parse(await this.value()) as string;
+    await this.expect(':');
+    return name;
+  }
+
+  /** The source text of the next JSON value. */
+  async value(): Promise<string> {
+    for (;;) {
+      const { end, error } = scanned(this.#text);
+      const rest = this.#text.slice(end, end + PARTIAL_TOKEN_MAX + 1);
+      const isClosed = error === undefined && !/\d/.test(this.#text.charAt(end - 1));
+      const mayGoOn = !isClosed && rest.length <= PARTIAL_TOKEN_MAX && !rest.includes('\n');
+      if (mayGoOn && (await this.#readMore())) continue;
+      if (error !== undefined) throw this.#refusal(error);
+      return this.#consume(end);
+    }
+  }
+
+  /** The start of what is left: at least `chars` characters, if there are that many. */
+  async lookAhead(chars: number): Promise<string> {
+    while (this.#text.length < chars && (await this.#readMore()));
+    return this.#text;
+  }
+
+  async close(): Promise<void> {
+    await this.#texts.return?.();
+  }
+
+  #consume(chars: number): string {
+    if (chars === 0) return '';
+    const consumed = this.#text.slice(0, chars);
+    this.#text = this.#text.slice(chars);
+    this.#position = positionAfter(consumed, this.#position);
+    return consumed;
+  }
+
+  /** False at the end. Why several times as much: the caller scans its value again from the start. */
+  async #readMore(): Promise<boolean> {
+    const before = this.#text.length;
+    const content = contentChars(this.#text);
+    if (before >= RECORD_CHARS_MAX || content >= CONTENT_CHARS_MAX) throw tooLarge(this.line);
+    const untilTooLarge = CONTENT_CHARS_MAX * (before / content || 1);
+    const wanted = Math.min(8 * before, untilTooLarge, RECORD_CHARS_MAX) + 1;
+    try {
+      while (this.#text.length < wanted) {
+        const next = await this.#texts.next();
+        if (next.done === true) break;
+        this.#text += next.value;
+      }
+    } catch (error) {
+      if (!(error instanceof NotText)) throw error;
+      this.#failure = error;
+    }
+    if (this.#text.length > before) return true;
+    if (this.#failure === undefined) return false;
+    const { line } = positionAfter(this.#text, this.#position);
+    throw new Unreadable(`line ${line}`, `${this.#failure.message}: save the file as UTF-8`);
+  }
+
+  #refusal({ at, message }: JsonError): Unreadable {
+    const { line, column } = positionAfter(this.#text.slice(0, at), this.#position);
+    const cause = at < this.#text.length ? message : 'the file ends in the middle of its JSON';
+    return new Unreadable(`line ${line}, column ${column}`, cause);
+  }
+}
+
+export function tooLarge(line: number): Unreadable {
+  const cause = `this is too long for a key and its value, which has at most ${Limits.valueBytesMax} bytes`;
+  return new Unreadable(`line ${line}`, cause);
+}
+
+/** The length of a JSON text if each escape counts as one character. */
+function contentChars(text: string): number {
+  let chars = text.length;
+  for (let at = text.indexOf('\\'); at !== -1; at = text.indexOf('\\', at + 2)) {
+    chars -= text[at + 1] === 'u' ? 5 : 1;
+  }
+  return Math.max(chars, text.length / 6);
+}
+
+function scanned(text: string): { readonly end: number; readonly error?: JsonError } {
+  const scanner = new JsonScanner(text);
+  try {
+    scanner.value();
+    return { end: scanner.at };
+  } catch (error) {
+    if (error instanceof JsonError) return { end: error.at, error };
+    throw error;
+  }
+}
+
+/** Yields all the text that comes before bytes that are none, and then throws `NotText`. */
+async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
+  let decoder: Decoder | undefined;
+  let start = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    if (decoder !== undefined) yield* decoder.texts(chunk);
+    else {
+      start = Buffer.concat([start, chunk]);
+      if (start.length < 2) continue;
+      const mark = start.readUInt16BE(0);
+      decoder = new Decoder(mark === 0xfffe ? 'UTF-16LE' : mark === 0xfeff ? 'UTF-16BE' : 'UTF-8');
+      yield* decoder.texts(start);
+    }
+  }
+  if (decoder === undefined) yield* (decoder = new Decoder('UTF-8')).texts(start);
+  yield* decoder.texts();
+}
+
+class Decoder {
+  readonly #encoding: string;
+  readonly #first;
+  /** Stays one chunk behind, to find the bad byte in a chunk that the first one refuses. */
+  readonly #second;
+
+  constructor(encoding: string) {
+    this.#encoding = encoding;
+    this.#first = new TextDecoder(encoding, { fatal: true });
+    this.#second = new TextDecoder(encoding, { fatal: true });
+  }
+
+  /** `chunk`: none at the end. */
+  *texts(chunk?: Uint8Array): Generator<string> {
+    const stream = chunk !== undefined;
+    let text = '';
+    let isValid = true;
+    try {
+      text = this.#first.decode(chunk, { stream });
+      this.#second.decode(chunk, { stream });
+    } catch {
+      isValid = false;
+      text = this.#validStart(chunk);
+    }
+    const nul = text.indexOf('\0');
+    yield nul === -1 ? text : text.slice(0, nul);
+    if (nul !== -1) throw new NotText('it has a NUL, as UTF-16 without a byte-order mark has');
+    if (!isValid) throw new NotText(`it is not ${this.#encoding}`);
+  }
+
+  #validStart(chunk: Uint8Array = new Uint8Array()): string {
+    let text = '';
+    try {
+      for (const byte of chunk) text += this.#second.decode(Uint8Array.of(byte), { stream: true });
+    } catch {
+      // This is the bad byte.
+    }
+    return text;
+  }
+}

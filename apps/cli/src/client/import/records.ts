@@ -1,0 +1,160 @@
+/** One key of a file, as `kvstore`, Consul and etcd print it. Each field is carried over, describes the source, or is refused. */
+import { isUtf8 } from 'node:buffer';
+import { crc32c } from '@kvstore/std';
+import { JsonScanner, quoted } from '../json-scanner.ts';
+import { Fields, type Member } from './fields.ts';
+import { type Imported, Unreadable, utf8Of } from './imported.ts';
+
+/** The store that is written to gives a key its own. */
+const COUNTERS = ['version', 'create_revision', 'mod_revision', 'revision'] as const;
+const TIMES = ['created_at', 'updated_at'] as const;
+
+/** Of `export`, then what `-o json` adds in `get`, `ls`, `history` and `watch`. */
+export const OWN_FIELDS = [
+  ...(['key', 'value', 'encoding', 'content_type', 'content_encoding'] as const),
+  ...(['tags', 'ttl_seconds', 'expires_at', 'namespace', 'lease', 'checksum'] as const),
+  ...(['omitted_bytes', 'removed', 'type', 'status'] as const),
+  ...COUNTERS,
+  ...TIMES,
+];
+type OwnFields = Fields<(typeof OWN_FIELDS)[number]>;
+
+export function ownRecord(members: Iterable<Member>, place: string): Imported {
+  const fields: OwnFields = new Fields(members, OWN_FIELDS, place);
+  const key = fields.text('key') ?? fields.missing('key');
+  refuseWithoutValue(fields, key);
+  for (const name of COUNTERS) fields.integer(name);
+  for (const name of TIMES) timeOf(fields, name);
+  const [contentType, contentEncoding] = [
+    fields.text('content_type'),
+    fields.text('content_encoding'),
+  ];
+  const [tags, namespace] = [tagsOf(fields), fields.text('namespace')];
+  const revision = fields.integer('mod_revision');
+  return {
+    place,
+    key,
+    value: valueOf(fields),
+    ...(contentType && { contentType }),
+    ...(contentEncoding && { contentEncoding }),
+    ...(tags && { tags }),
+    ...expiryOf(fields),
+    ...(namespace && { namespace }),
+    ...(revision !== undefined && { revision: Number(revision) }),
+    ...((fields.integer('lease') ?? 0n) > 0n && { isLeased: true }),
+  };
+}
+
+function refuseWithoutValue(fields: OwnFields, key: string): void {
+  const omitted = fields.integer('omitted_bytes') ?? 0n;
+  if (omitted > 0n) {
+    fields.refuse(
+      `the ${omitted} bytes of ${quoted(key)} are not in the file, as listings omit large values: make it with kvstore export`,
+    );
+  }
+  const type = fields.text('removed') ?? fields.text('type') ?? 'put';
+  if (type === 'delete' || type === 'expire') {
+    fields.refuse(`it is the removal of ${quoted(key)}, and an import only writes keys`);
+  }
+  if (fields.source('removed') !== undefined) fields.wrong('removed', '"delete" or "expire"');
+  if (type !== 'put') fields.wrong('type', '"put"; the type of a value is "content_type"');
+  if ((fields.text('status') ?? 'ok') !== 'ok') fields.wrong('status', '"ok"');
+}
+
+function valueOf(fields: OwnFields): Uint8Array {
+  const encoding = fields.text('encoding') ?? 'utf8';
+  if (encoding !== 'utf8' && encoding !== 'base64') fields.wrong('encoding', '"utf8" or "base64"');
+  const value =
+    encoding === 'base64'
+      ? (fields.base64('value') ?? fields.missing('value'))
+      : utf8Of(fields.text('value') ?? fields.missing('value'), fields.place);
+  const checksum = fields.text('checksum');
+  if (checksum && checksum !== `crc32c:${crc32c(value).toString(16).padStart(8, '0')}`) {
+    fields.refuse('the value does not match "checksum"; remove that field if you edited the value');
+  }
+  return value;
+}
+
+/** Far more than the tags of a key can take. */
+const TAGS_CHARS_MAX = 65_536;
+
+function tagsOf(fields: OwnFields): Record<string, string> | undefined {
+  const source = fields.source('tags');
+  if (source === undefined) return undefined;
+  if (!source.startsWith('{')) fields.wrong('tags', 'an object of strings');
+  if (source.length > TAGS_CHARS_MAX) fields.refuse('"tags" is too large');
+  const tags = new Map<string, string>();
+  for (const [name, text] of new JsonScanner(source).members()) {
+    if (!text.startsWith('"')) fields.refuse(`the tag ${quoted(name)} must be a string`);
+    if (tags.has(name)) fields.refuse(`the tag ${quoted(name)} is given twice`);
+    tags.set(name, JSON.parse(text) as string);
+  }
+  return Object.fromEntries(tags);
+}
+
+function expiryOf(fields: OwnFields): Pick<Imported, 'ttlMs' | 'expiresAt'> {
+  const [seconds = 0, expiresAt] = [fields.number('ttl_seconds'), timeOf(fields, 'expires_at')];
+  if (expiresAt !== undefined) {
+    if (fields.source('ttl_seconds') === undefined) return { expiresAt };
+    fields.refuse('it has both "ttl_seconds" and "expires_at": remove one of them');
+  }
+  const ttlMs = Math.round(seconds * 1_000);
+  if (ttlMs / 1_000 !== seconds) fields.wrong('ttl_seconds', 'a whole number of milliseconds');
+  return ttlMs === 0 ? {} : { ttlMs };
+}
+
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(?:[.]\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;
+
+function timeOf(fields: OwnFields, name: 'expires_at' | (typeof TIMES)[number]) {
+  const text = fields.text(name);
+  if (text === undefined) return undefined;
+  const [time, day] = [Date.parse(text), ISO_TIME.exec(text)?.[1]];
+  // `Date` takes February 30 for a day in March.
+  const isTime = day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day);
+  return isTime ? time : fields.wrong(name, 'a time as in 2026-01-02T03:04:05Z');
+}
+
+/** Of `consul kv export`, and in capitals of Consul's HTTP API. */
+const CONSUL_INDEXES = ['createindex', 'modifyindex', 'lockindex'] as const;
+const CONSUL_FIELDS = [
+  ...(['key', 'value', 'flags', 'namespace', 'partition', 'session'] as const),
+  ...CONSUL_INDEXES,
+];
+
+export function consulRecord(members: readonly Member[], place: string): Imported {
+  const lowered = members.map(([name, source]): Member => [name.toLowerCase(), source]);
+  const fields = new Fields(lowered, CONSUL_FIELDS, place);
+  for (const name of CONSUL_INDEXES) fields.integer(name);
+  // The key outlives the session that has locked it.
+  fields.text('session');
+  const flags = fields.integer('flags') ?? 0n;
+  const [partition, namespace] = [fields.text('partition'), fields.text('namespace') || 'default'];
+  const source = partition && partition !== 'default' ? `${partition}/${namespace}` : namespace;
+  return {
+    place,
+    key: fields.text('key') ?? fields.missing('key'),
+    value: fields.base64('value') ?? (fields.isNull('value') ? EMPTY : fields.missing('value')),
+    ...(flags > 0n && { tags: { flags: String(flags) } }),
+    ...(source !== 'default' && { namespace: source }),
+  };
+}
+
+const EMPTY = new Uint8Array();
+const ETCD_COUNTERS = ['version', 'create_revision', 'mod_revision'] as const;
+
+/** etcd leaves out what is empty or 0. */
+export function etcdRecord(members: Iterable<Member>, place: string): Imported {
+  const fields = new Fields(members, ['key', 'value', 'lease', ...ETCD_COUNTERS], place);
+  for (const name of ETCD_COUNTERS) fields.integer(name);
+  const key = fields.base64('key') ?? fields.missing('key');
+  if (!isUtf8(key)) throw new Unreadable(place, 'its key is not UTF-8');
+  // The id of a lease has a sign, and only matters when it is 0.
+  const lease = fields.source('lease') ?? '0';
+  if (!/^("?)-?\d+\1$/.test(lease)) fields.wrong('lease', 'a whole number');
+  return {
+    place,
+    key: Buffer.from(key).toString(),
+    value: fields.base64('value') ?? EMPTY,
+    ...(/[1-9]/.test(lease) && { isLeased: true }),
+  };
+}

@@ -1,0 +1,76 @@
+/** Writes the keys of an import, many at a time. Of a key that comes twice, the last value stays. */
+import { type KvClient, KvError } from '@kvstore/client';
+import type { Progress } from '../progress.ts';
+import { needsTransaction, writeError } from './checks.ts';
+import type { Imported } from './imported.ts';
+
+/** What is written at once, as several requests. */
+const PART_KEYS = 4_000;
+const PART_BYTES = 8_388_608;
+
+export class ImportWriter {
+  readonly #kv: KvClient;
+  readonly #ifAbsent: boolean;
+  readonly #written: Progress;
+  #part = new Map<string, Imported>();
+  #bytes = 0;
+  /** Keys that were not written. */
+  existed = 0;
+  leased = 0;
+  expired = 0;
+
+  constructor(kv: KvClient, ifAbsent: boolean, written: Progress) {
+    this.#kv = kv;
+    this.#ifAbsent = ifAbsent;
+    this.#written = written;
+  }
+
+  async add(record: Imported): Promise<void> {
+    const isFull = this.#part.size === PART_KEYS || this.#bytes >= PART_BYTES;
+    if (isFull || this.#part.has(record.key)) await this.flush();
+    this.#part.set(record.key, record);
+    this.#bytes += record.value.length;
+  }
+
+  /** Waits for every write, also if one fails, so that the counts are true. */
+  async flush(): Promise<void> {
+    const part = [...this.#part.values()];
+    this.#part = new Map();
+    this.#bytes = 0;
+    const results = await Promise.allSettled(part.map((record) => this.#write(record)));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  }
+
+  async #write(record: Imported): Promise<void> {
+    const { key, value, contentType = 'application/octet-stream', contentEncoding, tags } = record;
+    const { expiresAt, ttlMs } = record;
+    if (record.isLeased === true) return void this.leased++;
+    const leftMs = expiresAt === undefined ? undefined : expiresAt - Date.now();
+    if (leftMs !== undefined && leftMs <= 0) return void this.expired++;
+    // Why whole seconds, as in an export: only those can be sent in a batch.
+    const ttl = leftMs === undefined ? ttlMs && ttlMs / 1_000 : Math.ceil(leftMs / 1_000);
+    const options = {
+      contentType,
+      ...(contentEncoding !== undefined && { contentEncoding }),
+      ...(tags && { tags }),
+      ...(ttl !== undefined && { ttl }),
+    };
+    try {
+      if (needsTransaction(record)) {
+        const checks = this.#ifAbsent ? [{ key, revision: 0 }] : [];
+        const { ok } = await this.#kv
+          .atomic()
+          .check(...checks)
+          .set(key, value, options)
+          .commit();
+        if (!ok) return void this.existed++;
+      } else {
+        await this.#kv.put(key, value, { ...options, ...(this.#ifAbsent && { ifVersion: 0 }) });
+      }
+      this.#written.add(1);
+    } catch (error) {
+      if (this.#ifAbsent && KvError.is(error, 'CONDITION_FAILED')) return void this.existed++;
+      throw writeError(record, error);
+    }
+  }
+}

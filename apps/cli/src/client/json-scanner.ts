@@ -1,0 +1,156 @@
+/**
+ * Checks JSON and finds its values without converting them. `JSON.parse` rounds numbers, keeps only the last of two members with one
+ * name, and does not always say where a syntax error is. The scanner accepts the same texts, up to a depth of `DEPTH_MAX`.
+ */
+
+const DEPTH_MAX = 1_000;
+const SCALAR = /-?(?:0|[1-9]\d*)(?:[.]\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
+const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
+const [SPACE, QUOTE, BACKSLASH] = [0x20, 0x22, 0x5c];
+
+export class JsonError extends Error {
+  override readonly name = 'JsonError';
+  /** Index of the error in the text. */
+  readonly at: number;
+
+  constructor(at: number, message = 'this is not valid JSON') {
+    super(message);
+    this.at = at;
+  }
+}
+
+export class JsonScanner {
+  readonly #text: string;
+  readonly #refusesLoss: boolean;
+  at = 0;
+
+  /** `refusesLoss`: also refuse what `JSON.parse` would change. */
+  constructor(text: string, { refusesLoss = false } = {}) {
+    this.#text = text;
+    this.#refusesLoss = refusesLoss;
+  }
+
+  /** Skips white space. Returns the next character, or '' at the end. */
+  peek(): string {
+    while (' \t\r\n'.includes(this.#text[this.at] ?? '.')) this.at++;
+    return this.#text[this.at] ?? '';
+  }
+
+  /** Moves past the next value, and returns its source text. Throws `JsonError`. */
+  value(depth = 0): string {
+    const first = this.peek();
+    const start = this.at;
+    if (depth === DEPTH_MAX) {
+      throw new JsonError(start, `the JSON is nested more than ${DEPTH_MAX} levels deep`);
+    }
+    if (first === '{') this.#object(depth);
+    else if (first === '[') for (const _ of this.#elements(']')) this.value(depth + 1);
+    else if (first === '"') this.#string();
+    else this.#scalar();
+    return this.#text.slice(start, this.at);
+  }
+
+  /** Of the object that comes next: names, and the source text of their values. */
+  *members(): Generator<readonly [name: string, source: string]> {
+    this.peek();
+    for (const _ of this.#elements('}')) yield [this.#name(), this.value()];
+  }
+
+  #object(depth: number): void {
+    const names = new Set<string>();
+    for (const _ of this.#elements('}')) {
+      this.peek();
+      const start = this.at;
+      const name = this.#name();
+      if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
+      if (this.#refusesLoss) names.add(name);
+      this.value(depth + 1);
+    }
+  }
+
+  /** Starts at the opening bracket, and pauses before each element. */
+  *#elements(close: string): Generator<void> {
+    this.at++;
+    if (this.#takes(close)) return;
+    do yield;
+    while (this.#takes(','));
+    if (!this.#takes(close)) throw new JsonError(this.at);
+  }
+
+  #takes(char: string): boolean {
+    if (this.peek() !== char) return false;
+    this.at++;
+    return true;
+  }
+
+  #name(): string {
+    if (this.peek() !== '"') throw new JsonError(this.at);
+    const name = JSON.parse(this.value()) as string;
+    if (!this.#takes(':')) throw new JsonError(this.at);
+    return name;
+  }
+
+  #string(): void {
+    const text = this.#text;
+    let at = this.at + 1;
+    for (let code = text.charCodeAt(at); code !== QUOTE; code = text.charCodeAt(at)) {
+      if (code === BACKSLASH) at = endOf(ESCAPE, text, at);
+      else if (code >= SPACE) at++;
+      else throw new JsonError(at);
+    }
+    this.at = at + 1;
+  }
+
+  #scalar(): void {
+    const start = this.at;
+    this.at = endOf(SCALAR, this.#text, start);
+    if (!this.#refusesLoss) return;
+    const source = this.#text.slice(start, this.at);
+    if (isRounded(source)) throw new JsonError(start, `${quoted(source)} would be rounded`);
+  }
+}
+
+function endOf(pattern: RegExp, text: string, at: number): number {
+  pattern.lastIndex = at;
+  if (pattern.test(text)) return pattern.lastIndex;
+  throw new JsonError(at);
+}
+
+/** Whether a number has other significant digits once it is parsed. */
+export function isRounded(source: string): boolean {
+  const digitsOf = (number: string): string =>
+    /[1-9](?:\d*[1-9])?/.exec(number.split(/e/i)[0]?.replace('.', '') ?? '')?.[0] ?? '';
+  return /\d/.test(source) && digitsOf(source) !== digitsOf(String(Number(source)));
+}
+
+/** Valid JSON without the white space between its tokens. */
+export function compacted(source: string): Uint8Array {
+  const bytes = Buffer.from(source);
+  let [length, isInString, isEscaped] = [0, false, false];
+  for (const byte of bytes) {
+    if (isInString || byte > SPACE) bytes[length++] = byte;
+    if (byte === QUOTE && !isEscaped) isInString = !isInString;
+    isEscaped = byte === BACKSLASH && !isEscaped;
+  }
+  return bytes.subarray(0, length);
+}
+
+/** For a message: in quotes, and not too long. */
+export function quoted(text: string): string {
+  return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text);
+}
+
+export interface Position {
+  readonly line: number;
+  readonly column: number;
+}
+
+/** Where a text ends that begins at `start`. */
+export function positionAfter(text: string, start: Position = { line: 1, column: 1 }): Position {
+  let [line, lineStart] = [start.line, 1 - start.column];
+  for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) {
+    line++;
+    lineStart = at + 1;
+  }
+  return { line, column: text.length - lineStart + 1 };
+}
