@@ -14,8 +14,9 @@ const txn: ClientCommand = {
   details:
     'JSON is the request, - for standard input or @FILE. When `compare` does not hold, the exit code is 3. Example:\n' +
     `kvstore txn '{"operations": [{"type": "put", "key": "a", "value": "1"}, {"type": "delete", "key": "b"}]}'`,
-  async run({ kv, output }, { words: [text = ''] }) {
-    const request = await readObject(text, 'the transaction');
+  async run({ kv, output }, given) {
+    const request = await readObject(given.words[0] ?? '', 'the transaction');
+    checkRequest('Transaction', request, given);
     const reply = await kv.call('Transaction', request);
     await output.document({ ...reply });
     if ('compare' in request && reply.succeeded !== true) process.exitCode = ExitCode.unmet;

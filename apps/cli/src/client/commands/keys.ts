@@ -6,7 +6,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { durationOf } from '../session.ts';
-import { plainBytes, plainParts, readValue, VALUE_HELP } from '../values.ts';
+import { plainParts, readValue, VALUE_HELP } from '../values.ts';
 
 const CONDITIONS: Options = {
   'if-revision': { value: 'N', text: 'only if the key was last written at this revision' },
@@ -59,8 +59,8 @@ const get: ClientCommand = {
     const found = entries.filter((entry) => entry !== undefined);
     const [first] = found;
     if (given.words.length === 1 && first && !output.isJson) {
-      if (first.hasValue) await output.value(plainBytes(first));
-      else await output.valueInParts(plainParts(first));
+      const isPlain = first.hasValue && first.contentEncoding === undefined;
+      await (isPlain ? output.value(first.bytes()) : output.valueInParts(plainParts(first)));
     } else await output.rows(found.map((entry) => rowOf(entry, output)));
     const absent = given.words.filter((_key, i) => entries[i] === undefined);
     if (absent.length > 0) throw missing(absent);

@@ -1,0 +1,41 @@
+/**
+ * Splits zstd data into its frames (RFC 8878, 3.1). `node:zlib` stops after the first frame without an error, and some of its versions
+ * take a frame that is cut off for a whole one.
+ */
+
+const FRAME = 0xfd2f_b528;
+/** With any last four bits. */
+const SKIPPABLE = 0x184d_2a50;
+const RUN_LENGTH_BLOCK = 1;
+
+/** Throws if the data is not a sequence of whole frames. */
+export function* zstdFrames(bytes: Uint8Array): Generator<Uint8Array> {
+  const data = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const numberAt = (at: number, length: number): number => {
+    if (at + length > data.length) throw new Error('unexpected end of file');
+    return data.readUIntLE(at, length);
+  };
+  const endOfFrame = (start: number): number => {
+    const flags = numberAt(start + 4, 1);
+    const isSingleSegment = (flags & 0x20) !== 0;
+    const sizeBytes = flags >> 6 === 0 ? Number(isSingleSegment) : 1 << (flags >> 6);
+    const dictionaryBytes = (1 << (flags & 3)) >> 1;
+    let at = start + 5 + Number(!isSingleSegment) + dictionaryBytes + sizeBytes;
+    for (let isLast = false; !isLast;) {
+      const header = numberAt(at, 3);
+      isLast = (header & 1) === 1;
+      at += 3 + (((header >> 1) & 3) === RUN_LENGTH_BLOCK ? 1 : header >> 3);
+    }
+    const checksumBytes = flags & 4;
+    return at + checksumBytes;
+  };
+  let at = 0;
+  do {
+    const magic = numberAt(at, 4);
+    if (magic !== FRAME && (magic & ~15) !== SKIPPABLE) throw new Error('unknown frame');
+    const end = magic === FRAME ? endOfFrame(at) : at + 8 + numberAt(at + 4, 4);
+    if (end > data.length) throw new Error('unexpected end of file');
+    if (magic === FRAME) yield data.subarray(at, end);
+    at = end;
+  } while (at < data.length);
+}
