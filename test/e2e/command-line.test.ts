@@ -5,6 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
 import { largeValue, MIB } from '../support/large-value.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -513,6 +514,52 @@ test('keys go into a file and back with all that they have', async () => {
   expect(kvstore('import - --if-absent -o json', exported.out).out).toBe(
     '{"written":0,"existed":4,"leased":0}\n',
   );
+});
+
+test('a file is checked before the first write, and a pipe stops at its bad line', async () => {
+  const lines = ['a', 'b', 'k'.repeat(2_000), 'c'].map((key) => `{"key":"${key}","value":""}\n`);
+  writeFileSync(file('bad'), lines.join(''));
+  expect(kvstore('import bad')).toMatchObject({
+    code: 2,
+    notices: expect.stringMatching(/^kvstore: line 3: .* 1024. Stopped after 0 keys written\n$/),
+  });
+  expect(await kv.count()).toBe(0);
+  expect(kvstore('import -', lines.join('')).notices).toMatch(/line 3: .* after 2 keys written\n$/);
+  expect(await Array.fromAsync(kv.keys())).toEqual(['a', 'b']);
+});
+
+test('a .env file and an export of no keys are imported', async () => {
+  writeFileSync(file('app.env'), 'export URL="a b" # comment\r\nPORT: 80\r\n');
+  expect(kvstore('import app.env --prefix app/')).toMatchObject({ code: 0, notices: '' });
+  const entries = await kv.getMany(['app/URL', 'app/PORT']);
+  expect(entries.map((entry) => entry?.value)).toEqual(['a b', '80']);
+  expect(kvstore('import - -o json', kvstore('export none/').out)).toMatchObject({
+    code: 0,
+    out: '{"written":0,"existed":0,"leased":0}\n',
+    notices: 'kvstore: standard input has no keys\n',
+  });
+});
+
+test('a transaction is read as an import is', async () => {
+  const text = '{"operations": [{"type": "put", "key": "a", "value": "café"}]}';
+  expect(kvstore('txn -', Buffer.from(text, 'latin1'))).toMatchObject({
+    code: 2,
+    notices: expect.stringContaining('line 1 is not UTF-8'),
+  });
+  expect(kvstore('txn -', Buffer.from(`\uFEFF${text}`, 'utf16le')).code).toBe(0);
+  expect((await kv.get('a'))?.text()).toBe('café');
+  expect(kvstore('txn - -n one', text.replace('{', '{"namespace": "two", ')).code).toBe(2);
+});
+
+test('a compressed value is printed whatever its size, or refused in one line', async () => {
+  const frame = zstdCompressSync(Buffer.alloc(16 * MIB));
+  await kv.put('large', Buffer.concat(Array(5).fill(frame)), { contentEncoding: 'zstd' });
+  expect(kvstore('get large').bytes.length).toBe(80 * MIB);
+  await kv.put('cut', gzipSync('text').subarray(0, 12), { contentEncoding: 'gzip' });
+  expect(kvstore('get cut')).toMatchObject({
+    code: 1,
+    notices: expect.stringMatching(/^kvstore: the value of cut is marked as gzip, .*\n$/),
+  });
 });
 
 test('an import that was killed is repeated', async () => {
