@@ -11,6 +11,7 @@ import { ProtoReader, WireType } from './proto-reader.ts';
 
 /** Of all lists and maps of a message together: a peer must not make us collect a million. */
 const ITEMS_MAX = 100_000;
+const NANOS_MAX = 999_999_999;
 const UINT32_MAX = 2 ** 32 - 1;
 
 type Fields = Record<string, unknown>;
@@ -101,6 +102,8 @@ class MessageReader {
 
   #value(reader: ProtoReader, field: FieldSchema, earlier: unknown): unknown {
     const { type } = field;
+    if (type === 'time')
+      return milliseconds(reader.message(), field.name, earlier as number | undefined);
     if (typeof type !== 'object') return scalar(reader, type, field.name);
     if (type.is === 'enum') return enumName(reader, type, field.name);
     const message = (earlier ?? newMessage(type)) as Fields;
@@ -114,7 +117,7 @@ function wireTypeOf(type: FieldSchema['type']): number {
   return type === 'text' || type === 'bytes' || type === 'time' ? WireType.bytes : WireType.varint;
 }
 
-function scalar(reader: ProtoReader, kind: ScalarKind, name: string): unknown {
+function scalar(reader: ProtoReader, kind: Exclude<ScalarKind, 'time'>, name: string): unknown {
   switch (kind) {
     case 'text':
       return reader.text();
@@ -128,8 +131,6 @@ function scalar(reader: ProtoReader, kind: ScalarKind, name: string): unknown {
       return atMost(reader.uint64(), Number.MAX_SAFE_INTEGER, name, '2^53-1');
     case 'int64':
       return whole(reader.int64(), name);
-    case 'time':
-      return milliseconds(reader.message(), name);
   }
 }
 
@@ -150,14 +151,18 @@ function enumName(reader: ProtoReader, type: EnumSchema, field: string): string 
   return name;
 }
 
-/** google.protobuf.Timestamp. */
-function milliseconds(reader: ProtoReader, name: string): number {
-  let seconds = 0;
-  let nanos = 0;
+/** google.protobuf.Timestamp. Like any message, it is merged into an `earlier` one. */
+function milliseconds(reader: ProtoReader, name: string, earlier = 0): number {
+  const millis = ((earlier % 1_000) + 1_000) % 1_000;
+  let seconds = Math.round((earlier - millis) / 1_000);
+  let nanos = millis * 1_000_000;
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 1 && reader.is(WireType.varint)) seconds = reader.int64();
     else if (field === 2 && reader.is(WireType.varint)) nanos = reader.int64();
     else if (field > 2) reader.skip();
+  }
+  if (nanos < 0 || nanos > NANOS_MAX) {
+    throw new FieldError(`The field ${name} has nanos outside of 0 to ${NANOS_MAX}.`);
   }
   return whole(seconds * 1_000 + Math.floor(nanos / 1_000_000), name);
 }

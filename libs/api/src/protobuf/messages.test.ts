@@ -156,6 +156,16 @@ test('numbers that are not exact, and values that an enum does not have, are nam
   );
 });
 
+test('a time that comes twice is merged, and what others would read differently is refused', () => {
+  const read = (hex: string): unknown =>
+    decodeMessage(operations.Put.reply, Buffer.from(hex, 'hex')).created_at;
+  expect(read('32020803320410c0843d')).toBe(3_001);
+  expect(() => read('3206108080808008')).toThrow('created_at has nanos outside');
+  expect(() => read('98808080800001')).toThrow('a field number is too large');
+  const strict = Buffer.from(`18${'80'.repeat(9)}02`, 'hex');
+  expect(() => decodeMessage(operations.Delete.request, strict)).toThrow('more than 64 bits');
+});
+
 test('a nested message that comes twice is merged, and a flood of items is no message', () => {
   const { request } = operations.Put;
   const read = decodeMessage(request, Buffer.from('3a0208013a0210053a021802', 'hex'));

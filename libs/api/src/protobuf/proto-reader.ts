@@ -18,6 +18,7 @@ export const WireType = {
 } as const;
 
 const VARINT_BYTES_MAX = 10;
+const TAG_BYTES_MAX = 5;
 const GROUP_DEPTH_MAX = 32;
 const TWO_7 = 128;
 const TAG_MAX = 0xffff_ffff;
@@ -45,8 +46,10 @@ export class ProtoReader {
   /** The number of the next field, or 0 at the end. */
   next(): number {
     if (this.#at === this.#end) return 0;
+    const start = this.#at;
     const tag = this.uint64();
-    if (tag > TAG_MAX) throw new DecodeError('a field number is too large');
+    if (tag > TAG_MAX || this.#at - start > TAG_BYTES_MAX)
+      throw new DecodeError('a field number is too large');
     this.#field = tag >>> 3;
     this.#wireType = tag & 7;
     if (this.#field === 0) throw new DecodeError('a field has the number 0');
@@ -92,7 +95,12 @@ export class ProtoReader {
   }
 
   bool(): boolean {
-    return this.uint64() !== 0;
+    const last = this.#at + VARINT_BYTES_MAX - 1;
+    const value = this.uint64();
+    // Why: other decoders drop the bits beyond the 64th, and would read some of these as false.
+    if (this.#at > last && (this.#bytes[last] as number) > 1)
+      throw new DecodeError('a number has more than 64 bits');
+    return value !== 0;
   }
 
   /** A view. */
