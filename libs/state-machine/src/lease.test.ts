@@ -252,7 +252,7 @@ test('a lease records who granted it from feature level 8 on, and keeps that own
   const newer = leases.grant();
   for (const lease of [older, newer]) {
     const bob = { principal: 'bob', lease };
-    leases.do(put(`key-${lease}`, '', bob), { ...keepAlive(lease), ...bob } as Command);
+    leases.do(put(`key-${lease}`, '', bob), { ...keepAlive(lease), ...bob });
   }
   leases.restart();
   const read = (id: number): unknown =>

@@ -25,6 +25,7 @@ export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
 export { amount, longTest, some } from './evidence.ts';
 export { NatsServer } from './nats-server.ts';
 export type { NatsServerOptions } from './nats-server.ts';
+export { Dice, forSeeds, jsonLike } from './seeded-input.ts';
 export { SteadyTime } from './steady-time.ts';
 export { Stopwatch } from './stopwatch.ts';
 export { plain, positionAt } from './log-positions.ts';

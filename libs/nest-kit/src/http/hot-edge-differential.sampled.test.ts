@@ -2,6 +2,7 @@
  * The edge against `node:http`: the same bytes, cut anywhere, give the same answers and the same end. What
  * the edge would read in another way than the server behind it could be smuggled past either.
  */
+import { amount } from '@kvstore/testing';
 import fc from 'fast-check';
 import { comparable, startEcho, talk, type EchoServer } from './echo-servers.test-support.ts';
 
@@ -160,8 +161,12 @@ const requests = fc.array(usual, { minLength: 1, maxLength: 5 }).map((all) =>
     })
     .join(''),
 );
+/** Evenly from 0 to below 1. Most of the values of `fc.double` are next to 0. */
+const share = fc.noBias(fc.nat(9_999)).map((n) => n / 10_000);
 const mutation = fc.record({
-  at: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
+  // Parsers differ most at the end of a name or a line.
+  before: fc.constantFrom('', '', ':', '\r'),
+  at: share,
   how: fc.oneof(
     fc.record({ kind: fc.constant('flip' as const), bit: fc.nat(7) }),
     fc.record({
@@ -174,8 +179,8 @@ const mutation = fc.record({
 });
 type Mutation = typeof mutation extends fc.Arbitrary<infer T> ? T : never;
 
-function mutate(text: string, { at, how }: Mutation): string {
-  const place = Math.floor(at * text.length);
+function mutate(text: string, { at, before, how }: Mutation): string {
+  const place = Math.max(0, text.indexOf(before, Math.floor(at * text.length)));
   const rest = text.slice(place + 1);
   switch (how.kind) {
     case 'flip':
@@ -201,13 +206,13 @@ function split(text: string, cuts: readonly number[]): Buffer[] {
     .filter((piece) => piece.length > 0);
 }
 
-const cuts = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 6 });
+const cuts = fc.array(share, { maxLength: 6 });
 
 test('usual requests, pipelined and cut anywhere, are answered as node:http does', async () => {
   const property = fc.asyncProperty(requests, cuts, async (text, at) => {
     await expectAlike(split(text, at));
   });
-  await fc.assert(property, { numRuns: 400 });
+  await fc.assert(property, { numRuns: amount(400, 1_000) });
   expect(edge.hot.length).toBeGreaterThan(200);
 });
 
@@ -216,5 +221,5 @@ test('mutated requests, pipelined and cut anywhere, are answered as node:http do
   const property = fc.asyncProperty(requests, mutations, cuts, async (text, all, at) => {
     await expectAlike(split(all.reduce(mutate, text), at));
   });
-  await fc.assert(property, { numRuns: 800 });
+  await fc.assert(property, { numRuns: amount(800, 3_000) });
 });
