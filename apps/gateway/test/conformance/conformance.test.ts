@@ -31,6 +31,12 @@ function gatewaysOf({ isInGraphql = true }: OperationCases): readonly [string, G
   return Object.entries(gateways).filter(([protocol]) => isInGraphql || protocol !== 'GraphQL');
 }
 
+/** Each restore has another ticket. */
+function withoutRandom(results: readonly Told[]): unknown {
+  const json = JSON.stringify(results).replaceAll(/"ticket":"[\da-f]{32}"/g, '"ticket":"random"');
+  return JSON.parse(json);
+}
+
 describe.each(operations.map((each) => [each.method, each] as const))(
   '%s',
   (_method, operation) => {
@@ -44,7 +50,8 @@ describe.each(operations.map((each) => [each.method, each] as const))(
           driver.close();
         }
       }
-      for (const each of results) expect(each).toEqual(results[0]);
+      const [first, ...others] = results.map(withoutRandom);
+      for (const each of others) expect(each).toEqual(first);
     });
   },
 );
