@@ -55,6 +55,19 @@ function huffman(dice: Dice): Buffer {
 const huffmanDice = new Dice(0);
 const HUFFMAN = Array.from({ length: amount(200, 2_000) }, () => huffman(huffmanDice));
 
+/** Adds an entry that just fits a resized table, or just does not, and refers to it. */
+function atTableSize(dice: Dice, head: readonly HeaderField[]): Buffer {
+  const length = dice.below(200);
+  const size = length + 'x'.length + 32 - (dice.oneIn(3) ? 1 : 0);
+  const entry = [integer(0, 6, 0x40), raw('x'), raw('v'.repeat(length))];
+  return Buffer.concat([
+    integer(size, 5, 0x20),
+    encodeHeaders(head),
+    ...entry,
+    integer(62, 7, 0x80),
+  ]);
+}
+
 /** Header blocks in every representation. Long values make the dynamic table evict. */
 function blocksOf(dice: Dice): () => Buffer {
   const head: HeaderField[] = Object.entries(REQUEST).map(([name, value]) => ({ name, value }));
@@ -85,6 +98,10 @@ function blocksOf(dice: Dice): () => Buffer {
   return () => {
     // The same bytes may mean something else by now.
     if (earlier.length > 0 && dice.oneIn(3)) return dice.pick(earlier);
+    if (dice.oneIn(12)) {
+      added = 1;
+      return atTableSize(dice, head);
+    }
     const resized = dice.oneIn(8) ? [integer(dice.pick([0, 64, 128, 4_096]), 5, 0x20)] : [];
     if (resized.length > 0) added = Math.min(added, 1);
     const isIndexed = added > 0 && dice.oneIn(3);

@@ -146,10 +146,12 @@ const field = fc.constantFrom(
   ...['User-Agent: test/1.0 (x; y)', 'Connection: keep-alive', 'Accept-Encoding: gzip, br', 'A:b'],
   ...['Connection: close', 'Upgrade: x', 'Cookie:  a=b; c', 'Host: y'],
 );
+const space = fc.constantFrom(...Array.from({ length: 10 }, () => ''), ' ', '\t');
+const spaced = fc.tuple(field, space).map((parts) => parts.join(''));
 const usual = fc.record({
   line,
   version,
-  fields: fc.array(field, { maxLength: 4 }),
+  fields: fc.array(spaced, { maxLength: 4 }),
   body: fc.option(fc.string({ maxLength: 40, unit: 'binary-ascii' }), { nil: undefined }),
 });
 const requests = fc.array(usual, { minLength: 1, maxLength: 5 }).map((all) =>
