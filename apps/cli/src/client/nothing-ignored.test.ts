@@ -18,7 +18,7 @@ const server = createServer((request, response) => {
     requests.push(JSON.stringify([method, url.replace(/timeout=\w+/, ''), others, body]));
     // A watch begins with a listing of one key, and would never end.
     const isListing = url.startsWith('/api/v1/keys?') && !/limit=1&/.test(url);
-    const listing = { entries: [{ key: 'a', value: 'b' }], count: 1 };
+    const listing = { entries: [{ key: '300/a', value: 'b' }], count: 1 };
     response.writeHead(isListing ? 200 : 403, { 'content-type': 'application/json' });
     response.end(JSON.stringify(isListing ? listing : { code: 'PERMISSION_DENIED', detail: '' }));
   });
