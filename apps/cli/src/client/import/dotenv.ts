@@ -25,6 +25,9 @@ export function dotenvRecords(file: string, options: DotenvOptions): Iterable<Im
     const start = at;
     if (matchAt(BLANK_LINE, text, at) === null) {
       const place = `line ${line}`;
+      if (records.size === 0 && /^(?:\/[/*]|```|[{]|\[\s*[{])/.test(text.slice(at, at + 80))) {
+        throw new Unreadable(place, 'JSON cannot have comments or other text before it');
+      }
       const [assignment, key, colon] = matchAt(ASSIGNMENT, text, at) ?? [''];
       if (key === undefined || (colon !== undefined && !options.isDeclared)) {
         const cause = records.size > 0 || options.isDeclared ? 'not' : 'neither JSON nor';

@@ -43,11 +43,11 @@ export class Fields<Name extends string> {
     return isExact ? Number(source) : this.wrong(name, 'a number of 0 or more');
   }
 
-  /** Of 64 bits. Tools write these as strings, too. */
+  /** Of 64 bits. Tools write these as strings, too, or as `42.0`. */
   integer(name: Name): bigint | undefined {
     const source = this.source(name);
     if (source === undefined) return undefined;
-    const digits = /^("?)(\d{1,20})\1$/.exec(source)?.[2];
+    const digits = /^("?)(\d{1,20})(?:[.]0+)?\1$/.exec(source)?.[2];
     if (digits !== undefined && BigInt(digits) <= UINT64_MAX) return BigInt(digits);
     return this.wrong(name, 'a whole number of 0 to 2^64-1');
   }

@@ -141,7 +141,7 @@ test('a .env file has the values that dotenv reads', async () => {
 });
 
 test('flags of Consul are a tag, and keys with a lease of etcd are marked', async () => {
-  expect(await read('[{"key":"a","flags":42,"value":""}]')).toEqual([['a', '', { flags: '42' }]]);
+  expect(await read('[{"key":"a","flags":42.0,"value":""}]')).toEqual([['a', '', { flags: '42' }]]);
   expect(
     await read('[{"Key":"a","Flags":18446744073709551615,"Value":null,"LockIndex":0}]'),
   ).toEqual([['a', '', { flags: '18446744073709551615' }]]);
@@ -155,6 +155,8 @@ const etcd = (fields: string): string => `{"kvs":[{"key":"YQ==","value":"MQ=="}]
 test.each([
   ['a: 1\nb: 2', 'line 1: this is neither JSON nor NAME=VALUE'],
   ['A=1\n\nB\nC=2', 'line 3: this is not NAME=VALUE'],
+  ['// Settings\n{"a": 1}', 'line 1: JSON cannot have comments'],
+  ['# Settings\n{"a": 1}', 'line 2: JSON cannot have comments'],
   ['"a"', 'line 1: this is neither JSON'],
   ['{"key":"a","value":"1"}\n\n{"key":"b" "value":"2"}', 'line 3, column 12: this is not valid'],
   ['{"key":"a","value":"1"}\n{"key":"b","val', 'line 2, column 16: the file ends'],
