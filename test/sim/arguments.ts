@@ -11,6 +11,7 @@ export const USAGE = `usage: npm run sim -- [options]
   --clients N      at most N clients
   --safety-ms N    end the faults after N simulated milliseconds
   --rewinds        put old copies of disks back in every seed
+  --last-group     damage the last group of a log right after its sync, in every seed without old copies
   --comparisons    let storages compare their data in every seed
   --short-history  let storages drop history in every seed
   --lease-reads    read by the leases of leaders in every seed
@@ -57,6 +58,7 @@ export function parseArguments(args: readonly string[]): SimArguments {
       ...(clientsMax !== undefined && { clientsMax }),
       ...(safetyMsMax !== undefined && { safetyMsMax }),
       ...(values.rewinds === true && { rewinds: true }),
+      ...(values['last-group'] === true && { lastGroup: true }),
       ...(values.comparisons === true && { comparisons: true }),
       ...(values['short-history'] === true && { shortHistory: true }),
       ...(values['lease-reads'] === true && { leaseReads: true }),
@@ -68,13 +70,14 @@ export function parseArguments(args: readonly string[]): SimArguments {
 /** The command that runs a seed so again. */
 export function commandOf(seed: number, reduction: Reduction, mutant: string | undefined): string {
   const { without, clientsMax, safetyMsMax, rewinds, comparisons, shortHistory } = reduction;
-  const { leaseReads, slowClock } = reduction;
+  const { lastGroup, leaseReads, slowClock } = reduction;
   return [
     `npm run sim -- --seed ${seed}`,
     without.length > 0 ? `--without ${without.join(',')}` : '',
     clientsMax === undefined ? '' : `--clients ${clientsMax}`,
     safetyMsMax === undefined ? '' : `--safety-ms ${safetyMsMax}`,
     rewinds === true ? '--rewinds' : '',
+    lastGroup === true ? '--last-group' : '',
     comparisons === true ? '--comparisons' : '',
     shortHistory === true ? '--short-history' : '',
     leaseReads === true ? '--lease-reads' : '',
@@ -104,6 +107,7 @@ function parse(args: readonly string[]) {
         clients: text,
         'safety-ms': text,
         rewinds: flag,
+        'last-group': flag,
         comparisons: flag,
         'short-history': flag,
         'lease-reads': flag,

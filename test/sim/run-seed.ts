@@ -4,6 +4,7 @@
  * clients saw is held against what was committed.
  */
 import { ClusterChecker } from './invariants/cluster-checker.ts';
+import { reaches } from './invariants/ghost.ts';
 import { HistoryInvariants } from './invariants/history-invariants.ts';
 import { InvariantViolation, Ledger } from './invariants/ledger.ts';
 import { LeaseLife } from './invariants/lease-life.ts';
@@ -146,7 +147,9 @@ class SeedRun {
     this.#nemesis.heal();
     this.#scheduler.settle();
     this.#scheduler.runUntil(this.#nemesis.overAtUs);
-    this.#within('L1', LEADER_WITHIN_MS, () => this.#hasLeader, 'no leader');
+    const isSettled = (): boolean => this.#hasLeader || this.#waitsForLostVoter;
+    this.#within('L1', LEADER_WITHIN_MS, isSettled, 'no leader');
+    if (this.#waitsForLostVoter) return;
     this.#within('L2', CONVERGED_WITHIN_MS, () => this.#waiting === 0, 'requests wait');
     this.#within('L3', CONVERGED_WITHIN_MS, () => this.#hasConverged, 'storages are behind');
     this.#within('L2', CONVERGED_WITHIN_MS, this.#lastRound(), 'the last requests wait');
@@ -289,6 +292,24 @@ class SeedRun {
 
   get #hasLeader(): boolean {
     return this.#leadership !== 'nobody';
+  }
+
+  /**
+   * A damaged voter refuses to start, and no log of the others reaches the torn tails of a quorum: the damaged
+   * one may have the only copy of a committed entry, so nobody may be elected.
+   */
+  get #waitsForLostVoter(): boolean {
+    const { nodes } = this.#cluster;
+    const running = nodes.filter(({ consensus }) => consensus?.isAlive === true);
+    const isRecovering = running.some(({ sequencer }) => sequencer === undefined);
+    const isLost = nodes.some((node) => node.damaged && !running.includes(node));
+    if (!isLost || isRecovering || this.#hasLeader) return false;
+    const logs = running.map(({ id }) => this.#checker.ghost.logOf(id));
+    return !logs.some(({ last, tornTail, configuration }) => {
+      const willing = logs.filter((log) => reaches(last, log.last) && reaches(last, log.tornTail));
+      const votes = (voter: NodeId): boolean => willing.some(({ node }) => node === voter);
+      return reaches(last, tornTail) && isQuorum(configuration, votes);
+    });
   }
 
   get #hasConverged(): boolean {

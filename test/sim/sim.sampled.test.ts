@@ -8,6 +8,7 @@ import { MUTANTS } from './mutants/catalogue.ts';
 import { applyEdit, StaleMutantError } from './mutants/mutant.ts';
 import { caughtAt } from './mutants/mutation-gate.ts';
 import { currentCommit, turnOf } from './mutants/rotation.ts';
+import { FaultClass } from './world/fault-atlas.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const SEEDS = amount(30, 500);
@@ -50,6 +51,18 @@ test(
     expect(status).toBe(0);
     expect(result.totals).toMatchObject({ seeds: SEEDS, repeated: amount(1, 5) });
     expect(result.unseen.slice(0, amount(0, Infinity))).toEqual([]);
+  },
+  RUN_MS_MAX,
+);
+
+test(
+  'seed 798272366: a member is paused after a synced write and killed, and that record is damaged',
+  async () => {
+    const { status, result } = await simulate('--seed', '798272366');
+    expect(result.failure?.message).toBeUndefined();
+    expect(status).toBe(0);
+    // If this fails, the seed no longer reaches that moment: take one of `--last-group` that does.
+    expect(result.totals.faults[FaultClass.lastGroupLost]).toBeGreaterThan(0);
   },
   RUN_MS_MAX,
 );

@@ -165,6 +165,7 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     const log = await openSegmentedLog({
       ...shared,
       directory: `${directory}/log`,
+      onTornTail: (lastIndex) => hardStates.recordTornTail(lastIndex),
       // Why not for a single voter: it has no other member from which it could get lost entries.
       ...(!isAlone && { onDamage: () => hardStates.beginRepair() }),
     });

@@ -1,16 +1,30 @@
 /**
  * Damage that is found while a log is opened. `onDamage` decides once whether the log may go on
  * without what is lost. It is asked before anything is written, so that its decision is durable
- * first.
+ * first. So is `onTornTail`, for an end of the log that may or may not be damage.
  */
 import { LogError } from '@kvstore/sequencer';
+import type { LogIndex } from '@kvstore/std';
+
+export interface DamageHandlers {
+  /**
+   * Called before anything is written if data that had been durable cannot be read. When it
+   * resolves, the log goes on with what comes before the damage. Without it, damage ends the open.
+   */
+  readonly onDamage?: (error: LogError) => Promise<void>;
+  /**
+   * Called before a torn tail is cut off, with the highest index that it can hold. The tail may be
+   * an acknowledged group that was damaged before anything recorded it as durable.
+   */
+  readonly onTornTail?: (lastIndex: LogIndex) => Promise<void>;
+}
 
 export class Damage {
-  readonly #onDamage: ((error: LogError) => Promise<void>) | undefined;
+  readonly #handlers: DamageHandlers;
   #error: LogError | undefined;
 
-  constructor(onDamage: ((error: LogError) => Promise<void>) | undefined) {
-    this.#onDamage = onDamage;
+  constructor(handlers: DamageHandlers) {
+    this.#handlers = handlers;
   }
 
   /** The first damage that was found and accepted. */
@@ -21,9 +35,15 @@ export class Damage {
   /** Resolves if the log may go on without what is lost. Otherwise rejects with `error`. */
   async accept(error: unknown): Promise<void> {
     const isDamage = error instanceof LogError && error.code === 'LOG_CORRUPT';
-    if (!isDamage || this.#onDamage === undefined) throw error;
+    const { onDamage } = this.#handlers;
+    if (!isDamage || onDamage === undefined) throw error;
     if (this.#error !== undefined) return;
-    await this.#onDamage(error);
+    await onDamage(error);
     this.#error = error;
+  }
+
+  /** Resolves when the tail may be cut off. */
+  async acceptTornTail(lastIndex: LogIndex): Promise<void> {
+    if (this.#error === undefined) await this.#handlers.onTornTail?.(lastIndex);
   }
 }

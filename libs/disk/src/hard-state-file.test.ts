@@ -1,9 +1,10 @@
-import { nodeId, SeededRandom, term } from '@kvstore/std';
+import { logIndex, nodeId, SeededRandom, term } from '@kvstore/std';
 import type { Disk } from '@kvstore/std';
 import type { HardState } from '@kvstore/raft';
 import { failNext, FaultyDisk, ManualTimers, MemoryDisk, UNSYNCED_FATES } from '@kvstore/testing';
-import { openHardState } from './hard-state-file.ts';
+import { decodeStored, openHardState } from './hard-state-file.ts';
 import type { HardStateFile } from './hard-state-file.ts';
+import { openSlotFile } from './slot-file.ts';
 
 const PATH = 'state/hard-state';
 
@@ -32,6 +33,18 @@ async function saved(...states: readonly HardState[]): Promise<MemoryDisk> {
   await file.close();
   return disk;
 }
+
+test('a version that knows nothing of torn tails still reads term and vote', async () => {
+  const disk = await saved(voted(3));
+  const file = await open(disk);
+  await file.recordTornTail(logIndex(9));
+  await file.close();
+  const identity = { magic: 'KVHARDST', label: 'c/g0/a' };
+  const read = await openSlotFile(disk, PATH, identity, decodeStored, (_, newest) =>
+    Promise.resolve(newest?.value),
+  );
+  expect(read).toEqual({ state: { term: 4, vote: undefined }, repairTerm: 0 });
+});
 
 test('every crash leaves the last released state or a later one, also during recovery', async () => {
   const memory = new MemoryDisk();

@@ -27,10 +27,11 @@ import {
   decodeUtf8,
   encodeUtf8,
   isNodeId,
+  logIndex,
   term,
 } from '@kvstore/std';
-import type { Disk, Term, Timers } from '@kvstore/std';
-import type { HardState } from '@kvstore/raft';
+import type { Disk, LogIndex, Term, Timers } from '@kvstore/std';
+import type { HardState, LogEnd } from '@kvstore/raft';
 import { LogError } from '@kvstore/sequencer';
 import type { HardStateStore } from '@kvstore/sequencer';
 import { createSlotFile, joinPath, openSlotFile } from './slot-file.ts';
@@ -69,7 +70,7 @@ export async function openHardState(options: HardStateOptions): Promise<HardStat
     );
     return new HardStateFile(created, options, initial, 1);
   }
-  return openSlotFile(disk, path, identity, decodeStored, async (slots, newest) => {
+  return openSlotFile(disk, path, identity, decodeExtended, async (slots, newest) => {
     if (newest === undefined) throw corrupt(path, 'both copies are damaged');
     const { generation, slot, value } = newest;
     const file = new HardStateFile(slots, options, value, generation);
@@ -115,8 +116,24 @@ export class HardStateFile implements HardStateStore {
   async beginRepair(above = this.#state.term): Promise<void> {
     assert(this.#state === this.#recovered.state, 'a repair begins before anything is saved');
     const repairTerm = term(Math.max(this.#state.term, above) + 1);
-    this.#recovered = { state: { term: repairTerm, vote: undefined }, repairTerm };
+    this.#recovered = {
+      ...this.#recovered,
+      state: { term: repairTerm, vote: undefined },
+      repairTerm,
+    };
     await this.save(this.#recovered.state);
+  }
+
+  get tornTail(): LogEnd | undefined {
+    return this.#recovered.tornTail;
+  }
+
+  async recordTornTail(index: LogIndex): Promise<void> {
+    assert(this.#state === this.#recovered.state, 'a tail is cut before anything is saved');
+    const tornTail = { index, term: this.#state.term };
+    const state = { term: term(tornTail.term + 1), vote: undefined };
+    this.#recovered = { ...this.#recovered, state, tornTail };
+    await this.save(state);
   }
 
   save(state: HardState): Promise<void> {
@@ -125,15 +142,19 @@ export class HardStateFile implements HardStateStore {
     this.#state = state;
     this.#generation += 1;
     const [payload, generation] = [this.#payloadOf(state), this.#generation];
+    const extension = encodeTornTail(this.tornTail);
     // Why retried: a copy-on-write file system needs room even for an overwrite. The vote waits for
     // it.
-    return this.#enqueue(() => this.#retry.run(() => this.#slots.writeBoth(generation, payload)));
+    return this.#enqueue(() =>
+      this.#retry.run(() => this.#slots.writeBoth(generation, payload, 0, extension)),
+    );
   }
 
   /** Writes the recovered state into both slots, first into the one that it was read from. */
   repair(source: 0 | 1): Promise<void> {
     const payload = this.#payloadOf(this.#state);
-    return this.#enqueue(() => this.#slots.writeBoth(this.#generation, payload, source));
+    const extension = encodeTornTail(this.tornTail);
+    return this.#enqueue(() => this.#slots.writeBoth(this.#generation, payload, source, extension));
   }
 
   async close(): Promise<void> {
@@ -180,12 +201,27 @@ function assertFollows(previous: HardState, next: HardState): void {
 export interface Stored {
   readonly state: HardState;
   readonly repairTerm: Term;
+  readonly tornTail?: LogEnd;
 }
 
 /** u64 term · u8+vote (empty: none) · u64 repair term. */
 export function encodeStored({ state, repairTerm }: Stored): Uint8Array {
   const vote = encodeUtf8(state.vote ?? '');
   return new ByteWriter(64).u64(state.term).bytes8(vote).u64(repairTerm).finish();
+}
+
+/** The extension of the slot: u64 index · u64 term, or empty. */
+function encodeTornTail(end: LogEnd | undefined): Uint8Array {
+  const writer = new ByteWriter(16);
+  return (end === undefined ? writer : writer.u64(end.index).u64(end.term)).finish();
+}
+
+/** Throws `DecodeError`. */
+function decodeExtended(payload: Uint8Array, extension: Uint8Array): Stored {
+  const stored = decodeStored(payload);
+  if (extension.length === 0) return stored;
+  const reader = new ByteReader(extension);
+  return { ...stored, tornTail: { index: logIndex(reader.u64()), term: term(reader.u64()) } };
 }
 
 /** Throws `DecodeError`. */

@@ -286,6 +286,33 @@ describe('the tail of a log that crashed before its mark was written', () => {
     await again.close();
   });
 
+  test('whichever byte of the last group is damaged, its reach is reported before it is cut', async () => {
+    const disk = new MemoryDisk();
+    const entries = makeEntries(undefined, 1, [makeBody(9, 1), makeBody(70, 2), makeBody(0, 3)]);
+    await (await open(disk)).append(entries, none);
+    const path = disk.files().find((each) => each.endsWith('.log')) ?? '';
+    const bytes = disk.peek(path);
+    for (let at = 4096; at < recordsEnd(bytes); at++) {
+      const image = disk.killImage();
+      const flipped = flip(bytes, at);
+      image.damage('log/durable-note', NO_NOTE);
+      image.damage(path, flipped);
+      const reported: number[] = [];
+      const log = await openSegmentedLog({
+        ...{ disk: image, directory: 'log', label: 'c/g0', timers: new ManualTimers() },
+        segmentBytes: SEGMENT_BYTES,
+        onTornTail: (lastIndex) => {
+          expect(equalBytes(image.peek(path), flipped)).toBe(true);
+          reported.push(lastIndex);
+          return Promise.resolve();
+        },
+      });
+      expect(log.recovered.last.index).toBeLessThan(3);
+      expect(reported).toEqual([3]);
+      await log.close();
+    }
+  });
+
   test('a damaged record before the last one is refused without any mark', async () => {
     const base = await written(false);
     const path = base.segments[2] ?? '';

@@ -49,7 +49,7 @@ test('the record of another segment is bad', () => {
 test('a lost body leaves a readable header', () => {
   const damaged = encoded(50);
   damaged[8 + 70] = 0;
-  const header = { sequence: 9, synced: 7, index: 1 };
+  const header = { sequence: 9, synced: 7, index: 1, bytes: 120 };
   expect(decodeRecord(damaged, 8, SEED)).toMatchObject({ kind: 'bad', header });
   expect(findHeader(damaged, 8, SEED)).toEqual(header);
 });

@@ -41,6 +41,8 @@ export interface RecordHeader {
   readonly sequence: number;
   readonly synced: number;
   readonly index: LogIndex;
+  /** Size of the record in the file. */
+  readonly bytes: number;
 }
 
 export interface LogRecord {
@@ -167,6 +169,7 @@ function readHeader(view: DataView): RecordHeader {
     sequence: getU64(view, 16),
     synced: getU64(view, 24),
     index: logIndex(getU64(view, 40)),
+    bytes: recordBytes(view.getUint32(8) & BODY_LENGTH_MASK),
   };
 }
 

@@ -9,6 +9,7 @@
  *     nothing, because blocks of one write reach the disk in any order.
  *   - The durable mark, the durable note, or the acknowledged index of the newest record is at or
  *     above it.
+ * Otherwise it may be either, and the caller is told how far the tail can reach before it is cut.
  *
  * Segments before the first one that the base names are left over from a cut that a crash
  * interrupted. They are removed first.
@@ -19,7 +20,7 @@
  * What is found is written again and synced before it is reported. It may have been only in the
  * page cache of a killed process, and after a failed sync the kernel may take such pages for clean.
  */
-import { nextChain } from '@kvstore/std';
+import { logIndex, nextChain } from '@kvstore/std';
 import type { Disk, DiskFile, LogIndex, LogPosition } from '@kvstore/std';
 import { LogError } from '@kvstore/sequencer';
 import type { RecoveredLog } from '@kvstore/sequencer';
@@ -72,7 +73,7 @@ export async function recoverSegments(
     for (const name of left) await disk.unlink(joinPath(directory, name));
     await disk.syncDirectory(directory);
   }
-  const recovery = new LogRecovery(disk, directory, label, durableSequence, stored);
+  const recovery = new LogRecovery(disk, directory, label, durableSequence, stored, damage);
   try {
     for (const [number, name] of names.entries()) {
       await recovery.readSegment(name, names[number + 1]);
@@ -90,6 +91,7 @@ class LogRecovery {
   readonly #directory: string;
   readonly #label: string;
   readonly #markSequence: number;
+  readonly #damage: Damage;
   readonly #segments: LogSegment[] = [];
   readonly #index: EntryIndex;
   #nextSequence: number;
@@ -106,7 +108,9 @@ class LogRecovery {
     label: string,
     markSequence: number,
     stored: StoredBase,
+    damage: Damage,
   ) {
+    this.#damage = damage;
     this.#disk = disk;
     this.#directory = directory;
     this.#label = label;
@@ -271,7 +275,9 @@ class LogRecovery {
     end: DecodedRecord,
   ): Promise<void> {
     let proof: RecordHeader | undefined;
-    const usedEnd = await window.search(this.#offset, (header) => {
+    let known = { index: this.#index.last.index, end: this.#offset };
+    const usedEnd = await window.search(this.#offset, (header, at) => {
+      known = { index: header.index, end: at + header.bytes };
       if (header.synced < this.#nextSequence) return false;
       proof = header;
       return true;
@@ -290,6 +296,9 @@ class LogRecovery {
     await this.#rewriteLastGroup(file);
     const bytes = usedEnd - this.#offset;
     if (bytes > 0) {
+      // Bytes after the last readable header may be further records, each at least a header long.
+      const unknown = Math.ceil(Math.max(0, usedEnd - known.end) / RECORD_HEADER_BYTES);
+      await this.#damage.acceptTornTail(logIndex(known.index + unknown));
       this.#cut = { file: segment.path, offset: this.#offset, bytes };
       await writeZeros(file, this.#offset, bytes);
     }

@@ -28,7 +28,7 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   assert(segmentBytes % 4096 === 0 && segmentBytes > SEGMENT_HEADER_BYTES, 'segmentBytes');
   await disk.makeDirectory(directory);
   const names = await disk.list(directory);
-  const damage = new Damage(options.onDamage);
+  const damage = new Damage(options);
   const open: { close(): Promise<void> }[] = [];
   let fail: (error: unknown) => void = () => undefined;
   try {

@@ -22,6 +22,7 @@ import type { Entry, LogBase } from '@kvstore/raft';
 import { LogError } from '@kvstore/sequencer';
 import type { LogStore, RecoveredLog } from '@kvstore/sequencer';
 import { AppendQueue } from './append-queue.ts';
+import type { DamageHandlers } from './damage.ts';
 import type { DurableMark } from './durable-mark.ts';
 import type { EntryIndex } from './entry-index.ts';
 import type { DurableNote } from './durable-note.ts';
@@ -38,7 +39,7 @@ import { SLOT_BYTES } from './slot-file.ts';
 import { SpaceRetry } from './space-retry.ts';
 import { SpareSegment } from './spare-segment.ts';
 
-export interface SegmentedLogOptions {
+export interface SegmentedLogOptions extends DamageHandlers {
   readonly disk: Disk;
   /** Created if it does not exist. Holds nothing else. */
   readonly directory: string;
@@ -49,11 +50,6 @@ export interface SegmentedLogOptions {
   readonly segmentBytes?: number;
   /** True if this log has held entries before. Then an empty directory is damage. */
   readonly mustExist?: boolean;
-  /**
-   * Called before anything is written if data that had been durable cannot be read. When it
-   * resolves, the log goes on with what comes before the damage. Without it, damage ends the open.
-   */
-  readonly onDamage?: (error: LogError) => Promise<void>;
 }
 
 /** The durable mark is saved at most this long after a group. */

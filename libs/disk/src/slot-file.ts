@@ -2,8 +2,8 @@
  * A small durable value in two checksummed copies. Each has a slot of one file, 4 KiB by default,
  * and is written in place. So a write needs no space and changes no metadata.
  *
- * Slot: magic (8) · label (1 + n) · generation (8) · payload (2 + n) · zeros · CRC-32C (4) over all
- * before it.
+ * Slot: magic (8) · label (1 + n) · generation (8) · payload (2 + n) · extension (2 + n) · zeros ·
+ * CRC-32C (4) over all before it. Versions before 0.2.0 skip the extension and write an empty one.
  *
  * The file is written under another name and renamed when it is complete, so both slots were whole
  * once. The caller decides which slot is written when, and what it means if neither is whole.
@@ -21,9 +21,15 @@ import type { Disk, DiskFile } from '@kvstore/std';
 import { LogError } from '@kvstore/sequencer';
 
 export const SLOT_BYTES = 4096;
+const NO_EXTENSION: Uint8Array = new Uint8Array(0);
 
 export type Slot =
-  | { readonly kind: 'valid'; readonly generation: number; readonly payload: Uint8Array }
+  | {
+      readonly kind: 'valid';
+      readonly generation: number;
+      readonly payload: Uint8Array;
+      readonly extension: Uint8Array;
+    }
   /** Whole, but with another magic or label. */
   | { readonly kind: 'foreign' }
   | { readonly kind: 'bad' };
@@ -63,8 +69,13 @@ export class SlotFile {
   }
 
   /** Durable when it resolves. */
-  async write(slot: 0 | 1, generation: number, payload: Uint8Array): Promise<void> {
-    const bytes = encodeSlot(this.#identity, generation, payload);
+  async write(
+    slot: 0 | 1,
+    generation: number,
+    payload: Uint8Array,
+    extension = NO_EXTENSION,
+  ): Promise<void> {
+    const bytes = encodeSlot(this.#identity, generation, payload, extension);
     await this.#file.write(slot * bytes.length, bytes);
     await this.#file.sync();
   }
@@ -73,9 +84,14 @@ export class SlotFile {
    * Writes slot `first`, then the other one. One of them is whole at any time, and both when it
    * resolves.
    */
-  async writeBoth(generation: number, payload: Uint8Array, first: 0 | 1 = 0): Promise<void> {
-    await this.write(first, generation, payload);
-    await this.write(first === 0 ? 1 : 0, generation, payload);
+  async writeBoth(
+    generation: number,
+    payload: Uint8Array,
+    first: 0 | 1 = 0,
+    extension = NO_EXTENSION,
+  ): Promise<void> {
+    await this.write(first, generation, payload, extension);
+    await this.write(first === 0 ? 1 : 0, generation, payload, extension);
   }
 
   close(): Promise<void> {
@@ -91,7 +107,7 @@ export async function openSlotFile<Value, Opened>(
   disk: Disk,
   path: string,
   identity: SlotIdentity,
-  decode: (payload: Uint8Array) => Value,
+  decode: (payload: Uint8Array, extension: Uint8Array) => Value,
   use: (slots: SlotFile, newest: Copy<Value> | undefined) => Promise<Opened>,
 ): Promise<Opened> {
   const slots = new SlotFile(await disk.open(path), identity);
@@ -114,11 +130,15 @@ export async function openSlotFile<Value, Opened>(
 function copyOf<Value>(
   slot: Slot,
   number: 0 | 1,
-  decode: (payload: Uint8Array) => Value,
+  decode: (payload: Uint8Array, extension: Uint8Array) => Value,
 ): Copy<Value> | undefined {
   if (slot.kind !== 'valid') return undefined;
   try {
-    return { value: decode(slot.payload), generation: slot.generation, slot: number };
+    return {
+      value: decode(slot.payload, slot.extension),
+      generation: slot.generation,
+      slot: number,
+    };
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
     throw error;
@@ -167,11 +187,13 @@ export function encodeSlot(
   identity: SlotIdentity,
   generation: number,
   payload: Uint8Array,
+  extension = NO_EXTENSION,
 ): Uint8Array {
   const slotBytes = slotBytesOf(identity);
   const writer = new ByteWriter(slotBytes);
   writer.raw(encodeUtf8(identity.magic)).bytes8(encodeUtf8(identity.label));
   writer.u64(generation).bytes16(payload);
+  if (extension.length > 0) writer.bytes16(extension);
   assert(writer.length <= slotBytes - 4, 'the payload fits its slot');
   writer.raw(new Uint8Array(slotBytes - 4 - writer.length));
   return writer.u32(crc32c(writer.view())).finish();
@@ -189,10 +211,11 @@ export function decodeSlot(bytes: Uint8Array, identity: SlotIdentity): Slot {
     const label = reader.bytes8();
     const generation = reader.u64();
     const payload = reader.bytes16();
+    const extension = reader.remaining < 2 ? NO_EXTENSION : reader.bytes16();
     const ours =
       equalBytes(magic, encodeUtf8(identity.magic)) &&
       equalBytes(label, encodeUtf8(identity.label));
-    return ours ? { kind: 'valid', generation, payload } : { kind: 'foreign' };
+    return ours ? { kind: 'valid', generation, payload, extension } : { kind: 'foreign' };
   } catch (error) {
     if (error instanceof DecodeError) return { kind: 'bad' };
     throw error;

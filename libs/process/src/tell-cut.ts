@@ -5,9 +5,11 @@ export function tellCut(
   log: EventLog,
   { file, bytes }: { readonly file: string; readonly bytes: number },
 ): void {
-  log.event('warn', 'cut a torn record that was never acknowledged from the log', {
+  log.event('warn', 'cut a torn record from the end of the log', {
     path: file,
     bytes,
-    cause: 'the machine or the process ended while it was written',
+    cause: 'the machine or the process ended while it was written, or it was damaged right after',
+    consequence:
+      'in a cluster, this member votes only for one that has the record, until every voter has answered',
   });
 }

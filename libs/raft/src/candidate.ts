@@ -9,7 +9,7 @@
  */
 import { term, type NodeId } from '@kvstore/std';
 import type { VoteResult } from './quorum/majority.ts';
-import { addressTo, type ReplicaState } from './replica-state.ts';
+import { addressTo, otherVotersOf, type ReplicaState } from './replica-state.ts';
 
 export class Candidate {
   readonly kind: 'pre-candidate' | 'candidate';
@@ -30,13 +30,7 @@ export class Candidate {
 
   /** Asks whether the others would vote for this replica in the term after its own. */
   askBefore(): VoteResult {
-    const { hardState, log, outbox } = this.#state;
-    const { index: lastIndex, term: lastTerm } = log.last;
-    const next = term(hardState.term + 1);
-    for (const to of this.#others) {
-      const head = { ...addressTo(this.#state, to), term: next };
-      outbox.send({ kind: 'pre-vote-request', ...head, lastIndex, lastTerm });
-    }
+    requestPreVotes(this.#state, otherVotersOf(this.#state));
     return this.count(this.#state.config.id, true);
   }
 
@@ -46,7 +40,7 @@ export class Candidate {
     this.#hasAsked = true;
     const { log, outbox } = this.#state;
     const { index: lastIndex, term: lastTerm } = log.last;
-    for (const to of this.#others) {
+    for (const to of otherVotersOf(this.#state)) {
       const head = { ...addressTo(this.#state, to), forced: this.#forced };
       outbox.send({ kind: 'vote-request', ...head, lastIndex, lastTerm });
     }
@@ -58,9 +52,15 @@ export class Candidate {
     if (quorum.has(voter) && !this.#votes.has(voter)) this.#votes.set(voter, granted);
     return quorum.voteResult(this.#votes);
   }
+}
 
-  get #others(): readonly NodeId[] {
-    const { config, membership } = this.#state;
-    return membership.quorum.voters.filter((voter) => voter !== config.id);
+/** Only in a durable term: voters with a torn tail rely on the sender never returning to an earlier one. */
+export function requestPreVotes(state: ReplicaState, voters: Iterable<NodeId>): void {
+  if (!state.hardState.isTermDurable) return;
+  const { index: lastIndex, term: lastTerm } = state.log.last;
+  const next = term(state.hardState.term + 1);
+  for (const to of voters) {
+    const head = { ...addressTo(state, to), term: next };
+    state.outbox.send({ kind: 'pre-vote-request', ...head, lastIndex, lastTerm });
   }
 }

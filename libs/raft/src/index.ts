@@ -41,7 +41,8 @@
  *    A member that lost only log entries at the end, or all of them, but still has its hard state, keeps its
  *    id. First make the next term durable, without a vote, as hard state and as `repairTerm`; then make the
  *    rest of the log durable. Store `repairTerm` for ever. The replica takes part in elections again once a
- *    leader of that term or a later one has sent it an entry.
+ *    leader of that term or a later one has sent it an entry. Before a torn tail is cut off, make the next
+ *    term durable in the same way, together with `tornTail`.
  * 7. When a write or a load fails, stop the process. There is no way to report it to the core.
  * 8. Never change a body, an entry or a message that went in or came out: they are shared.
  * 9. Let an `InvariantError` end the process. It means that replicas diverged or that there is a bug. A `LostEntriesError`
@@ -78,9 +79,12 @@
  *   goes from storage to storage.
  * - A replica may lose the end of its log (not in the thesis): see `repairTerm`. Its later term makes a leader
  *   step down that still counts on the lost entries, and it helps to elect no candidate with an older log.
+ * - A torn tail counts as possibly acknowledged (`torn-tail.ts`). A replica that may not stand for election
+ *   still sends pre-vote requests while there is no leader, to report where its log ends.
  * - Priorities move leadership by transfer (3.10) and do not influence elections.
  * - A sole voter campaigns at its first tick, unless a member was removed before.
  */
+export type { LogEnd } from './torn-tail.ts';
 export { EntryKind } from './entry.ts';
 export type { Entry } from './entry.ts';
 export { LostEntriesError } from './log/lost-entries.ts';

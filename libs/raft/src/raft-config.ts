@@ -18,6 +18,7 @@ import {
   type LogBase,
 } from './membership/configuration.ts';
 import type { HardState } from './ready.ts';
+import type { LogEnd } from './torn-tail.ts';
 
 /** Bytes are counted by `entryBytes`: the body and a fixed overhead per entry. */
 export interface RaftConfig {
@@ -64,6 +65,11 @@ export interface RestoredState {
    * stand for election, and votes only for a candidate whose log has one. 0: nothing was lost.
    */
   readonly repairTerm: Term;
+  /**
+   * How far the log may have reached before its last torn tail was cut off: the replica's term at that time, and the
+   * highest index that the tail can have held. Undefined: no tail was ever cut off. See `torn-tail.ts`.
+   */
+  readonly tornTail?: LogEnd | undefined;
   readonly base: LogBase;
   readonly last: LogPosition;
   readonly spans: readonly TermSpan[];
@@ -90,6 +96,7 @@ export function assertRestored(restored: RestoredState): void {
   const { hardState, repairTerm, base, last, spans, configurations } = restored;
   assert(hardState.term >= last.term, 'the log is ahead of the term on disk');
   assert(hardState.term >= repairTerm, 'a repair of a term that was never entered');
+  assert(hardState.term > (restored.tornTail?.term ?? -1), 'the term of a torn tail was not left');
   assert(isValidConfiguration(base.configuration), 'the configuration at the base is not valid');
   for (const { index, configuration } of configurations) {
     assert(isValidConfiguration(configuration), 'a configuration in the log is not valid');

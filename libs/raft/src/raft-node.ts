@@ -32,6 +32,7 @@ import type { HeldLease } from './read-index/lease.ts';
 import type { HardState, Ready, SoftState } from './ready.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { Roles } from './roles.ts';
+import { TornTail } from './torn-tail.ts';
 
 export class RaftNode {
   readonly #state: ReplicaState;
@@ -50,6 +51,7 @@ export class RaftNode {
     this.#state = {
       config,
       log,
+      tornTail: new TornTail(restored.tornTail),
       membership: new Membership(log.configurations),
       hardState: new HardStateCell(restored.hardState),
       timer: new ElectionTimer(config.electionTicks, config.random),

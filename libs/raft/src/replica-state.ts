@@ -6,16 +6,22 @@ import type { RaftLog } from './log/raft-log.ts';
 import type { Membership } from './membership/membership.ts';
 import type { Outbox } from './outbox.ts';
 import type { RaftConfig } from './raft-config.ts';
+import type { TornTail } from './torn-tail.ts';
 
 export interface ReplicaState {
   readonly config: RaftConfig;
   readonly log: RaftLog;
+  readonly tornTail: TornTail;
   readonly membership: Membership;
   readonly hardState: HardStateCell;
   readonly timer: ElectionTimer;
   readonly outbox: Outbox;
   /** Should lead only when no other replica can, this replica included. Nodes that are no members do no harm here. */
   readonly reluctant: Set<NodeId>;
+}
+
+export function otherVotersOf({ config, membership }: ReplicaState): readonly NodeId[] {
+  return membership.quorum.voters.filter((voter) => voter !== config.id);
 }
 
 /** Common fields of a message from this replica in its term. */

@@ -9,10 +9,11 @@
  *   2. A leader steps down only for a later term, without a majority, when its driver says so, or when it
  *      is no longer a voter. It never follows another leader in its own term.
  *   3. A voter that may still have a leader ignores candidates, unless that leader wants the election.
- *   4. A replica whose log is under repair does not stand for election.
+ *   4. A replica does not stand for election while its log is under repair, or may lack what it acknowledged of
+ *      a torn tail.
  */
 import { assert, assertNever, term as asTerm, type NodeId, type Term } from '@kvstore/std';
-import { Candidate } from './candidate.ts';
+import { Candidate, requestPreVotes } from './candidate.ts';
 import { answerHeartbeat, answerLateAppend, Follower } from './follower.ts';
 import { Leader } from './leader.ts';
 import { isWellFormed } from './message-shape.ts';
@@ -31,7 +32,7 @@ import type {
 } from './message.ts';
 import type { VoteResult } from './quorum/majority.ts';
 import type { DroppedMessages } from './raft-status.ts';
-import type { ReplicaState } from './replica-state.ts';
+import { otherVotersOf, type ReplicaState } from './replica-state.ts';
 import { Voter } from './voter.ts';
 
 export class Roles {
@@ -78,6 +79,8 @@ export class Roles {
       if (!this.#role.tick(nowMs)) this.#becomeFollower(this.#term, undefined);
     } else if ((timer.isExpired || this.#wasAlwaysAlone) && this.#mayLead) {
       this.#campaign();
+    } else if (timer.isExpired && this.#isVoter && !this.#coversTornTail) {
+      this.#reportLogEnd([]);
     }
   }
 
@@ -164,8 +167,17 @@ export class Roles {
   }
 
   get #mayLead(): boolean {
+    return !this.#state.log.isUnderRepair && this.#isVoter && this.#coversTornTail;
+  }
+
+  get #isVoter(): boolean {
     const { config, log, membership } = this.#state;
-    return !log.isUnderRepair && membership.mayLead(config.id, log.commitIndex);
+    return membership.mayLead(config.id, log.commitIndex);
+  }
+
+  get #coversTornTail(): boolean {
+    const { log, tornTail } = this.#state;
+    return tornTail.isCoveredBy(log.last, otherVotersOf(this.#state));
   }
 
   // Which messages are accepted.
@@ -210,6 +222,15 @@ export class Roles {
     if (this.#role.kind === 'candidate' && !this.#state.hardState.isVoteDurable) return;
     if (this.#isSoleVoter) this.#becomeCandidate(false);
     else this.#becomePreCandidate();
+  }
+
+  /**
+   * Of a replica that may not stand, once per timeout: a voter with a torn tail waits to hear where every log ends.
+   * Pre-vote requests carry that, and their responses are not counted.
+   */
+  #reportLogEnd(askers: readonly NodeId[]): void {
+    requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...askers]));
+    this.#state.timer.reset();
   }
 
   #becomePreCandidate(): void {
@@ -260,8 +281,13 @@ export class Roles {
   // Elections.
 
   #onPreVoteRequest(request: PreVoteRequest): void {
+    const { from, term, lastIndex, lastTerm } = request;
+    const { timer, tornTail } = this.#state;
+    tornTail.report(from, term - 1, { index: lastIndex, term: lastTerm });
     if (request.term >= this.#term && this.#ignoresVotes) return;
     this.#voter.answerPreVote(request, this.leader);
+    if (timer.isExpired && this.#role.kind !== 'leader' && !this.#mayLead)
+      this.#reportLogEnd([from]);
   }
 
   #onPreVoteResponse(response: PreVoteResponse): void {

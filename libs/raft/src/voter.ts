@@ -6,7 +6,7 @@
  */
 import type { NodeId, Term } from '@kvstore/std';
 import type { PreVoteRequest, VoteRequest } from './message.ts';
-import { addressTo, type ReplicaState } from './replica-state.ts';
+import { addressTo, otherVotersOf, type ReplicaState } from './replica-state.ts';
 
 export class Voter {
   readonly #state: ReplicaState;
@@ -60,9 +60,10 @@ export class Voter {
     { from, term, lastIndex, lastTerm }: PreVoteRequest | VoteRequest,
     leader: NodeId | undefined,
   ): boolean {
-    const { hardState, log } = this.#state;
+    const { hardState, log, tornTail } = this.#state;
     const isFree = hardState.vote === undefined && leader === undefined;
     if (term === hardState.term && hardState.vote !== from && !isFree) return false;
-    return log.isUpToDate(lastIndex, lastTerm);
+    if (!log.isUpToDate(lastIndex, lastTerm)) return false;
+    return tornTail.isCoveredBy({ index: lastIndex, term: lastTerm }, otherVotersOf(this.#state));
   }
 }

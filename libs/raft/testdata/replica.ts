@@ -118,6 +118,7 @@ export class SimulatedReplica {
   /** Durable. */
   hardState: HardState = { term: term(0), vote: undefined };
   repairTerm = term(0);
+  #tornTail: RestoredState['tornTail'];
   readonly disk: DiskLog;
   /** The disk as it will be once every pending write is done. */
   log: DiskLog;
@@ -136,7 +137,8 @@ export class SimulatedReplica {
 
   start(): void {
     this.log = this.disk.copy();
-    this.node = new RaftNode(this.#config, this.log.restored(this.hardState, this.repairTerm));
+    const restored = this.log.restored(this.hardState, this.repairTerm);
+    this.node = new RaftNode(this.#config, { ...restored, tornTail: this.#tornTail });
   }
 
   crash(): void {
@@ -152,6 +154,15 @@ export class SimulatedReplica {
     this.repairTerm = term(this.hardState.term + 1);
     this.hardState = { term: this.repairTerm, vote: undefined };
     this.disk.entries.splice(Math.max(0, index - this.disk.base.position.index));
+    this.log = this.disk.copy();
+  }
+
+  /** While the replica is down: entries above `index` are cut off as a torn tail that may have reached `end`. */
+  tear(index: number, end: number): void {
+    if (this.node !== undefined) throw new Error('a torn tail is found at a start');
+    this.#tornTail = { index: logIndex(end), term: this.hardState.term };
+    this.hardState = { term: term(this.hardState.term + 1), vote: undefined };
+    this.disk.entries.splice(index - this.disk.base.position.index);
     this.log = this.disk.copy();
   }
 

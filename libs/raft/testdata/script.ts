@@ -24,6 +24,7 @@
  *   cut n1-n2 …|n1->n2   ·  heal: messages on a cut link are lost
  *   disk n1 slow|fast    ·  disk n1 write [count]: that many writes become durable
  *   damage n1 4          n1, which is down, has lost what is above 4
+ *   tear n1 4 6          n1, which is down, finds a torn tail above 4 that may have reached 6
  *   crash n1  ·  start n1  ·  status [n1]  ·  log [n1]  ·  config [n1]  ·  dropped n1
  *
  * Commands on one line, joined by `;`, happen in one turn: their effects are taken with one `Ready`.
@@ -103,6 +104,8 @@ export class Script {
         return this.#replica(first).cutTo(Number(second));
       case 'crash':
         return this.#replica(first).crash();
+      case 'tear':
+        return this.#replica(first).tear(Number(second), Number(third));
       case 'damage':
         return this.#replica(first).damage(Number(second));
       case 'start':

@@ -53,6 +53,7 @@ export function createCore(
     {
       hardState: hardStates.recovered,
       repairTerm: hardStates.repairTerm,
+      tornTail: hardStates.tornTail,
       base: log.recovered.base ?? {
         position: LOG_START,
         configuration: configurationOf(voters),

@@ -3,7 +3,7 @@
  * segment files and by `testing` in memory; both pass the conformance suite in `testing`.
  */
 import type { Chain, LogIndex, LogPosition, Term } from '@kvstore/std';
-import type { Entry, HardState, LogBase, TermSpan } from '@kvstore/raft';
+import type { Entry, HardState, LogBase, LogEnd, TermSpan } from '@kvstore/raft';
 
 export interface RecoveredLog {
   /** The base in front of the first entry. Undefined for a log that was never cut. */
@@ -78,6 +78,13 @@ export interface HardStateStore {
    * before `save`. Resolves when durable.
    */
   beginRepair(above?: Term): Promise<void>;
+  /** See `RestoredState.tornTail`. */
+  readonly tornTail: LogEnd | undefined;
+  /**
+   * A torn tail that may reach up to `index` is about to be cut off the log. Records that with the present term, and
+   * enters the next one without a vote; `recovered` and `tornTail` change with it. Called before `save`. Resolves when durable.
+   */
+  recordTornTail(index: LogIndex): Promise<void>;
   save(state: HardState): Promise<void>;
   close(): Promise<void>;
 }

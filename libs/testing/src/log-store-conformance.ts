@@ -399,6 +399,23 @@ export function hardStateConformance(
       expect([store.recovered, store.repairTerm]).toEqual([state(21), 21]);
     });
 
+    test('a torn tail is recorded with its term, which is left, and stays through saves and repairs', async () => {
+      const reopen = async (): Promise<void> => {
+        await store.close();
+        store = await harness.open();
+      };
+      await store.save(state(4, 'a'));
+      await reopen();
+      expect(store.tornTail).toBeUndefined();
+      await store.recordTornTail(logIndex(17));
+      expect([store.recovered, store.repairTerm]).toEqual([state(5), 0]);
+      await store.beginRepair();
+      await store.save(state(7, 'b'));
+      await reopen();
+      await reopen();
+      expect([store.recovered, store.tornTail]).toEqual([state(7, 'b'), { index: 17, term: 4 }]);
+    });
+
     test('saves are carried out in the order of their calls', async () => {
       const order: number[] = [];
       const saves = [1, 2, 3, 4].map((inTerm) =>

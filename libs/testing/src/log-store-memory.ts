@@ -6,7 +6,7 @@
 import { assert, LOG_START, term } from '@kvstore/std';
 import type { Chain, LogIndex, LogPosition, Term } from '@kvstore/std';
 import { EntryKind } from '@kvstore/raft';
-import type { Entry, HardState, LogBase, TermSpan } from '@kvstore/raft';
+import type { Entry, HardState, LogBase, LogEnd, TermSpan } from '@kvstore/raft';
 import { LogError } from '@kvstore/sequencer';
 import type { HardStateStore, LogStore, RecoveredLog } from '@kvstore/sequencer';
 import { Gate } from './disk-faults.ts';
@@ -213,6 +213,8 @@ export class MemoryHardState implements HardStateStore {
   #repairTerm: Term;
   #durable: HardState;
   #durableRepairTerm: Term;
+  #tornTail: LogEnd | undefined;
+  #durableTornTail: LogEnd | undefined;
   #failure: LogError | undefined;
   #closed = false;
   #last: Promise<void> = Promise.resolve();
@@ -220,7 +222,10 @@ export class MemoryHardState implements HardStateStore {
   constructor(
     recovered: HardState = { term: LOG_START.term, vote: undefined },
     repairTerm: Term = LOG_START.term,
+    tornTail?: LogEnd,
   ) {
+    this.#tornTail = tornTail;
+    this.#durableTornTail = tornTail;
     this.#recovered = recovered;
     this.#repairTerm = repairTerm;
     this.#durable = recovered;
@@ -241,6 +246,16 @@ export class MemoryHardState implements HardStateStore {
     await this.save(this.#recovered);
   }
 
+  get tornTail(): LogEnd | undefined {
+    return this.#tornTail;
+  }
+
+  async recordTornTail(index: LogIndex): Promise<void> {
+    this.#tornTail = { index, term: this.#recovered.term };
+    this.#recovered = { term: term(this.#recovered.term + 1), vote: undefined };
+    await this.save(this.#recovered);
+  }
+
   /** The next save fails, and all later ones. */
   failSync(): void {
     this.#failure = new LogError('FSYNC_FAILED', 'the disk failed');
@@ -248,7 +263,7 @@ export class MemoryHardState implements HardStateStore {
 
   /** The store after a power cut at this moment. */
   crash(): MemoryHardState {
-    return new MemoryHardState(this.#durable, this.#durableRepairTerm);
+    return new MemoryHardState(this.#durable, this.#durableRepairTerm, this.#durableTornTail);
   }
 
   save(state: HardState): Promise<void> {
@@ -258,6 +273,7 @@ export class MemoryHardState implements HardStateStore {
       if (this.#failure !== undefined) throw this.#failure;
       this.#durable = state;
       this.#durableRepairTerm = this.#repairTerm;
+      this.#durableTornTail = this.#tornTail;
     });
     this.#last = saved.catch(() => undefined);
     return saved;

@@ -136,6 +136,10 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     );
   }
 
+  rotted(node: NodeId): void {
+    this.ghost.logOf(node).isRotten = true;
+  }
+
   rewound(node: NodeId): void {
     this.#atlas.count(FaultClass.rewound);
     this.ghost.logOf(node).rewound();

@@ -31,6 +31,9 @@ export class ElectionInvariants {
   /** The highest acknowledged index of a follower in a term. */
   readonly #acknowledged = new Map<string, number>();
 
+  /** Asked for a pre-vote since they last heard a leader: voters or not, they report where their logs end. */
+  readonly #reporters = new Set<NodeId>();
+
   constructor(ghost: Ghost, ledger: Ledger, members: MembershipInvariants) {
     this.#members = members;
     this.#ghost = ghost;
@@ -57,7 +60,7 @@ export class ElectionInvariants {
     const { from, to, term } = message;
     switch (message.kind) {
       case 'pre-vote-request':
-        this.#members.standsForElection(from);
+        if (!this.#reporters.has(from)) this.#members.standsForElection(from);
         return;
       case 'vote-request':
         this.#members.standsForElection(from);
@@ -84,7 +87,11 @@ export class ElectionInvariants {
 
   delivered(message: Message): void {
     const { from, to, term } = message;
-    if (message.kind === 'vote-request') {
+    if (message.kind === 'pre-vote-request') {
+      this.#reporters.add(to);
+    } else if (message.kind === 'heartbeat-request') {
+      if (term >= this.#ghost.logOf(to).hardState.term) this.#reporters.delete(to);
+    } else if (message.kind === 'vote-request') {
       this.#asked.set(`${from} ${to} ${term}`, message);
     } else if (message.kind === 'pre-vote-response' && message.granted) {
       const id = `${to} ${term}`;

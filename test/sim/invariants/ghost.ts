@@ -7,6 +7,7 @@ import {
   type ConfigurationAt,
   type Entry,
   type HardState,
+  type LogEnd,
   NO_CONFIGURATION,
 } from '@kvstore/raft';
 import { assert, type LogIndex, logIndex, type NodeId, type Term, term } from '@kvstore/std';
@@ -23,7 +24,7 @@ export class NodeLog {
   readonly node: NodeId;
   #entries: HeldEntry[] = [];
   #durable = 0;
-  /** By an older copy that was put back. */
+  /** By an older copy that was put back, or by damage to the last group. */
   #lost: readonly HeldEntry[] = [];
   #writes = 0;
   #finished = 0;
@@ -33,6 +34,10 @@ export class NodeLog {
   readonly #everWritten = new Map<LogIndex, Set<number>>();
   /** Its log begins after it. */
   baseIndex = 0;
+  /** Bits of its files were flipped. */
+  isRotten = false;
+  /** How far its last torn tail may have reached, as it has recorded. */
+  tornTail: LogEnd | undefined;
   hardState: HardState;
   durableHardState: HardState;
 
@@ -151,6 +156,11 @@ export class NodeLog {
     this.durableHardState = { term: term(0), vote: undefined };
   }
 
+  /** Durable entries were cut off as a torn tail. Its leader may count on them until it is deposed. */
+  lostTail(): void {
+    this.#lost = [...this.#entries.slice(0, this.#durable), ...this.#lost.slice(this.#durable)];
+  }
+
   repaired(): void {
     this.#lost = [];
   }
@@ -175,6 +185,12 @@ export class NodeLog {
       }
     }
   }
+}
+
+/** Whether a log that ends at `end` is at least as up to date as one that ends at `other`. */
+export function reaches(end: LogEnd | undefined, other: LogEnd | undefined): boolean {
+  if (end === undefined || other === undefined) return other === undefined;
+  return end.term === other.term ? end.index >= other.index : end.term > other.term;
 }
 
 export class Ghost {

@@ -30,7 +30,7 @@ export const INVARIANTS = {
   I25: 'unasked, leadership moves to preferred voters only, after a hold time',
   I26: 'no replica replaces a log that holds the base it is sent',
   I27: 'recovery finds what was written, with its truncations',
-  I28: 'nothing durable is lost by a crash; damage is refused, never taken for a torn tail',
+  I28: 'nothing durable is lost by a crash. Damage is refused, or, in the last group only, cut off as a torn tail that the node still answers for in elections: only a sole voter loses it',
   I29: 'after a failed fsync the process stops',
   I30: 'a full disk is an answer, never a stop',
   I31: 'a leader whose disk stands still gives its leadership up',

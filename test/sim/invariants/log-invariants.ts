@@ -3,10 +3,10 @@
  * append, at everything that becomes durable, and at every recovery.
  */
 import type { Entry, HardState, LogBase } from '@kvstore/raft';
-import { LOG_START, type LogPosition, type NodeId } from '@kvstore/std';
+import { LOG_START, type LogPosition, type NodeId, term as asTerm } from '@kvstore/std';
 import { type FaultAtlas, FaultClass } from '../world/fault-atlas.ts';
 import type { StoreWitness } from '../world/watched-stores.ts';
-import type { Ghost, NodeLog } from './ghost.ts';
+import { type Ghost, type NodeLog, reaches } from './ghost.ts';
 import type { Ledger } from './ledger.ts';
 import type { MembershipInvariants } from './membership-invariants.ts';
 
@@ -42,6 +42,10 @@ export class LogInvariants {
     const log = this.#ghost.logOf(node);
     return {
       recovered: (base, entries, state) => this.#recovered(log, base, entries, state),
+      tornTail: (end) => {
+        this.#ghost.termsBegun.add(asTerm(end.term + 1));
+        log.tornTail = end;
+      },
       repaired: (term, isNew) => {
         // No node stands for election in it, and others enter it all the same.
         this.#ghost.termsBegun.add(term);
@@ -74,7 +78,12 @@ export class LogInvariants {
     const entries = [...below, ...above];
     const kept =
       durableIndex === 0 || entries[durableIndex - 1]?.chain === log.at(durableIndex)?.chain;
-    this.#ledger.expect('I28', kept, () => {
+    const isAnsweredFor = !kept && log.isRotten && reaches(log.tornTail, log.at(durableIndex));
+    if (isAnsweredFor) {
+      log.lostTail();
+      this.#atlas.count(FaultClass.lastGroupLost);
+    }
+    this.#ledger.expect('I28', kept || isAnsweredFor, () => {
       return `${node} restarts with ${entries.length} entries and not with its durable ${durableIndex}`;
     });
     const foreign = above.find((entry) => !log.hasWritten(entry));

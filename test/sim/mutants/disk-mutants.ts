@@ -73,6 +73,18 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: 'B73',
+    title: 'a torn tail is taken for a write that was never acknowledged',
+    options: ['--last-group'],
+    edits: [inDisk('damage', 'await this.#handlers.onTornTail?.(lastIndex);', 'void lastIndex;')],
+  },
+  {
+    id: 'B74',
+    title: 'a member votes and stands as if its torn tail had never been written',
+    options: ['--last-group'],
+    edits: [{ file: 'libs/raft/src/torn-tail.ts', find: 'this.#end = end;', replace: 'void end;' }],
+  },
+  {
     id: 'M35',
     title: 'an append is called durable when its first entry is',
     edits: [

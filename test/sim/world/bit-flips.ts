@@ -6,6 +6,8 @@ const DIRECTORY = 'consensus/g0';
 const HEAD_SHARE = 0.3;
 const HEAD_BYTES = 4096;
 const LOG_SHARE = 0.6;
+/** Reaches into the header of a small record. */
+const LAST_BYTES = 128;
 
 /** The file that was damaged; undefined when there is none with contents. */
 export function flipBits(disk: MemoryDisk, dice: Dice): string | undefined {
@@ -23,6 +25,20 @@ export function flipBits(disk: MemoryDisk, dice: Dice): string | undefined {
     const at = dice.below(reach);
     bytes[at] = (bytes[at] as number) ^ (1 << dice.below(8));
   }
+  disk.damage(path, bytes);
+  return path;
+}
+
+/** One bit near the end of the newest segment that has records. Returns that file, if there is one. */
+export function flipLastRecord(disk: MemoryDisk, dice: Dice): string | undefined {
+  const path = disk
+    .files()
+    .toSorted()
+    .findLast((each) => each.endsWith('.log') && writtenBytes(disk.peek(each)) > HEAD_BYTES);
+  if (path === undefined) return undefined;
+  const bytes = disk.peek(path);
+  const at = writtenBytes(bytes) - 1 - dice.below(LAST_BYTES);
+  bytes[at] = (bytes[at] as number) ^ (1 << dice.below(8));
   disk.damage(path, bytes);
   return path;
 }

@@ -52,7 +52,13 @@ export async function startConsensus(options: ConsensusOptions): Promise<Sequenc
   const directory = 'consensus/g0';
   const shared = { disk, label: labelOf(node), mustExist, timers: process.timers };
   const hardStates = await openHardState({ ...shared, directory });
-  const log = await openSegmentedLog({ ...shared, directory: `${directory}/log`, segmentBytes });
+  const log = await openSegmentedLog({
+    ...shared,
+    directory: `${directory}/log`,
+    segmentBytes,
+    onTornTail: (lastIndex) => hardStates.recordTornTail(lastIndex),
+  });
+  if (hardStates.tornTail !== undefined) witness.tornTail(hardStates.tornTail);
   const state = options.tellsStarts
     ? await openState(options, { ...shared, directory })
     : undefined;

@@ -36,6 +36,7 @@ export const FaultClass = {
   diskFull: 'disk full',
   diskFullRefusal: 'write refused for a full disk',
   bitFlip: 'bits flipped in a file',
+  lastGroupLost: 'durable last group damaged, cut off as torn',
   rewound: 'old copy of a disk put back',
   rewoundRepaired: 'old copy recognised and repaired',
   flushSlow: 'flush of a storage slow',

@@ -9,7 +9,7 @@ import type { NodeId } from '@kvstore/std';
 import { UNSYNCED_FATES, type UnsyncedFate } from '@kvstore/testing';
 import { Dice } from './dice.ts';
 import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
-import { flipBits } from './bit-flips.ts';
+import { flipBits, flipLastRecord } from './bit-flips.ts';
 import { Operator } from './operator.ts';
 import { Partitions } from './partitions.ts';
 import { Rewinds } from './rewinds.ts';
@@ -29,6 +29,9 @@ const FATE_FAULT: Readonly<Record<UnsyncedFate, FaultClass | undefined>> = {
 
 const DISK_RESTS_US = 25_000;
 const FLIP_LOOKS_MAX = 80;
+const LAST_GROUP_PERIOD_MS = 900;
+/** A disk that synced this recently has a group that no durable mark covers. */
+const JUST_SYNCED_US = 5_000;
 /** That a machine sleeps, or its clock is far off. */
 const FAR_MS_MIN = 10 * 60_000;
 const FAR_MS_MAX = 30 * 60_000;
@@ -108,6 +111,7 @@ export class Nemesis {
     this.#repeat('clock-jump', (dice) => this.#jump(dice));
     this.#repeat('suspend', (dice) => this.#suspend(dice));
     if (this.#options.rewinds) this.#rewind();
+    if (this.#options.lastGroup) this.#damageLastGroups(new Dice(seed, 'last-group'));
     if (this.#options.shortHistory) this.#passMinutes(new Dice(seed, 'minutes'));
   }
 
@@ -219,8 +223,6 @@ export class Nemesis {
   }
 
   #losePower(node: SimNode, dice: Dice): void {
-    // Why: a power cut together with damage to the last group looks like a torn write (libs/disk/DESIGN.md).
-    if (node.rotten) return;
     const fate = dice.pick(UNSYNCED_FATES);
     const fault = FATE_FAULT[fate];
     this.#atlas.count(FaultClass.powerLoss);
@@ -336,8 +338,8 @@ export class Nemesis {
   }
 
   /**
-   * Rot is found when a file is read: at the next start. Why a disk at rest: for some milliseconds after a
-   * sync, damage to that group together with a kill looks like a torn write (libs/disk/DESIGN.md).
+   * Rot is found when a file is read: at the next start. It hits a disk at rest; `#damageLastGroups` hits one
+   * that has just synced.
    */
   #flip(dice: Dice, looks = 0): void {
     const node = this.#mayDamage(dice);
@@ -355,10 +357,29 @@ export class Nemesis {
     this.#restartLater(process);
     const path = flipBits(node.disk.memory, dice);
     if (path === undefined) return;
-    node.damaged = true;
-    node.rotten = true;
+    this.#cluster.rotted(node);
     this.#atlas.count(FaultClass.bitFlip);
     this.#tell(`bits flipped on ${node.id}: ${path}`);
+  }
+
+  /** Right after a sync the power fails, often everywhere, and the last record is damaged: it looks like a torn write. */
+  #damageLastGroups(dice: Dice, afterUs = dice.exponential(LAST_GROUP_PERIOD_MS) * 1000): void {
+    this.#scheduler.schedule(afterUs, undefined, () => {
+      if (!this.#active) return;
+      const node = this.#mayDamage(dice);
+      const restsUs = this.#scheduler.nowUs - (node?.disk.busyUntilUs ?? 0);
+      if (node?.sequencer === undefined || restsUs < 0 || restsUs > JUST_SYNCED_US) {
+        return this.#damageLastGroups(dice, JUST_SYNCED_US);
+      }
+      if (dice.chance(0.7)) this.#losePowerEverywhere(dice);
+      else this.#losePower(node, dice);
+      const path = flipLastRecord(node.disk.memory, dice);
+      if (path !== undefined) {
+        this.#cluster.rotted(node);
+        this.#tell(`last record of ${node.id} damaged: ${path}`);
+      }
+      this.#damageLastGroups(dice);
+    });
   }
 
   #mayDamage(dice: Dice): SimNode | undefined {

@@ -47,8 +47,6 @@ export interface SimNode {
   established: boolean;
   /** Its files were damaged on purpose: it may refuse to start for ever. */
   damaged: boolean;
-  /** By flipped bits. */
-  rotten: boolean;
   /** What its storage held before an old copy of it was put back: logs may have been cut for that. */
   storedBefore: number;
   /** Undefined where members do not tell their starts, and before the first one. */
@@ -122,7 +120,6 @@ export class SimCluster {
       replica: undefined,
       established: false,
       damaged: false,
-      rotten: false,
       storedBefore: 0,
       starts: undefined,
     }));
@@ -328,6 +325,12 @@ export class SimCluster {
     node.disk.putBack(copy.disk);
     node.files.putBack(copy.files);
     this.#witness.rewound(node.id);
+  }
+
+  /** Bits of its files were flipped. */
+  rotted(node: SimNode): void {
+    node.damaged = true;
+    this.#witness.rotted(node.id);
   }
 
   /** As by SIGKILL: the page cache stays. */

@@ -46,6 +46,8 @@ export interface Reduction {
   readonly safetyMsMax?: number;
   /** Old copies of disks are put back whatever the seed says. */
   readonly rewinds?: boolean;
+  /** Last groups of logs are damaged whatever the seed says. */
+  readonly lastGroup?: boolean;
   /** Storages compare their data whatever the seed says. */
   readonly comparisons?: boolean;
   /** Little history is kept whatever the seed says. */
@@ -105,6 +107,8 @@ export interface SimOptions {
   readonly clockRates: boolean;
   /** Old copies of nodes' disks are put back. */
   readonly rewinds: boolean;
+  /** The last group of a log is damaged before anything has recorded it as durable. */
+  readonly lastGroup: boolean;
   /** Storages compare their data. */
   readonly comparisons: boolean;
   /** A client lets go of history, and minutes pass by all clocks again and again. */
@@ -128,6 +132,8 @@ const LOCKING_MS = 5_000;
 const LOCKING_CALM = 3;
 /** Half of the seeds with watchers put old copies of disks back. In all others members do not tell their starts. */
 const REWOUND_EVERY = 32;
+const LAST_GROUP_EVERY = 16;
+const LAST_GROUP_AT = 7;
 /** Comparisons are messages, and change what happens when: in seeds that the search for a seeded bug needs least. */
 const COMPARED_EVERY = 32;
 const COMPARED_AT = 14;
@@ -141,18 +147,20 @@ const OFF = 1 / 3;
 /** They exclude each other, and each has to have its share. */
 const OFF_SHARE: Partial<Record<FaultFamily, number>> = { members: 0.6 };
 
-/** An old copy counts as damage, of which a minority may have one at a time; and a member that is gone for good cannot confirm it. */
-const NOT_WITH_REWINDS: readonly FaultFamily[] = ['members', 'sync-error', 'bit-flip'];
+/** Only a minority may have an old copy or a damaged last group; and a member that is gone for good cannot confirm either. */
+const NOT_WITH_DAMAGE: readonly FaultFamily[] = ['members', 'sync-error', 'bit-flip'];
 
 export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): SimOptions {
   const dice = new Dice(seed, 'options');
   const rewinds = reduction.rewinds === true || seed % REWOUND_EVERY === SHORT_HISTORY_AT;
+  const lastGroup =
+    !rewinds && (reduction.lastGroup === true || seed % LAST_GROUP_EVERY === LAST_GROUP_AT);
   const slowClock = reduction.slowClock === true;
   const leaseReads =
     slowClock || reduction.leaseReads === true || seed % LEASE_READS_EVERY === LEASE_READS_AT;
   const without = [
     ...reduction.without,
-    ...(rewinds ? NOT_WITH_REWINDS : []),
+    ...(rewinds || lastGroup ? NOT_WITH_DAMAGE : []),
     ...(leaseReads ? NOT_WITH_LEASE_READS : ONLY_WITH_LEASE_READS),
     // It is the only thing that is wrong, so that nothing else can break the history.
     ...(slowClock ? FAULT_FAMILIES : []),
@@ -201,6 +209,7 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
     periods: periodsOf(seed, families, isLocking ? LOCKING_CALM : 1),
     clockRates: has('clock-rate'),
     rewinds: rewinds && founders > 1,
+    lastGroup: lastGroup && founders > 1 && !slowClock,
     comparisons:
       reduction.comparisons === true || (seed % COMPARED_EVERY === COMPARED_AT && !leaseReads),
     shortHistory,

@@ -2,13 +2,15 @@
  * The durable ports of a consensus process with a witness: the stores of production do the work, and
  * whoever checks invariants is told what was asked of them, in order, and what they called durable.
  */
-import type { Entry, HardState, LogBase } from '@kvstore/raft';
+import type { Entry, HardState, LogBase, LogEnd } from '@kvstore/raft';
 import type { HardStateStore, LogStore, RecoveredLog } from '@kvstore/sequencer';
 import type { LogIndex, Term } from '@kvstore/std';
 
 export interface StoreWitness {
   /** What the files held when they were opened: entries above the base, if the log was cut. */
   recovered(base: LogBase | undefined, entries: readonly Entry[], state: HardState): void;
+  /** Before `recovered`: a torn tail was cut off at this start or an earlier one, and may have reached `end`. */
+  tornTail(end: LogEnd): void;
   /** Before `recovered`: the files were an older copy once, and `isNew` if they were just now. */
   repaired(term: Term, isNew: boolean): void;
   appended(entries: readonly Entry[]): void;
@@ -100,6 +102,14 @@ export class WatchedHardState implements HardStateStore {
 
   beginRepair(above?: Term): Promise<void> {
     return this.#inner.beginRepair(above);
+  }
+
+  get tornTail(): LogEnd | undefined {
+    return this.#inner.tornTail;
+  }
+
+  recordTornTail(index: LogIndex): Promise<void> {
+    return this.#inner.recordTornTail(index);
   }
 
   async save(state: HardState): Promise<void> {

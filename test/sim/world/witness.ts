@@ -13,6 +13,8 @@ export interface ClusterWitness {
   consensusStarted(node: NodeId, sequencer: Sequencer): void;
   /** An older copy of its disk was put back. */
   rewound(node: NodeId): void;
+  /** Bits of its files were flipped. */
+  rotted(node: NodeId): void;
   storageStarting(node: NodeId, durable: LogPosition): void;
   /** It has opened its files, and applied nothing since. */
   storageStarted(node: NodeId, store: LsmStore): void;

@@ -1,0 +1,45 @@
+/**
+ * What a replica owes to entries that it cut off its log as a torn write. It cannot tell a write that never
+ * finished from an acknowledged one that was damaged later (Alagappan et al., FAST'18). So it takes part in
+ * elections as if it still had them (`DESIGN.md`, "A torn tail").
+ *
+ * Invariant: a log is accepted only if it holds every entry that was committed with this replica's
+ * acknowledgement. Either of these proves that:
+ *   1. It reaches at least as far as the torn tail may have.
+ *   2. It reaches at least as far as the log of every other voter, as each reported it in a later term.
+ */
+import type { LogIndex, NodeId, Term } from '@kvstore/std';
+
+export interface LogEnd {
+  readonly index: LogIndex;
+  readonly term: Term;
+}
+
+export class TornTail {
+  /** Undefined: no tail was ever cut off. */
+  readonly #end: LogEnd | undefined;
+  /** Where the logs of other replicas end, since no leader of the tail's term can add to them. */
+  readonly #reported = new Map<NodeId, LogEnd>();
+
+  constructor(end: LogEnd | undefined) {
+    this.#end = end;
+  }
+
+  /** `node` has durably entered `term`, and its log ends at `end`. */
+  report(node: NodeId, term: number, end: LogEnd): void {
+    if (this.#end !== undefined && term > this.#end.term) this.#reported.set(node, end);
+  }
+
+  /** Whether a log that ends at `end` has what may have been committed of the tail. */
+  isCoveredBy(end: LogEnd, otherVoters: readonly NodeId[]): boolean {
+    if (this.#end === undefined || reaches(end, this.#end)) return true;
+    return otherVoters.every((voter) => {
+      const reported = this.#reported.get(voter);
+      return reported !== undefined && reaches(end, reported);
+    });
+  }
+}
+
+function reaches(end: LogEnd, other: LogEnd): boolean {
+  return end.term === other.term ? end.index >= other.index : end.term > other.term;
+}
