@@ -16,7 +16,6 @@ import {
   version,
   watchFrames,
 } from '@kvstore/process';
-import type { NodeId } from '@kvstore/std';
 import { ClusterClient } from '@kvstore/cluster-client';
 import { Access } from './access/access.ts';
 import { initialRules } from './access/initial-rules.ts';
@@ -51,7 +50,7 @@ export async function startGateway(start: ServiceStart): Promise<void> {
     incarnation,
     secret,
     nodes,
-    home: firstHome(name, nodes),
+    home: numberOf(name),
     lanes,
     clock: systemClock,
     timers: systemTimers,
@@ -100,15 +99,11 @@ export async function startGateway(start: ServiceStart): Promise<void> {
   log.event('info', 'gateway serves', { gateway: name, http_port: gateway.httpPort });
 }
 
-/**
- * Spreads the gateways over the storages by the number in their name, or by its bytes if it has
- * none.
- */
-function firstHome(gateway: string, nodes: readonly NodeId[]): NodeId {
-  const number = /(\d+)$/.exec(gateway)?.[1];
-  const bytes = Buffer.from(gateway).reduce((sum, byte) => sum + byte, 0);
-  const place = number === undefined ? bytes : Number(number) - 1;
-  return nodes[Math.max(0, place) % nodes.length] as NodeId;
+/** Gateways are spread over the storages by the number in their name, or by its bytes if it has none. */
+function numberOf(gateway: string): number {
+  const number = /(\d{1,9})$/.exec(gateway)?.[1];
+  if (number !== undefined) return Math.max(0, Number(number) - 1);
+  return Buffer.from(gateway).reduce((sum, byte) => sum + byte, 0);
 }
 
 function natsStatus({ data }: NatsLanes) {

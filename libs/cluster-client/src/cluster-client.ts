@@ -43,6 +43,7 @@ import type {
   WriteResult,
 } from './kv-client.ts';
 import { Features } from './features.ts';
+import type { PreferredHome } from './home-choice.ts';
 import { MemberClient } from './member-client.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
@@ -61,8 +62,7 @@ export interface ClusterClientOptions {
   readonly secret: FrameSecret;
   /** The members to begin with. Marks name them later. */
   readonly nodes: readonly NodeId[];
-  /** The first home storage. */
-  readonly home: NodeId;
+  readonly home: PreferredHome;
   /** Name of the backup service. */
   readonly backup?: string;
   /** Undefined: nothing here has to know what the access rules say. */

@@ -151,19 +151,29 @@ describe('routing', () => {
     await scene.beacons({ 'node-1': 5, 'node-3': 5 });
     expect(scene.routing.home).toBe(n2);
     scene.time.ms += 200;
-    expect(scene.routing.home).toBe(n1);
+    expect(scene.routing.home).toBe(n3);
     await scene.beacons({ 'node-2': 5 });
-    expect(scene.routing.home).toBe(n1);
+    expect(scene.routing.home).toBe(n3);
     expect(scene.routing.homeChanges).toBe(1);
+  });
+
+  test('a gateway that heard another storage first returns to its own, also when it was idle', async () => {
+    await scene.beacons({ 'node-1': 5 });
+    expect(scene.routing.home).toBe(n1);
+    for (let beacons = 0; beacons < 5; beacons++) {
+      await scene.beacons({ 'node-1': 5, 'node-2': 5, 'node-3': 5 });
+      scene.time.ms += 400;
+    }
+    expect(scene.routing.storages()).toEqual([n2, n1, n3]);
   });
 
   test('a home that says it is unhealthy, or falls far behind, is given up', async () => {
     await scene.beacons({ 'node-1': 5_000, 'node-3': 5_000 });
     await scene.beacons({ 'node-2': 5_000 }, false);
-    expect(scene.routing.home).toBe(n1);
-    await scene.beacons({ 'node-1': 5_000, 'node-3': 7_001 });
     expect(scene.routing.home).toBe(n3);
-    expect(scene.routing.storages()).toEqual([n3, n1]);
+    await scene.beacons({ 'node-1': 7_001, 'node-3': 5_000 });
+    expect(scene.routing.home).toBe(n1);
+    expect(scene.routing.storages()).toEqual([n1, n3]);
   });
 
   test('a storage with the data of another cluster is never asked, whenever it is heard', async () => {

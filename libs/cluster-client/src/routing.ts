@@ -1,8 +1,8 @@
 /**
  * Knows where to send requests: the leader and the members from marks and refusals, the storages from beacons.
  *
- * The home storage sends the outcomes of this gateway's batches and is asked first. It stays the home while it is heard,
- * healthy, not too far behind, and answers. Then another one takes over.
+ * The home storage sends the outcomes of this gateway's batches and is asked first. It is chosen (`home-choice.ts`) among
+ * those that are heard, healthy, not too far behind, and answer.
  *
  * Invariants
  *   1. The term never goes back: marks of older leaders are ignored. So are those of another cluster with the same name,
@@ -27,14 +27,14 @@ import {
 } from '@kvstore/contract';
 import { type Clock, isNodeId, type NodeId, term, type Term } from '@kvstore/std';
 import { CircuitBreaker } from './circuit-breaker.ts';
+import { HomeChoice, type PreferredHome } from './home-choice.ts';
 
 export interface RoutingOptions {
   readonly lanes: Lanes;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly clock: Clock;
-  /** The first home, if it is available. Gateways have different ones, so that they spread over the storages. */
-  readonly home: NodeId;
+  readonly home: PreferredHome;
   /** The members that are known before the first mark. */
   readonly nodes: readonly NodeId[];
   /** A mark of a newer term came. Requests to the old leader may be sent again at once. */
@@ -58,7 +58,7 @@ export class Routing {
   readonly #options: RoutingOptions;
   readonly #subscriptions: BusSubscription[] = [];
   readonly #storages = new Map<NodeId, KnownStorage>();
-  #home: NodeId;
+  readonly #home: HomeChoice;
   #members: readonly NodeId[];
   /** Cluster of the newest mark. */
   #clusterTag: number | undefined;
@@ -67,11 +67,10 @@ export class Routing {
   #term: Term = term(0);
   #silentAtMs = Number.NEGATIVE_INFINITY;
   #calledAtMs = Number.NEGATIVE_INFINITY;
-  homeChanges = 0;
 
   constructor(options: RoutingOptions) {
     this.#options = options;
-    this.#home = options.home;
+    this.#home = new HomeChoice(options.home, options.clock);
     this.#members = options.nodes;
   }
 
@@ -115,6 +114,10 @@ export class Routing {
     }
   }
 
+  get homeChanges(): number {
+    return this.#home.changes;
+  }
+
   get breakerTrips(): number {
     let trips = 0;
     for (const { breaker } of this.#storages.values()) trips += breaker.trips;
@@ -133,19 +136,20 @@ export class Routing {
 
   /** Healthy storages: the home first, and last those that do not answer or are far behind. */
   storages(): readonly NodeId[] {
+    const { good, others } = this.#byState();
+    const home = this.#home.choose(this.#members, good);
+    if (home === undefined) return others;
+    return [home, ...good.filter((node) => node !== home), ...others];
+  }
+
+  #byState(): { readonly good: readonly NodeId[]; readonly others: readonly NodeId[] } {
     const heard = this.#healthy();
     const best = heard.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);
     const isGood = ({ breaker, beacon }: KnownStorage): boolean =>
       breaker.allows && best - beacon.applied <= LAG_ENTRIES_MAX;
     const good = heard.filter(isGood).map(({ node }) => node);
     const others = heard.filter((each) => !isGood(each)).map(({ node }) => node);
-    const first = good[0] ?? others[0];
-    if (first !== undefined && !good.includes(this.#home)) this.#moveHome(first);
-    return [
-      ...good.filter((node) => node === this.#home),
-      ...good.filter((node) => node !== this.#home),
-      ...others,
-    ];
+    return { good, others };
   }
 
   answered(storage: NodeId): void {
@@ -155,12 +159,6 @@ export class Routing {
   /** The storage did not answer in time, could not be reached, or did not send an outcome that it should have. */
   failed(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.failed();
-  }
-
-  #moveHome(to: NodeId): void {
-    if (to === this.#home) return;
-    this.#home = to;
-    this.homeChanges += 1;
   }
 
   #healthy(): (KnownStorage & { readonly node: NodeId })[] {
@@ -223,6 +221,7 @@ export class Routing {
       known.beacon = received.body;
       known.heardAtMs = heardAtMs;
     }
+    this.#home.heard(name, this.#members, this.#byState().good);
   }
 
   /** Whether the beacon is from this cluster. Before the first mark every beacon is accepted. */

@@ -1,0 +1,87 @@
+/**
+ * Chooses the home of a gateway among the storages that are in good state.
+ *
+ * A gateway prefers the storage of its own node. Those without one are spread over the members by their numbers. While the
+ * preferred storage is not good, its gateways are spread over the rest.
+ *
+ * Invariants
+ *   1. A home that is not good is left at once.
+ *   2. A good home is left only for a choice that has been the same for a while, and that was heard meanwhile.
+ *      The wait doubles when a home fails soon after a return, so one that is heard and does not answer costs few requests.
+ */
+import type { Clock, NodeId } from '@kvstore/std';
+
+/** The storage of the gateway's own node; or, of a gateway without one, its number from 0 on. */
+export type PreferredHome = NodeId | number;
+
+const WAIT_MS_MIN = 2_000;
+const WAIT_MS_MAX = 60_000;
+
+export class HomeChoice {
+  readonly #preferred: PreferredHome;
+  readonly #clock: Clock;
+  #home: NodeId | undefined;
+  #best: NodeId | undefined;
+  #bestSinceMs = 0;
+  #isBestHeard = false;
+  #returnedAtMs = Number.NEGATIVE_INFINITY;
+  #waitMs = WAIT_MS_MIN;
+  changes = 0;
+
+  constructor(preferred: PreferredHome, clock: Clock) {
+    this.#preferred = preferred;
+    this.#clock = clock;
+  }
+
+  /** `storage` sent a beacon. The home does not move here, but the wait also passes while there are no requests. */
+  heard(storage: NodeId, members: readonly NodeId[], good: readonly NodeId[]): void {
+    this.#findBest(members, good);
+    if (storage === this.#best) this.#isBestHeard = true;
+  }
+
+  /** Undefined if no storage is good. `good` is a subset of `members`. */
+  choose(members: readonly NodeId[], good: readonly NodeId[]): NodeId | undefined {
+    this.#home ??= bestHome(this.#preferred, members, members);
+    this.#findBest(members, good);
+    if (this.#best === undefined || this.#best === this.#home) return this.#best;
+    const nowMs = this.#clock.monotonicMs();
+    if (good.some((node) => node === this.#home)) {
+      if (!this.#isBestHeard || nowMs - this.#bestSinceMs < this.#waitMs) return this.#home;
+      this.#returnedAtMs = nowMs;
+    } else {
+      const failedAgain = nowMs - this.#returnedAtMs < WAIT_MS_MAX;
+      this.#waitMs = failedAgain ? Math.min(2 * this.#waitMs, WAIT_MS_MAX) : WAIT_MS_MIN;
+    }
+    this.#home = this.#best;
+    this.changes += 1;
+    return this.#home;
+  }
+
+  #findBest(members: readonly NodeId[], good: readonly NodeId[]): void {
+    const best = bestHome(this.#preferred, members, good);
+    if (best === this.#best) return;
+    this.#best = best;
+    this.#bestSinceMs = this.#clock.monotonicMs();
+    this.#isBestHeard = false;
+  }
+}
+
+function bestHome(
+  preferred: PreferredHome,
+  members: readonly NodeId[],
+  good: readonly NodeId[],
+): NodeId | undefined {
+  if (typeof preferred !== 'number' && good.includes(preferred)) return preferred;
+  const all = members.toSorted(byName);
+  const number = typeof preferred === 'number' ? preferred : Math.max(0, all.indexOf(preferred));
+  const place = number % all.length;
+  const first = all[place];
+  if (first !== undefined && good.includes(first)) return first;
+  // The gateways of one storage differ in the quotient.
+  return good.toSorted(byName)[(place + Math.floor(number / all.length)) % good.length];
+}
+
+/** node-2 comes before node-10. */
+function byName(one: NodeId, other: NodeId): number {
+  return one.length - other.length || (one < other ? -1 : 1);
+}
