@@ -3,7 +3,7 @@
  * start wherever its name is free. Parts are stopped in the reverse order.
  */
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
-import { claimName, ControlTransport, Self } from '@kvstore/nest-kit';
+import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
 import {
   HealthRegistry,
   initialNodes,
@@ -91,6 +91,8 @@ export async function startGateway(start: ServiceStart): Promise<void> {
   leaveOnSignal(gateway, log);
   await serveMetrics(metrics, config, shutdown, health);
   await claimName(lanes.control, frames, subjects, self);
+  const stopMonitor = monitorGatewayName({ bus: lanes.control, frames, subjects, self, timers: systemTimers, log });
+  shutdown.add('name monitor', async () => stopMonitor());
   client.start();
   shutdown.add('client', async () => client.stop());
   observeClient(metrics, client, name);

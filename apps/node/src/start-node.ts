@@ -18,7 +18,7 @@ import {
   publicPorts,
 } from '@kvstore/gateway';
 import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
-import { claimName, ControlTransport, Self } from '@kvstore/nest-kit';
+import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
 import {
   type Addresses,
   addressesOf,
@@ -176,6 +176,8 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     claimName(outside.control, storageFrames, subjects, storageSelf),
     claimName(outside.control, gatewayFrames, subjects, self),
   ]);
+  const stopMonitor = monitorGatewayName({ bus: outside.control, frames: gatewayFrames, subjects, self, timers: context.timers, log });
+  shutdown.add('name monitor', async () => stopMonitor());
   replica.start();
   shutdown.add('storage', () => stopReplica(replica, log));
   client.start();

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
-import type { ServiceStart } from '@kvstore/process';
+import { gatewayNameOf, type ServiceStart } from '@kvstore/process';
 import { hostPort, parseHostPort, STARTED_VARIABLES } from '@kvstore/std';
 import { acceptInvitation } from './accept-invitation.ts';
 import { grow } from './grow.ts';
@@ -16,7 +16,6 @@ import { withOptions } from './with-options.ts';
 
 /** Inherited from a node alone that was asked to let another one in. No option: those begin with KVSTORE_. */
 const GROWS = 'KV_GROWS';
-const NUMBER = /^node-(\d+)$/;
 
 /** Returns if this node is alone. Throws `StartError`. */
 export async function runMember({
@@ -80,11 +79,10 @@ function variablesOf(
   { linkHost, host }: Config,
 ): Readonly<Record<string, string>> {
   const others = peers.map((each) => each.split('=')[0] ?? '').filter((name) => name !== node);
-  const number = NUMBER.exec(node)?.[1];
   return {
     ...STARTED_VARIABLES,
     KVSTORE_NODE_ID: node,
-    KVSTORE_GATEWAY_NAME: `gateway-${number ?? node}`.slice(0, 32),
+    KVSTORE_GATEWAY_NAME: gatewayNameOf(node),
     ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
     // Its own address is that of now. The others are told.
     KVSTORE_PEERS: peers.map((each) => placedAt(each, node, linkHost ?? host)).join(','),

@@ -82,7 +82,7 @@ export const configTable = {
     'gateway_name',
     name,
     'gateway-1',
-    'Name of this gateway, unique in the cluster.',
+    'Name of this gateway, unique in the cluster. In `kvstore node` it is by default named after the node, `gateway-2` for `node-2`, unless the node logs in to NATS with `nats_user`.',
   ),
   initialCluster: row(
     'initial_cluster',

@@ -15,6 +15,7 @@ export type { Problem, ProblemHeaders } from './http/problem.ts';
 export { REQUEST_ID_HEADER, requestIdOf } from './http/request-id.ts';
 export type { HotRoutes } from './http/hot-routes.ts';
 export { claimName } from './control/claim-name.ts';
+export { monitorGatewayName } from './control/monitor-name.ts';
 export { controlPattern, ControlTransport } from './control/control-transport.ts';
 export type { ControlService } from './control/control-transport.ts';
 export { Self } from './control/self.ts';

@@ -19,7 +19,7 @@ export { sealSecret, secretReceiver } from './sealed-secret.ts';
 export type { MemoryBudget } from './memory-budget.ts';
 export type { NatsLanes } from './nats-lanes.ts';
 export type { NodeContext } from './node-context.ts';
-export { initialNodes, nodeIdOf } from './node-names.ts';
+export { gatewayNameOf, initialNodes, nodeIdOf } from './node-names.ts';
 export { openLinks } from './open-links.ts';
 export type { LinkedLanes, LinksOptions } from './open-links.ts';
 export { openMember, systemRandom } from './open-member.ts';

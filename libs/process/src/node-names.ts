@@ -8,6 +8,23 @@ export function nodeIdOf({ nodeId }: Pick<Config, 'nodeId'>): NodeId {
   return asNodeId(nodeId, 'node_id');
 }
 
+/** The gateway of `node-2` is `gateway-2`; that of `east` is `gateway-east`. */
+export function gatewayNameOf(node: string): string {
+  const name = `gateway-${/^node-(\d+)$/.exec(node)?.[1] ?? node}`;
+  return isNodeId(name) ? name : node;
+}
+
+/**
+ * The configuration of a process with a member and a gateway, when `gateway_name` is not set. Why not with a NATS account: its
+ * permissions name the gateway, so the default that it was made for stays.
+ */
+export function withGatewayOfNode<
+  Named extends Pick<Config, 'nodeId' | 'gatewayName' | 'peers' | 'natsUser'>,
+>(config: Named): Named {
+  if (config.peers === undefined && config.natsUser !== undefined) return config;
+  return { ...config, gatewayName: gatewayNameOf(config.nodeId) };
+}
+
 /** Who founds the cluster, or who is asked about it by a node that is not among them. */
 export function initialNodes({
   initialCluster,

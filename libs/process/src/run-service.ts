@@ -16,6 +16,7 @@ import { collectEarly, markLate } from './heap.ts';
 import { startLean } from './lean-start.ts';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory-budget.ts';
 import { memoryLimitBytes } from './memory-limit.ts';
+import { withGatewayOfNode } from './node-names.ts';
 import { stopOn } from './stop-on.ts';
 
 export interface ServiceStart {
@@ -51,7 +52,9 @@ export function runService(
       process.stdout.write(`${version}\n`);
       return;
     }
-    const { config } = outcome;
+    const isNode = parts.includes('gateway') && parts.includes('consensus');
+    const isUnnamed = isNode && !outcome.set.has('gatewayName');
+    const config = isUnnamed ? withGatewayOfNode(outcome.config) : outcome.config;
     const memory = memoryOf(config, outcome.set, parts);
     if (memory.isShort) startLean();
     markLate();

@@ -5,8 +5,10 @@ import { MessagePattern, Payload } from '@nestjs/microservices';
 import { MemoryBus } from '@kvstore/bus';
 import { askControl, FrameCodec, type Hello, type HelloRequest, Subjects } from '@kvstore/contract';
 import { KvLogger } from '@kvstore/logs';
+import { eventually, ManualTimers } from '@kvstore/testing';
 import { ServiceApp } from '../service-app.ts';
 import { claimName } from './claim-name.ts';
+import { monitorGatewayName } from './monitor-name.ts';
 import { controlPattern, ControlTransport } from './control-transport.ts';
 import { Self } from './self.ts';
 
@@ -106,6 +108,22 @@ describe('the control plane', () => {
     await expect(claimName(bus, codec(), subjects, second)).rejects.toMatchObject({
       code: 'NAME_IN_USE',
     });
+  });
+
+  test('a second process of the name that appears after the claim is reported', async () => {
+    const [first, second] = [new Self('storage', 'node-1'), new Self('storage', 'node-1')];
+    const timers = new ManualTimers();
+    const stop = monitorGatewayName({ bus, frames: codec(), subjects, self: first, timers, log });
+    timers.fire();
+    apps.push(await start(bus, second));
+    second.run();
+    expect(logged).toEqual([]);
+    timers.fire();
+    await eventually('it is reported', () => logged.length > 0);
+    expect(logged.join()).toContain('another gateway runs as node-1');
+    expect(timers.pending).toEqual([2_000]);
+    stop();
+    expect(timers.pending).toEqual([]);
   });
 
   test('of two that start together exactly one gets the name', async () => {

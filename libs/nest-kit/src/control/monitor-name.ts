@@ -1,0 +1,46 @@
+/**
+ * Reports a second gateway with the name of this one. `claimName` misses it when the two cannot reach each other at their starts,
+ * as when a whole cluster starts. Both keep running: neither is known to be the wrong one.
+ */
+import { type Bus, ControlOperation, type FrameCodec, requestHello, type Subjects } from '@kvstore/contract';
+import type { EventLog } from '@kvstore/logs';
+import type { Timer, Timers } from '@kvstore/std';
+import type { Self } from './self.ts';
+
+export interface NameMonitorOptions {
+  readonly bus: Bus;
+  readonly frames: FrameCodec;
+  readonly subjects: Subjects;
+  readonly self: Self;
+  readonly timers: Timers;
+  readonly log: EventLog;
+}
+
+const ANSWER_MS = 1_000;
+/** The pause between two questions doubles from the first to the second. */
+const PAUSE_MS_MIN = 500;
+const PAUSE_MS_MAX = 60_000;
+
+/** Returns what stops it. */
+export function monitorGatewayName(options: NameMonitorOptions): () => void {
+  const { bus, frames, subjects, self, timers, log } = options;
+  const subject = subjects.control(self.role, self.name, ControlOperation.hello);
+  let timer: Timer | undefined;
+  const askAfter = (pauseMs: number): void => {
+    timer = timers.after(pauseMs, () => {
+      askAfter(Math.min(2 * pauseMs, PAUSE_MS_MAX));
+      void ask();
+    });
+  };
+  const ask = async (): Promise<void> => {
+    const other = await requestHello(bus, frames, subject, self.process, ANSWER_MS);
+    if (other?.running !== true) return;
+    log.event('error', `another gateway runs as ${self.name} in this cluster`, {
+      code: 'NAME_IN_USE',
+      consequence: 'each gets answers that are meant for the other: writes time out, or a node stays unready',
+      remedy: 'restart one of them with a gateway_name of its own',
+    });
+  };
+  askAfter(PAUSE_MS_MIN);
+  return () => timer?.cancel();
+}
