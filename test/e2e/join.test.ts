@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
+import { anyFreePorts } from '../../apps/supervisor/src/port-plan.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -9,7 +10,11 @@ jest.setTimeout(180_000);
 
 interface Members {
   readonly leader: string;
-  readonly members: readonly { readonly node: string; readonly role: string }[];
+  readonly members: readonly {
+    readonly node: string;
+    readonly role: string;
+    readonly address: string;
+  }[];
 }
 
 let directory: ReturnType<typeof temporaryDirectory>;
@@ -73,6 +78,34 @@ test('a node becomes a cluster of three with all that it holds, and each starts 
     'node-2',
     'node-3',
   ]);
+});
+
+test('nodes that all come back at other addresses find each other by --join, and by --peers', async () => {
+  const names = ['node-1', 'node-2'];
+  const elsewhere = async (): Promise<string[]> => (await anyFreePorts(2)).map(String);
+  const expectAt = async (node: NodeProcess, ports: readonly string[]): Promise<void> => {
+    await untilVoters(node, 2);
+    expect((await members(node))?.members).toMatchObject(
+      names.map((name, at) => ({ node: name, address: `127.0.0.1:${ports[at]}` })),
+    );
+    expect(await (await fetch(node.url('kept'))).text()).toBe('1');
+  };
+  const first = await start('a');
+  await put(first, 'kept', '1');
+  const second = await start('b', '--join', first.rest);
+  await untilVoters(second, 2);
+  await Promise.all([first.kill(), second.kill()]);
+
+  const [one = '', two = ''] = await elsewhere();
+  const asked = await start('a', '--link-port', one);
+  const asking = await start('b', '--link-port', two, '--join', asked.rest);
+  await expectAt(asking, [one, two]);
+  await Promise.all([asked.kill(), asking.kill()]);
+
+  const ports = await elsewhere();
+  const peers = names.map((name, at) => `${name}=127.0.0.1:${ports[at]}`).join(',');
+  const [given] = await Promise.all([start('a', '--peers', peers), start('b', '--peers', peers)]);
+  await expectAt(given, ports);
 });
 
 test('data beside that of a cluster stays where it is, and the node goes on', async () => {

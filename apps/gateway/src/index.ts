@@ -3,7 +3,7 @@ export { Access } from './access/access.ts';
 export { initialRules } from './access/initial-rules.ts';
 export type { Gate } from './auth/gate.ts';
 export { gateOf } from './auth/open-gate.ts';
-export { readTokens } from './auth/token-file.ts';
+export { askGateway } from './ask-gateway.ts';
 export { observeClient } from './client-metrics.ts';
 export { Gateway } from './gateway.ts';
 export type { GatewayOptions } from './gateway.ts';

@@ -91,7 +91,14 @@ export async function startGateway(start: ServiceStart): Promise<void> {
   leaveOnSignal(gateway, log);
   await serveMetrics(metrics, config, shutdown, health);
   await claimName(lanes.control, frames, subjects, self);
-  const stopMonitor = monitorGatewayName({ bus: lanes.control, frames, subjects, self, timers: systemTimers, log });
+  const stopMonitor = monitorGatewayName({
+    bus: lanes.control,
+    frames,
+    subjects,
+    self,
+    timers: systemTimers,
+    log,
+  });
   shutdown.add('name monitor', async () => stopMonitor());
   client.start();
   shutdown.add('client', async () => client.stop());

@@ -1,5 +1,5 @@
 /** The main thread's side of the consensus thread: starts it, talks to it, stops it last. */
-import { JoinedBus, MemoryBus, openPort, PortBus } from '@kvstore/bus';
+import { JoinedBus, type LinkPlace, MemoryBus, openPort, PortBus } from '@kvstore/bus';
 import { type Lanes, LeaseBoard, type LogEntry } from '@kvstore/contract';
 import { sharedClock } from '@kvstore/lifecycle';
 import type { MetricFamily } from '@kvstore/metrics';
@@ -70,6 +70,10 @@ export class ConsensusProcess {
   /** Undefined with nats-servers, or when the thread does not answer soon. */
   async nodes(): Promise<KnownNodes | undefined> {
     return (await this.#thread.ask((id) => ({ kind: 'nodes', id }))) as KnownNodes | undefined;
+  }
+
+  moved(node: string, place: LinkPlace): void {
+    this.#thread.tell({ kind: 'moved', node, place });
   }
 
   async #archived(read: ArchiveRead): Promise<readonly LogEntry[]> {

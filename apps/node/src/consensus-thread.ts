@@ -39,7 +39,7 @@ await runMain(async () => {
   const onStatus = (): void => {
     for (const each of servers) each.tellStatus();
   };
-  const { seat, nats, follow, known } = await joinNodes(start, { group: GROUP, onStatus });
+  const { seat, nats, follow, known, moved } = await joinNodes(start, { group: GROUP, onStatus });
   const { lanes, subjects, metrics } = seat;
   observeThread(metrics, { thread: THREAD });
   const near = new MemoryBus();
@@ -84,6 +84,9 @@ await runMain(async () => {
         return;
       case 'nodes':
         tell({ kind: 'answer', id: message.id, result: known() });
+        return;
+      case 'moved':
+        moved(message.node, message.place);
         return;
       case 'archive': {
         const { epoch, from, maxBytes } = message.read;

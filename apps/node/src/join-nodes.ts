@@ -1,5 +1,6 @@
 /** The way of the consensus thread to the other nodes: over nats-servers, or directly where `peers` names the nodes. */
 import { join, resolve } from 'node:path';
+import type { LinkPlace } from '@kvstore/bus';
 import { NodeDisk } from '@kvstore/disk';
 import {
   keepPeers,
@@ -12,7 +13,7 @@ import {
   takeSeat,
 } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
-import { hostPort } from '@kvstore/std';
+import { hostPort, reachableHost } from '@kvstore/std';
 import type { KnownNodes } from './thread-messages.ts';
 
 export interface JoinedNodes {
@@ -23,6 +24,8 @@ export interface JoinedNodes {
   readonly follow: (sequencer: Members) => void;
   /** Undefined with nats-servers. */
   readonly known: () => KnownNodes | undefined;
+  /** The node is looked for there, too. */
+  readonly moved: (node: string, place: LinkPlace) => void;
 }
 
 type Members = Pick<Sequencer, 'committedConfiguration' | 'configuration'>;
@@ -48,20 +51,41 @@ export async function joinNodes(
       members = sequencer;
       followPeers(start, seat, sequencer);
     };
-    return { seat, nats: undefined, follow, known: () => knownNodes(seat, members) };
+    return {
+      seat,
+      nats: undefined,
+      follow,
+      known: () => knownNodes(seat, members),
+      moved: (name, place) => seat.peers.hear(name, place),
+    };
   }
   const seat = await takeSeat(start, {
     ...{ group, role: 'consensus', name: node, hearsItself: false, onStatus },
     // Why: it carries what all three parts ask, and every process may answer a gateway.
     inbox: { role: 'gateway', name: config.gatewayName },
   });
-  return { seat, nats: seat.lanes, follow: () => undefined, known: () => undefined };
+  return {
+    seat,
+    nats: seat.lanes,
+    follow: () => undefined,
+    known: () => undefined,
+    moved: () => undefined,
+  };
 }
 
-function knownNodes({ peers, place }: MeshSeat, members: Members | undefined): KnownNodes {
+function knownNodes({ peers, place, lanes }: MeshSeat, members: Members | undefined): KnownNodes {
   const places = [[peers.own, place] as const, ...peers.places];
   const { voters = [], outgoing = [], removed = [] } = members?.committedConfiguration ?? {};
+  const isOpen = reachableHost(place.host) !== place.host;
+  const ownHost = (isOpen ? peers.ownHearsay?.host : undefined) ?? place.host;
   return {
+    addresses: new Map(
+      places.map(([name, { host, port }]) => [
+        name,
+        hostPort(name === peers.own ? ownHost : host, port),
+      ]),
+    ),
+    unreached: [...peers.places.keys()].filter((name) => !lanes.control.reaches(name)),
     peers: places.map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`),
     names: [...places.map(([name]) => name), ...voters, ...outgoing, ...removed],
   };

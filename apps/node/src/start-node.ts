@@ -48,6 +48,7 @@ import {
 import { becomeMember } from './become-member.ts';
 import { CatchUp } from './catch-up.ts';
 import { ConsensusProcess } from './consensus-process.ts';
+import { findMovedNodes } from './find-moved-nodes.ts';
 import { inviting } from './invitations.ts';
 
 const GROUP = 'g0';
@@ -114,6 +115,9 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
       gateway: gatewayName,
       version,
       nats: () => consensus.nats,
+      ...(config.peers !== undefined && {
+        addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
+      }),
       // The nodes of a local cluster are named by its command.
       ...(isStarted(process.env) && {
         invite: inviting(node, secret, () => consensus.nodes()),
@@ -176,7 +180,14 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     claimName(outside.control, storageFrames, subjects, storageSelf),
     claimName(outside.control, gatewayFrames, subjects, self),
   ]);
-  const stopMonitor = monitorGatewayName({ bus: outside.control, frames: gatewayFrames, subjects, self, timers: context.timers, log });
+  const stopMonitor = monitorGatewayName({
+    bus: outside.control,
+    frames: gatewayFrames,
+    subjects,
+    self,
+    timers: context.timers,
+    log,
+  });
   shutdown.add('name monitor', async () => stopMonitor());
   replica.start();
   shutdown.add('storage', () => stopReplica(replica, log));
@@ -185,6 +196,11 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   shutdown.add('gateway', () => gateway.close(CLOSE_GRACE_MS));
   // Why also without `join`: it may have ended before it was added.
   if (isStarted(process.env)) becomeMember(client, node, log).catch(context.onFatal);
+  if (config.join !== undefined && config.peers !== undefined) {
+    findMovedNodes(config, config.join, consensus, log).catch(context.onFatal);
+  } else if (config.join !== undefined) {
+    log.event('warn', 'join has no effect: without peers, nodes find each other by nats-servers');
+  }
   // With nats-servers, the backup service is a process of its own.
   if (config.peers !== undefined && hasBackups(config) && (config.backupNode ?? node) === node) {
     const host = { nodes: initialNodes(config), clusterId: undefined, outside: outside.control };

@@ -1,5 +1,5 @@
 /** What the main thread and that of the consensus tell each other beside the bus. */
-import type { PortEnd } from '@kvstore/bus';
+import type { LinkPlace, PortEnd } from '@kvstore/bus';
 import type { Lanes } from '@kvstore/contract';
 import type { ThreadData } from '@kvstore/process';
 import type { LogIndex } from '@kvstore/std';
@@ -27,6 +27,10 @@ export interface ArchiveRead {
 export interface KnownNodes {
   /** Where each takes links, as `node-1=10.0.0.1:4300`. */
   readonly peers: readonly string[];
+  /** The same for operators: this node has the host that the others use, if it listens on all of its addresses. */
+  readonly addresses: ReadonlyMap<string, string>;
+  /** Those without a link from this node now. */
+  readonly unreached: readonly string[];
   /** All that are or were members, or may become some. */
   readonly names: readonly string[];
 }
@@ -36,6 +40,8 @@ export type ToThread =
   | { readonly kind: 'pong' }
   /** Answered with `KnownNodes`, if it has any. */
   | { readonly kind: 'nodes'; readonly id: number }
+  /** Another node says that `node` is at `place`. */
+  | { readonly kind: 'moved'; readonly node: string; readonly place: LinkPlace }
   /** Answered with entries of the log. */
   | { readonly kind: 'archive'; readonly id: number; readonly read: ArchiveRead };
 

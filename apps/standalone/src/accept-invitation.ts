@@ -2,14 +2,12 @@
  * Asks a node that runs, or a gateway of its cluster, to let this one in, and writes what it answers: the secret of the cluster,
  * and in `<data>/<node>/peers.json` where the others are.
  */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { request as plain } from 'node:http';
-import { request as secure } from 'node:https';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Config, STANDALONE } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
-import { readTokens } from '@kvstore/gateway';
+import { askGateway } from '@kvstore/gateway';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/logs';
 import { secretReceiver, writePeers } from '@kvstore/process';
@@ -24,16 +22,10 @@ interface Invitation {
   readonly sealed_secret: string;
 }
 
-interface Answer {
-  readonly status: number;
-  readonly body: string;
-}
-
 const ROUTE = '/api/v1/admin/invitations';
 /** A node that was alone starts anew for it. */
 const PATIENCE_MS = 60_000;
 const PAUSE_MS = 500;
-const ANSWER_MS = 10_000;
 const UNAVAILABLE = 503;
 const UNAUTHENTICATED = 401;
 const QUIET_MS = 3_000;
@@ -104,19 +96,21 @@ async function invitationFrom(
   const beganMs = performance.now();
   let isTold = false;
   for (;;) {
-    const { status, body } = await ask(config, address, publicKey);
+    const { status, body, problem } = await askGateway(config, new URL(ROUTE, address), {
+      public_key: publicKey,
+    });
     if (status === 200) return JSON.parse(body) as Invitation;
-    if (status === UNAUTHENTICATED) throw withoutToken(address, detailOf(body, status));
-    if (status !== 0 && status !== UNAVAILABLE) throw refused(address, detailOf(body, status));
+    if (status === UNAUTHENTICATED) throw withoutToken(address, problem);
+    if (status !== 0 && status !== UNAVAILABLE) throw refused(address, problem);
     const waitedMs = performance.now() - beganMs;
     if (status === 0 && waitedMs > QUIET_MS && !isTold) {
       isTold = true;
-      log.event('warn', `no answer from ${address} yet: ${body}`, {
+      log.event('warn', `no answer from ${address} yet: ${problem}`, {
         remedy: 'start that node, with --host and an address that this machine reaches',
       });
     }
     if (waitedMs > PATIENCE_MS) {
-      throw refused(address, status === 0 ? body : detailOf(body, status));
+      throw refused(address, problem);
     }
     await pause(PAUSE_MS);
   }
@@ -136,45 +130,4 @@ function withoutToken(address: string, cause: string): StartError {
     `${address} does not let this node in: ${cause}`,
     'Name the file with the token of the cluster by --auth-token-file.',
   );
-}
-
-function detailOf(body: string, status: number): string {
-  try {
-    const { detail } = JSON.parse(body) as { readonly detail?: unknown };
-    if (typeof detail === 'string') return detail;
-  } catch {
-    // It was no answer of a gateway.
-  }
-  return `HTTP ${status}`;
-}
-
-/** Status 0: there was no answer, for the reason in `body`. */
-async function ask(config: Config, address: string, publicKey: string): Promise<Answer> {
-  const { authTokenFile, tlsCaFile } = config;
-  const [token] = authTokenFile ? await readTokens(resolve(authTokenFile)) : [];
-  const body = JSON.stringify({ public_key: publicKey });
-  const options = {
-    method: 'POST',
-    timeout: ANSWER_MS,
-    headers: {
-      'content-type': 'application/json',
-      'content-length': Buffer.byteLength(body),
-      ...(token && { authorization: `Bearer ${token}` }),
-    },
-    ...(tlsCaFile && { ca: readFileSync(resolve(tlsCaFile)), allowPartialTrustChain: true }),
-  };
-  const request = address.startsWith('https:') ? secure : plain;
-  return new Promise((done) => {
-    const sent = request(new URL(ROUTE, address), options, (response) => {
-      const chunks: Buffer[] = [];
-      response.on('data', (chunk: Buffer) => chunks.push(chunk));
-      response.on('end', () => {
-        done({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() });
-      });
-      response.on('error', (error) => done({ status: 0, body: error.message }));
-    });
-    sent.on('timeout', () => sent.destroy(new Error('no answer in time')));
-    sent.on('error', (error) => done({ status: 0, body: error.message }));
-    sent.end(body);
-  });
 }

@@ -29,7 +29,14 @@ export async function runMember({
     await acceptInvitation(config, config.join, log);
     data = await nodeDataIn(dataDir);
   }
-  if (data === undefined) return;
+  if (data === undefined) {
+    if (config.peers !== undefined) {
+      log.event('warn', 'peers has no effect: this node is alone', {
+        remedy: 'add it to a cluster with --join, or found one with kvstore node',
+      });
+    }
+    return;
+  }
   // What the cluster has decided holds, whatever options this node was started with before.
   const decided = ['node-id', 'gateway-name', 'cluster', 'peers', 'initial-cluster'];
   const none = Object.fromEntries(decided.map((name) => [name, undefined]));
@@ -76,20 +83,25 @@ export function growAtExit({ http, grpc, metrics }: Ports): void {
 
 function variablesOf(
   { node, cluster, founders, peers }: NodeData,
-  { linkHost, host }: Config,
+  { linkHost, host, peers: given = [] }: Config,
 ): Readonly<Record<string, string>> {
-  const others = peers.map((each) => each.split('=')[0] ?? '').filter((name) => name !== node);
+  const others = peers.map(nameOf).filter((name) => name !== node);
+  const kept = peers.filter((each) => !given.map(nameOf).includes(nameOf(each)));
   return {
     ...STARTED_VARIABLES,
     KVSTORE_NODE_ID: node,
     KVSTORE_GATEWAY_NAME: gatewayNameOf(node),
     ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
-    // Its own address is that of now. The others are told.
-    KVSTORE_PEERS: peers.map((each) => placedAt(each, node, linkHost ?? host)).join(','),
+    // Addresses that are given replace the stored ones. Otherwise its own is that of now, and the others are told.
+    KVSTORE_PEERS: [...kept.map((each) => placedAt(each, node, linkHost ?? host)), ...given].join(
+      ',',
+    ),
     // The founders, this node among them; or else the nodes that it asks.
     KVSTORE_INITIAL_CLUSTER: (founders.includes(node) ? founders : others).join(','),
   };
 }
+
+const nameOf = (peer: string): string => peer.split('=')[0] ?? '';
 
 function placedAt(peer: string, node: string, host: string): string {
   const [name, text = ''] = peer.split('=');

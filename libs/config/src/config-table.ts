@@ -99,12 +99,12 @@ export const configTable = {
   join: optionalRow(
     'join',
     gatewayUrl,
-    'A node that runs, or a gateway of its cluster: this node becomes a further member. It holds for the first start; later ones need it no more. Only for `kvstore start`.',
+    'A node that runs, or a gateway of its cluster: this node becomes a further member. Later starts need it only when the other nodes have moved: it is then asked for their addresses. Only `kvstore start` joins a cluster with it.',
   ),
   peers: optionalRow(
     'peers',
     peers,
-    'Where each node takes direct links, as `node-1=10.0.0.1:4300`, comma-separated, the same on each. With it the nodes of a cluster need no nats-server. Only for `kvstore node`.',
+    'Where each node takes direct links, as `node-1=10.0.0.1:4300`, comma-separated, the same on each. With it the nodes of a cluster need no nats-server. For `kvstore node`; and for a member that `kvstore start` runs, where it replaces the stored addresses.',
   ),
   natsUser: optionalRow('nats_user', text('user'), 'User at the nats-server; unset: none.'),
   natsPassword: secretRow('nats_password', 'Password of nats_user.'),

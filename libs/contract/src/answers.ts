@@ -29,6 +29,8 @@ export interface MemberStatus {
     readonly keys: number;
     readonly bytes: number;
   } | null;
+  /** Where it takes the links of other nodes. Gateways before 0.2.0 leave it out. */
+  readonly address?: string | null;
 }
 
 export interface GroupStatus {
@@ -91,5 +93,7 @@ export interface MembersDocument {
     readonly leads_in_seconds: number | null;
     /** Why it does not, although its priority is higher than the leader's. */
     readonly held_back: HeldBack | null;
+    /** Where it takes the links of other nodes. Gateways before 0.2.0 leave it out. */
+    readonly address?: string | null;
   }[];
 }

@@ -20,9 +20,10 @@ type MemberHandler = (
 
 const asking =
   (requestOf: (fields: MemberFields) => MemberRequest): MemberHandler =>
-  async ({ node = '', priority = 0 }, { kv, timeoutMs }) => {
+  async ({ node = '', priority = 0 }, { kv, identity, timeoutMs }) => {
     const list = await kv.members(requestOf({ node, priority }), timeoutMs);
-    return list.kind === 'failure' ? list : { members: membersDocument(list) };
+    if (list.kind === 'failure') return list;
+    return { members: membersDocument(list, await identity.addresses?.()) };
   };
 
 const onNode = (kind: 'add' | 'remove' | 'promote' | 'transfer'): MemberHandler =>

@@ -72,6 +72,7 @@ test.each([
         healthy: true,
         leads_in_seconds: 10,
         held_back: null,
+        address: null,
       },
     ],
   });

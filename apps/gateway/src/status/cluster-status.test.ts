@@ -66,6 +66,7 @@ test('one node that leads is told as it measures itself', () => {
             node: 'node-1',
             role: 'voter',
             raft_state: 'leader',
+            address: null,
             match_index: 42,
             healthy: true,
             log: { first_index: 1, last_index: 42, bytes: 1_000 },

@@ -17,9 +17,14 @@ export interface GatewayIdentity {
   readonly nats: () => NatsAnswer | null;
   /** `OpenGateways.find`. Absent: the store has no other gateways. */
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
+  /** Absent: the nodes are not joined directly. */
+  readonly addresses?: () => Promise<NodeAddresses>;
   /** Absent: this process cannot let other nodes in. */
   readonly invite?: () => Promise<Invitation | Failure>;
 }
+
+/** Where each node takes the links of the others, as `host:port`. */
+export type NodeAddresses = ReadonlyMap<string, string>;
 
 /** What a new node needs to be joined with the others. */
 export interface Invitation {
@@ -35,13 +40,14 @@ export function clusterStatus(
   identity: GatewayIdentity,
   nodes: readonly NodeStatus[],
   { notReady, upgradePending }: Pick<KvClient, 'notReady' | 'upgradePending'>,
+  addresses?: NodeAddresses,
 ): ClusterStatus {
   const nats = identity.nats();
   return {
     cluster_id: clusterId(nodes) ?? null,
     cluster: identity.cluster,
     revision: highest(nodes.map((node) => node.storage?.revision)),
-    groups: [groupStatus(identity.group, nodes)],
+    groups: [groupStatus(identity.group, nodes, addresses)],
     gateways: [{ name: identity.gateway, healthy: notReady === undefined }],
     nats: nats && { version: nats.version, jetstream: nats.jetstream, connected: nats.connected },
     features_off: nats?.features_off ?? ['nats'],
@@ -69,7 +75,11 @@ function clusterId(nodes: readonly NodeStatus[]): string | undefined {
   return known[0]?.clusterId;
 }
 
-function groupStatus(group: string, nodes: readonly NodeStatus[]): GroupStatus {
+function groupStatus(
+  group: string,
+  nodes: readonly NodeStatus[],
+  addresses: NodeAddresses | undefined,
+): GroupStatus {
   const term = highest(nodes.map((node) => node.consensus?.term));
   const current = nodes.filter((node) => node.consensus?.term === term);
   const leader = current.find((node) => node.consensus?.leader !== undefined)?.consensus?.leader;
@@ -79,7 +89,10 @@ function groupStatus(group: string, nodes: readonly NodeStatus[]): GroupStatus {
     term,
     leader: leader ?? null,
     commit_index: highest(nodes.map((node) => node.consensus?.commitIndex)),
-    members: nodes.map((node) => memberStatus(node, leading)),
+    members: nodes.map((node) => ({
+      ...memberStatus(node, leading),
+      address: addresses?.get(node.node) ?? null,
+    })),
   };
 }
 

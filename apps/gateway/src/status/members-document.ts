@@ -1,7 +1,11 @@
 /** The members as REST and gRPC show them. Null in a document is unset in a message. */
 import type { MemberList, MembersDocument } from '@kvstore/contract';
+import type { NodeAddresses } from './cluster-status.ts';
 
-export function membersDocument({ index, term, leader, members }: MemberList): MembersDocument {
+export function membersDocument(
+  { index, term, leader, members }: MemberList,
+  addresses: NodeAddresses | undefined,
+): MembersDocument {
   return {
     term,
     leader: leader ?? null,
@@ -15,6 +19,7 @@ export function membersDocument({ index, term, leader, members }: MemberList): M
       healthy: member.healthy,
       leads_in_seconds: leadsInMs === undefined ? null : Math.ceil(leadsInMs / 1_000),
       held_back: heldBack ?? null,
+      address: addresses?.get(member.node) ?? null,
     })),
   };
 }

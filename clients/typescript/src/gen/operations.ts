@@ -553,6 +553,8 @@ export interface MemberStatus {
   readonly healthy?: boolean;
   readonly log?: LogStatus;
   readonly storage?: StorageStatus;
+  /** As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it. */
+  readonly address?: string;
 }
 
 export interface GroupStatus {
@@ -771,6 +773,8 @@ export interface Member {
    * "disk-full" or "learner".
    */
   readonly held_back?: string;
+  /** Where it takes the links of other nodes, as host:port. Unset in a cluster with nats-servers, and for a node alone. */
+  readonly address?: string;
 }
 
 export interface Members {

@@ -579,6 +579,8 @@ export interface MemberStatus {
   readonly healthy: boolean;
   readonly log: LogStatus | undefined;
   readonly storage: StorageStatus | undefined;
+  /** As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it. */
+  readonly address: string | undefined;
 }
 
 export interface GroupStatus {
@@ -797,6 +799,8 @@ export interface Member {
    * "disk-full" or "learner".
    */
   readonly held_back: string | undefined;
+  /** Where it takes the links of other nodes, as host:port. Unset in a cluster with nats-servers, and for a node alone. */
+  readonly address: string | undefined;
 }
 
 export interface Members {

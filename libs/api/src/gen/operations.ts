@@ -408,6 +408,7 @@ const MemberStatus = message('MemberStatus', [
   ['healthy', 5, 'bool', 'one'],
   ['log', 6, LogStatus, 'optional'],
   ['storage', 7, StorageStatus, 'optional'],
+  ['address', 8, 'text', 'optional'],
 ]);
 const GroupStatus = message('GroupStatus', [
   ['group', 1, 'text', 'one'],
@@ -546,6 +547,7 @@ const Member = message('Member', [
   ['healthy', 6, 'bool', 'one'],
   ['leads_in_seconds', 7, 'uint32', 'optional'],
   ['held_back', 8, 'text', 'optional'],
+  ['address', 9, 'text', 'optional'],
 ]);
 const Members = message('Members', [
   ['term', 1, 'uint64', 'one'],

@@ -17,6 +17,8 @@ export class MeshPeers {
   readonly #listeners = new Set<() => void>();
   #members: ReadonlySet<string> | undefined;
   #looksElsewhere = false;
+  /** Where another process last said that this one is. */
+  ownHearsay: LinkPlace | undefined;
 
   constructor(own: string, known: ReadonlyMap<string, LinkPlace> = new Map()) {
     this.own = own;
@@ -39,6 +41,7 @@ export class MeshPeers {
 
   /** Another process has told it. */
   hear(name: string, place: LinkPlace): void {
+    if (name === this.own) this.ownHearsay = place;
     const known = this.#places.get(name);
     if (known === undefined) this.learn(name, place);
     else if (!isSame(known, place)) this.#hearsay.set(name, place);

@@ -2,7 +2,13 @@
  * Reports a second gateway with the name of this one. `claimName` misses it when the two cannot reach each other at their starts,
  * as when a whole cluster starts. Both keep running: neither is known to be the wrong one.
  */
-import { type Bus, ControlOperation, type FrameCodec, requestHello, type Subjects } from '@kvstore/contract';
+import {
+  type Bus,
+  ControlOperation,
+  type FrameCodec,
+  requestHello,
+  type Subjects,
+} from '@kvstore/contract';
 import type { EventLog } from '@kvstore/logs';
 import type { Timer, Timers } from '@kvstore/std';
 import type { Self } from './self.ts';
@@ -37,7 +43,8 @@ export function monitorGatewayName(options: NameMonitorOptions): () => void {
     if (other?.running !== true) return;
     log.event('error', `another gateway runs as ${self.name} in this cluster`, {
       code: 'NAME_IN_USE',
-      consequence: 'each gets answers that are meant for the other: writes time out, or a node stays unready',
+      consequence:
+        'each gets answers that are meant for the other: writes time out, or a node stays unready',
       remedy: 'restart one of them with a gateway_name of its own',
     });
   };

@@ -1,0 +1,76 @@
+/**
+ * `join` of a node that is a member already: while it does not reach all the others, it asks that gateway where they are. The
+ * status tells that also without a leader, so a cluster whose nodes have all moved finds together again.
+ *
+ * The start does not wait for it: the gateway may start later, or be gone for good. What it tells is only tried beside the
+ * stored addresses, and a link opens only to the right node of this cluster.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { LinkPlace } from '@kvstore/bus';
+import type { Config } from '@kvstore/config';
+import type { ClusterStatus } from '@kvstore/contract';
+import { askGateway } from '@kvstore/gateway';
+import type { EventLog } from '@kvstore/logs';
+import { parseHostPort, reachableHost, withoutBrackets } from '@kvstore/std';
+import type { ConsensusProcess } from './consensus-process.ts';
+
+const ROUTE = '/api/v1/admin/status';
+/** The pause before each attempt doubles from the first to the second. */
+const PAUSE_MS_MIN = 500;
+const PAUSE_MS_MAX = 10_000;
+const REMEDY = 'name a node of this cluster that runs by --join, or the addresses by --peers';
+
+/** Resolves when all nodes are reached. */
+export async function findMovedNodes(
+  config: Config,
+  join: string,
+  consensus: Pick<ConsensusProcess, 'nodes' | 'moved'>,
+  log: EventLog,
+): Promise<void> {
+  let told: string | undefined;
+  const tell = (level: 'info' | 'warn', text: string): void => {
+    if (text === told) return;
+    told = text;
+    if (level === 'warn') log.event(level, text, { remedy: REMEDY });
+    else log.event(level, text);
+  };
+  for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    await pause(pauseMs, undefined, { ref: false });
+    const unreached = (await consensus.nodes())?.unreached;
+    if (unreached === undefined) continue;
+    if (unreached.length === 0) return tell('info', `all nodes are reached: ${join} is not needed`);
+    const places = await placesAt(config, join);
+    const question = `asked ${join} where to find ${unreached.join(', ')}`;
+    if (typeof places === 'string') {
+      tell('warn', `${question}: ${places}`);
+      continue;
+    }
+    for (const [node, place] of places) if (unreached.includes(node)) consensus.moved(node, place);
+    tell('info', question);
+  }
+}
+
+/** Or why there are none. */
+async function placesAt(
+  config: Config,
+  join: string,
+): Promise<ReadonlyMap<string, LinkPlace> | string> {
+  const url = new URL(ROUTE, join);
+  const places = new Map<string, LinkPlace>();
+  try {
+    const { status, body, problem } = await askGateway(config, url);
+    if (status !== 200) return problem;
+    const { cluster, groups } = JSON.parse(body) as ClusterStatus;
+    if (cluster !== config.cluster) return `it is not of the cluster ${config.cluster}`;
+    for (const { node, address } of groups.flatMap(({ members }) => members)) {
+      const place = parseHostPort(address ?? '');
+      if (place === undefined) continue;
+      // Only the node that answers is listed so: it listens on all of its addresses, and this is one of them.
+      const isOpen = reachableHost(place.host) !== place.host;
+      places.set(node, isOpen ? { ...place, host: withoutBrackets(url.hostname) } : place);
+    }
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+  return places.size > 0 ? places : 'it tells no addresses: it is alone, or older than 0.2.0';
+}
