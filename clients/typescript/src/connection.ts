@@ -50,16 +50,17 @@ const RULES: Rules = {
   retry: checkBoolean,
   token: (token) => typeof token === 'function' || checkedToken(token),
   headers: checkHeaders,
-  fetch: checkFunction,
-  WebSocket: checkFunction,
+  fetch: (value, name) => value === null || checkFunction(value, name),
+  WebSocket: (value, name) => value === null || checkFunction(value, name),
 };
 
 /** Why here: `fetch` would fail as if the store were unreachable. The message shows no value, which may be a secret. */
 function checkHeaders(headers: unknown, name: string): void {
+  if (headers === null) return;
   checkObject(headers, name);
   for (const [field, value] of Object.entries(headers as object)) {
     const isText = typeof value === 'string' && /^[\t\x20-\x7e\x80-\xff]*$/.test(value.trim());
-    if (isText && /^[\w!#$%&'*+.^`|~-]+$/.test(field)) continue;
+    if ((isText || Number.isFinite(value)) && /^[\w!#$%&'*+.^`|~-]+$/.test(field)) continue;
     throw invalid(
       `the header ${shown(field)} needs a valid name, and one line of text as its value`,
     );

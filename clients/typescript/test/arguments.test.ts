@@ -130,6 +130,15 @@ test('toJSON, class instances, undefined members and extra options are taken', a
   expect(sent[0]?.body).toBe(JSON.stringify(value));
 });
 
+test('null for an optional part of a connection, and a number as a header, are taken', () => {
+  for (const options of [
+    { fetch: null, WebSocket: null, headers: null },
+    { headers: { 'x-id': 5 } },
+  ]) {
+    expect(new KvClient('store.invalid', any(options))).toBeInstanceOf(KvClient);
+  }
+});
+
 test('a time to live of 0 is none', async () => {
   await kv.put('k', '', { ttl: 0 });
   await kv.atomic().set('k', '', { ttl: 0 }).commit();
