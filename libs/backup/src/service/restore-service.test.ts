@@ -2,11 +2,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { failure, type RestoreState } from '@kvstore/contract';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../memory-target.test-support.ts';
 import { cleanUp, temporaryFolder } from '../restore/history.test-support.ts';
 import type { BackupNotice } from './backup-notice.ts';
 import { Jobs } from './jobs.ts';
-import { RestoreService } from './restore-service.ts';
+import { RestoreService, type RestoreServiceOptions } from './restore-service.ts';
 
 const REQUEST = { kind: 'restore', replace: false, ticketHash: 'hash' } as const;
 const DAY_MS = 86_400_000;
@@ -21,7 +22,10 @@ beforeEach(() => {
 afterAll(cleanUp);
 
 /** Its cluster never answers. */
-function open(target = new MemoryTarget()): RestoreService {
+function open(
+  target = new MemoryTarget(),
+  more: Partial<RestoreServiceOptions> = {},
+): RestoreService {
   const silent = async () => failure('NO_LEADER', 'No leader.');
   return new RestoreService({
     target,
@@ -36,6 +40,7 @@ function open(target = new MemoryTarget()): RestoreService {
     onFatal: (error) => {
       throw error;
     },
+    ...more,
   });
 }
 
@@ -62,6 +67,19 @@ test('one at a time, and what a stop interrupts goes on', async () => {
   await eventually('it goes on', () => next.state?.phase === 'choosing');
   await next.stop();
   expect(notices).toEqual([]);
+});
+
+test('a request right after the end of a restore is not refused as busy', async () => {
+  let next: Promise<unknown> | undefined;
+  const service = open(new MemoryTarget(), {
+    ownHistory: () => Promise.reject(new BackupError('NOT_FOUND', 'no backup', 'Make one.')),
+    onNotice: () => {
+      next ??= service.restore(REQUEST).catch((error: unknown) => error);
+    },
+  });
+  await expect(service.restore(REQUEST)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  expect(await next).toMatchObject({ code: 'NOT_FOUND' });
+  await service.stop();
 });
 
 test('one that has ended is only told, and one of last week is given up', async () => {

@@ -90,6 +90,8 @@ export class RestoreService {
    */
   async restore(request: RestoreRequest): Promise<void> {
     const { clock } = this.#options;
+    // A restore is reported as ended before its files are removed, and the next request may come at once.
+    if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#running;
     if (this.#running !== undefined) {
       throw new BackupError('BUSY', 'a restore runs already', 'Wait until it has ended.');
     }
