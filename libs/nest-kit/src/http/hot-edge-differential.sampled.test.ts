@@ -130,24 +130,28 @@ test.each(CASES)('%s, after a good request and before one', async (_what, bytes)
   await expectAlike([Buffer.from(AFTER, 'latin1'), Buffer.from(bytes + AFTER, 'latin1')]);
 });
 
-const line = fc.constantFrom(
-  ...['PUT /k/a', 'PUT /k/b?x=%41', 'GET /k/a', 'GET /k/', 'HEAD /k/a', 'DELETE /k/a'],
-  ...['GET /other', 'POST /k/a', 'GET http://h/k/a'],
+/** After one of the `rare` ones the edge hands the connection over, and reads no more of it. */
+const mostly = (common: readonly string[], rare: readonly string[]): fc.Arbitrary<string> =>
+  fc.noBias(
+    fc.oneof(
+      { weight: 15, arbitrary: fc.constantFrom(...common) },
+      { weight: 1, arbitrary: fc.constantFrom(...rare) },
+    ),
+  );
+const line = mostly(
+  ['PUT /k/a', 'GET /k/a', 'GET /k/', 'HEAD /k/a', 'DELETE /k/a'],
+  ['PUT /k/b?x=%41', 'GET /other', 'POST /k/a', 'GET http://h/k/a'],
 );
-const version = fc.constantFrom(...Array.from({ length: 12 }, () => 'HTTP/1.1'), 'HTTP/1.0');
-const field = fc.constantFrom(
-  ...[
-    'If-Match: "1"',
-    'if-match: *',
-    'Content-Type: text/plain',
-    'X-Request-Id: abc',
-    'Accept: */*',
+const version = mostly(['HTTP/1.1'], ['HTTP/1.0']);
+const field = mostly(
+  [
+    ...['If-Match: "1"', 'if-match: *', 'Content-Type: text/plain', 'X-Request-Id: abc'],
+    ...['Accept: */*', 'User-Agent: test/1.0 (x; y)', 'Connection: keep-alive'],
+    ...['Accept-Encoding: gzip, br', 'A:b', 'Cookie:  a=b; c'],
   ],
-  ...['User-Agent: test/1.0 (x; y)', 'Connection: keep-alive', 'Accept-Encoding: gzip, br', 'A:b'],
-  ...['Connection: close', 'Upgrade: x', 'Cookie:  a=b; c', 'Host: y'],
+  ['Connection: close', 'Upgrade: x', 'Host: y'],
 );
-const space = fc.constantFrom(...Array.from({ length: 10 }, () => ''), ' ', '\t');
-const spaced = fc.tuple(field, space).map((parts) => parts.join(''));
+const spaced = fc.tuple(field, mostly([''], [' ', '\t'])).map((parts) => parts.join(''));
 const usual = fc.record({
   line,
   version,
