@@ -39,6 +39,9 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
     'Committed entries that are not archived.',
     () => service.state.lag.entries,
   );
+  gauge('archive_failing', '1 while the place of backups cannot be used for the log.', () =>
+    Number(service.state.isArchiveFailing),
+  );
   counter('made', 'Backups that were made.', () => service.state.made);
   counter(
     'failures',

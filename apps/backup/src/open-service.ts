@@ -71,7 +71,8 @@ export async function openService(
   context: ServiceContext,
 ): Promise<OpenedService> {
   const { bus, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
-  const target = await openTarget(settings.target);
+  const mount = { notePath: join(context.dataPath, 'mount.json'), clusterId };
+  const target = await openTarget(settings.target, mount);
   context.shutdown.add('backup target', () => target.close());
   const clusterTag = clusterTagOf(clusterId);
   const feed = new ClusterFeed({ bus, frames, subjects, clock, nodes, clusterTag });

@@ -211,11 +211,13 @@ test('a place that was away is a failure, and gets a backup when it is back', as
     throw away;
   };
   await eventually('it is noticed without a write', () => service.state.error === away);
-  expect(service.state).toMatchObject({ failed: 1, made: 0 });
+  expect(service.state).toMatchObject({ made: 0, isArchiveFailing: true });
+  expect(service.state.failed).toBeGreaterThan(0);
   append();
   target.get = get;
   await eventually('it has a backup', () => service.state.made === 1);
   await eventually('the log has no gap', () => service.state.archived === 1);
+  expect(service.state.isArchiveFailing).toBe(false);
 });
 
 test('a service that does not hear the leader does not say that nothing waits', async () => {

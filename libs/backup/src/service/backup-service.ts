@@ -154,6 +154,7 @@ export class BackupService {
       nextAtMs: this.#nextAtMs,
       newest: this.#good,
       archived: this.#archived,
+      isArchiveFailing: this.#troubles.has('archive'),
       lag: { entries: this.#lag.entries, ms: this.#lag.ms(clock.monotonicMs()) },
       made: this.#made,
       failed: this.#failed,

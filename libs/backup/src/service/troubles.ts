@@ -12,6 +12,10 @@ export class Troubles {
     return [...this.#errors.values()].at(-1);
   }
 
+  has(work: Work): boolean {
+    return this.#errors.has(work);
+  }
+
   failed(work: Work, error: BackupError): void {
     this.#errors.delete(work);
     this.#errors.set(work, error);

@@ -3,6 +3,7 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -41,6 +42,44 @@ describe('a folder', () => {
     () => listed(target, 'c/'),
     () => target.remove('c/a'),
   ];
+
+  test('the bare mount point of a folder is refused, also after a restart, until it is mounted again', async () => {
+    const place = join(folder.path, 'place');
+    const clusterId = 'c'.repeat(32);
+    const open = () =>
+      openTarget({ folder: place }, { notePath: join(folder.path, 'note'), clusterId });
+    const bare = { code: 'TARGET_INVALID', message: expect.stringContaining('is not mounted') };
+    const useMounted = async (): Promise<void> => {
+      const { unmount } = mountTmpfs(place, 'size=1m');
+      await target.put(`${clusterId}/a`, partsOf('a')).finally(unmount);
+    };
+    mkdirSync(place);
+    target = await open();
+    await useMounted();
+    for (const use of everyUse) await expect(use()).rejects.toMatchObject(bare);
+    target = await open();
+    for (const use of everyUse) await expect(use()).rejects.toMatchObject(bare);
+    expect(readdirSync(place)).toEqual([]);
+    await useMounted();
+    // What the remedy says.
+    mkdirSync(join(place, clusterId));
+    await target.put('c/a', partsOf('a'));
+  });
+
+  test('an empty folder in the place of the one in use is refused, unless that was seen to be gone', async () => {
+    const place = join(folder.path, 'place');
+    const mount = { notePath: join(folder.path, 'note'), clusterId: 'c'.repeat(32) };
+    mkdirSync(place);
+    target = await openTarget({ folder: place }, mount);
+    await target.put('c/a', partsOf('a'));
+    renameSync(place, `${place}-away`);
+    mkdirSync(place);
+    await expect(target.put('c/b', partsOf('b'))).rejects.toThrow('it was replaced');
+    rmSync(place, { recursive: true });
+    await expect(target.put('c/b', partsOf('b'))).rejects.toThrow('ENOENT');
+    mkdirSync(place);
+    await target.put('c/b', partsOf('b'));
+  });
 
   test('unfinished files are in no listing, and go when they are a day old', async () => {
     const unfinished = join(folder.path, '.unfinished');

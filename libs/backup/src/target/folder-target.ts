@@ -7,7 +7,7 @@
  *   2. Nothing is read, written or removed outside of the folder: paths are checked, and links
  *      inside of it are not followed.
  *   3. The folder itself is never created. When a network drive is not mounted, the backups would
- *      fill the disk below it.
+ *      fill the disk below it. For the same reason `MountGuard` refuses a bare mount point.
  *   4. A file system that hangs blocks one thread of the process: all calls go through `FileCalls`.
  */
 import { constants } from 'node:fs';
@@ -18,6 +18,7 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupTarget, StoredObject } from '../target.ts';
 import { FileCalls } from './file-calls.ts';
 import { folderError, linkError } from './folder-errors.ts';
+import { MountGuard, type MountGuardOptions } from './mount-guard.ts';
 import { checkObjectPath, checkPathPrefix, isSegment } from './object-path.ts';
 import { makeDirectory, UnfinishedFiles } from './unfinished-files.ts';
 
@@ -32,11 +33,13 @@ export class FolderTarget implements BackupTarget {
   readonly name: string;
   readonly #root: string;
   readonly #unfinished: UnfinishedFiles;
+  readonly #mount: MountGuard | undefined;
   readonly #calls = new FileCalls();
 
-  constructor(folder: string) {
+  constructor(folder: string, mount?: MountGuardOptions) {
     this.#root = resolve(folder);
     this.name = this.#root;
+    this.#mount = mount && new MountGuard(this.#root, mount);
     this.#unfinished = new UnfinishedFiles(this.#root);
   }
 
@@ -142,10 +145,16 @@ export class FolderTarget implements BackupTarget {
   }
 
   async #checkRoot(): Promise<void> {
-    const found = await this.#try('use', () => stat(this.#root));
-    if (!found.isDirectory()) {
-      const remedy = 'Name a folder for the backups.';
-      throw new BackupError('TARGET_INVALID', `${this.name} is not a folder`, remedy);
+    try {
+      await this.#calls.run(async () => {
+        const found = await stat(this.#root);
+        if (found.isDirectory()) return this.#mount?.check(found);
+        const remedy = 'Name a folder for the backups.';
+        throw new BackupError('TARGET_INVALID', `${this.name} is not a folder`, remedy);
+      });
+    } catch (error) {
+      if (systemCodeOf(error) === 'ENOENT') this.#mount?.missed();
+      throw error instanceof BackupError ? error : folderError(error, `cannot use ${this.name}`);
     }
   }
 

@@ -1,6 +1,7 @@
 /** Opens the place that the settings name. Whether it can be used shows with its first use. */
 import type { BackupTarget } from '../target.ts';
 import { FolderTarget } from './folder-target.ts';
+import type { MountGuardOptions } from './mount-guard.ts';
 import type { S3Settings } from './s3-client.ts';
 import { openS3Target } from './s3-target.ts';
 
@@ -11,6 +12,9 @@ export interface FolderSettings {
 export type TargetSettings = FolderSettings | S3Settings;
 
 /** Throws `BackupError` for settings that name nothing. The caller closes the target. */
-export async function openTarget(settings: TargetSettings): Promise<BackupTarget> {
-  return 'folder' in settings ? new FolderTarget(settings.folder) : openS3Target(settings);
+export async function openTarget(
+  settings: TargetSettings,
+  mount?: MountGuardOptions,
+): Promise<BackupTarget> {
+  return 'folder' in settings ? new FolderTarget(settings.folder, mount) : openS3Target(settings);
 }

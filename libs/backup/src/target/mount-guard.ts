@@ -1,0 +1,57 @@
+/**
+ * Tells a folder of backups from the bare mount point that is left at its path after `umount`. Backups there would fill
+ * the disk below, and be hidden by the next `mount`.
+ *
+ * A directory is refused if it has no backups, is not a mount point, and either has replaced the one in use, or a
+ * file system was mounted at its path when it was last used. A note keeps the latter across restarts.
+ */
+import type { Stats } from 'node:fs';
+import { readdir, realpath, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { z } from 'zod';
+import { BackupError } from '../backup-error.ts';
+import { readLocalNote, writeLocalNote } from '../local-note.ts';
+import { isClusterId } from '../repository/cluster-folder.ts';
+
+export interface MountGuardOptions {
+  /** A file in the data directory. */
+  readonly notePath: string;
+  readonly clusterId: string;
+}
+
+const noteSchema = z.object({ folder: z.string(), isMounted: z.boolean() });
+
+export class MountGuard {
+  readonly #root: string;
+  readonly #options: MountGuardOptions;
+  #inUse: Pick<Stats, 'dev' | 'ino'> | undefined;
+
+  constructor(root: string, options: MountGuardOptions) {
+    this.#root = root;
+    this.#options = options;
+  }
+
+  /** The folder does not exist, which no mount point does: the next one at its path is made on purpose. */
+  missed(): void {
+    this.#inUse = undefined;
+  }
+
+  /** `found` is what is at the path now. Throws `BackupError` TARGET_INVALID, or an error of the file system. */
+  async check(found: Stats): Promise<void> {
+    if (found.dev === this.#inUse?.dev && found.ino === this.#inUse.ino) return;
+    const { notePath, clusterId } = this.#options;
+    const note = await readLocalNote(notePath, noteSchema);
+    const wasMounted = note?.folder === this.#root && note.isMounted;
+    const isMounted = (await stat(dirname(await realpath(this.#root)))).dev !== found.dev;
+    const isSuspect = !isMounted && (wasMounted || this.#inUse !== undefined);
+    if (isSuspect && !(await readdir(this.#root)).some(isClusterId)) {
+      throw new BackupError(
+        'TARGET_INVALID',
+        `${this.#root} is not the folder that has the backups: its file system is not mounted, or it was replaced`,
+        `Mount it again. To start over in this folder instead, run \`mkdir ${join(this.#root, clusterId)}\`.`,
+      );
+    }
+    if (isMounted !== wasMounted) await writeLocalNote(notePath, { folder: this.#root, isMounted });
+    this.#inUse = found;
+  }
+}
