@@ -121,6 +121,14 @@ test.each(EACH_LAYOUT)('%s: a cluster has a backup service of its own', async (_
   cluster.expectNothingForbidden();
 });
 
+test('a bucket that cannot be opened fails backups, and the node serves', async () => {
+  const env = { KVSTORE_BACKUP_BUCKET: 'a/b', KVSTORE_BACKUP_ENDPOINT: 'http://127.0.0.1:9' };
+  const node = await NodeProcess.start({ dataDir: directory.path, env });
+  await put(node.rest, 'a', '1');
+  const stderr = expect.stringContaining('"a/b" is no bucket') as string;
+  expect(backup(node.rest, 'now')).toMatchObject({ status: 1, stderr });
+});
+
 test('without a place for backups a command says at once how to name one', async () => {
   const node = await NodeProcess.start({ dataDir: directory.path });
   const beganMs = performance.now();

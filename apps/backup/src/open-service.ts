@@ -15,6 +15,7 @@ import {
   type Repository,
   RestoreService,
   type RestoreServiceOptions,
+  unusableTarget,
   withRestored,
 } from '@kvstore/backup';
 import type { ClusterClient, GetRequest } from '@kvstore/cluster-client';
@@ -65,14 +66,16 @@ const ANY_KEY: GetRequest = {
   atRevision: undefined,
 };
 
-/** Throws `BackupError` if the settings name no target. Closing is registered with `shutdown`. */
+/** A target that cannot be opened fails each job, and not the start. Closing is registered with `shutdown`. */
 export async function openService(
   settings: BackupSettings,
   context: ServiceContext,
 ): Promise<OpenedService> {
   const { bus, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
   const mount = { notePath: join(context.dataPath, 'mount.json'), clusterId };
-  const target = await openTarget(settings.target, mount);
+  const target = await openTarget(settings.target, mount).catch((error: unknown) =>
+    unusableTarget(settings.target, error),
+  );
   context.shutdown.add('backup target', () => target.close());
   const clusterTag = clusterTagOf(clusterId);
   const feed = new ClusterFeed({ bus, frames, subjects, clock, nodes, clusterTag });

@@ -15,6 +15,7 @@ export { Schedule } from './schedule.ts';
 export type { BackupTarget, StoredObject } from './target.ts';
 export { openTarget } from './target/open-target.ts';
 export type { TargetSettings } from './target/open-target.ts';
+export { unusableTarget } from './target/unusable-target.ts';
 export { compareWith } from './restore/compare.ts';
 export type { Comparison, ComparisonOptions, Difference } from './restore/compare.ts';
 export { LiveKeys } from './restore/live-keys.ts';

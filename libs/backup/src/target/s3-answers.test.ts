@@ -1,4 +1,5 @@
 /** What S3Target makes of the answers of servers that are full, broken, or no S3 servers at all. */
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -17,12 +18,19 @@ let settings: S3Settings;
 let target: BackupTarget;
 /** Method and address of each request. */
 let requests: string[];
+/** Of the last request. */
+let bodyMd5: string;
 
 beforeEach(async () => {
   requests = [];
   server = createServer((request, response) => {
     requests.push(`${request.method} ${request.url}`);
-    request.resume().on('end', () => answer(request, response));
+    const md5 = createHash('md5');
+    request.on('data', (part: Buffer) => md5.update(part));
+    request.on('end', () => {
+      bodyMd5 = md5.digest('base64');
+      answer(request, response);
+    });
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -88,6 +96,42 @@ test('an upload that is refused while its source has more says why', async () =>
   };
   await expect(target.put('c/a', endless())).rejects.toMatchObject({ code: 'TARGET_FULL' });
   expect(requests.at(-1)).toMatch(/^DELETE .*uploadId=id/);
+});
+
+test('a bucket with Object Lock gets the Content-MD5 of each object and each part', async () => {
+  answer = ({ method, headers }, response) => {
+    if (method === 'PUT' && headers['content-md5'] !== bodyMd5) response.statusCode = 400;
+    const body = '<Result><UploadId>id</UploadId><ETag>"a"</ETag></Result>';
+    response.setHeader('etag', '"a"').end(method === 'POST' ? body : undefined);
+  };
+  await put();
+  await target.put('c/empty', partsOf());
+  await target.put(
+    'c/large',
+    (async function* () {
+      yield Buffer.alloc(9 * 1024 * 1024, 1);
+    })(),
+  );
+  expect(requests.filter((request) => request.startsWith('PUT'))).toHaveLength(4);
+});
+
+test('a DELETE that is answered 404 has succeeded, unless the bucket is gone', async () => {
+  refuse(404, 'NoSuchKey');
+  await target.remove('c/a');
+  answer = (_request, response) => void response.writeHead(404).end();
+  await target.remove('c/a');
+  refuse(404, 'NoSuchBucket');
+  await expect(target.remove('c/a')).rejects.toMatchObject({ code: 'TARGET_INVALID' });
+});
+
+test('an empty AWS_REGION is unset', async () => {
+  const { env } = process;
+  process.env = { ...env, AWS_REGION: '' };
+  await target.close();
+  target = await openTarget(settings).finally(() => (process.env = env));
+  answer = (_request, response) => void response.writeHead(204).end();
+  await target.remove('c/a');
+  expect(requests).toHaveLength(1);
 });
 
 test('a page of another server is no S3 server', async () => {

@@ -2,9 +2,12 @@
  * The client of an S3 target. Only this file loads the AWS SDK, and only when a target in S3 is
  * opened: it takes a fifth of a second and 30 MB.
  */
+import { createHash } from 'node:crypto';
+import { isUint8Array } from 'node:util/types';
 import type * as S3 from '@aws-sdk/client-s3';
 import type * as S3Storage from '@aws-sdk/lib-storage';
 import { BackupError } from '../backup-error.ts';
+import { s3Location } from './s3-location.ts';
 
 export interface S3Settings {
   readonly bucket: string;
@@ -12,7 +15,7 @@ export interface S3Settings {
   readonly prefix?: string;
   /** Default: that of the environment or the AWS profile; for other servers `us-east-1`. */
   readonly region?: string;
-  /** URL of a server that is not Amazon's. Default: `AWS_ENDPOINT_URL_S3` or `AWS_ENDPOINT_URL`. */
+  /** URL of a server that is not Amazon's. Default: that of the environment or the AWS profile. */
   readonly endpoint?: string;
   /** Default: the environment, the AWS profile, or the role of the pod or machine. */
   readonly credentials?: S3Credentials;
@@ -48,14 +51,19 @@ export interface S3Access {
   readonly storage: typeof S3Storage;
 }
 
+interface OutgoingRequest {
+  readonly method: string;
+  readonly headers: Record<string, string>;
+  readonly body?: unknown;
+}
+
 const AMAZON = /(^|\.)amazonaws\.com(\.cn)?$/;
 
 export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<S3Access> {
   const { credentials } = settings;
-  const { env } = process;
-  const endpoint = settings.endpoint ?? env['AWS_ENDPOINT_URL_S3'] ?? env['AWS_ENDPOINT_URL'];
+  const { endpoint, region: named } = await s3Location(settings, process.env);
   const isForeign = endpoint !== undefined && !AMAZON.test(checkedUrl(endpoint).hostname);
-  const region = settings.region ?? (isForeign ? (env['AWS_REGION'] ?? 'us-east-1') : undefined);
+  const region = named ?? (isForeign ? 'us-east-1' : undefined);
   const config: S3.S3ClientConfig = {
     ...(endpoint !== undefined && { endpoint }),
     ...(region !== undefined && { region }),
@@ -76,7 +84,23 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
     import('@aws-sdk/client-s3'),
     import('@aws-sdk/lib-storage'),
   ]);
-  return { client: new sdk.S3Client(config), sdk, storage };
+  const client = new sdk.S3Client(config);
+  if (isForeign) sendContentMd5(client);
+  return { client, sdk, storage };
+}
+
+/** A bucket with Object Lock refuses an upload without a checksum, and this is the one that all servers know. */
+function sendContentMd5(client: S3.S3Client): void {
+  client.middlewareStack.add(
+    (next) => (args) => {
+      const { method, headers, body } = args.request as OutgoingRequest;
+      if (method === 'PUT' && isUint8Array(body)) {
+        headers['content-md5'] = createHash('md5').update(body).digest('base64');
+      }
+      return next(args);
+    },
+    { step: 'build', name: 'contentMd5' },
+  );
 }
 
 function checkedUrl(endpoint: string): URL {

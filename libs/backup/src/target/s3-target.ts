@@ -14,7 +14,7 @@ import { checkObjectPath, checkPathPrefix, isObjectPath } from './object-path.ts
 import { AbandonedUploads } from './s3-abandoned.ts';
 import { s3Access, S3_LIMITS, type S3Access, type S3Limits, type S3Settings } from './s3-client.ts';
 import { download } from './s3-download.ts';
-import { notS3Error, s3Error } from './s3-errors.ts';
+import { notS3Error, s3Error, s3Status } from './s3-errors.ts';
 
 const PART_BYTES = 8 * 1024 * 1024;
 /** S3 takes 10,000. Room for an object that becomes larger than was said. */
@@ -134,7 +134,13 @@ class S3Target implements BackupTarget {
   async remove(path: string): Promise<void> {
     checkObjectPath(path);
     const { client, sdk } = this.#access;
-    await this.#try(client.send(new sdk.DeleteObjectCommand(this.#at(path))));
+    try {
+      await client.send(new sdk.DeleteObjectCommand(this.#at(path)));
+    } catch (error) {
+      // Amazon answers 204 for an object that is not there. Others answer 404, with or without a code.
+      const isGone = s3Status(error) === 404 && (error as Error).name !== 'NoSuchBucket';
+      if (!isGone) throw s3Error(error, this.name);
+    }
   }
 
   close(): Promise<void> {

@@ -1,0 +1,40 @@
+/**
+ * Endpoint and region of an S3 target, from where the AWS command line takes them: the settings, then the environment,
+ * then the profile. An empty variable is unset.
+ *
+ * Why not left to the SDK: it takes an empty region for a region, and the client has to know beforehand whether the
+ * server is Amazon's.
+ */
+export interface S3Location {
+  /** Undefined: Amazon's. */
+  readonly endpoint?: string | undefined;
+  readonly region?: string | undefined;
+}
+
+type Section = Readonly<Record<string, string | undefined>>;
+
+export async function s3Location(settings: S3Location, env: Section): Promise<S3Location> {
+  const { loadSharedConfigFiles } = await import('@smithy/core/config');
+  const [configFilepath, filepath] = [env['AWS_CONFIG_FILE'], env['AWS_SHARED_CREDENTIALS_FILE']];
+  const { configFile, credentialsFile } = await loadSharedConfigFiles({
+    ...(configFilepath && { configFilepath }),
+    ...(filepath && { filepath }),
+  });
+  const name = env['AWS_PROFILE'] || 'default';
+  const profile: Section = { ...configFile[name], ...credentialsFile[name] };
+  const services: Section = configFile[`services.${profile['services']}`] ?? {};
+  const ignores =
+    env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] || profile['ignore_configured_endpoint_urls'];
+  const endpoints = [
+    env['AWS_ENDPOINT_URL_S3'],
+    env['AWS_ENDPOINT_URL'],
+    services['s3.endpoint_url'],
+    profile['s3.endpoint_url'],
+    profile['endpoint_url'],
+  ];
+  const regions = [env['AWS_REGION'], env['AWS_DEFAULT_REGION'], profile['region']];
+  return {
+    endpoint: settings.endpoint ?? (ignores === 'true' ? undefined : endpoints.find(Boolean)),
+    region: settings.region ?? regions.find(Boolean),
+  };
+}

@@ -1,0 +1,18 @@
+/** Stands for a place that cannot be opened. Each use fails with the reason, so the service runs and reports it. */
+import { BackupError } from '../backup-error.ts';
+import type { BackupTarget } from '../target.ts';
+import type { TargetSettings } from './open-target.ts';
+
+/** `cause` is what `openTarget` threw. */
+export function unusableTarget(settings: TargetSettings, cause: unknown): BackupTarget {
+  const name = 'folder' in settings ? settings.folder : `s3://${settings.bucket}`;
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  const remedy =
+    cause instanceof BackupError ? cause.remedy : 'Check the AWS variables and the AWS profile.';
+  const refuse = (): Promise<never> =>
+    Promise.reject(
+      new BackupError('TARGET_INVALID', `${name}: ${reason}`, `${remedy} Then restart.`, cause),
+    );
+  const stream = (): AsyncIterable<never> => ({ [Symbol.asyncIterator]: () => ({ next: refuse }) });
+  return { name, put: refuse, get: stream, list: stream, remove: refuse, close: async () => {} };
+}
