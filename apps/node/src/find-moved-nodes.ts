@@ -38,7 +38,7 @@ export async function findMovedNodes(
     await pause(pauseMs, undefined, { ref: false });
     const unreached = (await consensus.nodes())?.unreached;
     if (unreached === undefined) continue;
-    if (unreached.length === 0) return tell('info', `all nodes are reached: ${join} is not needed`);
+    if (unreached.length === 0) return tell('info', `all nodes are reached, so ${join} is not asked for addresses`);
     const places = await placesAt(config, join);
     const question = `asked ${join} where to find ${unreached.join(', ')}`;
     if (typeof places === 'string') {
@@ -72,5 +72,5 @@ async function placesAt(
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
-  return places.size > 0 ? places : 'it tells no addresses: it is alone, or older than 0.2.0';
+  return places.size > 0 ? places : 'it tells no addresses: it is busy, alone, or older than 0.2.0';
 }
