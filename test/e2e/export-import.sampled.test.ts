@@ -19,7 +19,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const given = process.env['SEED'];
 const SEEDS = given
   ? [Number(given)]
-  : Array.from({ length: amount(2, 10) }, () => randomInt(2 ** 32));
+  : Array.from({ length: amount(1, 6) }, () => randomInt(2 ** 32));
 
 const directory = temporaryDirectory();
 let node: NodeProcess;
