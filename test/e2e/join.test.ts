@@ -1,6 +1,7 @@
 /** One node that runs grows into a cluster: `start --join`. Real processes, real files. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { eventually } from '@kvstore/testing';
 import { anyFreePorts } from '../../apps/supervisor/src/port-plan.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
@@ -106,6 +107,53 @@ test('nodes that all come back at other addresses find each other by --join, and
   const peers = names.map((name, at) => `${name}=127.0.0.1:${ports[at]}`).join(',');
   const [given] = await Promise.all([start('a', '--peers', peers), start('b', '--peers', peers)]);
   await expectAt(given, ports);
+});
+
+test('a node with the same place of backups stands by and takes over, and the last one is warned of', async () => {
+  const place = ['--backup-folder', folderOf('backups')];
+  const ask = async (
+    node: NodeProcess,
+    path: string,
+    method = 'GET',
+  ): Promise<Record<string, unknown>> => {
+    const answer = await fetch(`${node.rest}/api/v1/admin/${path}`, { method }).catch(
+      () => undefined,
+    );
+    return answer?.ok === true ? ((await answer.json()) as Record<string, unknown>) : {};
+  };
+  const untilStatus = (node: NodeProcess, backups: object): Promise<unknown> =>
+    eventually(`status has ${JSON.stringify(backups)}`, async () =>
+      isDeepStrictEqual((await ask(node, 'status'))['backups'], backups),
+    );
+  const remove = async (asked: NodeProcess, name: string): Promise<unknown> => {
+    let answer: Record<string, unknown> = {};
+    await eventually(`${name} is removed`, async () => {
+      answer = await ask(asked, `members/${name}`, 'DELETE');
+      return 'members' in answer;
+    });
+    return answer['warning'];
+  };
+  const metricsOf = async (node: NodeProcess): Promise<string> =>
+    (await fetch(node.metrics)).text();
+  const first = await start('a', ...place);
+  const third = await start('c', '--join', first.rest);
+  await untilVoters(third, 2);
+  await untilStatus(third, { running: true, node: 'node-1', standby: [] });
+  const second = await start('b', '--join', first.rest, ...place);
+  await untilVoters(third, 3);
+  await untilStatus(third, { running: true, node: 'node-1', standby: ['node-3'] });
+
+  expect(await remove(third, 'node-1')).toBeUndefined();
+  await untilStatus(third, { running: true, node: 'node-3', standby: [] });
+  await eventually('it writes', async () => (await put(third, 'after', '1')).ok);
+  await eventually('it archives', async () =>
+    /^kvstore_backup_archived_index [1-9]/m.test(await metricsOf(second)),
+  );
+  expect(await metricsOf(first)).not.toContain('kvstore_backup_archive_lag_seconds');
+  expect(readdirSync(folderOf('backups')).filter((name) => !name.startsWith('.'))).toHaveLength(1);
+
+  expect(await remove(third, 'node-3')).toContain('no backups are made');
+  await untilStatus(third, { running: false, node: null, standby: [] });
 });
 
 test('data beside that of a cluster stays where it is, and the node goes on', async () => {

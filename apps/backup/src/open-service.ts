@@ -114,6 +114,7 @@ export async function openService(
   const restores = new RestoreService({
     ...{ ...told, target, clock, timers, client: context.client },
     ownHistory: () => service.ownHistory(),
+    wasTakenOver: () => service.wasTakenOver(),
     keys: settings.keys,
     folder: join(context.dataPath, 'restore'),
   });

@@ -13,4 +13,4 @@ export { GatewayTls } from './tls/gateway-tls.ts';
 export { GatewayModule } from './gateway.module.ts';
 export type { GatewayModuleOptions } from './gateway.module.ts';
 export { KvApi } from './kv/kv-api.ts';
-export type { GatewayIdentity } from './status/cluster-status.ts';
+export type { BackupDuties, GatewayIdentity } from './status/cluster-status.ts';

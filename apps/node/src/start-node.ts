@@ -22,9 +22,7 @@ import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/
 import {
   type Addresses,
   addressesOf,
-  BackupThread,
   clusterSecrets,
-  hasBackups,
   HealthRegistry,
   initialNodes,
   nodeIdOf,
@@ -50,6 +48,7 @@ import { CatchUp } from './catch-up.ts';
 import { ConsensusProcess } from './consensus-process.ts';
 import { findMovedNodes } from './find-moved-nodes.ts';
 import { inviting } from './invitations.ts';
+import { NodeBackups } from './node-backups.ts';
 
 const GROUP = 'g0';
 const CLOSE_GRACE_MS = 5_000;
@@ -104,6 +103,14 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   const storageFrames = framesOf(SenderRole.storage, node, context.incarnation);
   const gatewayFrames = framesOf(SenderRole.gateway, gatewayName, incarnation);
   const self = new Self(SenderRole.gateway, gatewayName);
+  // With nats-servers, the backup service is a process of its own.
+  const backups =
+    config.peers === undefined
+      ? undefined
+      : new NodeBackups({
+          ...{ start, context, client, subjects, outside: outside.control },
+          frames: framesOf(SenderRole.backup, node, incarnation),
+        });
   let storage: Storage | undefined;
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown });
   const gateway = await Gateway.start({
@@ -118,6 +125,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
       ...(config.peers !== undefined && {
         addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
       }),
+      ...(backups && { backups: () => backups.duties() }),
       // The nodes of a local cluster are named by its command.
       ...(isStarted(process.env) && {
         invite: inviting(node, secret, () => consensus.nodes()),
@@ -166,7 +174,6 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   ] as const) {
     watchFrames({ codecs, metrics, part, labels, log, shutdown });
   }
-  let backups: BackupThread | undefined;
   const source = {
     families: async () => {
       const others = await Promise.all([consensus.families(), backups?.families() ?? []]);
@@ -201,13 +208,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   } else if (config.join !== undefined) {
     log.event('warn', 'join has no effect: without peers, nodes find each other by nats-servers');
   }
-  // With nats-servers, the backup service is a process of its own.
-  if (config.peers !== undefined && hasBackups(config) && (config.backupNode ?? node) === node) {
-    const host = { nodes: initialNodes(config), clusterId: undefined, outside: outside.control };
-    backups = new BackupThread(start, { ...context, ...host });
-    // Why not awaited: it waits for the cluster to be founded.
-    void backups.begin();
-  }
+  backups?.start();
   log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });
   return addressesOf(config, gateway, metricsPort, tls !== undefined);
 }

@@ -152,6 +152,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   // Why only for new data: older data keeps its feature level until a request needs the next one.
   // Until then the earlier version can still open it.
   if (isNew) await client.raiseLevel(RAISE_TIMEOUT_MS);
+  if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
   return addressesOf(config, gateway, metricsPort, tls !== undefined);
 }

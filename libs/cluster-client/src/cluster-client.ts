@@ -206,6 +206,11 @@ export class ClusterClient implements KvClient {
     return this.#frames;
   }
 
+  /** As the newest mark names them. */
+  get memberNames(): readonly NodeId[] {
+    return this.#routing.members;
+  }
+
   get outstandingBatches(): number {
     return this.#writer.outstandingBatches;
   }

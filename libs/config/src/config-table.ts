@@ -493,7 +493,7 @@ export const configTable = {
     ...optionalRow(
       'backup_node',
       name,
-      'For nodes with `peers` that share their configuration: the one that runs the backup service. Unset: a node runs it if it names a place for backups.',
+      'For nodes with `peers` that share their configuration: the one that runs the backup service while it is a member. Unset: any node that names a place for backups, while the others stand by.',
     ),
     ...within('backup', 'node'),
   },

@@ -31,6 +31,8 @@ export interface BackupHost extends Pick<NodeContext, 'secret' | 'nodes' | 'lane
   readonly clusterId: string | undefined;
   /** Past this process: whether another one has the name of the service. */
   readonly outside: Bus;
+  /** The process goes on when the service ends by itself. Default: it ends, too. */
+  readonly mayEnd?: boolean;
 }
 
 /** Whether the configuration names a place for backups. */
@@ -39,14 +41,13 @@ export function hasBackups({ backupType, backupFolder, backupBucket }: Config): 
 }
 
 export class BackupThread {
-  readonly #start: ServiceStart;
   readonly #thread: ServiceThread<ToBackupThread, FromBackupThread>;
   readonly #steps = {
     opened: Promise.withResolvers<void>(),
     serves: Promise.withResolvers<void>(),
   };
 
-  /** A setting that the service cannot use ends the process, with the line that says why. */
+  /** A setting that the service cannot use ends its thread, with the line that says why. */
   constructor(start: ServiceStart, host: BackupHost) {
     const { config, memory } = start;
     const { secret, nodes, clusterId, lanes, outside } = host;
@@ -58,10 +59,14 @@ export class BackupThread {
     const dataPath = join(host.dataPath, 'backup');
     const data: BackupThreadData = { config, memory, ports, secret, nodes, clusterId, dataPath };
     const program = new URL('../../../dist/backup/main.js', import.meta.url);
-    this.#start = start;
     this.#thread = new ServiceThread('backup', program, data, ({ kind }) =>
       this.#steps[kind].resolve(),
     );
+    this.#thread.mayEnd = host.mayEnd ?? false;
+  }
+
+  get hasEnded(): boolean {
+    return this.#thread.hasEnded;
   }
 
   /** Resolves when the service has its target and takes requests. */
@@ -69,11 +74,14 @@ export class BackupThread {
     return this.#steps.opened.promise;
   }
 
-  /** Lets the service do its work, and resolves when it does. Stopping it is registered with the shutdown. */
+  /** Lets the service do its work, and resolves when it does. */
   begin(): Promise<void> {
     this.#thread.tell({ kind: 'begin' });
-    this.#start.shutdown.add('backup', () => this.#thread.stop());
     return this.#steps.serves.promise;
+  }
+
+  stop(): Promise<void> {
+    return this.#thread.stop();
   }
 
   families(): Promise<readonly MetricFamily[]> {

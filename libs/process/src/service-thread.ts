@@ -2,7 +2,7 @@
  * A service in a thread of its own: `ServiceThread` is the main thread's side, `threadStart` the other one.
  *
  * Invariant: neither thread lives without the other. When that of the service ends by itself, the process ends with its
- * exit code; it is never started again alone.
+ * exit code; it is never started again alone. The exception is a thread that `mayEnd`: the process goes on without it.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -38,6 +38,9 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
   readonly #asked = new Map<number, (result: unknown) => void>();
   #lastId = 0;
   #isStopping = false;
+  /** Set by a process that serves without this thread. */
+  mayEnd = false;
+  #hasEnded = false;
 
   constructor(name: string, program: URL, data: ThreadData, hear: (message: From) => void) {
     this.#name = name;
@@ -48,8 +51,13 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
       else hear(message);
     });
     this.#worker.on('exit', (code) => {
-      if (!this.#isStopping) process.exit(code === 0 ? 1 : code);
+      this.#hasEnded = true;
+      if (!this.#isStopping && !this.mayEnd) process.exit(code === 0 ? 1 : code);
     });
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded;
   }
 
   tell(message: To | ToEveryThread): void {
@@ -79,11 +87,13 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
 
   /** Throws when a step of its shutdown failed. */
   async stop(): Promise<void> {
+    if (this.#hasEnded) return;
     this.#isStopping = true;
     const ended = once(this.#worker, 'exit') as Promise<[number]>;
     this.tell({ kind: 'stop' });
     const [code] = await ended;
-    if (code !== 0) throw new Error(`the ${this.#name} thread ended with code ${code}`);
+    if (code !== 0 && !this.mayEnd)
+      throw new Error(`the ${this.#name} thread ended with code ${code}`);
   }
 }
 

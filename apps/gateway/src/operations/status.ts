@@ -2,12 +2,17 @@ import { clusterStatus } from '../status/cluster-status.ts';
 import type { Handler } from './operation.ts';
 
 export const status: Handler<'Status'> = async (_request, { kv, identity, timeoutMs }) => {
-  const [nodes, open = [], addresses] = await Promise.all([
+  const [nodes, open = [], addresses, duties] = await Promise.all([
     kv.status(timeoutMs),
     identity.openGateways?.(timeoutMs),
     identity.addresses?.(),
+    identity.backups?.(),
   ]);
-  return 'code' in nodes
-    ? nodes
-    : { ...clusterStatus(identity, nodes, kv, addresses), open_gateways: open };
+  if ('code' in nodes) return nodes;
+  const backups = duties && {
+    running: duties.isRunning,
+    node: duties.node,
+    standby: duties.standby,
+  };
+  return { ...clusterStatus(identity, nodes, kv, addresses), open_gateways: open, backups };
 };

@@ -21,6 +21,16 @@ export interface GatewayIdentity {
   readonly addresses?: () => Promise<NodeAddresses>;
   /** Absent: this process cannot let other nodes in. */
   readonly invite?: () => Promise<Invitation | Failure>;
+  /** Absent: the backup service is no part of the nodes of this cluster. */
+  readonly backups?: () => Promise<BackupDuties>;
+}
+
+/** Which nodes make backups, as far as they answer. */
+export interface BackupDuties {
+  readonly isRunning: boolean;
+  /** Undefined also if a node of version 0.1 runs the service. */
+  readonly node: string | undefined;
+  readonly standby: readonly string[];
 }
 
 /** Where each node takes the links of the others, as `host:port`. */

@@ -611,6 +611,14 @@ export interface Capacity {
   readonly critical_in_days?: number;
 }
 
+export interface BackupStatus {
+  /** Whether a backup service runs. */
+  readonly running?: boolean;
+  readonly node?: string;
+  /** Nodes that take over when it is removed or lost. */
+  readonly standby?: readonly string[];
+}
+
 /** What a node did not tell is unset. */
 export interface StatusResponse {
   readonly cluster_id?: string;
@@ -635,6 +643,8 @@ export interface StatusResponse {
   readonly capacity?: readonly Capacity[];
   /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
   readonly open_gateways?: readonly string[];
+  /** Which node makes backups. Unset for a single node, and where the backup service is a process of its own. */
+  readonly backups?: BackupStatus;
 }
 
 export interface MetricsRequest {}
@@ -821,6 +831,8 @@ export interface MemberRemoveRequest {
 
 export interface MemberRemoveResponse {
   readonly members?: Members;
+  /** What the cluster has lost with the member, such as its backups. */
+  readonly warning?: string;
 }
 
 export interface MemberPromoteRequest {

@@ -637,6 +637,14 @@ export interface Capacity {
   readonly critical_in_days: number | undefined;
 }
 
+export interface BackupStatus {
+  /** Whether a backup service runs. */
+  readonly running: boolean;
+  readonly node: string | undefined;
+  /** Nodes that take over when it is removed or lost. */
+  readonly standby: readonly string[];
+}
+
 /** What a node did not tell is unset. */
 export interface StatusResponse {
   readonly cluster_id: string;
@@ -661,6 +669,8 @@ export interface StatusResponse {
   readonly capacity: readonly Capacity[];
   /** Gateways that serve anyone while others of the cluster ask for credentials, by name. */
   readonly open_gateways: readonly string[];
+  /** Which node makes backups. Unset for a single node, and where the backup service is a process of its own. */
+  readonly backups: BackupStatus | undefined;
 }
 
 export type MetricsRequest = Readonly<Record<never, never>>;
@@ -847,6 +857,8 @@ export interface MemberRemoveRequest {
 
 export interface MemberRemoveResponse {
   readonly members: Members | undefined;
+  /** What the cluster has lost with the member, such as its backups. */
+  readonly warning: string | undefined;
 }
 
 export interface MemberPromoteRequest {

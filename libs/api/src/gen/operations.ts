@@ -447,6 +447,11 @@ const Capacity = message('Capacity', [
   ['warning_in_days', 12, 'uint32', 'optional'],
   ['critical_in_days', 13, 'uint32', 'optional'],
 ]);
+const BackupStatus = message('BackupStatus', [
+  ['running', 1, 'bool', 'one'],
+  ['node', 2, 'text', 'optional'],
+  ['standby', 3, 'text', 'list'],
+]);
 const StatusResponse = message('StatusResponse', [
   ['cluster_id', 1, 'text', 'one'],
   ['cluster', 2, 'text', 'one'],
@@ -461,6 +466,7 @@ const StatusResponse = message('StatusResponse', [
   ['history', 11, HistoryStatus, 'optional'],
   ['capacity', 12, Capacity, 'list'],
   ['open_gateways', 13, 'text', 'list'],
+  ['backups', 14, BackupStatus, 'optional'],
 ]);
 const MetricsRequest = message('MetricsRequest', []);
 const RequestFigures = message('RequestFigures', [
@@ -580,6 +586,7 @@ const MemberRemoveRequest = message('MemberRemoveRequest', [
 ]);
 const MemberRemoveResponse = message('MemberRemoveResponse', [
   ['members', 1, Members, 'optional'],
+  ['warning', 2, 'text', 'optional'],
 ]);
 const MemberPromoteRequest = message('MemberPromoteRequest', [
   ['node', 1, 'text', 'required'],

@@ -180,6 +180,12 @@ export class BackupService {
     return (await this.#histories.lastUsed()).folder.clusterId;
   }
 
+  /** Whether another service has run for the cluster since this one last did. */
+  async wasTakenOver(): Promise<boolean> {
+    await this.ownHistory();
+    return this.#histories.wasTakenOver === true;
+  }
+
   /** It has everything that was written before the call. Throws `BackupError`. */
   make(): Promise<BackupRecord> {
     // Why only until it begins: later calls may follow writes that it does not have.

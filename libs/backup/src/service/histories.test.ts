@@ -284,8 +284,13 @@ test('after a gap in the log a store goes on in the history that it claimed last
 
 test('another node of the cluster takes the history over', async () => {
   const next = new Store();
-  next.entries = (await stopped()).write().entries;
+  const first = await stopped();
+  next.entries = first.write().entries;
   expect((await next.start().archived()).state).toMatchObject({ history: CLUSTER, failed: 0 });
+  await next.stop();
+  expect(await first.start().service!.wasTakenOver()).toBe(true);
+  await first.stop();
+  expect(await first.start().service!.wasTakenOver()).toBe(false);
 });
 
 test('a cluster that is put back under its running service begins another history', async () => {

@@ -71,6 +71,8 @@ export class Histories {
   /** Why the last claim of this run was lost. */
   #lost: BackupError | undefined;
   #forks: readonly Fork[] = [];
+  /** Another service has written since this data directory last did. Known after the first choice. */
+  wasTakenOver: boolean | undefined;
 
   constructor(options: HistoriesOptions, listener: HistoryListener) {
     this.#options = options;
@@ -131,6 +133,7 @@ export class Histories {
     if (note !== undefined && noted?.writer === undefined && noted?.end === undefined) {
       this.#lost ??= this.#tell(archiveLost(target.name, note.history));
     }
+    this.wasTakenOver ??= noted?.writer !== undefined && noted.writer.token !== note?.token;
     const best = this.#bestOf(candidates, note);
     const history = await this.#claim(best?.id ?? randomUUID());
     if (best === undefined) await this.#fork(history, parentAmong(candidates, noted));

@@ -31,6 +31,7 @@ function open(
     target,
     keys: [],
     ownHistory: () => Promise.resolve('01234567-89ab-cdef-0123-456789abcdef'),
+    wasTakenOver: () => Promise.resolve(false),
     client: { write: silent, query: silent, get: silent, advanceRevision: silent },
     jobs: new Jobs(realClock),
     folder,
@@ -105,6 +106,15 @@ test.each([
   const service = open();
   await service.start();
   expect(service.state).toMatchObject({ phase: 'done', ticketHash });
+});
+
+test('one that was interrupted is given up if another node has run the service since', async () => {
+  noteOf('copying', realClock.wallMs());
+  const service = open(new MemoryTarget(), { wasTakenOver: () => Promise.resolve(true) });
+  await service.start();
+  await eventually('it is given up', () => service.state?.phase === 'failed');
+  expect(service.state?.trouble?.message).toContain('another node');
+  await service.stop();
 });
 
 test('a target that does not answer holds up no stop', async () => {

@@ -23,6 +23,8 @@ export interface RestoreServiceOptions {
   readonly keys: readonly BackupKey[];
   /** Id of the history that has the backups of the cluster that is restored into. */
   readonly ownHistory: () => Promise<string>;
+  /** Whether another service has run for the cluster since this one last did. */
+  readonly wasTakenOver: () => Promise<boolean>;
   readonly client: ClusterCalls;
   /** Shared with the backups of the same target. */
   readonly jobs: Jobs;
@@ -50,6 +52,8 @@ export class RestoreService {
   readonly #options: RestoreServiceOptions;
   readonly #stopping = new AbortController();
   #progress: RestoreProgress | undefined;
+  /** The restore that the end of the last process interrupted. */
+  #resumed: RestoreProgress | undefined;
   #running: Promise<void> | undefined;
 
   constructor(options: RestoreServiceOptions) {
@@ -64,8 +68,10 @@ export class RestoreService {
     const progress = new RestoreProgress(this.#notePath, note, clock);
     this.#progress = progress;
     if (hasEnded(note)) return;
-    if (Math.abs(clock.wallMs() - note.savedMs) < RESUME_MS_MAX) this.#begin(progress);
-    else await this.#end(progress, tooOld(note));
+    if (Math.abs(clock.wallMs() - note.savedMs) < RESUME_MS_MAX) {
+      this.#resumed = progress;
+      this.#begin(progress);
+    } else await this.#end(progress, tooOld(note));
   }
 
   /** The restore goes on after the next start. */
@@ -138,6 +144,7 @@ export class RestoreService {
     const beganMs = clock.monotonicMs();
     try {
       signal.throwIfAborted();
+      if (progress === this.#resumed && (await this.#options.wasTakenOver())) throw superseded();
       await progress.save();
       await runRestore({
         ...this.#options,
@@ -186,6 +193,15 @@ const WAITING = {
   newRevision: undefined,
   trouble: undefined,
 } as const;
+
+/** Why: the cluster may have been restored there since, and be in use again. */
+function superseded(): BackupError {
+  return new BackupError(
+    'BUSY',
+    'a restore was interrupted, and another node has run the backup service since',
+    'If it is still wanted, restore again with `replace`.',
+  );
+}
 
 function tooOld({ savedMs }: RestoreNote): BackupError {
   return new BackupError(

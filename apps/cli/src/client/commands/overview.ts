@@ -47,6 +47,7 @@ export function statusRow(reply: Status): Row {
     }),
     leader: leader || 'none, so nothing is written',
     healthy: `${healthy.length} of ${members.length} members`,
+    ...(reply.backups && { backups: backupsOf(reply.backups) }),
     ...{ term, commit_index, revision, oldest_revision: history?.oldest },
     members: byNode(members).map((each) => ({
       ...{ node: each.node, role: each.role, state: each.raft_state },
@@ -77,6 +78,11 @@ function metricsRow({ gateway, at, operations = [], nodes }: ReplyOf<'Metrics'>)
       memory: size(each.memory_bytes),
     })),
   };
+}
+
+function backupsOf({ running, node, standby = [] }: NonNullable<Status['backups']>): string {
+  const now = running ? `made by ${node || 'a node'}` : 'none: no backup service runs';
+  return standby.length === 0 ? now : `${now}; on standby: ${standby.join(', ')}`;
 }
 
 function healthOf({ raft_state: state, healthy = false, storage }: Member): string {

@@ -1,0 +1,79 @@
+import { nodeId } from '@kvstore/std';
+import { BackupDuty } from './backup-duty.ts';
+
+const ALL = ['node-1', 'node-2', 'node-3'];
+
+/** Three nodes that name a place, on a clock of their own. */
+function cluster(named?: string) {
+  let nowMs = 0;
+  const state = { members: ALL, reachable: ALL };
+  const services = new Map<string, { hasEnded: boolean; stop(): Promise<void> }>();
+  const duties = ALL.map((name): BackupDuty => {
+    const seen = (isRunning: boolean): string[] =>
+      ALL.filter((other, at) => {
+        const isHeard = [name, other].every((each) => state.reachable.includes(each));
+        const isAsked = other !== name && state.members.includes(other);
+        return isHeard && isAsked && duties[at]!.isRunning === isRunning;
+      });
+    return new BackupDuty({
+      ...{ named, node: nodeId(name), clock: { monotonicMs: () => nowMs }, log: { event() {} } },
+      cluster: {
+        members: () => state.members.map(nodeId),
+        isReady: () => state.reachable.includes(name),
+      },
+      others: async () => ({
+        isRunning: seen(true).length > 0,
+        node: seen(true)[0],
+        standby: seen(false),
+      }),
+      startService: () => {
+        const service = { hasEnded: false, stop: async () => {} };
+        services.set(name, service);
+        return service;
+      },
+    });
+  });
+  /** The nodes that run the service after so many seconds. */
+  const after = async (seconds: number): Promise<string[]> => {
+    for (let passed = 0; passed < seconds; passed += 2, nowMs += 2_000) {
+      await Promise.all(duties.map((duty) => duty.review()));
+    }
+    return ALL.filter((_, at) => duties[at]!.isRunning);
+  };
+  return { state, services, after };
+}
+
+test('one node starts the service, and the next one takes over when that is removed', async () => {
+  const { state, services, after } = cluster();
+  expect(await after(60)).toEqual(['node-1']);
+  state.members = ALL.slice(1);
+  expect(await after(4)).toEqual(['node-2']);
+  expect(await after(60)).toEqual(['node-2']);
+  expect([...services.keys()]).toEqual(['node-1', 'node-2']);
+});
+
+test('a member that is away is waited for, then replaced, and one of two steps down', async () => {
+  const { state, after } = cluster();
+  await after(10);
+  state.reachable = ALL.slice(1);
+  expect(await after(18)).toEqual(['node-1']);
+  expect(await after(10)).toEqual(['node-1', 'node-2']);
+  state.reachable = ALL;
+  expect(await after(2)).toEqual(['node-1']);
+});
+
+test('the node that the configuration names is replaced only when it is removed', async () => {
+  const { state, after } = cluster('node-3');
+  expect(await after(2)).toEqual(['node-3']);
+  state.reachable = ALL.slice(0, 2);
+  expect(await after(600)).toEqual(['node-3']);
+  state.members = state.reachable;
+  expect(await after(10)).toEqual(['node-1']);
+});
+
+test('a service that ends by itself is started by another node', async () => {
+  const { services, after } = cluster();
+  await after(10);
+  services.get('node-1')!.hasEnded = true;
+  expect(await after(120)).toEqual(['node-2']);
+});

@@ -1,0 +1,117 @@
+/**
+ * Decides which node runs the backup service. Every node that names a place for backups stands by, and starts the
+ * service when no member runs it. A node that is removed from the cluster stops it.
+ *
+ * This is no consensus: after a partition two may run for a moment, until the one with the higher name steps down.
+ * Their claim on the history keeps the archive whole meanwhile.
+ */
+import type { BackupDuties } from '@kvstore/gateway';
+import type { EventLog } from '@kvstore/logs';
+import type { Clock, NodeId } from '@kvstore/std';
+
+export interface RunningService {
+  /** It has ended by itself, and has logged why. */
+  readonly hasEnded: boolean;
+  stop(): Promise<void>;
+}
+
+export interface BackupDutyOptions {
+  readonly node: NodeId;
+  /** `backup_node`: while it is a member, no other node runs the service. */
+  readonly named: string | undefined;
+  readonly cluster: { members(): readonly NodeId[]; isReady(): boolean };
+  /** What the other processes do. */
+  readonly others: () => Promise<BackupDuties>;
+  readonly startService: () => RunningService;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly log: EventLog;
+}
+
+/** A member that only restarts keeps the service: a folder of one name may be another disk on each node. */
+const RESTART_MS = 20_000;
+/** For each node of a lower name that stands by, so that they do not all start it at once. */
+const RANK_MS = 4_000;
+/** After the service has ended by itself. Another node goes first. */
+const RETRY_MS = 60_000;
+
+export class BackupDuty {
+  readonly #options: BackupDutyOptions;
+  #service: RunningService | undefined;
+  /** The other node that was last seen to run it. */
+  #lastRunner: string | undefined;
+  /** Since when no service runs. */
+  #vacantMs: number | undefined;
+  #retryAtMs = -Infinity;
+  #isStopped = false;
+
+  constructor(options: BackupDutyOptions) {
+    this.#options = options;
+  }
+
+  get isRunning(): boolean {
+    return this.#service?.hasEnded === false;
+  }
+
+  /** To be called every few seconds, one call at a time. */
+  async review(): Promise<void> {
+    const others = await this.#options.others();
+    if (this.#isStopped) return;
+    if (this.#service !== undefined) await this.#reviewRunning(others);
+    else if (this.#isDue(others)) {
+      const { log, startService } = this.#options;
+      if (this.#lastRunner !== undefined) {
+        log.event('info', 'this node takes over the backups', { node: this.#lastRunner });
+      }
+      this.#service = startService();
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#stopService();
+  }
+
+  async #reviewRunning({ node: runner, isRunning, standby }: BackupDuties): Promise<void> {
+    const { node, cluster, clock, log } = this.#options;
+    if (!this.isRunning) {
+      this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
+      log.event('error', 'the backup service has ended, and the node goes on', {
+        consequence: 'no backups are made until it starts again, here or on another node',
+        again_in_ms: RETRY_MS,
+      });
+    } else if (!cluster.members().includes(node)) {
+      log.event('warn', 'this node is not a member any more, and stops its backup service', {
+        ...(!isRunning && standby.length === 0 && { consequence: 'no backups are made' }),
+        nodes: standby,
+      });
+    } else if (runner !== undefined && runner < node) {
+      log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
+    } else return;
+    await this.#stopService();
+  }
+
+  #isDue({ node: runner, isRunning, standby }: BackupDuties): boolean {
+    const { node, named, cluster, clock, log } = this.#options;
+    const isMember = (name?: string): boolean => cluster.members().some((each) => each === name);
+    if (runner !== undefined && runner !== this.#lastRunner) {
+      log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
+      this.#lastRunner = runner;
+    }
+    const isReserved = named !== node && isMember(named);
+    if (isRunning || isReserved || !isMember(node) || !cluster.isReady()) {
+      this.#vacantMs = undefined;
+      return false;
+    }
+    const nowMs = clock.monotonicMs();
+    this.#vacantMs ??= nowMs;
+    const rank = named === node ? 0 : standby.filter((other) => other < node).length;
+    const waitMs = (isMember(this.#lastRunner) ? RESTART_MS : 0) + rank * RANK_MS;
+    return nowMs >= Math.max(this.#vacantMs + waitMs, this.#retryAtMs);
+  }
+
+  async #stopService(): Promise<void> {
+    const service = this.#service;
+    [this.#service, this.#vacantMs, this.#lastRunner] = [undefined, undefined, undefined];
+    await service?.stop();
+  }
+}
