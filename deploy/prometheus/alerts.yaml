@@ -144,7 +144,7 @@ groups:
           increase(kvstore_backup_failures_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'A backup or its verification has failed.'
+          summary: 'A backup, its verification or the archive of the log has failed.'
           runbook: docs/runbook.md#kvstorebackupfails
 
       - alert: KVStoreBackupTooOld
@@ -164,6 +164,33 @@ groups:
         annotations:
           summary: 'Writes have waited {{ $value | humanizeDuration }} to be copied to the backups.'
           runbook: docs/runbook.md#kvstorebackuploglags
+
+      - alert: KVStoreBackupPlaceLost
+        expr: |
+          kvstore_backup_archive_failing == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use the place of its backups.'
+          runbook: docs/runbook.md#kvstorebackupplacelost
+
+      - alert: KVStoreBackupForked
+        expr: |
+          time() - kvstore_backup_fork_timestamp_seconds < 24 * 3600
+        labels: { severity: warning }
+        annotations:
+          summary: 'A copied or put-back data directory has begun another history of backups.'
+          runbook: docs/runbook.md#kvstorebackupforked
+
+      - alert: KVStoreBackupStopped
+        expr: |
+          max by (job, cluster) (max_over_time(kvstore_backup_archive_lag_seconds[7d]))
+            unless max by (job, cluster) (kvstore_backup_archive_lag_seconds)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The cluster had a backup service, and none runs now.'
+          runbook: docs/runbook.md#kvstorebackupstopped
 
       - alert: KVStoreCertificateEnds
         expr: |

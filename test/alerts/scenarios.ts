@@ -1,6 +1,15 @@
 /** The runs that are recorded: each brings about faults in a real cluster, for as long as their alerts need. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Authority } from '@kvstore/authority';
@@ -37,7 +46,11 @@ async function followers(cluster: ClusterProcess): Promise<readonly [string, str
 export const scenarios: Readonly<Record<string, Scenario>> = {
   quiet: {
     ...{ causes: [], args: [], minutes: 10, prepare: withBackups },
-    lacks: ['kvstore_gateway_left_open'],
+    lacks: [
+      'kvstore_gateway_left_open',
+      'kvstore_backup_archive_failing',
+      'kvstore_backup_fork_timestamp_seconds',
+    ],
   },
   'slow-disk': {
     ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },
@@ -116,6 +129,33 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     async strike(cluster, folder) {
       writeFileSync(join(folder, 'no-token-node-2'), '1');
       await cluster.kill('node-2');
+    },
+  },
+  'unmounted-backups': {
+    ...{ causes: ['BackupPlaceLost'], args: ONE, minutes: 2.5 },
+    prepare(folder, later) {
+      const variables = withBackups(folder);
+      later(mountTmpfs(join(folder, 'backups'), 'size=50m').unmount);
+      return variables;
+    },
+    strike: (_, folder) => void execFileSync('umount', ['-l', join(folder, 'backups')]),
+  },
+  'put-back-data': {
+    ...{ causes: ['BackupForked', 'BackupStopped'], args: ONE, minutes: 6, prepare: withBackups },
+    async strike(cluster, folder) {
+      const [data, old] = [join(cluster.dataDir, 'node-1'), join(folder, 'old')];
+      await cluster.command('stop', 'node-1');
+      cpSync(data, old, { recursive: true });
+      await cluster.startAgain('node-1');
+      await pause(15_000);
+      await cluster.command('stop', 'backup-1');
+      await cluster.command('stop', 'node-1');
+      rmSync(data, { recursive: true });
+      renameSync(old, data);
+      await cluster.startAgain('node-1');
+      await cluster.startAgain('backup-1');
+      await pause(45_000);
+      await cluster.command('stop', 'backup-1');
     },
   },
   'old-certificate': {
