@@ -1,7 +1,6 @@
 /** One node that runs grows into a cluster: `start --join`. Real processes, real files. */
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { eventually } from '@kvstore/testing';
 import { anyFreePorts } from '../../apps/supervisor/src/port-plan.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
@@ -122,8 +121,10 @@ test('a node with the same place of backups stands by and takes over, and the la
     return answer?.ok === true ? ((await answer.json()) as Record<string, unknown>) : {};
   };
   const untilStatus = (node: NodeProcess, backups: object): Promise<unknown> =>
-    eventually(`status has ${JSON.stringify(backups)}`, async () =>
-      isDeepStrictEqual((await ask(node, 'status'))['backups'], backups),
+    eventually(
+      `status has ${JSON.stringify(backups)}`,
+      async () =>
+        JSON.stringify((await ask(node, 'status'))['backups']) === JSON.stringify(backups),
     );
   const remove = async (asked: NodeProcess, name: string): Promise<unknown> => {
     let answer: Record<string, unknown> = {};

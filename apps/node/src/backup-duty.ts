@@ -93,7 +93,7 @@ export class BackupDuty {
   #isDue({ node: runner, isRunning, standby }: BackupDuties): boolean {
     const { node, named, cluster, clock, log } = this.#options;
     const isMember = (name?: string): boolean => cluster.members().some((each) => each === name);
-    if (runner !== undefined && runner !== this.#lastRunner) {
+    if (runner !== undefined && runner !== this.#lastRunner && isMember(node)) {
       log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
       this.#lastRunner = runner;
     }

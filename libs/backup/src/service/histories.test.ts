@@ -52,6 +52,7 @@ class Store {
   entries: LogEntry[] = [];
   /** The log was cut before it. */
   firstIndex = 1;
+  hasLeader = true;
   service: BackupService | undefined;
 
   get end() {
@@ -98,7 +99,7 @@ class Store {
       ...{ schedule: undefined, verify: undefined },
       pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
       marked: () => ({ commitIndex: this.end.index, chain: this.end.chain, epoch: 0 }) as Mark,
-      confirmedCommit: () => Promise.resolve(this.end.index),
+      confirmedCommit: () => Promise.resolve(this.hasLeader ? this.end.index : undefined),
       maker: {
         make: async (repository) => {
           const time = new Date((backupMs += DAY_MS)).toISOString();
@@ -291,6 +292,16 @@ test('another node of the cluster takes the history over', async () => {
   expect(await first.start().service!.wasTakenOver()).toBe(true);
   await first.stop();
   expect(await first.start().service!.wasTakenOver()).toBe(false);
+});
+
+test('a node that is cut off leaves the history to the one that has taken over', async () => {
+  const cutOff = await (await stopped()).start().archived();
+  cutOff.hasLeader = false;
+  const next = await cutOff.copy().start().archived();
+  const failures = (): number =>
+    cutOff.notices.filter(({ kind }) => kind === 'archive-failed').length;
+  await eventually('it has tried again', () => failures() >= 3);
+  expect([cutOff.reported, next.reported]).toEqual([['SECOND_WRITER'], []]);
 });
 
 test('a cluster that is put back under its running service begins another history', async () => {

@@ -124,6 +124,9 @@ export class Histories {
 
   async #choose(): Promise<History> {
     const { clusterId, target, notePath } = this.#options;
+    // Why: a node that is cut off from its cluster must not take the history back from its successor.
+    const wasTaken = this.#lost?.code === 'SECOND_WRITER';
+    if (wasTaken && (await this.#options.confirmedCommit()) === undefined) throw this.#lost;
     const note = await this.#readNote();
     const candidates: Candidate[] = [];
     for (const id of [clusterId, ...(await this.readForks()).map((fork) => fork.id)]) {
