@@ -9,6 +9,7 @@ import { fileOf, Recorder, SCRAPE_SECONDS } from './recording.ts';
 import { type Scenario, scenarios } from './scenarios.ts';
 
 const WRITE_EVERY_MS = 200;
+const READY_MS = 180_000;
 const STRIKE_AFTER_MS = 32_000;
 /** Between the starts of two clusters. */
 const START_MS = 5_000;
@@ -27,6 +28,7 @@ async function record(name: string, { args, minutes, prepare, strike }: Scenario
     await eventually(
       () => `${name} is ready: ${cluster.output}`,
       () => isReady(cluster),
+      READY_MS,
     );
     load = setInterval(() => void use(cluster), WRITE_EVERY_MS);
     const [recording] = await Promise.all([

@@ -13,6 +13,7 @@ import {
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Authority } from '@kvstore/authority';
+import { eventually } from '@kvstore/testing';
 import type { ClusterProcess } from '../support/cluster-process.ts';
 import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
 
@@ -144,17 +145,21 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     ...{ causes: ['BackupForked', 'BackupStopped'], args: ONE, minutes: 6, prepare: withBackups },
     async strike(cluster, folder) {
       const [data, old] = [join(cluster.dataDir, 'node-1'), join(folder, 'old')];
-      await cluster.command('stop', 'node-1');
+      const { pid } = cluster.member('node-1');
+      process.kill(Number(pid), 'SIGSTOP');
       cpSync(data, old, { recursive: true });
-      await cluster.startAgain('node-1');
+      process.kill(Number(pid), 'SIGCONT');
       await pause(15_000);
-      await cluster.command('stop', 'backup-1');
       await cluster.command('stop', 'node-1');
       rmSync(data, { recursive: true });
       renameSync(old, data);
       await cluster.startAgain('node-1');
-      await cluster.startAgain('backup-1');
-      await pause(45_000);
+      await eventually('another history has begun', async () =>
+        /^kvstore_backup_fork_timestamp_seconds [1-9]/m.test(
+          await cluster.metrics('backup-1').catch(() => ''),
+        ),
+      );
+      await pause(30_000);
       await cluster.command('stop', 'backup-1');
     },
   },
