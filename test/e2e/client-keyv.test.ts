@@ -134,14 +134,11 @@ describe.each([
   });
 });
 
-test('namespaces of keyv 5 are separate without its key prefix, too', async () => {
-  const keyvOf = (namespace: string) =>
-    new Keyv5({ store: store(), namespace, useKeyPrefix: false });
-  const [one, two] = [keyvOf('one'), keyvOf('two')];
-  await one.set('k', 1);
-  expect([await one.get('k'), await two.get('k')]).toEqual([1, undefined]);
-  await one.clear();
-  expect(await one.get('k')).toBeUndefined();
+test('keyv 5 without its key prefix stores a key as it is given', async () => {
+  const keyv = new Keyv5({ store: store(), namespace: 'one', useKeyPrefix: false });
+  await keyv.set('bare', 1);
+  expect(await keyv.get('bare')).toBe(1);
+  expect(await new KvClient(node.rest).namespace('keyv').delete('bare')).toBe(true);
 });
 
 test('cache-manager keeps its values in the store', async () => {

@@ -139,9 +139,9 @@ export class KeyvKvStore {
   /** Keyv 5 has put the namespace before the key, unless its `useKeyPrefix` is off. */
   #placeOf(key: string): string {
     checkText(key, 'the key');
+    if (!this.#isOfKeyv5) return this.#prefix + key;
     const given = `${this.#namespace}:`;
-    const hasPrefix = this.#isOfKeyv5 && this.#namespace !== undefined && key.startsWith(given);
-    return this.#prefix + (hasPrefix ? key.slice(given.length) : key);
+    return key.startsWith(given) ? this.#prefix + key.slice(given.length) : key;
   }
 
   #secondsUntil(end: number | undefined): number | undefined {
