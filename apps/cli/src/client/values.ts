@@ -4,11 +4,10 @@ import { createReadStream } from 'node:fs';
 import type { Zlib } from 'node:zlib';
 import type { Entry } from '@kvstore/client';
 import { Limits } from '@kvstore/contract';
-import { DecodeError, decodeText } from '@kvstore/std';
+import { DecodeError, decodeText, zstdFrames } from '@kvstore/std';
 import { UsageError } from './arguments.ts';
 import { ExitCode } from './exit-codes.ts';
 import { JsonError, JsonScanner, positionAfter } from './json-scanner.ts';
-import { zstdFrames } from './zstd-frames.ts';
 
 export const VALUE_HELP =
   'A value is a text, - for standard input, @FILE for the bytes of a file, or @@TEXT for a text that begins with @.';

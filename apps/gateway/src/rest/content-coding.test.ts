@@ -48,3 +48,25 @@ test.each([
   const packed = await gateway.request(PATH, { headers: { 'accept-encoding': 'gzip' } });
   expect(packed.body).toEqual(Buffer.from(value));
 });
+
+describe('zstd of several frames', () => {
+  const frame = zstdCompressSync(text);
+  const halfOfTheLimit = zstdCompressSync(Buffer.alloc(2 * 1024 * 1024));
+
+  async function readBack(...frames: readonly Buffer[]) {
+    await gateway.put(PATH, Buffer.concat(frames), { 'content-encoding': 'zstd' });
+    return gateway.request(PATH);
+  }
+
+  test('is unpacked whole', async () => {
+    expect((await readBack(frame, frame)).body.toString()).toBe(text + text);
+  });
+
+  test.each([
+    ['the last one is cut off', [frame, frame.subarray(0, -1)], 'cannot be unpacked'],
+    ['they are too many', Array<Buffer>(1_025).fill(frame), 'cannot be unpacked'],
+    ['they are too large together', [halfOfTheLimit, halfOfTheLimit, frame], 'larger than 4 MiB'],
+  ])('is refused if %s', async (_what, frames, why) => {
+    expect(problemOf(await readBack(...frames)).detail).toContain(why);
+  });
+});

@@ -8,6 +8,7 @@ import { brotliDecompress, gunzip, zstdDecompress } from 'node:zlib';
 import { failure } from '@kvstore/contract';
 import type { KvEntry } from '@kvstore/cluster-client';
 import { FailureException } from '@kvstore/nest-kit';
+import { zstdFrames } from '@kvstore/std';
 import { CONTENT_CODINGS, type ContentCoding, isContentCoding } from '../kv/kv-input.ts';
 import { sizeOf } from '../values/value-parts.ts';
 import { acceptsToken } from './accept.ts';
@@ -20,11 +21,13 @@ type Unpack = (bytes: Uint8Array, limit: Limit) => Promise<Buffer>;
 const unpackers: Readonly<Record<ContentCoding, Unpack>> = {
   gzip: promisify<Uint8Array, Limit, Buffer>(gunzip),
   br: promisify<Uint8Array, Limit, Buffer>(brotliDecompress),
-  zstd: promisify<Uint8Array, Limit, Buffer>(zstdDecompress),
+  zstd: unpackZstd,
 };
 /** Needed because a small value can unpack to any size. */
 const UNPACKED_BYTES_MAX = 4 * 1024 * 1024;
 const TOO_LARGE = 'is larger than 4 MiB unpacked';
+/** Each costs a turn of the thread pool, and may be empty. */
+const ZSTD_FRAMES_MAX = 1_024;
 
 /** The coding of a new value, from `Content-Encoding`. Undefined if it is not compressed. */
 export function codingOf(field: string | undefined): string | undefined {
@@ -71,6 +74,21 @@ export async function unpackedFor(accepted: string | undefined, entry: KvEntry):
     const isLarge = (error as { readonly code?: unknown }).code === 'ERR_BUFFER_TOO_LARGE';
     throw notOffered(coding, isLarge ? TOO_LARGE : 'cannot be unpacked');
   }
+}
+
+async function unpackZstd(bytes: Uint8Array, { maxOutputLength }: Limit): Promise<Buffer> {
+  const unpack = promisify<Uint8Array, Limit, Buffer>(zstdDecompress);
+  const parts: Buffer[] = [];
+  let room = maxOutputLength;
+  for (const frame of zstdFrames(bytes)) {
+    if (parts.length === ZSTD_FRAMES_MAX) throw new Error('too many frames');
+    // Why at least 1: zlib takes no limit of 0.
+    const part = await unpack(frame, { maxOutputLength: Math.max(room, 1) });
+    room -= part.length;
+    if (room < 0) throw Object.assign(new Error(TOO_LARGE), { code: 'ERR_BUFFER_TOO_LARGE' });
+    parts.push(part);
+  }
+  return Buffer.concat(parts);
 }
 
 function notOffered(coding: string, why: string): FailureException {

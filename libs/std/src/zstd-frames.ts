@@ -9,11 +9,10 @@ const SKIPPABLE = 0x184d_2a50;
 const RUN_LENGTH_BLOCK = 1;
 
 /** Throws if the data is not a sequence of whole frames. */
-export function* zstdFrames(bytes: Uint8Array): Generator<Uint8Array> {
-  const data = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+export function* zstdFrames(data: Uint8Array): Generator<Uint8Array> {
   const numberAt = (at: number, length: number): number => {
     if (at + length > data.length) throw new Error('unexpected end of file');
-    return data.readUIntLE(at, length);
+    return data.subarray(at, at + length).reduceRight((sum, byte) => sum * 256 + byte, 0);
   };
   const endOfFrame = (start: number): number => {
     const flags = numberAt(start + 4, 1);
