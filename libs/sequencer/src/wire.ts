@@ -65,7 +65,7 @@ export interface Heard extends Omit<Envelope, 'clusterTag'> {
 const HELLO_MS = 500;
 /**
  * Stands in answers to heartbeats, in the place of the rest of a leader, while the disk of the follower is full. Why
- * there: `0.1.0` reads that field and ignores it in answers.
+ * there: `66b2b92` reads that field and ignores it in answers.
  */
 const DISK_FULL = 1;
 
