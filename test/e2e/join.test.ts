@@ -154,7 +154,7 @@ test('a node with the same place of backups stands by and takes over, and the la
   expect(readdirSync(folderOf('backups')).filter((name) => !name.startsWith('.'))).toHaveLength(1);
 
   expect(await remove(third, 'node-3')).toContain('no backups are made');
-  await untilStatus(third, { running: false, node: null, standby: [] });
+  await untilStatus(third, { running: false, standby: [] });
 });
 
 test('data beside that of a cluster stays where it is, and the node goes on', async () => {

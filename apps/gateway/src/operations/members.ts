@@ -40,7 +40,7 @@ const remove: Handler<'MemberRemove'> = async (request, context) => {
     able.length === 1 && able[0] === node && (duties.node === node || !duties.isRunning);
   if (!isLast) return reply;
   const warning = `${node} made the backups, and no other node stands by: no backups are made from now on. Restart a member with backup_folder or backup_bucket.`;
-  return { ...reply, warning };
+  return { members: { ...reply.members, warning } };
 };
 
 export const memberHandlers = {

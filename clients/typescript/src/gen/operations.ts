@@ -793,6 +793,8 @@ export interface Members {
   /** Of the log's entry that holds this configuration; 0: the cluster was founded with it. */
   readonly configuration_index?: number;
   readonly members?: readonly Member[];
+  /** Only after a removal: what the cluster has lost with the member, such as its backups. */
+  readonly warning?: string;
 }
 
 export interface MemberListRequest {}
@@ -831,8 +833,6 @@ export interface MemberRemoveRequest {
 
 export interface MemberRemoveResponse {
   readonly members?: Members;
-  /** What the cluster has lost with the member, such as its backups. */
-  readonly warning?: string;
 }
 
 export interface MemberPromoteRequest {

@@ -560,6 +560,7 @@ const Members = message('Members', [
   ['leader', 2, 'text', 'optional'],
   ['configuration_index', 3, 'uint64', 'one'],
   ['members', 4, Member, 'list'],
+  ['warning', 5, 'text', 'optional'],
 ]);
 const MemberListRequest = message('MemberListRequest', []);
 const MemberListResponse = message('MemberListResponse', [
@@ -586,7 +587,6 @@ const MemberRemoveRequest = message('MemberRemoveRequest', [
 ]);
 const MemberRemoveResponse = message('MemberRemoveResponse', [
   ['members', 1, Members, 'optional'],
-  ['warning', 2, 'text', 'optional'],
 ]);
 const MemberPromoteRequest = message('MemberPromoteRequest', [
   ['node', 1, 'text', 'required'],

@@ -62,8 +62,9 @@ export function declaredCommand(name: OperationName): ClientCommand {
         const option = optionName(field);
         if (given.has(option)) Object.assign(asked, await fieldsOf(field, given.all(option)));
       }
-      const { members, warning, ...reply } = (await session.kv.call(name, asked)) as Row;
-      await session.output.document({ ...(members as Row | undefined), ...reply });
+      const { members, ...reply } = (await session.kv.call(name, asked)) as Row;
+      const { warning, ...listed } = (members ?? {}) as Row;
+      await session.output.document({ ...listed, ...reply });
       if (typeof warning === 'string') process.stderr.write(`kvstore: ${warning}\n`);
     },
   };
