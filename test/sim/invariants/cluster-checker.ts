@@ -100,6 +100,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
       this.ghost.logs.set(node, log);
     }
     this.#members.view = {
+      follows: (node) => cluster.nodeOf(node).sequencer?.status().role === 'follower',
       commitIndexOf: (node) => cluster.nodeOf(node).sequencer?.status().commitIndex ?? 0,
       baseIndexOf: (node) => (cluster.nodeOf(node).sequencer?.status().logFirstIndex ?? 1) - 1,
       storedBy: (node) => {

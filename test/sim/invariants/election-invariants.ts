@@ -31,9 +31,6 @@ export class ElectionInvariants {
   /** The highest acknowledged index of a follower in a term. */
   readonly #acknowledged = new Map<string, number>();
 
-  /** Asked for a pre-vote since they last heard a leader: voters or not, they report where their logs end. */
-  readonly #reporters = new Set<NodeId>();
-
   constructor(ghost: Ghost, ledger: Ledger, members: MembershipInvariants) {
     this.#members = members;
     this.#ghost = ghost;
@@ -60,7 +57,8 @@ export class ElectionInvariants {
     const { from, to, term } = message;
     switch (message.kind) {
       case 'pre-vote-request':
-        if (!this.#reporters.has(from)) this.#members.standsForElection(from);
+        // A follower only reports where its log ends.
+        if (!this.#members.view.follows(from)) this.#members.standsForElection(from);
         return;
       case 'vote-request':
         this.#members.standsForElection(from);
@@ -87,11 +85,7 @@ export class ElectionInvariants {
 
   delivered(message: Message): void {
     const { from, to, term } = message;
-    if (message.kind === 'pre-vote-request') {
-      this.#reporters.add(to);
-    } else if (message.kind === 'heartbeat-request') {
-      if (term >= this.#ghost.logOf(to).hardState.term) this.#reporters.delete(to);
-    } else if (message.kind === 'vote-request') {
+    if (message.kind === 'vote-request') {
       this.#asked.set(`${from} ${to} ${term}`, message);
     } else if (message.kind === 'pre-vote-response' && message.granted) {
       const id = `${to} ${term}`;

@@ -30,6 +30,9 @@ export class NodeLog {
   #finished = 0;
   #configurations: ConfigurationAt[];
   readonly #writeEnds: (readonly Entry[])[] = [];
+  /** For each of those appends: what was durable when it began, and so is in an earlier group. */
+  readonly #durableBefore: number[] = [];
+  #beforeLastGroup = 0;
   /** Chains that were ever written here, by index. */
   readonly #everWritten = new Map<LogIndex, Set<number>>();
   /** Its log begins after it. */
@@ -63,6 +66,11 @@ export class NodeLog {
 
   get durableIndex(): number {
     return this.#durable;
+  }
+
+  /** Up to here the log is certainly not in the last group that was synced. */
+  get beforeLastGroup(): number {
+    return this.#beforeLastGroup;
   }
 
   get last(): Entry | undefined {
@@ -100,6 +108,8 @@ export class NodeLog {
     this.#durable = Math.min(this.#durable, first.index - 1);
     this.#writes += 1;
     this.#writeEnds.push(entries);
+    this.#durableBefore.push(this.#durable);
+    this.#beforeLastGroup = Math.min(this.#beforeLastGroup, this.#durable);
     this.#configure(first.index, entries);
     for (const entry of entries) {
       this.#entries.push({ entry, write: this.#writes });
@@ -112,6 +122,7 @@ export class NodeLog {
   finishWrite(entries: readonly Entry[]): void {
     const write = ++this.#finished;
     assert(this.#writeEnds.shift() === entries, 'appends become durable in their order');
+    this.#beforeLastGroup = Math.min(this.#durableBefore.shift() ?? 0, this.#durable);
     for (const { index } of entries) {
       if (index !== this.#durable + 1) continue;
       if (this.#entries[index - 1]?.write === write) this.#durable = index;
@@ -129,6 +140,8 @@ export class NodeLog {
     this.#writes = 0;
     this.#finished = 0;
     this.#writeEnds.length = 0;
+    this.#durableBefore.length = 0;
+    this.#beforeLastGroup = 0;
     this.#hold(entries);
     this.#durable = entries.length;
     this.hardState = state;

@@ -78,7 +78,8 @@ export class LogInvariants {
     const entries = [...below, ...above];
     const kept =
       durableIndex === 0 || entries[durableIndex - 1]?.chain === log.at(durableIndex)?.chain;
-    const isAnsweredFor = !kept && log.isRotten && reaches(log.tornTail, log.at(durableIndex));
+    const isLastGroup = log.isRotten && entries.length >= log.beforeLastGroup;
+    const isAnsweredFor = !kept && isLastGroup && reaches(log.tornTail, log.at(durableIndex));
     if (isAnsweredFor) {
       log.lostTail();
       this.#atlas.count(FaultClass.lastGroupLost);

@@ -10,6 +10,7 @@ import { configurationIn, isQuorum, isSameSet, replicasOf, votesIn } from './quo
 
 /** What else a cluster knows of a node at this moment. */
 export interface NodeView {
+  follows(node: NodeId): boolean;
   commitIndexOf(node: NodeId): number;
   /** After which its log begins. */
   baseIndexOf(node: NodeId): number;
@@ -24,7 +25,12 @@ export class MembershipInvariants {
   readonly #cutPoints = new Map<NodeId, number>();
   /** The highest that the leader of a term has told. */
   readonly #toldIn = new Map<number, number>();
-  view: NodeView = { commitIndexOf: () => 0, baseIndexOf: () => 0, storedBy: () => 0 };
+  view: NodeView = {
+    follows: () => false,
+    commitIndexOf: () => 0,
+    baseIndexOf: () => 0,
+    storedBy: () => 0,
+  };
 
   constructor(ghost: Ghost, ledger: Ledger) {
     this.#ghost = ghost;
