@@ -5,7 +5,9 @@ import {
   askControl,
   type Bus,
   type ConsensusStatus,
+  decodeMark,
   type FrameCodec,
+  FrameKind,
   type Lanes,
 } from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
@@ -33,6 +35,7 @@ import { openService, type OpenedService } from './open-service.ts';
 export const GROUP = 'g0';
 const ROLE = 'backup';
 const ASK_MS = 1_000;
+const PAUSE_MS = 250;
 
 export async function startBackup(start: ServiceStart): Promise<void> {
   const { config, shutdown } = start;
@@ -123,17 +126,25 @@ export async function serveBackup(start: ServiceStart, place: BackupPlace): Prom
   log.event('info', 'backup serves', { path: target });
 }
 
-/** Asks the members until one knows it: a cluster has its id when it is founded. */
+/** Asks the members until one knows it: a cluster has its id when it is founded. Marks name them, as all founders may be gone. */
 async function clusterIdFrom(
   { lanes, subjects }: Pick<BackupPlace['seat'], 'lanes' | 'subjects'>,
   frames: FrameCodec,
-  nodes: readonly NodeId[],
+  founders: readonly NodeId[],
 ): Promise<string> {
-  for (let at = 0; ; at++) {
-    const node = nodes[at % nodes.length] as NodeId;
-    const subject = subjects.control('consensus', node, 'status');
-    const status = await askControl<ConsensusStatus>(lanes.control, frames, subject, {}, ASK_MS);
-    if (status?.clusterId !== undefined) return status.clusterId;
-    if (status !== undefined) await new Promise((done) => setTimeout(done, ASK_MS));
+  let nodes = founders;
+  const marks = lanes.control.subscribe(subjects.mark, ({ payload }) => {
+    nodes = frames.receive(payload, FrameKind.mark, decodeMark)?.body.members ?? nodes;
+  });
+  try {
+    for (let at = 0; ; at++) {
+      const node = nodes[at % nodes.length] as NodeId;
+      const subject = subjects.control('consensus', node, 'status');
+      const status = await askControl<ConsensusStatus>(lanes.control, frames, subject, {}, ASK_MS);
+      if (status?.clusterId !== undefined) return status.clusterId;
+      await new Promise((done) => setTimeout(done, PAUSE_MS));
+    }
+  } finally {
+    marks.unsubscribe();
   }
 }

@@ -18,13 +18,7 @@ import {
 } from '@kvstore/contract';
 import type { BackupDuties } from '@kvstore/gateway';
 import type { MetricFamily } from '@kvstore/metrics';
-import {
-  BackupThread,
-  hasBackups,
-  initialNodes,
-  type NodeContext,
-  type ServiceStart,
-} from '@kvstore/process';
+import { BackupThread, hasBackups, type NodeContext, type ServiceStart } from '@kvstore/process';
 import { type NodeId, term } from '@kvstore/std';
 import { BackupDuty } from './backup-duty.ts';
 
@@ -67,7 +61,7 @@ export class NodeBackups {
       cluster: { members: () => client.memberNames, isReady: () => client.notReady === undefined },
       others: () => this.#others(),
       startService: () => {
-        const host = { nodes: initialNodes(config), clusterId: undefined, outside };
+        const host = { nodes: client.memberNames, clusterId: undefined, outside };
         this.#thread = new BackupThread(start, { ...context, ...host, mayEnd: true });
         void this.#thread.begin();
         return this.#thread;
