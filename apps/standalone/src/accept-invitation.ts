@@ -26,7 +26,8 @@ const ROUTE = '/api/v1/admin/invitations';
 /** A node that was alone starts anew for it. */
 const PATIENCE_MS = 60_000;
 const PAUSE_MS = 500;
-const UNAVAILABLE = 503;
+/** No answer, unavailable, timed out. */
+const RETRIED = new Set([0, 503, 504]);
 const UNAUTHENTICATED = 401;
 const QUIET_MS = 3_000;
 
@@ -101,7 +102,7 @@ async function invitationFrom(
     });
     if (status === 200) return JSON.parse(body) as Invitation;
     if (status === UNAUTHENTICATED) throw withoutToken(address, problem);
-    if (status !== 0 && status !== UNAVAILABLE) throw refused(address, problem);
+    if (!RETRIED.has(status)) throw refused(address, problem);
     const waitedMs = performance.now() - beganMs;
     if (status === 0 && waitedMs > QUIET_MS && !isTold) {
       isTold = true;
