@@ -1,0 +1,62 @@
+/** The model of a store: what was acknowledged, and who may read it. It knows nothing of backups. */
+
+export interface Value {
+  readonly value: string;
+  readonly tags: Readonly<Record<string, string>>;
+  readonly hasTtl: boolean;
+  readonly lease: number | undefined;
+}
+
+/** By `namespace key`. */
+export type Keys = ReadonlyMap<string, Value>;
+
+export interface State {
+  readonly keys: Keys;
+  /** Names. Empty: the store is open. */
+  readonly users: readonly string[];
+  readonly retentionSeconds: number;
+}
+
+/** A state that a restore can be asked for. */
+export interface Point {
+  readonly state: State;
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+export interface Range {
+  readonly namespace: string;
+  readonly prefix: string;
+}
+
+export const EMPTY: State = { keys: new Map(), users: [], retentionSeconds: 86_400 };
+
+export const idOf = (namespace: string, key: string): string => `${namespace} ${key}`;
+
+export function withKey(state: State, id: string, value: Value | undefined): State {
+  const keys = new Map(state.keys);
+  if (value === undefined) keys.delete(id);
+  else keys.set(id, value);
+  return { ...state, keys };
+}
+
+export function withoutLease(state: State, lease: number): State {
+  return { ...state, keys: filter(state.keys, (_, value) => value.lease !== lease) };
+}
+
+/** In a new store. Leases belong to the clients of the old one. */
+export function restoredWhole(past: State): State {
+  return { ...past, keys: filter(past.keys, (_, { lease }) => lease === undefined) };
+}
+
+/** Keys outside the range stay, and so do the keys of live leases. */
+export function restoredRange(present: State, past: State, { namespace, prefix }: Range): State {
+  const isInRange = (id: string): boolean => id.startsWith(idOf(namespace, prefix));
+  const back = filter(restoredWhole(past).keys, isInRange);
+  const kept = filter(present.keys, (id, { lease }) => !isInRange(id) || lease !== undefined);
+  return { ...present, keys: new Map([...back, ...kept]) };
+}
+
+function filter(keys: Keys, isKept: (id: string, value: Value) => boolean): Keys {
+  return new Map([...keys].filter(([id, value]) => isKept(id, value)));
+}

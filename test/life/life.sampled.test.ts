@@ -1,0 +1,59 @@
+/**
+ * A store's life beside its model: writes, users, backups, restores, copied directories and changes of members in a
+ * random order. A restore gives a state that once was, protected as it was, and the metrics of backups are true.
+ *
+ * `SEED=N` repeats a life, and `STEPS=a,b` names its steps.
+ */
+import { SeededRandom } from '@kvstore/std';
+import { amount } from '@kvstore/testing';
+import { killLeftovers } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { Life } from './life.ts';
+import { Site } from './site.ts';
+import { STEPS } from './steps.ts';
+
+jest.setTimeout(900_000);
+
+type Step = keyof typeof STEPS;
+
+const { SEED: seed, STEPS: named } = process.env;
+const SEEDS = seed ? [Number(seed)] : Array.from({ length: amount(1, 2) }, (_, i) => i + 1);
+const ALL = Object.keys(STEPS) as Step[];
+
+let directory: ReturnType<typeof temporaryDirectory>;
+
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(() => {
+  killLeftovers();
+  directory.remove();
+});
+
+/** Each step at most once, so that a long life has them all. Users come early: most steps differ with them. */
+function stepsOf(random: SeededRandom): readonly Step[] {
+  if (named) return named.split(',') as Step[];
+  const deck = [...ALL];
+  const drawn = Array.from({ length: amount(3, ALL.length) }, () =>
+    deck.splice(random.below(deck.length), 1),
+  ).flat();
+  return [...drawn.toSpliced(random.below(3), 0, 'changeUsers'), 'restoreElsewhere'];
+}
+
+test.each(SEEDS)('seed %i: every restore gives a state that was acknowledged', async (each) => {
+  const random = new SeededRandom(each);
+  const site = new Site(directory.path);
+  const life = new Life(site, random, await site.start(site.newFolder()));
+  const done: Step[] = [];
+  try {
+    await life.settle();
+    for (const step of stepsOf(random)) {
+      done.push(step);
+      await STEPS[step](life);
+      await life.settle();
+    }
+  } catch (error) {
+    const logs = life.nodes.map(({ process }) => process.output.slice(-3_000)).join('\n');
+    throw new Error(`SEED=${each}, after ${done.join(',')}\n${logs}`, { cause: error });
+  }
+});

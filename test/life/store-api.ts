@@ -1,0 +1,130 @@
+/** A real store as the model sees it, by REST. */
+import { eventually } from '@kvstore/testing';
+import { idOf, type State, type Value } from './ledger.ts';
+
+export const NAMESPACES = ['default', 'other'] as const;
+/** `ann` administers. The others may use and restore the keys below `app/`. */
+export const USERS = ['ann', 'shop', 'pay'] as const;
+export const TOKEN = 'the-token-of-the-operator';
+
+export const passwordOf = (user: string): string => `the password of ${user}`;
+export const loginOf = (user: string): string => `Basic ${btoa(`${user}:${passwordOf(user)}`)}`;
+
+export interface Restored {
+  /** `done`, or the code of the refusal. */
+  readonly outcome: string;
+  readonly detail: string;
+}
+
+export interface Backups {
+  readonly backups?: readonly { readonly id: string; readonly time: string }[];
+  readonly running?: unknown;
+  readonly restore?: {
+    readonly phase: string;
+    readonly trouble?: { readonly code: string };
+  };
+}
+
+interface Listed {
+  readonly key: string;
+  readonly value?: string;
+  readonly tags?: Readonly<Record<string, string>>;
+  readonly expires_at?: string;
+  readonly lease?: number;
+  readonly omitted_bytes?: number;
+  readonly mod_revision: number;
+}
+
+export class StoreApi {
+  readonly #rest: string;
+  readonly #logins: readonly (string | undefined)[];
+
+  /** `logins` are tried in turn while the answer is 401: a restore brings users while it runs. */
+  constructor(rest: string, ...logins: readonly (string | undefined)[]) {
+    this.#rest = rest;
+    this.#logins = logins;
+  }
+
+  as(login: string | undefined): StoreApi {
+    return new StoreApi(this.#rest, login);
+  }
+
+  /** A body that is no string is sent as JSON. */
+  async send(method: string, path: string, body?: unknown): Promise<Response> {
+    const isText = typeof body === 'string';
+    let answer: Response | undefined;
+    for (const authorization of this.#logins) {
+      answer = await fetch(`${this.#rest}/api/v1/${path}`, {
+        method,
+        ...(body !== undefined && { body: isText ? body : JSON.stringify(body) }),
+        headers: {
+          ...(authorization !== undefined && { authorization }),
+          ...(body !== undefined && { 'content-type': isText ? 'text/plain' : 'application/json' }),
+        },
+      });
+      if (answer.status !== 401) break;
+    }
+    return answer as Response;
+  }
+
+  async json<T>(method: string, path: string, body?: unknown): Promise<T> {
+    const answer = await this.send(method, path, body);
+    const text = await answer.text();
+    if (!answer.ok) throw new Error(`${method} ${path}: ${text}`);
+    return JSON.parse(text || '{}') as T;
+  }
+
+  backups(): Promise<Backups> {
+    return this.json('GET', 'admin/backups');
+  }
+
+  async restore(request: object): Promise<Restored> {
+    const begun = await this.send('POST', 'admin/restore', request);
+    if (!begun.ok) {
+      const problem = (await begun.json()) as { code: string; reason?: string; detail: string };
+      return { outcome: problem.reason ?? problem.code, detail: problem.detail };
+    }
+    let state: Backups['restore'];
+    await eventually('the restore ends', async () => {
+      state = (await this.backups()).restore;
+      return state?.phase === 'done' || state?.phase === 'failed';
+    });
+    return { outcome: state?.trouble?.code ?? 'done', detail: JSON.stringify(state) };
+  }
+
+  /** `revisions`: those of the keys. */
+  async read(): Promise<{ readonly state: State; readonly revisions: readonly number[] }> {
+    const keys = new Map<string, Value>();
+    const revisions: number[] = [];
+    for (const namespace of NAMESPACES) {
+      const page = await this.json<{ entries?: Listed[] }>('GET', `keys?namespace=${namespace}`);
+      for (const entry of page.entries ?? []) {
+        keys.set(idOf(namespace, entry.key), await this.#valueOf(namespace, entry));
+        revisions.push(entry.mod_revision);
+      }
+    }
+    const { users = [] } = await this.json<{ users?: { username: string }[] }>(
+      'GET',
+      'admin/users',
+    );
+    const retention = await this.json<{ age_seconds: number }>('GET', 'admin/retention');
+    const names = users.map(({ username }) => username).toSorted();
+    return { state: { keys, users: names, retentionSeconds: retention.age_seconds }, revisions };
+  }
+
+  /** The status of a listing inside `app/`, and of one outside. */
+  async access(): Promise<readonly number[]> {
+    const inside = await this.send('GET', 'keys?prefix=app/');
+    const outside = await this.send('GET', 'keys?prefix=secret/');
+    return [inside.status, outside.status];
+  }
+
+  async #valueOf(namespace: string, entry: Listed): Promise<Value> {
+    const { key, tags = {}, lease } = entry;
+    const value =
+      entry.omitted_bytes === undefined
+        ? (entry.value ?? '')
+        : await (await this.send('GET', `keys/${key}?namespace=${namespace}`)).text();
+    return { value, tags, lease, hasTtl: entry.expires_at !== undefined };
+  }
+}
