@@ -138,6 +138,7 @@ test('a node that does not answer is told as unknown, not as healthy', () => {
     {
       node: 'node-1',
       role: 'voter',
+      address: null,
       raft_state: null,
       match_index: null,
       healthy: false,
