@@ -38,7 +38,8 @@ export async function findMovedNodes(
     await pause(pauseMs, undefined, { ref: false });
     const unreached = (await consensus.nodes())?.unreached;
     if (unreached === undefined) continue;
-    if (unreached.length === 0) return tell('info', `all nodes are reached, so ${join} is not asked for addresses`);
+    if (unreached.length === 0)
+      return tell('info', `all nodes are reached, so ${join} is not asked for addresses`);
     const places = await placesAt(config, join);
     const question = `asked ${join} where to find ${unreached.join(', ')}`;
     if (typeof places === 'string') {
