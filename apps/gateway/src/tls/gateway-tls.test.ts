@@ -194,6 +194,20 @@ withOpenssl.each([
   await expect(start(more)).rejects.toThrow(message);
 });
 
+withOpenssl.each([
+  [{ tlsClientAuth: 'require_and_verify_client_cert' }, ['clients connect without a certificate']],
+  [{}, ['tls.cert_file and tls.key_file are not used']],
+  [{ tlsCertFile: undefined, tlsKeyFile: undefined }, []],
+] as const)('tls.enabled false with %j warns of %j', async (more, warnings) => {
+  const { metrics, health, log } = new GatewayHarness();
+  const event = jest.spyOn(log, 'event');
+  const parts = { metrics, health, log, shutdown: new Shutdown({ log }) };
+  expect(await GatewayTls.open({ ...config, ...more, tlsEnabled: 'false' }, parts)).toBeUndefined();
+  expect(event.mock.calls).toEqual(
+    warnings.map((warning) => ['warn', expect.stringContaining(warning) as string, {}]),
+  );
+});
+
 withOpenssl(
   'an intermediate authority as ca_file admits its own clients, and no others',
   async () => {

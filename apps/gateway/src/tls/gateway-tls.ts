@@ -59,7 +59,11 @@ export class GatewayTls {
   /** Undefined: the ports have no TLS. Throws `StartError`. */
   static async open(config: TlsConfig, parts: Parts): Promise<GatewayTls | undefined> {
     const { tlsCertFile: certFile, tlsKeyFile: keyFile, tlsCaFile: caFile } = config;
-    if (!isAskedFor(config)) return undefined;
+    if (!isAskedFor(config)) {
+      const warning = switchedOff(config);
+      if (warning !== undefined) parts.log.event('warn', warning, {});
+      return undefined;
+    }
     if (certFile === undefined || keyFile === undefined) {
       const missing = certFile === undefined ? 'cert_file' : 'key_file';
       throw new StartError(
@@ -135,6 +139,16 @@ function isAskedFor(config: TlsConfig): boolean {
   if (tlsEnabled !== undefined) return tlsEnabled === 'true';
   const isNamed = [tlsCertFile, tlsKeyFile, tlsCaFile].some((path) => path !== undefined);
   return isNamed || tlsClientAuth !== 'no_client_cert';
+}
+
+/** What `tls.enabled: false` cancels. Why not `ca_file`: `join` uses it, too. */
+function switchedOff({ tlsCertFile, tlsKeyFile, tlsClientAuth }: TlsConfig): string | undefined {
+  const cause = 'tls.enabled is false: the ports have no TLS';
+  if (tlsClientAuth !== 'no_client_cert') {
+    return `${cause}, and clients connect without a certificate although tls.client_auth is ${tlsClientAuth}`;
+  }
+  if ((tlsCertFile ?? tlsKeyFile) === undefined) return undefined;
+  return `${cause}, and tls.cert_file and tls.key_file are not used`;
 }
 
 /** Undefined: it is good for a while. */
