@@ -3,7 +3,7 @@
  * that the large imports use it.
  */
 import { flushCompileCache } from 'node:module';
-import { describeConfig, keptByNpm, refuseClusterFlags } from '@kvstore/config';
+import { describeConfig, keptByNpm, refuseClusterFlags, unusedAlone } from '@kvstore/config';
 import { runService, startBanner } from '@kvstore/process';
 import { runMember } from './member.ts';
 import { startStandalone } from './standalone-node.ts';
@@ -15,6 +15,8 @@ if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 await runService('npm start --', ['gateway', 'consensus', 'storage'], async (start) => {
   await runMember(start);
   refuseClusterFlags(process.argv);
+  const unused = unusedAlone(process.argv);
+  if (unused !== undefined) start.log.event('warn', unused);
   const addresses = await startStandalone(start);
   process.stdout.write(startBanner(addresses, start.config));
   // Why: Node writes the cache only at a regular exit, and a node may never have one.

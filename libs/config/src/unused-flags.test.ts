@@ -1,6 +1,6 @@
 import { loadConfig } from './config-loader.ts';
 import { describeConfig } from './config-table.ts';
-import { refuseClusterFlags, unusedBackupFlags } from './unused-flags.ts';
+import { refuseClusterFlags, unusedAlone, unusedFlagWarnings } from './unused-flags.ts';
 
 async function load(argv: readonly string[], env: Readonly<Record<string, string>> = {}) {
   const outcome = await loadConfig({ argv, env, readFile: () => undefined, exists: () => false });
@@ -36,9 +36,37 @@ test('a node alone refuses the flags of a cluster', () => {
   expect(() => refuseClusterFlags(['--link-port', '4300'])).not.toThrow();
 });
 
-test('flags of backups without a place for them are a warning', async () => {
-  const warningOf = async (...argv: string[]) => unusedBackupFlags(await load(argv), argv);
-  expect(await warningOf('--backup-daily', '3')).toContain('flag --backup-daily has no effect');
-  expect(await warningOf('--backup-daily', '3', '--backup-folder', 'b')).toBeUndefined();
-  expect(await warningOf('--backup-name', 'b')).toBeUndefined();
+test('a node alone warns of --backup-node', () => {
+  expect(unusedAlone(['--backup-node=a'])).toContain('flag --backup-node has no effect');
+  expect(unusedAlone(['--backup-name', 'a'])).toBeUndefined();
+});
+
+async function warningsOf(line: string, env = {}) {
+  const argv = line.split(' ');
+  return unusedFlagWarnings(await load(argv, env), argv);
+}
+
+test.each([
+  ['--backup-daily 3', '--backup-daily has no effect, and no backups are made'],
+  ['--backup-folder b --backup-prefix p', '--backup-prefix has no effect without backups in S3'],
+  ['--backup-type s3 --backup-bucket b --backup-folder=b', '--backup-folder has no effect'],
+  ['--backup-folder b --backup-verify false --backup-sample-rate 1', 'without --backup-verify'],
+  ['--tls-ca-file ca.crt', 'clients are not asked for a certificate'],
+])('%s starts with a warning', async (line, warning) => {
+  expect(await warningsOf(line)).toEqual([expect.stringContaining(warning)]);
+});
+
+test.each([
+  '--backup-daily 3 --backup-folder b --backup-sample-rate 1',
+  '--backup-name b',
+  '--backup-bucket b --backup-prefix p',
+  '--tls-ca-file ca.crt --tls-client-auth verify_client_cert_if_given',
+  '--tls-ca-file ca.crt --join https://a:8080',
+])('%s starts without a warning', async (line) => {
+  expect(await warningsOf(line)).toEqual([]);
+});
+
+test('unused variables are no warning', async () => {
+  const env = { KVSTORE_TLS_CA_FILE: 'ca.crt', KVSTORE_BACKUP_PREFIX: 'p' };
+  expect(await warningsOf('--backup-folder b', env)).toEqual([]);
 });

@@ -35,6 +35,30 @@ const DEPENDENCIES: readonly Dependency[] = [
   { fields: fieldsOf('ldap'), needs: '--ldap-url', isMet: ({ ldapUrl }) => ldapUrl !== undefined },
 ];
 
+/** These are only warned of: no setting of backups keeps a node from serving, and released command lines still start. */
+const TOLERATED: readonly Dependency[] = [
+  {
+    fields: ['backupPrefix', 'backupEndpoint', 'backupRegion', 'backupBucket'],
+    needs: 'backups in S3: these go to a folder',
+    isMet: (config) => backupTypeOf(config) !== 'folder',
+  },
+  {
+    fields: ['backupFolder'],
+    needs: 'backups in a folder: these go to S3',
+    isMet: (config) => backupTypeOf(config) !== 's3',
+  },
+  {
+    fields: ['backupSampleRate'],
+    needs: '--backup-verify true',
+    isMet: ({ backupVerify }) => backupVerify === 'true',
+  },
+  {
+    fields: ['tlsCaFile'],
+    needs: '--tls-client-auth or --join: clients are not asked for a certificate',
+    isMet: ({ tlsClientAuth, join }) => tlsClientAuth !== 'no_client_cert' || join !== undefined,
+  },
+];
+
 /** `flags`: the options that were set by one. Throws `StartError`. */
 export function refuseUnusedFlags(config: Config, flags: ReadonlySet<ConfigField>): void {
   for (const { fields, needs, isMet } of DEPENDENCIES) {
@@ -59,16 +83,36 @@ export function refuseClusterFlags(argv: readonly string[]): void {
   );
 }
 
-/** A warning, not an error: no setting of backups keeps a node from serving. */
-export function unusedBackupFlags(config: Config, argv: readonly string[]): string | undefined {
-  if ((config.backupType ?? config.backupFolder ?? config.backupBucket) !== undefined)
-    return undefined;
+/** A warning, not an error: the same command line serves once the node has become a member. */
+export function unusedAlone(argv: readonly string[]): string | undefined {
+  if (!hasFlag(argv, flagOf(configTable.backupNode))) return undefined;
+  return 'flag --backup-node has no effect on a node that runs alone';
+}
+
+export function unusedFlagWarnings(config: Config, argv: readonly string[]): readonly string[] {
+  const warnings = TOLERATED.filter(({ isMet }) => !isMet(config)).flatMap(({ fields, needs }) =>
+    fields
+      .map((field) => flagOf(configTable[field]))
+      .filter((flag) => hasFlag(argv, flag))
+      .map((flag) => `flag ${flag} has no effect without ${needs}`),
+  );
   // Gateways use the name to reach the backup service of another process.
   const flag = argv.find((word) => /^--backup-(?!name(=|$))/.test(word))?.split('=')[0];
-  return (
-    flag &&
-    `flag ${flag} has no effect, and no backups are made: add --backup-folder or --backup-bucket`
-  );
+  if (flag === undefined || backupTypeOf(config) !== undefined) return warnings;
+  return [
+    `flag ${flag} has no effect, and no backups are made: add --backup-folder or --backup-bucket`,
+    ...warnings,
+  ];
+}
+
+function backupTypeOf({ backupType, backupFolder, backupBucket }: Config): Config['backupType'] {
+  if (backupType !== undefined) return backupType;
+  if (backupFolder !== undefined) return 'folder';
+  return backupBucket === undefined ? undefined : 's3';
+}
+
+function hasFlag(argv: readonly string[], flag: string): boolean {
+  return argv.some((word) => word.split('=')[0] === flag);
 }
 
 function fieldsOf(section: string): readonly ConfigField[] {

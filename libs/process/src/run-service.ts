@@ -6,7 +6,7 @@ import {
   processSources,
   type Config,
   type ConfigField,
-  unusedBackupFlags,
+  unusedFlagWarnings,
   oddFolderNotice,
 } from '@kvstore/config';
 import { KvLogger } from '@kvstore/logs';
@@ -65,8 +65,7 @@ export function runService(
     if (systemFile !== undefined) log.event('info', `the configuration is that of ${systemFile}`);
     const odd = oddFolderNotice(config.dataDir);
     if (odd !== undefined) log.event('warn', odd);
-    const unused = unusedBackupFlags(config, process.argv);
-    if (unused !== undefined) log.event('warn', unused);
+    for (const unused of unusedFlagWarnings(config, process.argv)) log.event('warn', unused);
     if (memory.warning !== undefined) log.event('warn', memory.warning);
     if (memory.garbageBytes !== undefined) collectEarly(memory.garbageBytes, memory.isShort);
     const shutdown = new Shutdown({ log });
