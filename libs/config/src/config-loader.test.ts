@@ -421,3 +421,8 @@ test.each([
 ])('the origins %s are %p', async (given, corsOrigins) => {
   expect(await load({ env: { KVSTORE_CORS_ORIGINS: given } })).toMatchObject({ corsOrigins });
 });
+
+test('a file of two documents is refused with the line of the second', async () => {
+  const { message } = await failure({ files: { 'kvstore.yaml': 'cluster: a\n---\nhost: b\n' } });
+  expect(message).toContain('kvstore.yaml: line 2 begins a second YAML document');
+});

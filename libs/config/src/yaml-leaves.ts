@@ -18,6 +18,10 @@ export async function yamlLeaves(
   // Why: the parser does not know a carriage return alone, which ends a line too.
   const document = parseDocument(text.replaceAll(/\r\n?/g, '\n'));
   const fault = document.errors[0];
+  if (fault?.code === 'MULTIPLE_DOCS') {
+    const line = fault.linePos?.[0].line;
+    throw refused(`${path}: line ${line} begins a second YAML document: put all options into one`);
+  }
   if (fault !== undefined) {
     const message = fault.message.replace(/:?\n.*$/s, '');
     const hint = fault.code === 'BAD_ALIAS' ? ' (write "*" with its quotes)' : invisibleHint(text);
