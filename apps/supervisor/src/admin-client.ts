@@ -27,7 +27,8 @@ export class Refused extends CommandError {
 }
 
 /** These commands have no flags for it. The file of a token they find by themselves. */
-const CREDENTIALS = 'KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user of the store';
+export const CREDENTIALS =
+  'KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user of the store, KVSTORE_CERT_FILE and KVSTORE_KEY_FILE its certificate';
 const TIMEOUT_S = 15;
 /** A process that does not answer is waited for as long. */
 const STATUS_TIMEOUT_S = 2;

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import type { TLSSocket } from 'node:tls';
 import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { askGateway } from './gateway-request.ts';
@@ -35,3 +36,27 @@ withOpenssl(
     ]);
   },
 );
+
+withOpenssl('the variables name the certificate where the cluster has none', async () => {
+  const authority = new Authority(folder.path, 'users');
+  const { cert, key, certFile } = authority.issue('gateway', { name: 'gateway' });
+  const ann = authority.issue('ann', { name: 'ann' });
+  const admin = authority.issue('admin', { name: 'admin' });
+  const options = { cert, key, ca: authority.ca, requestCert: true, rejectUnauthorized: false };
+  const server = createServer(options, ({ socket }, response) =>
+    response.end((socket as TLSSocket).getPeerX509Certificate()?.subject),
+  );
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const http = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const asked = { method: 'GET', path: '/', timeoutMs: 20_000 };
+  const variables = { KVSTORE_CERT_FILE: ann.certFile, KVSTORE_KEY_FILE: ann.keyFile };
+  const env = jest.replaceProperty(process, 'env', variables);
+  const client = { cert_file: admin.certFile, key_file: admin.keyFile };
+  const answers = await Promise.all([
+    askGateway({ http, cert_file: certFile }, asked),
+    askGateway({ http, cert_file: certFile, client }, asked),
+  ]);
+  env.restore();
+  server.close();
+  expect(answers.map((answer) => answer?.body)).toEqual(['CN=ann', 'CN=admin']);
+});

@@ -37,7 +37,10 @@ export function askGateway(
     const asked =
       certFile === undefined
         ? request(options)
-        : secureRequest({ ...options, ...securityOf(certFile, gateway.client) });
+        : secureRequest({
+            ...options,
+            ...securityOf(certFile, gateway.client ?? certificateOfUser()),
+          });
     asked.once('response', (response) => {
       let text = '';
       response.setEncoding('utf8');
@@ -73,6 +76,12 @@ function securityOf(certFile: string, client: GatewayEntry['client']): RequestOp
       key: orNothing(() => readFileSync(client.key_file)),
     }),
   };
+}
+
+/** For a cluster that was started without one, as when its gateways do not require it. */
+function certificateOfUser(env = process.env): GatewayEntry['client'] {
+  const { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile } = env;
+  return certFile && keyFile ? { cert_file: certFile, key_file: keyFile } : undefined;
 }
 
 /** Of a store with users, as `kvstore` reads it. */

@@ -96,3 +96,10 @@ test('without a gateway that knows, a node is not called ready', async () => {
     missing: ['storage-1: there is no leader'],
   });
 });
+
+test('a gateway that wants credentials is not called absent', async () => {
+  server.removeAllListeners('request');
+  server.on('request', (_request, response) => response.writeHead(401).end('{}'));
+  const missing = [expect.stringMatching(/HTTP 401.*KVSTORE_CERT_FILE/)];
+  expect(await wait(['storage-1'])).toEqual({ kind: 'late', missing });
+});

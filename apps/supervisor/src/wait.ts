@@ -14,6 +14,7 @@ import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { faultsOf } from '@kvstore/contract';
 import type { ClusterStatus } from '@kvstore/contract';
+import { CREDENTIALS } from './admin-client.ts';
 import { App, type ClusterState, type ProcessEntry } from './cluster-file.ts';
 import { CommandError } from './command-error.ts';
 import { askGateway } from './gateway-request.ts';
@@ -68,7 +69,8 @@ async function missingOf(
   const faults = await Promise.all(
     processes.map(async (each) => {
       if (each.state === 'exited') return `${each.name} does not run`;
-      const fault = isMember(each) ? memberFault(each, group, goals) : undefined;
+      const fault =
+        group !== undefined && isMember(each) ? memberFault(each, group, goals) : undefined;
       if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
         const notServed = await serverFault(each, state);
         return notServed === undefined ? [] : `${each.name}: ${notServed}`;
@@ -111,8 +113,9 @@ async function serverFault(
   }
 }
 
-/** As the first gateway has it that answers. */
-async function groupOf({ gateways }: ClusterState): Promise<Group | undefined> {
+/** As the first gateway has it that answers, or why none tells it. */
+async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
+  let why = 'no gateway answers that could tell';
   for (const gateway of gateways) {
     const answer = await askGateway(gateway, {
       method: 'GET',
@@ -121,8 +124,11 @@ async function groupOf({ gateways }: ClusterState): Promise<Group | undefined> {
     });
     const group = answer?.status === 200 ? groupIn(answer.body) : undefined;
     if (group !== undefined) return group;
+    if (answer?.status === 401 || answer?.status === 403) {
+      why = `the gateways refuse to tell (HTTP ${answer.status}): ${CREDENTIALS}`;
+    }
   }
-  return undefined;
+  return why;
 }
 
 /** Undefined when it is the answer of something else, which has the port of a gateway that is down. */
@@ -137,10 +143,10 @@ function groupIn(body: string): Group | undefined {
 /** `goals`: by process, the entry that it has to have applied. */
 function memberFault(
   { name, app, node }: ProcessEntry,
-  group: Group | undefined,
+  group: Group | string,
   goals: Map<string, number>,
 ): string | undefined {
-  if (group === undefined) return 'no gateway answers that could tell';
+  if (typeof group === 'string') return group;
   const member = group.members.find((each) => each.node === node);
   if (member === undefined) return `${node} is no member yet`;
   const fault = faultsOf(member).find((each) => app === App.node || each.startsWith(app));
