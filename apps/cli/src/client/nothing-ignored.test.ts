@@ -1,13 +1,21 @@
 /** Every option and word of every client command is carried out, or refused before a request is sent. */
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { type Option, UsageError } from './arguments.ts';
 import { type ClientCommand, runClientCommand } from './client-command.ts';
 import { allClientCommands, clientCommandOf } from './client-commands.ts';
 import { ExitCode, exitCodeOf } from './exit-codes.ts';
 import { SESSION_OPTIONS } from './session.ts';
+
+const folder = temporaryDirectory();
+afterAll(() => folder.remove());
+const passwordFile = join(folder.path, 'password');
+writeFileSync(passwordFile, 'correct horse battery\r\n');
 
 let requests: string[] = [];
 /** It answers listings, and refuses all else: that ends each command after its first request. */
@@ -58,7 +66,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   consistency: 'eventual',
   method: 'jwt',
   'content-type': 'text/html',
-  'new-password-file': 'package.json',
+  'new-password-file': passwordFile,
 };
 
 function sampleOf([name, { value }]: readonly [string, Option]): readonly string[] {
@@ -164,6 +172,7 @@ test.each([
   ["user set ann --key-prefix ''", '--key-prefix is empty'],
   ['user set ann --method jwt --new-password-file p', 'cannot be combined with --method jwt'],
   ['user set ann --new-password-file /dev/null', '/dev/null has no password'],
+  ['user set ann --new-password-file package.json', 'package.json has more than one line'],
   ['lease grant 1500ms', 'TTL is a whole number of seconds'],
   ['backup restore --revision 0', '--revision is at least 1'],
   ['user set ann -n shop', '--namespace has no effect'],

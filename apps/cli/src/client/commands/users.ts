@@ -87,8 +87,12 @@ const set: ClientCommand = {
 async function passwordIn(file: string): Promise<string> {
   const password =
     file === '-' ? await typedPassword() : await readText(file, 'the password', decodeLine);
-  if (password !== '') return password;
-  throw new UsageError(`${file === '-' ? 'standard input' : file} has no password`);
+  const source = file === '-' ? 'standard input' : file;
+  if (password === '') throw new UsageError(`${source} has no password`);
+  if (!/[\r\n]/.test(password)) return password;
+  throw new UsageError(
+    `${source} has more than one line: a password is one line, with no blank line after it`,
+  );
 }
 
 async function typedPassword(): Promise<string> {
