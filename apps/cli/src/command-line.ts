@@ -16,7 +16,10 @@ export async function runCommandLine(
   line: readonly string[],
   services: readonly Command[],
 ): Promise<void> {
-  endWithReader();
+  endWithReader(({ message }) => {
+    const error = new CommandError(`cannot write to standard output: ${message}`);
+    report(error, undefined, wantsJson(line));
+  });
   const [options, named] = leadingOptions(line);
   // `kvstore help get`
   const words = named[0] === 'help' && named.length > 1 ? [...named.slice(1), '--help'] : named;
