@@ -16,7 +16,7 @@ import { join } from 'node:path';
 const root = join(__dirname, '..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const source = read('scripts/kvstore.sh');
-const tested = /^tested=(.*)$/m.exec(source)?.[1];
+const tested = /^kv_tested=(.*)$/m.exec(source)?.[1];
 
 let directory: string;
 
@@ -113,11 +113,19 @@ test('it tells the program of the shell of npm that it has to end with, if it ru
   expect(kvstore('start').out).toBe('shell');
 });
 
+test('it changes no inherited variable', () => {
+  const inherited = { version: 'a', node: 'b', program: 'c', package: 'd' };
+  const print = 'echo $version $node $program $package';
+  script('bin/node', `[ "$1" = --version ] && echo v24.15.0 || ${print}`);
+  const { stdout } = spawnSync('sh', ['-c', 'kvstore lock'], { env: { ...env(), ...inherited } });
+  expect(String(stdout)).toBe('a b c d\n');
+});
+
 test('it wants the Node.js that the entry guard wants, and fetches the pinned one', () => {
   const { devDependencies } = JSON.parse(read('package.json')) as {
     readonly devDependencies: { readonly node: string };
   };
   expect(tested).toBe(devDependencies.node);
   const [, major, minor] = /need = \[(\d+), (\d+)\]/.exec(read('scripts/guard.cjs')) ?? [];
-  expect(source).toContain(`needed_major=${major} needed_minor=${minor}\n`);
+  expect(source).toContain(`kv_needed_major=${major} kv_needed_minor=${minor}\n`);
 });

@@ -207,6 +207,21 @@ test('bash completes commands, options and keys', async () => {
   ]);
 });
 
+test('output that does not fit is an error of one line, also when a part of it fits', async () => {
+  await kv.put('a', 'x'.repeat(5_000));
+  const script = 'ulimit -f 1; exec "$@" export > cut.jsonl';
+  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, PROGRAM]);
+  expect(await ended).toBe(1);
+  expect(seen.notices).toMatch(/^kvstore: cannot write to standard output: EFBIG.*\n$/);
+});
+
+test('a program does not inherit KV_SHELL, and a variable that is not UTF-8 is a warning', async () => {
+  const script = `KV_SHELL= V=$(printf 'caf\\351') "$@" lock job -- sh -c 'echo \${KV_SHELL-unset}'`;
+  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, PROGRAM]);
+  expect([await ended, seen.out]).toEqual([0, 'unset\n']);
+  expect(seen.notices.endsWith('not UTF-8 in V\n')).toBe(process.platform === 'linux');
+});
+
 test('a reader that has gone is no error', async () => {
   await Promise.all(Array.from({ length: 3_000 }, (_, i) => kv.put(`key-${i}`, 'x'.repeat(200))));
   const pipe = `set -o pipefail; "$0" "$1" export | head -n 1`;

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { UsageError } from './client/arguments.ts';
+import { notice } from './terminal.ts';
 
 /** Only Linux has the original bytes. */
 export function refuseInvalidUtf8(line: readonly string[]): void {
@@ -11,4 +12,12 @@ export function refuseInvalidUtf8(line: readonly string[]): void {
   throw new UsageError(
     `${JSON.stringify(word)} is not UTF-8: convert it, or give a value as @FILE or on standard input`,
   );
+}
+
+/** The same happens to the variables that a program inherits. Why no refusal: it may not need them. */
+export function warnOfInvalidVariables(): void {
+  const names = Object.keys(process.env).filter((name) => process.env[name]?.includes('\ufffd'));
+  if (names.length === 0 || process.platform !== 'linux') return;
+  if (isUtf8(readFileSync('/proc/self/environ'))) return;
+  notice(`the program gets U+FFFD for the bytes that are not UTF-8 in ${names.join(', ')}`);
 }

@@ -1,5 +1,6 @@
 /** A command that talks to a store, and what its help says. */
 import { declarationTexts, operationNames, operationOf } from '@kvstore/api';
+import { warnOfInvalidVariables } from '../invalid-utf8.ts';
 import {
   type Arguments,
   asksForHelp,
@@ -115,6 +116,7 @@ export async function runClientCommand(
     throw new UsageError('the program to start is missing: it stands behind --');
   }
   refuseUnusedCredentials(given);
+  if (given.program.length > 0) warnOfInvalidVariables();
   // Without a listener, Node.js would open its debugger at this signal.
   if (process.listenerCount('SIGUSR1') === 0) process.on('SIGUSR1', () => undefined);
   const security = await securityOf(given);

@@ -72,7 +72,13 @@ export async function runProgram(
     const exited = new Promise<readonly [number | null, NodeJS.Signals | null]>(
       (resolve, reject) => {
         child = spawn(command, words, {
-          env: { ...process.env, ...env, ...(tree && { [tree.variable]: '1' }) },
+          // KV_SHELL is from the launcher, for this process alone.
+          env: {
+            ...process.env,
+            KV_SHELL: undefined,
+            ...env,
+            ...(tree && { [tree.variable]: '1' }),
+          },
           stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
         });
         // Once it runs, an error is a signal that could not be sent.
