@@ -118,6 +118,7 @@ export async function openService(
     keys: settings.keys,
     folder: join(context.dataPath, 'restore'),
   });
+  await restores.load();
   return { service, restores, target: target.name };
 }
 

@@ -108,6 +108,19 @@ test.each([
   expect(service.state).toMatchObject({ phase: 'done', ticketHash });
 });
 
+test('before its start, the service knows an interrupted restore and its ticket, and begins no other', async () => {
+  noteOf('copying', realClock.wallMs());
+  const service = open();
+  await service.load();
+  expect(service.state).toMatchObject({ phase: 'copying', ticketHash: 'hash' });
+  const other = { ...REQUEST, ticketHash: 'other' };
+  await expect(service.restore(other)).rejects.toMatchObject({ code: 'BUSY' });
+  await service.start();
+  await eventually('it goes on', () => service.state?.phase === 'choosing');
+  expect(service.state?.ticketHash).toBe('hash');
+  await service.stop();
+});
+
 test('one that was interrupted is given up if another node has run the service since', async () => {
   noteOf('copying', realClock.wallMs());
   const service = open(new MemoryTarget(), { wasTakenOver: () => Promise.resolve(true) });

@@ -54,16 +54,24 @@ export class RestoreService {
   #progress: RestoreProgress | undefined;
   /** The restore that the end of the last process interrupted. */
   #resumed: RestoreProgress | undefined;
+  /** The note as `load` found it. */
+  #loaded: RestoreNote | undefined;
   #running: Promise<void> | undefined;
 
   constructor(options: RestoreServiceOptions) {
     this.#options = options;
   }
 
+  /** Must come before the first request: `state` then has the last restore, also before `start`. It changes nothing. */
+  async load(): Promise<void> {
+    this.#loaded = await readNote(this.#notePath);
+  }
+
   /** Goes on with what was interrupted. */
   async start(): Promise<void> {
     const { clock } = this.#options;
     const note = await readNote(this.#notePath);
+    this.#loaded = undefined;
     if (note === undefined || this.#progress !== undefined) return;
     const progress = new RestoreProgress(this.#notePath, note, clock);
     this.#progress = progress;
@@ -84,7 +92,7 @@ export class RestoreService {
 
   /** The restore that runs, or the last one. */
   get state(): RestoreState | undefined {
-    const note = this.#progress?.note;
+    const note = this.#progress?.note ?? this.#loaded;
     if (note === undefined) return undefined;
     const isOver = hasEnded(note) && this.#options.clock.wallMs() - note.savedMs > TICKET_MS;
     return { ...note.state, ticketHash: isOver ? undefined : note.request.ticketHash };
@@ -98,7 +106,8 @@ export class RestoreService {
     const { clock } = this.#options;
     // A restore is reported as ended before its files are removed, and the next request may come at once.
     if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#running;
-    if (this.#running !== undefined) {
+    const isInterrupted = this.#loaded !== undefined && !hasEnded(this.#loaded);
+    if (this.#running !== undefined || isInterrupted) {
       throw new BackupError('BUSY', 'a restore runs already', 'Wait until it has ended.');
     }
     const savedMs = clock.wallMs();
