@@ -34,6 +34,9 @@ function start(name: string, env: Readonly<Record<string, string>> = {}): Promis
   return NodeProcess.start({ dataDir, env: { ...backups, ...env } });
 }
 
+/** All that a restore into an open store prints to standard error. */
+const OPEN_WARNING = expect.stringMatching(/^.*warning: .* store without users.*\n$/) as string;
+
 interface Restored {
   readonly phase: string;
   readonly keys: number;
@@ -131,7 +134,7 @@ test('after the loss of all data, every point since the first backup comes back'
 
   const first = await start('first');
   const toTime = backup(first, 'restore', '--time', time.toISOString());
-  expect(toTime).toMatchObject({ status: 0, stderr: '', rows: [{ phase: 'done' }] });
+  expect(toTime).toMatchObject({ status: 0, stderr: OPEN_WARNING, rows: [{ phase: 'done' }] });
   expect(await contentOf(first)).toEqual(writes.at(middle));
   const [{ source, new_revision: present }] = toTime.rows as [Restored];
   expect(present).toBeGreaterThan(last + 1_000_000);
@@ -216,7 +219,7 @@ test.each(EACH_LAYOUT)('%s: a cluster takes over what one node had', async (_lay
     env: { KVSTORE_BACKUP_FOLDER: folder, KVSTORE_BACKUP_KEY: KEY },
   });
   const [rest] = cluster.http as readonly [string];
-  expect(backup({ rest }, 'restore')).toMatchObject({ status: 0, stderr: '' });
+  expect(backup({ rest }, 'restore')).toMatchObject({ status: 0, stderr: OPEN_WARNING });
   expect(await contentOf({ rest })).toEqual(writes.at(Infinity));
   cluster.expectAllRun();
 });

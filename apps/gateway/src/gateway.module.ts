@@ -40,6 +40,8 @@ export interface GatewayModuleOptions {
   readonly gate: Gate;
   /** The `AccessView` of the client. */
   readonly access: Access;
+  /** TLS lets no client in without a certificate. */
+  readonly provesClients?: boolean | undefined;
   readonly self: Self;
   readonly metrics: MetricRegistry;
   readonly requests: RequestWatch;

@@ -95,6 +95,7 @@ export class Gateway {
     const http: HttpApp = await HttpApp.create(
       GatewayModule.register({
         ...{ client, imports, identity, gate, access, self, metrics, requests, health, log },
+        provesClients: tls?.provesClients,
       }),
       {
         log,

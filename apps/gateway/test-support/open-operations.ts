@@ -8,13 +8,15 @@ import { Operations } from '../src/operations/operations.ts';
 import type { MemoryKvClient } from './memory-kv-client.ts';
 
 export function openOperations(client: MemoryKvClient, log = new KvLogger('fatal')): Operations {
-  const stores = new Stores(client, new KvApi(client), new Access(log));
+  const access = new Access(log);
+  const stores = new Stores(client, new KvApi(client), access);
   const identity = {
     ...{ cluster: 'dev', group: 'g0', gateway: 'g', version: '0.1.0' },
     nats: () => null,
   };
   return new Operations({
     stores,
+    access,
     identity,
     gate: OPEN_GATE,
     requests: { recent: new Map() },

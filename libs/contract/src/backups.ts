@@ -26,8 +26,8 @@ export interface RestoreRequest {
   readonly from?: string | undefined;
   /** Removes the keys that the range has, except those of live leases. Otherwise it must have none. */
   readonly replace: boolean;
-  /** It came with the token of the store, which protects the keys even without users. */
-  readonly hasToken?: boolean | undefined;
+  /** Its gateway asks for a token, a certificate or a group even without users. Undefined: the gateway is too old to say. */
+  readonly isProtected?: boolean | undefined;
   /** SHA-256 of the ticket with which a caller without credentials follows the restore. */
   readonly ticketHash?: string | undefined;
 }

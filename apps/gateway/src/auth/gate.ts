@@ -36,6 +36,8 @@ export interface Gate {
   readonly isOpen: boolean;
   /** Its configuration makes it ask for credentials, even in a store without users. */
   readonly isProtected: boolean;
+  /** It takes the token of `auth_token_file`, so nobody can be locked out for good. */
+  readonly hasToken?: boolean;
   /** Undefined: no way to log in is known to be missing. */
   readonly logins?: Logins | undefined;
   /**

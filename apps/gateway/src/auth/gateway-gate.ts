@@ -43,7 +43,11 @@ export class GatewayGate implements Gate {
   }
 
   get isProtected(): boolean {
-    return this.#tokens !== undefined || this.#mapsGroups;
+    return this.hasToken || this.#mapsGroups;
+  }
+
+  get hasToken(): boolean {
+    return this.#tokens !== undefined;
   }
 
   prove(credentials: Credentials): Promise<void> | undefined {

@@ -6,10 +6,12 @@ import { backupIdOf, restore, restoreDocument } from './restore.ts';
 
 async function ask(
   request: BackupRequest,
-  { client, timeoutMs }: OperationContext,
+  { client, timeoutMs, restoreAccess }: OperationContext,
 ): Promise<{ readonly backups: Draft<Backups> } | Failure> {
   const report = await client.backups(request, timeoutMs);
-  return report.kind === 'failure' ? report : { backups: documentOf(report) };
+  if (report.kind === 'failure') return report;
+  const last = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
+  return { backups: documentOf({ ...report, restore: last }) };
 }
 
 export const backupHandlers = {

@@ -6,6 +6,7 @@
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import type { Logins } from '../access/logins.ts';
+import type { RestoreAccess } from '../access/restore-access.ts';
 import type { Store } from '../access/stores.ts';
 import type { RequestWatch } from '../observe/request-watch.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
@@ -21,6 +22,7 @@ export interface OperationContext extends Store {
   readonly isOwner: boolean;
   /** See `Gate`. */
   readonly logins?: Logins | undefined;
+  readonly restoreAccess: RestoreAccess;
   /** Time limit for the whole operation. Already checked. */
   readonly timeoutMs: number;
   readonly hasLeft: () => boolean;

@@ -6,8 +6,9 @@ import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import { failure, type Failure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/logs';
 import { FailureException } from '@kvstore/nest-kit';
+import { RestoreAccess, type RestoreAccessParts } from '../access/restore-access.ts';
 import type { Stores } from '../access/stores.ts';
-import type { Credentials, Gate } from '../auth/gate.ts';
+import type { Credentials } from '../auth/gate.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
 import type { RequestWatch } from '../observe/request-watch.ts';
 import { accessHandlers } from './access.ts';
@@ -75,19 +76,20 @@ export interface CallOptions {
   readonly holdValue?: (release: () => void) => void;
 }
 
-export interface OperationParts {
+export interface OperationParts extends RestoreAccessParts {
   readonly stores: Stores;
   readonly identity: GatewayIdentity;
-  readonly gate: Gate;
   readonly requests: Pick<RequestWatch, 'recent'>;
   readonly log: EventLog;
 }
 
 export class Operations {
   readonly #parts: OperationParts;
+  readonly #restoreAccess: RestoreAccess;
 
   constructor(parts: OperationParts) {
     this.#parts = parts;
+    this.#restoreAccess = new RestoreAccess(parts);
   }
 
   /** Never rejects. `isFailure` distinguishes the two kinds of answers. */
@@ -114,7 +116,9 @@ export class Operations {
   ): Promise<ReplyOf<'BackupList'> | Failure> {
     const state =
       checkTimeout(timeoutMs) ?? (await this.#parts.stores.restoreOf(ticket, timeoutMs));
-    return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };
+    if (isFailure(state)) return state;
+    const shown = await this.#restoreAccess.withLockoutWarning(state);
+    return { backups: { restore: restoreDocument(shown) } };
   }
 
   async #answer<Answer>(
@@ -130,7 +134,14 @@ export class Operations {
       const call = { principal, isOwner, timeoutMs, hasLeft, ...(holdValue && { holdValue }) };
       const store = stores.enter(caller);
       if ('code' in store) return store;
-      const context = { ...store, identity, logins: gate.logins, recent: requests.recent, ...call };
+      const context = {
+        ...store,
+        identity,
+        logins: gate.logins,
+        restoreAccess: this.#restoreAccess,
+        recent: requests.recent,
+        ...call,
+      };
       return checkTimeout(timeoutMs) ?? (await work(context));
     } catch (error) {
       if (error instanceof FailureException) return error.failure;

@@ -16,13 +16,13 @@ import type { Handler } from './operation.ts';
 import { timeOf } from './time-field.ts';
 
 export const restore: Handler<'Restore'> = async (request, context) => {
-  const { client, timeoutMs, principal, isOwner: hasToken } = context;
+  const { client, timeoutMs, principal, restoreAccess } = context;
   const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
-  const asked = { ...requestOf(request), hasToken, ticketHash: hash };
+  const asked = { ...requestOf(request), isProtected: restoreAccess.isProtected, ticketHash: hash };
   const report = await client.backups(asked, timeoutMs);
   if (report.kind === 'failure') return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
-  const { restore: state } = report;
+  const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
   // An older backup service knows no tickets.
   const valid = state?.ticketHash === hash ? ticket : undefined;
   return { restore: state && { ...restoreDocument(state), ticket: valid } };

@@ -38,9 +38,22 @@ export async function restoreSettings(
   );
 }
 
-function warningsOf({ users }: RestoredSettings, { hasToken }: RestoreRequest): readonly string[] {
-  if (users !== 'skipped' || hasToken === true) return [];
-  return [
-    'These keys were protected by users, and this store has none: every client that can connect may read and write them. Create users with `kvstore user set`, or restore everything.',
-  ];
+const OPEN = 'every client that can connect may read and write them';
+
+/** A backup does not say whether a token or a certificate protected its keys, so every open store gets a warning. */
+function warningsOf(
+  { users }: RestoredSettings,
+  { isProtected }: RestoreRequest,
+): readonly string[] {
+  if (users === 'skipped' && isProtected !== true) {
+    return [
+      `These keys were protected by users, and this store has none: ${OPEN}. Create users with \`kvstore user set\`, or restore everything.`,
+    ];
+  }
+  if (users === 'none' && isProtected === false) {
+    return [
+      `These keys are in a store without users, a token or a required client certificate: ${OPEN}. If they need protection, set auth_token_file or tls.client_auth, which are not part of a backup, or create users.`,
+    ];
+  }
+  return [];
 }

@@ -318,6 +318,13 @@ test('a key that a client changes meanwhile is told', async () => {
   expect(revisionOf(cluster.present)).toBeGreaterThan(0);
 });
 
+test.each([
+  [false, [expect.stringContaining('every client that can connect')]],
+  [true, []],
+])('a backup without users, into a store with isProtected %s', async (isProtected, warnings) => {
+  expect((await restore({ isProtected })).state.warnings).toEqual(warnings);
+});
+
 describe('of a backup with users', () => {
   const rules = { users: [{ username: 'ann' }], roles: [{ name: 'admin' }] };
   const limits = [{ namespace: 'batch', requests_per_second: 1_000 }];
@@ -342,7 +349,7 @@ describe('of a backup with users', () => {
     cluster.onPut = () => {
       throw new Error('killed');
     };
-    await expect(restore({}, folder, from)).rejects.toThrow('killed');
+    await expect(restore({ isProtected: false }, folder, from)).rejects.toThrow('killed');
     expect(rulesNow()).toEqual({ ...rules, limits });
     cluster.onPut = () => undefined;
     const { state } = await restore({}, folder, from);
@@ -367,7 +374,7 @@ describe('of a backup with users', () => {
     expect(cluster.access.revision).toBe(0);
     expect(state.settings?.users).toBe('skipped');
     expect(state.warnings).toEqual([expect.stringContaining('protected by users')]);
-    expect((await restore({ ...part, hasToken: true }, undefined, from)).state.warnings).toEqual(
+    expect((await restore({ ...part, isProtected: true }, undefined, from)).state.warnings).toEqual(
       [],
     );
   });

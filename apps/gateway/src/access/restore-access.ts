@@ -1,0 +1,47 @@
+/** Who can get into the store after a restore. The backup service cannot know: it depends on the configuration of the gateway. */
+import type { RestoreState } from '@kvstore/contract';
+import type { Gate } from '../auth/gate.ts';
+import type { Access } from './access.ts';
+import { type Lockout, lockoutOf } from './logins.ts';
+
+export interface RestoreAccessParts {
+  readonly access: Access;
+  readonly gate: Gate;
+  /** TLS lets no client in without a certificate. */
+  readonly provesClients?: boolean | undefined;
+}
+
+const CONFIRM_MS = 1_000;
+
+export class RestoreAccess {
+  readonly #parts: RestoreAccessParts;
+
+  constructor(parts: RestoreAccessParts) {
+    this.#parts = parts;
+  }
+
+  /** Clients need credentials even in a store without users. */
+  get isProtected(): boolean {
+    return this.#parts.gate.isProtected || this.#parts.provesClients === true;
+  }
+
+  /** Adds a warning if the restore has brought users back, for as long as no administrator can log in here. */
+  async withLockoutWarning(state: RestoreState): Promise<RestoreState> {
+    const { access, gate } = this.#parts;
+    const { logins, hasToken = false } = gate;
+    if (state.settings?.users !== 'restored' || hasToken || logins === undefined) return state;
+    // This gateway may not have heard of the restored users yet.
+    if (!access.rules.hasUsers) await access.confirm(CONFIRM_MS);
+    const { document } = access.rules;
+    const lockout = document.users.length === 0 ? undefined : lockoutOf(document, logins);
+    if (lockout === undefined) return state;
+    return { ...state, warnings: [...(state.warnings ?? []), warningOf(lockout)] };
+  }
+}
+
+function warningOf(lockout: Lockout): string {
+  const token = 'auth_token_file, whose token may do everything';
+  return lockout.kind === 'no-login'
+    ? `No restored administrator can log in, because this gateway has no ${lockout.options}. Start it again with that setting, or with ${token}.`
+    : `No restored user has the permission cluster:access, so nobody can change users and roles. Start this gateway again with ${token}.`;
+}

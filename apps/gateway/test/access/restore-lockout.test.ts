@@ -1,0 +1,76 @@
+/** A restore brings users back, but not the settings by which they log in. */
+import 'reflect-metadata';
+import { KvClient } from '@kvstore/client';
+import type { BackupReport } from '@kvstore/contract';
+import { encodeDocument, type User } from '../../src/access/access-document.ts';
+import { type LoginConfig, loginsOf } from '../../src/access/logins.ts';
+import { GatewayGate } from '../../src/auth/gateway-gate.ts';
+import { TokenGate } from '../../src/auth/token-gate.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+
+const TOKEN = 'the-token-of-the-store';
+const SETTINGS = {
+  users: 'restored',
+  roles: 'restored',
+  limits: 'none',
+  retention: 'none',
+} as const;
+const BY_CERTIFICATE: User = { username: 'ann', roles: ['admin'], auth_method: 'certificate' };
+
+let gateway: GatewayHarness;
+
+afterEach(() => gateway.close());
+
+async function start(config: LoginConfig, tokens?: TokenGate): Promise<void> {
+  gateway = new GatewayHarness();
+  const proofs = { password: async () => false, ldap: undefined, jwt: undefined };
+  const { access } = gateway;
+  await gateway.start(
+    {},
+    [],
+    new GatewayGate({ access, proofs, tokens, logins: loginsOf(config) }),
+  );
+}
+
+/** Begins a restore that brings this user back. Returns what the service is told, and the warnings at its end. */
+async function restore(user: User, headers: Readonly<Record<string, string>> = {}) {
+  const { client } = gateway;
+  const backups = jest.spyOn(client, 'backups');
+  const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
+    headers,
+    retry: false,
+    timeout: '60s',
+  });
+  const { ticket = '' } = (await kv.call('Restore', {})).restore ?? {};
+  const roles = [{ name: 'admin', permissions: ['cluster:*'] }];
+  const document = encodeDocument({ roles, users: [user] });
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  await client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  const report = (await client.backups({ kind: 'list' }, 1_000)) as BackupReport;
+  backups.mockResolvedValue({ ...report, restore: { ...report.restore!, settings: SETTINGS } });
+  const ended = (await kv.call('BackupList', { restore_ticket: ticket })).backups?.restore;
+  expect(ended?.phase).toBe('done');
+  return { asked: backups.mock.calls[0]?.[0], warnings: ended?.warnings ?? [] };
+}
+
+test.each<[LoginConfig, Partial<User>, RegExp | undefined]>([
+  [{}, {}, /has no tls\.client_auth\. .* auth_token_file/],
+  [{}, { auth_method: 'jwt' }, /has no jwt\.issuer\. .* auth_token_file/],
+  [{}, { roles: [] }, /cluster:access.* auth_token_file/],
+  [{}, { auth_method: 'password', password_hash: 'hash' }, undefined],
+  [{ tlsClientAuth: 'verify_client_cert_if_given' }, {}, undefined],
+])('with %j, a restored user with %j gives the warning %s', async (config, user, warning) => {
+  await start(config);
+  expect(await restore({ ...BY_CERTIFICATE, ...user })).toMatchObject({
+    asked: { isProtected: false },
+    warnings: warning === undefined ? [] : [expect.stringMatching(warning)],
+  });
+});
+
+test('a store with a token is neither open nor locked', async () => {
+  await start({}, new TokenGate([TOKEN]));
+  expect(await restore(BY_CERTIFICATE, { authorization: `Bearer ${TOKEN}` })).toMatchObject({
+    asked: { isProtected: true },
+    warnings: [],
+  });
+});
