@@ -67,7 +67,8 @@ export class ClusterTarget implements RestoreTarget {
     const names =
       namespace === undefined ? (await this.#namespaces()).map(({ name }) => name) : [namespace];
     let kept = 0;
-    for (const name of names) {
+    // A namespace may be on several pages of their list.
+    for (const name of new Set(names)) {
       let resumeAt: Uint8Array | undefined;
       do {
         const query = { ...countQuery(name, prefix, { resumeAt }), ...REMOVAL_PAGE };
