@@ -14,5 +14,9 @@ export const status: Handler<'Status'> = async (_request, { kv, identity, timeou
     node: duties.node,
     standby: duties.standby,
   };
-  return { ...clusterStatus(identity, nodes, kv, addresses), open_gateways: open, backups };
+  return {
+    ...clusterStatus(identity, nodes, kv, addresses),
+    open_gateways: open,
+    backups: backups ?? null,
+  };
 };

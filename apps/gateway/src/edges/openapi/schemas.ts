@@ -32,6 +32,9 @@ const WITH_NULLS: ReadonlySet<string> = new Set([
   ...['StatusResponse', 'GroupStatus', 'MemberStatus', 'Members', 'Member'],
 ]);
 
+/** Their fields that are left out all the same. */
+const LEFT_OUT: ReadonlySet<string> = new Set(['Members.warning']);
+
 /** Additional JSON forms of a comparison. */
 const COMPARISON: Readonly<Record<string, Schema>> = {
   op: {
@@ -140,7 +143,7 @@ const ENCODING: Schema = {
 
 function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: Side): boolean {
   if (side === 'request') return rule === 'required';
-  if (WITH_NULLS.has(message.name)) return true;
+  if (WITH_NULLS.has(message.name)) return !LEFT_OUT.has(`${message.name}.${name}`);
   return ALWAYS_THERE[message.name]?.includes(name) ?? (rule !== 'optional' && rule !== 'map');
 }
 
