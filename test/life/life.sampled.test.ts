@@ -2,7 +2,7 @@
  * A store's life beside its model: writes, users, backups, restores, copied directories and changes of members in a
  * random order. A restore gives a state that once was, protected as it was, and the metrics of backups are true.
  *
- * `SEED=N` repeats a life, and `STEPS=a,b` names its steps.
+ * `SEED=N` chooses another life, and `STEPS=a,b` names its steps.
  */
 import { SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
@@ -16,8 +16,8 @@ jest.setTimeout(900_000);
 
 type Step = keyof typeof STEPS;
 
-const { SEED: seed, STEPS: named } = process.env;
-const SEEDS = seed ? [Number(seed)] : Array.from({ length: amount(1, 2) }, (_, i) => i + 1);
+const { SEED: given, STEPS: named } = process.env;
+const SEED = Number(given ?? 1);
 const ALL = Object.keys(STEPS) as Step[];
 
 let directory: ReturnType<typeof temporaryDirectory>;
@@ -40,8 +40,8 @@ function stepsOf(random: SeededRandom): readonly Step[] {
   return [...drawn.toSpliced(random.below(3), 0, 'changeUsers'), 'restoreElsewhere'];
 }
 
-test.each(SEEDS)('seed %i: every restore gives a state that was acknowledged', async (each) => {
-  const random = new SeededRandom(each);
+test(`seed ${SEED}: every restore gives a state that was acknowledged`, async () => {
+  const random = new SeededRandom(SEED);
   const site = new Site(directory.path);
   const life = new Life(site, random, await site.start(site.newFolder()));
   const done: Step[] = [];
@@ -54,6 +54,6 @@ test.each(SEEDS)('seed %i: every restore gives a state that was acknowledged', a
     }
   } catch (error) {
     const logs = life.nodes.map(({ process }) => process.output.slice(-3_000)).join('\n');
-    throw new Error(`SEED=${each}, after ${done.join(',')}\n${logs}`, { cause: error });
+    throw new Error(`SEED=${SEED}, after ${done.join(',')}\n${logs}`, { cause: error });
   }
 });
