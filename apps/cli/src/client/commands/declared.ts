@@ -4,6 +4,7 @@
  */
 import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvstore/api';
 import type { OperationName } from '@kvstore/client';
+import { notice } from '../../terminal.ts';
 import { type Option, wholeNumber } from '../arguments.ts';
 import { type ClientCommand, commentOf, type Declared } from '../client-command.ts';
 import type { Row } from '../output.ts';
@@ -65,7 +66,7 @@ export function declaredCommand(name: OperationName): ClientCommand {
       const { members, ...reply } = (await session.kv.call(name, asked)) as Row;
       const { warning, ...listed } = (members ?? {}) as Row;
       await session.output.document({ ...listed, ...reply });
-      if (typeof warning === 'string') process.stderr.write(`kvstore: ${warning}\n`);
+      if (typeof warning === 'string') notice(warning);
     },
   };
 }

@@ -40,7 +40,7 @@ const exportKeys: ClientCommand = {
     };
     await output.jsonLines(own(), lineOf);
     progress.end();
-    if (leased > 0) process.stderr.write(`kvstore: left out ${leased} keys with a lease\n`);
+    if (leased > 0) notice(`left out ${leased} keys with a lease`);
   },
 };
 
