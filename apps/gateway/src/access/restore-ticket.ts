@@ -1,5 +1,5 @@
 /**
- * A restore that is begun without credentials may bring users back, and so lock out whoever began it. That caller gets a
+ * A restore that is started without credentials may bring users back, and so lock out its caller. That caller gets a
  * ticket, which shows the state of this one restore and nothing else. The backup service keeps its hash, so it is valid at
  * every gateway and after a restart.
  */

@@ -36,7 +36,7 @@ export interface Gate {
   readonly isOpen: boolean;
   /** Its configuration makes it ask for credentials, even in a store without users. */
   readonly isProtected: boolean;
-  /** It takes the token of `auth_token_file`, so nobody can be locked out for good. */
+  /** It accepts the token of `auth_token_file`, so a lockout is recoverable. */
   readonly hasToken?: boolean;
   /** Undefined: no way to log in is known to be missing. */
   readonly logins?: Logins | undefined;

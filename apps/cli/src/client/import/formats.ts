@@ -1,5 +1,5 @@
 /**
- * The formats that `kvstore import` reads, and how they are told apart. The keys are exactly those that the file has, in its order.
+ * The formats that `kvstore import` reads, and how it detects them. The keys are exactly those that the file has, in its order.
  * A file that is incomplete, or could be of two formats, is refused with its line and the cause.
  */
 import { Limits } from '@kvstore/contract';

@@ -11,7 +11,7 @@ import { notice } from '../../terminal.ts';
 import { hasVariable, processTable } from './process-table.ts';
 
 const POLL_MS = 50;
-/** After SIGKILL, until the user is told what is being waited for. */
+/** After SIGKILL, until a warning names the processes that are left. */
 const NOTICE_MS = 2_000;
 
 export class ProcessTree {

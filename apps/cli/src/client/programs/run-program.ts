@@ -14,7 +14,7 @@ import { ProcessTree } from './process-tree.ts';
 const ENDING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
 /** From the terminal they suspend this process, too: a shell waits for that. */
 const SUSPENDING: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
-/** All but those that cannot be caught, and those that tell of this process: its children, pipes and faults. */
+/** All but those that cannot be caught, and those that concern this process: its children, pipes and faults. */
 const FORWARDED: readonly NodeJS.Signals[] = [
   ...ENDING,
   ...SUSPENDING,
