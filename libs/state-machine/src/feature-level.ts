@@ -11,8 +11,9 @@
  * 6: an empty store can move its revision ahead.
  * 7: access rules. Commit 540eda48.
  * 8: a lease records its owner; keys of leases do not keep the revision from moving ahead.
+ * 9: stored definitions, quotas, encrypted files and links.
  */
-export const FEATURE_LEVEL = 8;
+export const FEATURE_LEVEL = 9;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;
