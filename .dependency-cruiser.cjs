@@ -2,7 +2,7 @@
 const layers = [
   ['std'],
   ['raft', 'lsm', 'state-machine'],
-  ['contract', 'api'],
+  ['contract', 'api', 'encryption'],
   ['sequencer', 'replica', 'cluster-client'],
   ['disk', 'sqlite', 'bus', 'event-log', 'grpc'],
   ['backup'],

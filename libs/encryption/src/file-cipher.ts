@@ -1,0 +1,57 @@
+/**
+ * AES-256-GCM under a key derived with HKDF-SHA-256 (RFC 5869) from a secret, a salt and a purpose.
+ * The caller must never use one nonce for two different plain texts under the same three.
+ */
+import {
+  createCipheriv,
+  createDecipheriv,
+  createSecretKey,
+  hkdfSync,
+  type KeyObject,
+} from 'node:crypto';
+import { assert, plainBytes } from '@kvstore/std';
+
+export const NONCE_BYTES = 12;
+export const TAG_BYTES = 16;
+
+const ALGORITHM = 'aes-256-gcm';
+const KEY_BYTES = 32;
+
+export class FileCipher {
+  readonly #key: KeyObject;
+
+  constructor(secret: Uint8Array, salt: Uint8Array, purpose: string) {
+    assert(secret.length === KEY_BYTES, 'a secret has 32 bytes');
+    const derived = hkdfSync('sha256', secret, salt, `kvstore ${purpose}`, KEY_BYTES);
+    this.#key = createSecretKey(new Uint8Array(derived));
+  }
+
+  /** The ciphertext, then the tag. The caller owns the result. */
+  seal(nonce: Uint8Array, plain: Uint8Array, aad?: Uint8Array): Uint8Array {
+    assert(nonce.length === NONCE_BYTES, 'a nonce has 12 bytes');
+    const cipher = createCipheriv(ALGORITHM, this.#key, nonce);
+    if (aad !== undefined) cipher.setAAD(aad);
+    const sealed = new Uint8Array(plain.length + TAG_BYTES);
+    sealed.set(cipher.update(plain));
+    cipher.final();
+    sealed.set(cipher.getAuthTag(), plain.length);
+    return sealed;
+  }
+
+  /** Undefined unless `sealed` came from `seal` with the same key, nonce and `aad`. */
+  open(nonce: Uint8Array, sealed: Uint8Array, aad?: Uint8Array): Uint8Array | undefined {
+    assert(nonce.length === NONCE_BYTES, 'a nonce has 12 bytes');
+    const length = sealed.length - TAG_BYTES;
+    if (length < 0) return undefined;
+    const decipher = createDecipheriv(ALGORITHM, this.#key, nonce);
+    if (aad !== undefined) decipher.setAAD(aad);
+    decipher.setAuthTag(sealed.subarray(length));
+    const plain = decipher.update(sealed.subarray(0, length));
+    try {
+      decipher.final();
+    } catch {
+      return undefined;
+    }
+    return plainBytes(plain);
+  }
+}

@@ -1,0 +1,16 @@
+/**
+ * encryption: the keys and the cipher of encryption at rest. A master key only wraps data keys. A
+ * file holds its data key wrapped, and is encrypted under a key derived from it and a salt.
+ */
+export { FileCipher, NONCE_BYTES, TAG_BYTES } from './file-cipher.ts';
+export { KeyUnavailableError, missingKey } from './key-unavailable-error.ts';
+export { openKeys } from './keyring.ts';
+export type { DataKey, Keyring, SealedData, SealedUsage } from './keyring.ts';
+export {
+  decodeWrappedKey,
+  encodeWrappedKey,
+  KEY_ID_BYTES,
+  keyIdText,
+  WRAPPED_KEY_BYTES_MAX,
+} from './wrapped-key.ts';
+export type { WrappedKey } from './wrapped-key.ts';

@@ -1,0 +1,63 @@
+/** What the log, the store and the archive need from the keys of their process, and what they offer it. */
+import { sizeText } from '@kvstore/std';
+import { KeyUnavailableError, missingKey } from './key-unavailable-error.ts';
+import { keyIdText, type WrappedKey } from './wrapped-key.ts';
+
+export interface DataKey {
+  readonly wrapped: WrappedKey;
+  /** 32 bytes. */
+  readonly secret: Uint8Array;
+}
+
+/** A process without encryption options has none. */
+export interface Keyring {
+  /** The key for new files. Never waits; changes by itself when it is due for rotation. */
+  current(): DataKey;
+  /** Cached. Rejects with `KeyUnavailableError`. */
+  open(key: WrappedKey): Promise<DataKey>;
+  isCurrentMaster(key: WrappedKey): boolean;
+  /** The same id and secret under the current master key. Rejects with `KeyUnavailableError`. */
+  rewrap(key: WrappedKey): Promise<WrappedKey>;
+}
+
+export interface SealedUsage {
+  readonly plaintextBytes: number;
+  readonly bytesByMasterKey: Readonly<Record<string, number>>;
+  /** Folders that were set aside. They may hold plain text, and `reseal` leaves them alone. */
+  readonly plainLeftovers: readonly string[];
+}
+
+/** Data at rest that can be encrypted: a log, an archive or a store. */
+export interface SealedData {
+  usage(): SealedUsage;
+  /**
+   * Runs while serving, and is safe to repeat and to kill. Afterwards no live byte is plain text or
+   * under another master key.
+   */
+  reseal(): Promise<void>;
+}
+
+/**
+ * Opens the keys of `files`, by `keyIdText` of their ids. Call it before changing anything on disk.
+ * Rejects with a `KeyUnavailableError` that says how many bytes need the missing master key.
+ */
+export async function openKeys(
+  keyring: Keyring | undefined,
+  files: readonly { readonly key: WrappedKey; readonly bytes: number }[],
+): Promise<Map<string, DataKey>> {
+  const opened = new Map<string, DataKey>();
+  for (const { key } of files) {
+    try {
+      if (keyring === undefined) throw missingKey(key);
+      opened.set(keyIdText(key.id), await keyring.open(key));
+    } catch (error) {
+      if (!(error instanceof KeyUnavailableError)) throw error;
+      const bytes = files
+        .filter((file) => file.key.masterKey === key.masterKey)
+        .reduce((sum, file) => sum + file.bytes, 0);
+      const message = `${error.message}; ${sizeText(bytes)} still need that key`;
+      throw new KeyUnavailableError(error.masterKey, message, error.remedy, error);
+    }
+  }
+  return opened;
+}
