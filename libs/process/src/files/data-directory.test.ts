@@ -54,6 +54,16 @@ describe('the data directory', () => {
     expect(await identityOf(disk)).toMatchObject({ format: 2, clusterTag: 77, incarnation: 3 });
   });
 
+  test('stays marked as encrypted, in a format that no release opens', async () => {
+    const disk = new MemoryDisk();
+    const directory = await DataDirectory.open(disk, '/data', member);
+    expect(directory.isEncrypted).toBe(false);
+    await directory.markEncrypted();
+    await directory.refuseRelease();
+    expect(await identityOf(disk)).toMatchObject({ format: 3 });
+    expect((await DataDirectory.open(disk, '/data', member)).isEncrypted).toBe(true);
+  });
+
   test('of the first version keeps its cluster id and gets a name for its disk', async () => {
     const disk = new MemoryDisk();
     const file = await disk.create('identity.json');
@@ -169,11 +179,11 @@ describe('the data directory', () => {
     const text = Buffer.from(await file.read(0, await file.size())).toString();
     const { checksum, ...identity } = JSON.parse(text) as Record<string, unknown>;
     expect(checksum).toBeDefined();
-    const newer = { ...identity, format: 3, of_tomorrow: true };
+    const newer = { ...identity, format: 4, of_tomorrow: true };
     await file.write(0, Buffer.from(JSON.stringify(newer).padEnd(text.length)));
     await expect(identityOf(disk)).rejects.toMatchObject({
       code: 'DATA_DIR_OF_NEWER_VERSION',
-      message: expect.stringContaining('has format 3'),
+      message: expect.stringContaining('has format 4'),
     });
   });
 

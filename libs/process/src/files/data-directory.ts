@@ -16,7 +16,8 @@
  *
  * `format` is 2 once the data has a feature level that the release cannot read. The release then
  * refuses the directory and says that a later version wrote it. What it would say of the files
- * inside is that they are damaged.
+ * inside is that they are damaged. It is 3 from before the first encrypted byte on, so that
+ * `540eda48` refuses the directory in the same way.
  *
  * The file is replaced atomically (temporary file, fsync, rename, fsync of the directory) before
  * anything of the new incarnation leaves the process.
@@ -62,7 +63,8 @@ export interface DirectoryOwner extends Pick<
 type SecretField = 'clusterSecret' | 'clusterSecretAlso';
 
 const FORMAT_OF_RELEASE = 1;
-const FORMAT = 2;
+const FORMAT_PLAIN = 2;
+const FORMAT_ENCRYPTED = 3;
 const IDENTITY = 'identity.json';
 const SECRET = 'cluster-secret';
 const SECRET_BYTES = 32;
@@ -157,8 +159,20 @@ export class DataDirectory {
 
   /** The data has a feature level that the release cannot read: it refuses the directory from now on. */
   async refuseRelease(): Promise<void> {
-    if (this.#identity.format === FORMAT) return;
-    this.#identity = { ...this.#identity, format: FORMAT };
+    if (this.#identity.format >= FORMAT_PLAIN) return;
+    this.#identity = { ...this.#identity, format: FORMAT_PLAIN };
+    await this.#write();
+  }
+
+  /** Encryption has begun in this directory: a process with a key writes no plain text here. */
+  get isEncrypted(): boolean {
+    return this.#identity.format >= FORMAT_ENCRYPTED;
+  }
+
+  /** Must resolve before the first encrypted byte is written. Versions without encryption then refuse the directory. */
+  async markEncrypted(): Promise<void> {
+    this.#identity = { ...this.#identity, format: FORMAT_ENCRYPTED };
+    // Why written even if it was set: an earlier call may have failed, or may not have finished.
     await this.#write();
   }
 
@@ -273,10 +287,10 @@ function checksumOf(identity: object): number {
 }
 
 function refuseNewer({ format }: StoredIdentity, path: string): void {
-  if (format <= FORMAT) return;
+  if (format <= FORMAT_ENCRYPTED) return;
   throw new StartError(
     'DATA_DIR_OF_NEWER_VERSION',
-    `${path} has format ${format}, this version reads up to ${FORMAT}`,
+    `${path} has format ${format}, this version reads up to ${FORMAT_ENCRYPTED}`,
     'Start it with the version that wrote it.',
   );
 }
