@@ -100,6 +100,7 @@ const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
   lease: 3,
   chunk: 5,
   access: 7,
+  definitions: 9,
 };
 const RAISE_TIMEOUT_MS = 2_000;
 const BACKUP = 'backup-1';

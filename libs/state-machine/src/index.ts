@@ -24,6 +24,8 @@ export {
 export type { CommandHeader } from './commands/command-codec.ts';
 export type { Content } from './commands/content.ts';
 export type { AdvanceRevisionCommand } from './commands/advance-revision.ts';
+export { invalidDefinitionChange } from './commands/change-definition.ts';
+export type { DefinitionChange } from './commands/change-definition.ts';
 export type { CompactCommand } from './commands/compact.ts';
 export type { DeleteCommand } from './commands/delete.ts';
 export type { DeleteRangeCommand } from './commands/delete-range.ts';
@@ -43,6 +45,8 @@ export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
 export type { Condition, Tag } from './commands/write.ts';
 export type { Compare } from './compare.ts';
+export { DEFINITIONS_LEVEL } from './definition-table.ts';
+export type { DefinitionId } from './definition-table.ts';
 export { FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-level.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export { keptPairs } from './kept-pairs.ts';
@@ -54,6 +58,7 @@ export { RejectCode } from './outcome.ts';
 export type {
   AccessSetOutcome,
   BatchOutcome,
+  DefinitionChangedOutcome,
   DeletedOutcome,
   FailedCompare,
   LeasedOutcome,
@@ -69,6 +74,7 @@ export type {
 } from './outcome.ts';
 export type { Change, ChangePosition, ChangesQuery, ChangesResult } from './queries/changes.ts';
 export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
+export type { DefinitionsResult, FoundDefinition } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';

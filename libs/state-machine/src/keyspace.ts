@@ -16,6 +16,7 @@ import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import { AccessRules } from './access-rules.ts';
 import { isKey, isNamespace } from './command-validity.ts';
 import type { Content } from './commands/content.ts';
+import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { after } from './log-time.ts';
@@ -75,6 +76,7 @@ export interface NewValue extends Content {
 
 export class Keyspace {
   readonly access: AccessRules;
+  readonly definitions: DefinitionTable;
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly #store: OrderedStore;
@@ -91,6 +93,7 @@ export class Keyspace {
     this.#expiry = expiry;
     this.leases = leases;
     this.access = new AccessRules(store, state);
+    this.definitions = new DefinitionTable(store, state);
     this.retention = new Retention(store, state);
     this.uploads = new UploadTable(store, state, expiry);
   }

@@ -16,6 +16,8 @@
  *                0B · u64 upload · u32 n                     chunk of a value
  *                0C · u64 revision · u64 upload              chunks that a revision has ended
  *                0D                                          access rules
+ *                0E                                          last version and number of definitions
+ *                0E · text kind · text namespace · text name stored definition
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -44,6 +46,7 @@ export const System = {
   chunk: 11,
   endedChunks: 12,
   accessRules: 13,
+  definition: 14,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -226,6 +229,25 @@ export function idempotencyTableKey(
   bytes[1] = System.idempotency;
   writeText(bytes, writeAsciiText(bytes, writeText(bytes, 2, who), namespace), what);
   return bytes;
+}
+
+export const DEFINITION_TOTALS_KEY: Uint8Array = Uint8Array.of(Space.system, System.definition);
+
+/** `parts` are kind, namespace and name. With fewer, it is the prefix of all such keys. */
+export function definitionKey(parts: readonly string[]): Uint8Array {
+  const texts = parts.map((part) => encodeUtf8(part));
+  const bytes = new Uint8Array(texts.reduce((length, text) => length + textLength(text), 2));
+  bytes[1] = System.definition;
+  texts.reduce((at, text) => writeText(bytes, at, text), 2);
+  return bytes;
+}
+
+/** Bounds of the definitions whose ids begin with `parts`. */
+export function definitionBounds(parts: readonly string[]): { from: Uint8Array; to: Uint8Array } {
+  const to = definitionKey(parts);
+  to[to.length - 1] = parts.length === 0 ? System.definition + 1 : TERMINATOR + 1;
+  // Why an empty kind: it sorts after the totals, and before all definitions.
+  return { from: definitionKey(parts.length === 0 ? [''] : parts), to };
 }
 
 export const LEASE_COUNT_KEY: Uint8Array = Uint8Array.of(Space.system, System.lease);

@@ -22,6 +22,7 @@
  *     retained            u64 revision · oldest · its log time · age ms · revisions (0: any number)
  *     upload              u64 upload · u32 chunks · u64 bytes
  *     access-set          u64 revision of the access rules
+ *     definition-changed  u64 version · u8 existed
  */
 import {
   assertNever,
@@ -59,6 +60,7 @@ const OutcomeKind = {
   retained: 11,
   upload: 12,
   accessSet: 13,
+  definitionChanged: 14,
 } as const;
 const NOTHING = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
@@ -118,6 +120,10 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
       return;
     case 'access-set':
       writer.u8(OutcomeKind.accessSet).u64(outcome.access);
+      return;
+    case 'definition-changed':
+      writer.u8(OutcomeKind.definitionChanged).u64(outcome.version);
+      writer.u8(outcome.existed ? 1 : 0);
       return;
     default:
       assertNever(outcome);
@@ -248,6 +254,8 @@ function decodeOutcome(reader: ByteReader): Outcome {
       return { kind: 'upload', upload: reader.u64(), chunks: reader.u32(), bytes: reader.u64() };
     case OutcomeKind.accessSet:
       return { kind: 'access-set', access: reader.u64() };
+    case OutcomeKind.definitionChanged:
+      return { kind: 'definition-changed', version: reader.u64(), existed: reader.flag() };
     default:
       throw new DecodeError(`unknown outcome ${kind}`);
   }

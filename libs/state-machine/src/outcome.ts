@@ -29,6 +29,8 @@ export const RejectCode = {
    * `actualVersion`. Nothing was decided: it may be checked and sent again.
    */
   accessChanged: 12,
+  /** There are as many definitions of this kind as there may be. */
+  definitionsFull: 13,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -141,6 +143,14 @@ export interface AccessSetOutcome {
   readonly access: number;
 }
 
+export interface DefinitionChangedOutcome {
+  readonly kind: 'definition-changed';
+  /** 0: it is deleted. */
+  readonly version: number;
+  /** Before the command. */
+  readonly existed: boolean;
+}
+
 export type Outcome =
   | PutOutcome
   | DeletedOutcome
@@ -154,6 +164,7 @@ export type Outcome =
   | LeaseRevokedOutcome
   | UploadOutcome
   | AccessSetOutcome
+  | DefinitionChangedOutcome
   | Rejected;
 
 const DETAIL_CHARACTERS_MAX = 256;

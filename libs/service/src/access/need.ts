@@ -62,6 +62,7 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'compact':
     case 'set-retention':
     case 'advance-revision':
+    case 'change-definition':
       return [CLUSTER_WRITE];
     case 'set-access':
       return [CLUSTER_ACCESS];
@@ -102,6 +103,7 @@ export function needsOfQuery(query: Query): readonly Need[] {
     case 'chunk':
       return NOTHING;
     case 'retention':
+    case 'definitions':
       return [CLUSTER_READ];
     case 'access':
       return [CLUSTER_ACCESS];

@@ -29,10 +29,10 @@ import {
   checkValue,
 } from './kv-input.ts';
 
-/** What clients can write. Only restores move the revision ahead, and access rules have checks of their own. */
+/** What clients can write. Only restores move the revision ahead, and access rules and definitions have checks of their own. */
 export type ClientWrite = Exclude<
   WriteRequest,
-  { readonly kind: 'advance-revision' | 'set-access' }
+  { readonly kind: 'advance-revision' | 'set-access' | 'change-definition' }
 >;
 
 export function checkWrite(request: ClientWrite): Failure | undefined {

@@ -35,6 +35,7 @@ export function rejection(outcome: Rejected): Failure {
       return leaseNotFound(outcome.revision);
     case RejectCode.leaseFull:
     case RejectCode.notEmpty:
+    case RejectCode.definitionsFull:
       return failure('CONDITION_FAILED', `Nothing was changed: ${outcome.detail}.`);
     case RejectCode.uploadNotFound:
       return failure(

@@ -28,6 +28,7 @@ const RAISE_LEVEL = 8;
 const SET_RETENTION = 13;
 const UPLOAD_DISCARD = 17;
 const ADVANCE_REVISION = 18;
+const SET_ACCESS = 19;
 /** The highest kind that a build of each feature level knows. Later levels have no bound here. */
 const KINDS_OF_LEVEL: readonly (number | undefined)[] = [
   0,
@@ -37,6 +38,8 @@ const KINDS_OF_LEVEL: readonly (number | undefined)[] = [
   SET_RETENTION,
   UPLOAD_DISCARD,
   ADVANCE_REVISION,
+  SET_ACCESS,
+  SET_ACCESS,
 ];
 
 const HeaderFlag = { access: 1, trace: 2 } as const;

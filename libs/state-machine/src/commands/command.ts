@@ -4,6 +4,7 @@
  * because of its input.
  */
 import type { AdvanceRevisionCommand } from './advance-revision.ts';
+import type { ChangeDefinitionCommand } from './change-definition.ts';
 import type { CompactCommand } from './compact.ts';
 import type { DeleteCommand } from './delete.ts';
 import type { DeleteRangeCommand } from './delete-range.ts';
@@ -44,7 +45,8 @@ export type WriteCommand =
   | PutUploadCommand
   | UploadDiscardCommand
   | AdvanceRevisionCommand
-  | SetAccessCommand;
+  | SetAccessCommand
+  | ChangeDefinitionCommand;
 
 export type Command =
   WriteCommand | RegisterSessionCommand | KeepAliveCommand | RaiseLevelCommand | MalformedCommand;

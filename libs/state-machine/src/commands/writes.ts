@@ -2,6 +2,7 @@
 import { assert } from '@kvstore/std';
 import { invalidWrite } from '../command-validity.ts';
 import { advanceRevision } from './advance-revision.ts';
+import { changeDefinition } from './change-definition.ts';
 import type { WriteCommand } from './command.ts';
 import { compact } from './compact.ts';
 import { del } from './delete.ts';
@@ -39,6 +40,7 @@ const writes: {
   'upload-discard': uploadDiscard,
   'advance-revision': advanceRevision,
   'set-access': setAccess,
+  'change-definition': changeDefinition,
 };
 
 /** The returned type must only be used for commands of this kind. */

@@ -3,7 +3,8 @@
  * the store, so each record is copied only once.
  *
  *   query:  u8 kind · fields of that kind
- *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access.
+ *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
+ *   11 definitions.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
@@ -27,6 +28,14 @@ import {
   runChunk,
   writeChunkQuery,
 } from './chunk.ts';
+import {
+  type DefinitionsQuery,
+  type DefinitionsResult,
+  readDefinitionsQuery,
+  readDefinitionsResult,
+  runDefinitions,
+  writeDefinitionsQuery,
+} from './definitions.ts';
 import {
   type HistoryQuery,
   type HistoryResult,
@@ -80,7 +89,8 @@ export type Query =
   | LeaseQuery
   | RetentionQuery
   | ChunkQuery
-  | AccessQuery;
+  | AccessQuery
+  | DefinitionsQuery;
 
 interface Results {
   readonly range: RangeResult;
@@ -91,6 +101,7 @@ interface Results {
   readonly retention: Retained;
   readonly chunk: ChunkResult;
   readonly access: StoredRules;
+  readonly definitions: DefinitionsResult;
 }
 
 /** The result type of a query type. */
@@ -105,6 +116,7 @@ const QueryKind = {
   retention: 8,
   chunk: 9,
   access: 10,
+  definitions: 11,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 const RESULT_BYTES = 16 * 1024;
@@ -119,6 +131,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
     case 'retention':
     case 'chunk':
     case 'access':
+    case 'definitions':
       return undefined;
     default:
       return query.at?.revision;
@@ -148,6 +161,9 @@ export function encodeQuery(query: Query): Uint8Array {
       break;
     case 'chunk':
       writeChunkQuery(writer, query);
+      break;
+    case 'definitions':
+      writeDefinitionsQuery(writer, query);
       break;
     default:
       assertNever(query);
@@ -181,6 +197,8 @@ function readQuery(reader: ByteReader): Query {
       return readChunkQuery(reader);
     case QueryKind.access:
       return { kind: 'access' };
+    case QueryKind.definitions:
+      return readDefinitionsQuery(reader);
     default:
       throw new DecodeError('unknown query');
   }
@@ -201,6 +219,10 @@ export function runQuery(source: Source, query: Query, isTimeUp: () => boolean):
   }
   if (query.kind === 'access') {
     writeStoredRules(writer, source.access.stored);
+    return writer.finish();
+  }
+  if (query.kind === 'definitions') {
+    runDefinitions(source, query, writer);
     return writer.finish();
   }
   if (query.kind === 'changes') {
@@ -261,6 +283,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return readChunkResult(reader);
     case 'access':
       return readStoredRules(reader);
+    case 'definitions':
+      return readDefinitionsResult(reader);
     default:
       return assertNever(asked);
   }

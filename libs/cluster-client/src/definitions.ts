@@ -1,0 +1,107 @@
+/**
+ * Stored definitions, as a gateway or the backup service uses them. Reads are linearizable. Every
+ * answer is a value.
+ *
+ * Changes need feature level 9, and a single node raises its level for them. While a cluster has a
+ * lower one, every call fails with UNAVAILABLE.
+ */
+import { type Failure, failure } from '@kvstore/contract';
+import {
+  type DefinitionChange,
+  type DefinitionChangedOutcome,
+  type DefinitionId,
+  type FoundDefinition,
+  invalidDefinitionChange,
+  RejectCode,
+  type Rejected,
+} from '@kvstore/state-machine';
+import { assert } from '@kvstore/std';
+import { type KvClient, LINEARIZABLE } from './kv-client.ts';
+
+/** CONDITION_FAILED with `extra.version`, the present one: a comparison or a claim has failed. */
+type Changed = Promise<DefinitionChangedOutcome | Failure>;
+
+export class Definitions {
+  readonly #client: Pick<KvClient, 'write' | 'query'>;
+  readonly #principal: string;
+
+  constructor(client: Pick<KvClient, 'write' | 'query'>, principal: string) {
+    this.#client = client;
+    this.#principal = principal;
+  }
+
+  async get(id: DefinitionId, timeoutMs: number): Promise<FoundDefinition | undefined | Failure> {
+    const invalid = invalidDefinitionChange({ id, change: { kind: 'delete' } });
+    if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
+    const found = await this.#read([id.kind, id.namespace, id.name], timeoutMs);
+    return 'code' in found ? found : found[0];
+  }
+
+  /** All of a kind, by namespace and name. The time limit is for each page of 500. */
+  list(kind: string, timeoutMs: number): Promise<readonly FoundDefinition[] | Failure> {
+    return this.#read([kind], timeoutMs);
+  }
+
+  /** `ifVersion`: the version that it must have. 0: it must not exist. Undefined: any. */
+  set(
+    id: DefinitionId,
+    body: Uint8Array,
+    ifVersion: number | undefined,
+    timeoutMs: number,
+  ): Changed {
+    return this.#change(id, { kind: 'set', body }, ifVersion, timeoutMs);
+  }
+
+  delete(id: DefinitionId, ifVersion: number | undefined, timeoutMs: number): Changed {
+    return this.#change(id, { kind: 'delete' }, ifVersion, timeoutMs);
+  }
+
+  /**
+   * Makes `holder` the one that does the background work of a definition, for `ttlMs` of log time.
+   * The holder passes the returned version to its next `set`, which fails if another has claimed it since.
+   */
+  claim(id: DefinitionId, holder: string, ttlMs: number, timeoutMs: number): Changed {
+    return this.#change(id, { kind: 'claim', holder, ttlMs }, undefined, timeoutMs);
+  }
+
+  async #read(prefix: readonly string[], timeoutMs: number): Promise<FoundDefinition[] | Failure> {
+    const found: FoundDefinition[] = [];
+    let resumeAt: Uint8Array | undefined;
+    do {
+      const query = { kind: 'definitions', prefix, resumeAt } as const;
+      const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
+      if (answer.kind === 'failure') return answer;
+      found.push(...answer.result.definitions);
+      ({ resumeAt } = answer.result);
+    } while (resumeAt !== undefined);
+    return found;
+  }
+
+  async #change(
+    id: DefinitionId,
+    change: DefinitionChange,
+    ifVersion: number | undefined,
+    timeoutMs: number,
+  ): Changed {
+    const invalid = invalidDefinitionChange({ id, change });
+    if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
+    const origin = { namespace: 'default', principal: this.#principal, idempotencyKey: undefined };
+    const command = { kind: 'change-definition', ...origin, id, ifVersion, change } as const;
+    const done = await this.#client.write(command, timeoutMs);
+    if (done.kind === 'failure') return done;
+    const { outcome } = done;
+    if (outcome.kind === 'rejected') return failureOf(outcome);
+    assert(outcome.kind === 'definition-changed', 'a write with the outcome of another kind');
+    return outcome;
+  }
+}
+
+function failureOf({ code, detail: why, actualVersion: version }: Rejected): Failure {
+  const detail = `Nothing was changed: ${why}.`;
+  if (code === RejectCode.definitionsFull) {
+    return failure('QUOTA_EXCEEDED', `${detail} Delete one that is no longer needed.`);
+  }
+  return code === RejectCode.conditionFailed
+    ? failure('CONDITION_FAILED', detail, { extra: { version } })
+    : failure('UNAVAILABLE', detail);
+}

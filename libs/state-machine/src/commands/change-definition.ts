@@ -1,0 +1,148 @@
+/**
+ * Sets, deletes or claims a stored definition (`definition-table.ts`). As with `compact`, the
+ * namespace of the command only names the log.
+ *
+ *   id · u8 has a version to compare · [u64 version] · u8 action
+ *   set: u32+body   delete: nothing   claim: u8+holder · u64 ttl ms
+ */
+import {
+  assertNever,
+  type ByteReader,
+  type ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  type Revision,
+} from '@kvstore/std';
+import { invalidTtl, isNamespace } from '../command-validity.ts';
+import {
+  DEFINITION_BYTES_MAX,
+  type DefinitionId,
+  DEFINITIONS_LEVEL,
+  DEFINITIONS_PER_KIND_MAX,
+  readDefinitionId,
+  writeDefinitionId,
+} from '../definition-table.ts';
+import { utf8Length } from '../fixed-fields.ts';
+import { type Outcome, rejected, RejectCode } from '../outcome.ts';
+import { onKeyBytesMax } from './wire-fields.ts';
+import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
+
+export type DefinitionChange =
+  | { readonly kind: 'set'; readonly body: Uint8Array }
+  /** If there is no such definition, nothing changes. */
+  | { readonly kind: 'delete' }
+  /** Refused until the claim of another holder has expired. The same holder extends its own. */
+  | { readonly kind: 'claim'; readonly holder: string; readonly ttlMs: number };
+
+export interface ChangeDefinitionCommand extends Write {
+  readonly kind: 'change-definition';
+  readonly id: DefinitionId;
+  /** The version that it must have. 0: it must not exist. Undefined: any. */
+  readonly ifVersion: number | undefined;
+  readonly change: DefinitionChange;
+}
+
+const Action = { set: 1, delete: 2, claim: 3 } as const;
+const NAME_BYTES_MAX = 255;
+/** The id, a holder, and the numbers. */
+const FIELDS_BYTES_MAX = 4 * 256 + 32;
+const NOTHING = new Uint8Array(0);
+
+export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
+  number: 20,
+  level: () => DEFINITIONS_LEVEL,
+  bytesMax: ({ change }) =>
+    onKeyBytesMax(change.kind === 'set' ? change.body : NOTHING, []) + FIELDS_BYTES_MAX,
+  encode(writer, { id, ifVersion, change }) {
+    writeDefinitionId(writer, id);
+    if (ifVersion === undefined) writer.u8(0);
+    else writer.u8(1).u64(ifVersion);
+    writeChange(writer, change);
+  },
+  decode: (reader, origin) => ({
+    kind: 'change-definition',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    id: readDefinitionId(reader),
+    ifVersion: reader.flag() ? reader.u64() : undefined,
+    change: readChange(reader),
+  }),
+  invalidReason: invalidDefinitionChange,
+  apply({ definitions, revision }, { id, ifVersion, change }) {
+    const present = definitions.find(id);
+    const version = present?.version ?? 0;
+    const unmet = (detail: string): Outcome =>
+      rejected(RejectCode.conditionFailed, revision, detail, {
+        modRevision: 0 as Revision,
+        version,
+      });
+    const changed = (to: number): Outcome => {
+      return { kind: 'definition-changed', version: to, existed: present !== undefined };
+    };
+    if (ifVersion !== undefined && ifVersion !== version) {
+      return unmet(`the definition has version ${version}, not ${ifVersion}`);
+    }
+    switch (change.kind) {
+      case 'set': {
+        if (present === undefined && !definitions.hasRoom(id.kind)) {
+          const detail = `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;
+          return rejected(RejectCode.definitionsFull, revision, detail);
+        }
+        return changed(definitions.set(id, change.body, present));
+      }
+      case 'delete':
+        if (present !== undefined) definitions.delete(present);
+        return changed(0);
+      case 'claim':
+        if (present === undefined) return unmet('there is no such definition');
+        return definitions.isHeldByOther(present, change.holder)
+          ? unmet(`the definition is claimed by ${present.claim?.holder}`)
+          : changed(definitions.claim(present, change.holder, change.ttlMs));
+      default:
+        return assertNever(change);
+    }
+  },
+};
+
+/** Why the change is invalid. A gateway checks this first, because only valid ones can be encoded. */
+export function invalidDefinitionChange({
+  id,
+  change,
+}: Pick<ChangeDefinitionCommand, 'id' | 'change'>): string | undefined {
+  if (!isNamespace(id.kind) || (id.namespace !== '' && !isNamespace(id.namespace))) {
+    return 'the kind and namespace of a definition must match [a-z0-9][a-z0-9._-]{0,62}';
+  }
+  if (utf8Length(id.name) > NAME_BYTES_MAX) return 'a definition has a name of at most 255 bytes';
+  if (change.kind === 'claim') {
+    const isNamed = change.holder !== '' && utf8Length(change.holder) <= NAME_BYTES_MAX;
+    return isNamed ? invalidTtl(change.ttlMs) : 'a claim has a holder of 1 to 255 bytes';
+  }
+  if (change.kind === 'delete') return undefined;
+  if (change.body.length > DEFINITION_BYTES_MAX) {
+    return `a definition has at most ${DEFINITION_BYTES_MAX} bytes`;
+  }
+  return undefined;
+}
+
+function writeChange(writer: ByteWriter, change: DefinitionChange): void {
+  writer.u8(Action[change.kind]);
+  if (change.kind === 'set') writer.bytes32(change.body);
+  if (change.kind === 'claim') writer.bytes8(encodeUtf8(change.holder)).u64(change.ttlMs);
+}
+
+function readChange(reader: ByteReader): DefinitionChange {
+  const action = reader.u8();
+  switch (action) {
+    case Action.set:
+      return { kind: 'set', body: reader.bytes32() };
+    case Action.delete:
+      return { kind: 'delete' };
+    case Action.claim:
+      return { kind: 'claim', holder: decodeUtf8(reader.bytes8()), ttlMs: reader.u64() };
+    default:
+      throw new DecodeError(`unknown change of a definition ${action}`);
+  }
+}

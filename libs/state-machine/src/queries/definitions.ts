@@ -1,0 +1,94 @@
+/**
+ * A page of the stored definitions, in the order of their ids. Definitions have no history, so each
+ * page shows the present.
+ *
+ *   query:  u8 parts × u8+text · u16+resume at (empty: the first page)
+ *   result: u16 definitions × (definition · u16+state) · u16+resume at (empty: the last page)
+ */
+import {
+  type ByteReader,
+  type ByteWriter,
+  compareBytes,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+} from '@kvstore/std';
+import {
+  decodeDefinition,
+  type Definition,
+  readDefinition,
+  writeDefinition,
+} from '../definition-table.ts';
+import { definitionBounds } from '../ordered-keys.ts';
+import type { Source } from './read-point.ts';
+
+export interface DefinitionsQuery {
+  readonly kind: 'definitions';
+  /** What their ids begin with: nothing, a kind, a kind and a namespace, or a whole id. */
+  readonly prefix: readonly string[];
+  readonly resumeAt: Uint8Array | undefined;
+}
+
+export interface FoundDefinition extends Definition {
+  /** What apply maintains for it, such as the usage of a quota. Empty for most kinds. */
+  readonly state: Uint8Array;
+}
+
+export interface DefinitionsResult {
+  readonly definitions: readonly FoundDefinition[];
+  readonly resumeAt: Uint8Array | undefined;
+}
+
+const PARTS_MAX = 3;
+/** A page ends after the definition that reaches one of these, so it fits a frame. */
+const PAGE = { definitions: 500, bytes: 128 * 1024 } as const;
+const NOTHING = new Uint8Array(0);
+
+export function runDefinitions(source: Source, query: DefinitionsQuery, writer: ByteWriter): void {
+  const { from: first, to } = definitionBounds(query.prefix);
+  const { resumeAt = first } = query;
+  const from = compareBytes(resumeAt, first) > 0 ? resumeAt : first;
+  const page: Definition[] = [];
+  let next: Uint8Array = NOTHING;
+  let bytes = 0;
+  for (const pair of compareBytes(from, to) < 0 ? source.store.scan({ from, to }) : []) {
+    if (page.length === PAGE.definitions || bytes >= PAGE.bytes) {
+      next = pair.key;
+      break;
+    }
+    page.push(decodeDefinition(pair.value));
+    bytes += pair.value.length;
+  }
+  writer.u16(page.length);
+  for (const definition of page) {
+    writeDefinition(writer, definition);
+    writer.bytes16(NOTHING);
+  }
+  writer.bytes16(next);
+}
+
+export function writeDefinitionsQuery(writer: ByteWriter, query: DefinitionsQuery): void {
+  writer.u8(query.prefix.length);
+  for (const part of query.prefix) writer.bytes8(encodeUtf8(part));
+  writer.bytes16(query.resumeAt ?? NOTHING);
+}
+
+export function readDefinitionsQuery(reader: ByteReader): DefinitionsQuery {
+  const parts = reader.u8();
+  if (parts > PARTS_MAX) throw new DecodeError('an id has three parts');
+  const prefix = reader.list(parts, () => decodeUtf8(reader.bytes8()));
+  return { kind: 'definitions', prefix, resumeAt: readResumeAt(reader) };
+}
+
+export function readDefinitionsResult(reader: ByteReader): DefinitionsResult {
+  const definitions = reader.list(reader.u16(), () => ({
+    ...readDefinition(reader),
+    state: reader.bytes16(),
+  }));
+  return { definitions, resumeAt: readResumeAt(reader) };
+}
+
+function readResumeAt(reader: ByteReader): Uint8Array | undefined {
+  const bytes = reader.bytes16();
+  return bytes.length === 0 ? undefined : bytes;
+}
