@@ -11,11 +11,11 @@ import {
 } from 'node:crypto';
 import { assert, plainBytes } from '@kvstore/std';
 
+export const KEY_BYTES = 32;
 export const NONCE_BYTES = 12;
 export const TAG_BYTES = 16;
 
 const ALGORITHM = 'aes-256-gcm';
-const KEY_BYTES = 32;
 
 export class FileCipher {
   readonly #key: KeyObject;

@@ -14,3 +14,7 @@ export {
   WRAPPED_KEY_BYTES_MAX,
 } from './wrapped-key.ts';
 export type { WrappedKey } from './wrapped-key.ts';
+export { FileMasterKey } from './master/file-master-key.ts';
+export { kmsMasterKey, vaultMasterKey } from './master/key-services.ts';
+export type { MasterKey } from './master/master-key.ts';
+export { RotatingKeyring } from './rotating-keyring.ts';

@@ -1,0 +1,91 @@
+/**
+ * A symmetric key of AWS KMS. Its name is its ARN, so data keys stay readable when an alias moves.
+ * Credentials and signatures come from the parts of the AWS SDK that backups to S3 use, too.
+ */
+import { defaultProvider } from '@aws-sdk/credential-provider-node';
+import { Sha256 } from '@smithy/core/checksum';
+import { SignatureV4 } from '@smithy/signature-v4';
+import { KeyUnavailableError } from '../key-unavailable-error.ts';
+import type { MasterKey, Wrapping } from './master-key.ts';
+import { fieldOf, type KeyService, postJson } from './post-json.ts';
+
+export interface KmsSettings extends KeyService {
+  readonly region: string;
+}
+
+const CONTEXT = { application: 'kvstore' };
+/** What fits into a wrapped key. */
+const ARN = /^[!-~]{1,160}$/;
+const BLOB = /^[\w+/=]{1,420}$/;
+
+export class KmsMasterKey implements MasterKey {
+  readonly prefix = 'kms:';
+  /** Each request is billed. */
+  readonly checkMs = 300_000;
+  readonly #settings: KmsSettings;
+  readonly #key: string;
+  readonly #signer: SignatureV4;
+
+  /** `key`: an id, an ARN or `alias/NAME`. */
+  constructor(settings: KmsSettings, key: string) {
+    const { region } = settings;
+    const credentials = defaultProvider({ clientConfig: { region } });
+    this.#settings = settings;
+    this.#key = key;
+    this.#signer = new SignatureV4({ service: 'kms', region, credentials, sha256: Sha256 });
+  }
+
+  async wrap(secret: Uint8Array): Promise<Wrapping> {
+    const body = { Plaintext: Buffer.from(secret).toString('base64') };
+    const { arn, bytes } = await this.#ask('Encrypt', this.#key, body, 'CiphertextBlob');
+    return { masterKey: `${this.prefix}${arn}`, wrapped: bytes };
+  }
+
+  async unwrap({ masterKey, wrapped }: Wrapping): Promise<Uint8Array> {
+    const body = { CiphertextBlob: Buffer.from(wrapped).toString('base64') };
+    const key = masterKey.slice(this.prefix.length);
+    return (await this.#ask('Decrypt', key, body, 'Plaintext')).bytes;
+  }
+
+  async #ask(action: string, key: string, fields: object, field: string) {
+    try {
+      const request = JSON.stringify({ KeyId: key, EncryptionContext: CONTEXT, ...fields });
+      const headers = await this.#signedHeaders(action, request);
+      const { status, body } = await postJson(this.#settings, '/', headers, request);
+      if (status !== 200) {
+        const said = ['__type', 'message', 'Message'].flatMap((name) => fieldOf(body, name) ?? []);
+        throw new Error([`status ${status}`, ...said].join(', ').slice(0, 400));
+      }
+      const [arn, blob] = [String(fieldOf(body, 'KeyId')), fieldOf(body, field)];
+      if (typeof blob !== 'string' || !BLOB.test(blob) || !ARN.test(arn)) {
+        throw new Error(`its answer has no valid ${field}`);
+      }
+      return { arn, bytes: Uint8Array.from(Buffer.from(blob, 'base64')) };
+    } catch (error) {
+      throw new KeyUnavailableError(
+        `${this.prefix}${key}`,
+        `KMS at ${this.#settings.address} cannot ${action.toLowerCase()} with the master key ${this.prefix}${key}: ${(error as Error).message}`,
+        `Check that KMS is reachable, that the key is enabled, and that this process has AWS credentials that allow kms:${action}.`,
+        error,
+      );
+    }
+  }
+
+  async #signedHeaders(action: string, body: string): Promise<Record<string, string>> {
+    const { address, timeoutMs } = this.#settings;
+    const { protocol, hostname, host, pathname: path } = new URL(`${address}/`);
+    const headers = {
+      host,
+      'content-type': 'application/x-amz-json-1.1',
+      'x-amz-target': `TrentService.${action}`,
+    };
+    const signed = this.#signer.sign({ method: 'POST', protocol, hostname, path, headers, body });
+    // Why: credentials may come from a service that has no time limit.
+    const late = Promise.withResolvers<never>();
+    const timer = setTimeout(
+      () => late.reject(new Error(`no credentials within ${timeoutMs} ms`)),
+      timeoutMs,
+    );
+    return (await Promise.race([signed, late.promise]).finally(() => clearTimeout(timer))).headers;
+  }
+}

@@ -1,0 +1,15 @@
+/** A key that only wraps data keys: in a file, in Vault or in AWS KMS. */
+import type { WrappedKey } from '../wrapped-key.ts';
+
+export type Wrapping = Pick<WrappedKey, 'masterKey' | 'wrapped'>;
+
+/** Both methods end in bounded time, and reject with `KeyUnavailableError`. */
+export interface MasterKey {
+  /** It opens the keys whose `masterKey` begins with this. */
+  readonly prefix: string;
+  /** How often to check that it still works. */
+  readonly checkMs: number;
+  /** The name in the result may change: it includes the version of a key in Vault. */
+  wrap(secret: Uint8Array): Promise<Wrapping>;
+  unwrap(key: Wrapping): Promise<Uint8Array>;
+}

@@ -1,0 +1,56 @@
+/** A key of Vault's Transit engine. Its names end in the version, so a rotation in Vault shows in the status. */
+import { encodeUtf8 } from '@kvstore/std';
+import { KeyUnavailableError } from '../key-unavailable-error.ts';
+import type { MasterKey, Wrapping } from './master-key.ts';
+import { fieldOf } from './post-json.ts';
+import { VaultClient, type VaultSettings } from './vault-client.ts';
+
+const CIPHERTEXT = /^vault:(v\d{1,9}):[\w+/=]{1,200}$/;
+const BASE64 = /^[\w+/=]+$/;
+
+export class VaultMasterKey implements MasterKey {
+  readonly prefix: string;
+  readonly checkMs = 30_000;
+  readonly #client: VaultClient;
+  readonly #mount: string;
+  readonly #name: string;
+
+  /** `key`: `NAME` of the engine at `transit`, or `MOUNT/NAME`. */
+  constructor(settings: VaultSettings, key: string) {
+    const slash = key.lastIndexOf('/');
+    this.#client = new VaultClient(settings);
+    this.#mount = slash === -1 ? 'transit' : key.slice(0, slash);
+    this.#name = key.slice(slash + 1);
+    this.prefix = `vault:${this.#mount}/${this.#name}:`;
+  }
+
+  async wrap(secret: Uint8Array): Promise<Wrapping> {
+    const body = { plaintext: Buffer.from(secret).toString('base64') };
+    const name = this.prefix.slice(0, -1);
+    const [text, version] = await this.#ask('encrypt', name, body, 'ciphertext', CIPHERTEXT);
+    return { masterKey: `${this.prefix}${version}`, wrapped: encodeUtf8(text) };
+  }
+
+  async unwrap({ masterKey, wrapped }: Wrapping): Promise<Uint8Array> {
+    const body = { ciphertext: Buffer.from(wrapped).toString() };
+    const [text] = await this.#ask('decrypt', masterKey, body, 'plaintext', BASE64);
+    return Uint8Array.from(Buffer.from(text, 'base64'));
+  }
+
+  async #ask(verb: string, masterKey: string, body: object, field: string, form: RegExp) {
+    const path = `${this.#mount}/${verb}/${this.#name}`;
+    try {
+      const value = fieldOf(await this.#client.post(path, body), field);
+      const match = typeof value === 'string' && form.exec(value);
+      if (match) return match;
+      throw new Error(`its answer has no valid ${field}`);
+    } catch (error) {
+      throw new KeyUnavailableError(
+        masterKey,
+        `Vault at ${this.#client.address} cannot ${verb} with the master key ${masterKey}: ${(error as Error).message}`,
+        `Check that Vault is reachable and unsealed, that it has the key of this cluster, and that the token may update ${path}.`,
+        error,
+      );
+    }
+  }
+}
