@@ -21,7 +21,7 @@ export async function serveInThread(): Promise<void> {
   const post = (message: FromBackupThread | ThreadAnswer): void => main.postMessage(message, []);
   const data = workerData as BackupThreadData;
   const { ports, secret, nodes, clusterId, dataPath } = data;
-  const start = threadStart(data);
+  const start = await threadStart(data);
   const { cluster, backupName: name } = start.config;
   const metrics = new MetricRegistry();
   observeThread(metrics, { thread: 'backup' });

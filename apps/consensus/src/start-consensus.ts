@@ -76,6 +76,7 @@ export async function serveConsensus(
     nodes,
     secret: () => Promise.resolve(secret),
     lanes,
+    keyring: start.keyring,
     log,
     shutdown,
   });

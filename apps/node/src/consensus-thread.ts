@@ -33,7 +33,7 @@ const post = (message: FromThread | ThreadAnswer): void => main.postMessage(mess
 await runMain(async () => {
   const given = workerData as ConsensusThreadData;
   const { ports, leases } = given;
-  const start = threadStart(given);
+  const start = await threadStart(given);
   const { config, log, shutdown } = start;
   const servers: PortServer[] = [];
   const onStatus = (): void => {

@@ -60,6 +60,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     nodes: [...new Set([...initialNodes(config), node])],
     secret: () => Promise.resolve(secret),
     lanes,
+    keyring: start.keyring,
     log,
     shutdown,
   });

@@ -57,7 +57,7 @@ const RETRY_AFTER_MS = 2_000;
  */
 export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
-  const context = await openNode(config, log, shutdown);
+  const context = await openNode(start);
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node: context.node });
   const backups = await openBackups(start, context);
@@ -99,15 +99,15 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   ports = { http: gateway.httpPort, grpc: gateway.grpcPort, metrics: metricsPort };
   await Promise.race([untilReady(client), lateNotice(client, log)]);
   // Why only for new data: older data keeps its feature level until a request needs the next one.
-  // Until then the earlier version can still open it.
-  if (isNew) await client.raiseLevel(RAISE_TIMEOUT_MS);
+  // Until then the earlier version can still open it. Encryption needs the new level at once.
+  if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_TIMEOUT_MS);
   if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
   return addressesOf(config, gateway, metricsPort, hasTls);
 }
 
 /** Opens the member and founds its cluster of one. */
-async function openNode(config: Config, log: KvLogger, shutdown: Shutdown): Promise<NodeContext> {
+async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promise<NodeContext> {
   const node = nodeIdOf(config);
   const bus = new MemoryBus();
   shutdown.add('bus', () => bus.close());
@@ -119,6 +119,7 @@ async function openNode(config: Config, log: KvLogger, shutdown: Shutdown): Prom
     nodes: [node],
     secret: (root) => clusterSecret(root, config.clusterSecret),
     lanes: { data: bus, control: bus },
+    keyring,
     log,
     shutdown,
   });

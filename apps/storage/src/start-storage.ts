@@ -38,6 +38,7 @@ export async function startStorage(start: ServiceStart): Promise<void> {
     nodes,
     secret: () => Promise.resolve(secret),
     lanes,
+    keyring: start.keyring,
     log,
     shutdown,
   });

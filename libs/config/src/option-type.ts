@@ -104,6 +104,18 @@ export function byteSize(min: number, max: number): OptionType<number> {
 /** In milliseconds. */
 export const duration = optionType('duration', 'a duration such as 250ms or 2s', parseDuration);
 
+/** In milliseconds. */
+export const period = optionType('duration', 'a duration of at least 1s, such as 12h', (value) => {
+  const ms = parseDuration(value);
+  return ms !== undefined && ms >= 1_000 ? ms : undefined;
+});
+
+export const masterKeys = listType(
+  'key,…',
+  'key files, vault:KEY or kms:KEY, comma-separated',
+  (list) => (list.includes('') ? undefined : list),
+);
+
 export function oneOf<const T extends string>(choices: readonly T[]): OptionType<T> {
   return optionType(choices.join('|'), `one of ${choices.join(', ')}`, (value) =>
     choices.find((choice) => choice === value),

@@ -4,6 +4,7 @@
  */
 import { StartError } from '@kvstore/lifecycle';
 import { type Config, type ConfigField, configTable, flagOf } from './config-table.ts';
+import { hasEncryption } from './encryption-options.ts';
 
 interface Dependency {
   readonly fields: readonly ConfigField[];
@@ -21,6 +22,21 @@ const DEPENDENCIES: readonly Dependency[] = [
     fields: ['requestLogSlow'],
     needs: '--request-log slow_and_failed or all',
     isMet: ({ requestLog }) => requestLog !== 'off',
+  },
+  {
+    fields: ['encryptionRotation'],
+    needs: '--encryption-key-file, --encryption-vault-key or --encryption-kms-key',
+    isMet: hasEncryption,
+  },
+  {
+    fields: fieldsOf('encryption.vault'),
+    needs: '--encryption-vault-key',
+    isMet: (config) => config.encryptionVaultKey !== undefined || hasPrevious(config, 'vault:'),
+  },
+  {
+    fields: fieldsOf('encryption.kms'),
+    needs: '--encryption-kms-key',
+    isMet: (config) => config.encryptionKmsKey !== undefined || hasPrevious(config, 'kms:'),
   },
   {
     fields: ['natsPassword'],
@@ -109,6 +125,10 @@ function backupTypeOf({ backupType, backupFolder, backupBucket }: Config): Confi
   if (backupType !== undefined) return backupType;
   if (backupFolder !== undefined) return 'folder';
   return backupBucket === undefined ? undefined : 's3';
+}
+
+function hasPrevious({ encryptionPrevious = [] }: Config, prefix: string): boolean {
+  return encryptionPrevious.some((key) => key.startsWith(prefix));
 }
 
 function hasFlag(argv: readonly string[], flag: string): boolean {

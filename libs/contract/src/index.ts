@@ -185,3 +185,4 @@ export type {
   ProcessUsage,
   StorageUsage,
 } from './usage.ts';
+export type { EncryptionRequest, EncryptionState } from './encryption.ts';

@@ -3,6 +3,7 @@
  * is unknown to processes of feature level 1: they neither read nor say it.
  */
 
+import type { EncryptionRequest, EncryptionState } from './encryption.ts';
 import type { ApplyTimes, Capacity, CommitTimes, ConsensusUsage, StorageUsage } from './usage.ts';
 
 /** What a process of this build says that it knows. */
@@ -29,6 +30,8 @@ export interface ReportedProtection extends Protection {
 }
 
 export interface StatusRequest {
+  /** The answer then has `encryption`. */
+  readonly encryption?: EncryptionRequest;
   /** Of the gateway that asks. The answer then has `protections`. */
   readonly protection?: Protection;
   /** Of the gateway that asks, once it has a session. */
@@ -66,6 +69,7 @@ export interface ConsensusStatus {
     readonly isDiskFull?: boolean;
   }[];
   readonly usage?: ConsensusUsage | undefined;
+  readonly encryption?: EncryptionState;
   /** Of the entries that were asked for. */
   readonly times?: readonly CommitTimes[] | undefined;
 }
@@ -113,6 +117,7 @@ export interface StorageStatus {
   readonly flushError: string | undefined;
   readonly usage?: StorageUsage;
   readonly capacity?: readonly Capacity[];
+  readonly encryption?: EncryptionState;
   /** Of the entries that were asked for. */
   readonly times?: readonly ApplyTimes[];
 }

@@ -4,6 +4,7 @@
  * Expected causes (a port in use, a data directory of another cluster, a mistyped option) print that
  * line and nothing else, and the exit code is 1. Anything unexpected is a bug and prints its stack.
  */
+import { KeyUnavailableError } from '@kvstore/encryption';
 import { DiskError, hostPort, InvariantError } from '@kvstore/std';
 import { diskRemedy } from './disk-remedy.ts';
 import { errorCode } from './system-error.ts';
@@ -18,6 +19,7 @@ export type StartErrorCode =
   | 'DATA_DIR_DAMAGED'
   | 'DATA_DIR_OF_NEWER_VERSION'
   | 'DISK_FULL'
+  | 'KEY_UNAVAILABLE'
   | 'NAME_IN_USE'
   | 'NATS_UNREACHABLE'
   | 'NATS_REFUSED'
@@ -51,6 +53,9 @@ export function asStartError(error: unknown): StartError | undefined {
   if (error instanceof StartError) return error;
   if (error instanceof InvariantError) return undefined;
   if (error instanceof DiskError) return fromDiskError(error);
+  if (error instanceof KeyUnavailableError) {
+    return new StartError(error.code, error.message, error.remedy, error);
+  }
   return fromMissingCode(error);
 }
 

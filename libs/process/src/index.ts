@@ -4,6 +4,8 @@
  */
 export { BackupThread, hasBackups } from './backup-thread.ts';
 export type { BackupThreadData, FromBackupThread, ToBackupThread } from './backup-thread.ts';
+export { DataEncryption } from './encryption/data-encryption.ts';
+export { openKeyring } from './encryption/open-keyring.ts';
 export { followFiles } from './files/file-reload.ts';
 export { STANDALONE } from '@kvstore/config';
 export { DataDirectory, clusterSecret, clusterSecrets } from './files/data-directory.ts';

@@ -3,6 +3,7 @@
  * on. One object, so that a module's factory takes one argument and nothing is looked up globally.
  */
 import type { FrameSecret, Lanes, LeaseBoard, StorageLanes } from '@kvstore/contract';
+import type { RotatingKeyring } from '@kvstore/encryption';
 import type { Clock, Disk, NodeId, Random, Timers } from '@kvstore/std';
 import type { DataDirectory } from './files/data-directory.ts';
 
@@ -23,6 +24,8 @@ export interface NodeContext {
   readonly leaseBoard?: LeaseBoard;
   /** Set if the process has a storage beside the consensus. */
   readonly storageLanes?: StorageLanes;
+  /** Absent without encryption at rest. */
+  readonly keyring?: RotatingKeyring | undefined;
   /** Rooted at the node's data directory. */
   readonly disk: Disk;
   /** The same directory as an absolute path, for libraries that open files themselves. */

@@ -27,6 +27,7 @@ export interface MemberOptions {
   /** Read, or made, once the directory is locked; given the disk of `data_dir`. */
   readonly secret: (root: Disk) => Promise<FrameSecret>;
   readonly lanes: Lanes;
+  readonly keyring: NodeContext['keyring'];
   readonly log: KvLogger;
   readonly shutdown: Shutdown;
 }
@@ -58,6 +59,7 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
     secret: await options.secret(new NodeDisk(resolve(config.dataDir))),
     nodes: options.nodes,
     lanes: options.lanes,
+    keyring: options.keyring,
     disk: new NodeDisk(dataPath),
     dataPath,
     clock: systemClock,

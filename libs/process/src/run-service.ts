@@ -9,9 +9,11 @@ import {
   unusedFlagWarnings,
   oddFolderNotice,
 } from '@kvstore/config';
+import type { RotatingKeyring } from '@kvstore/encryption';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { Shutdown, runMain, OWN_LOG_VARIABLE, rotateOwnLog } from '@kvstore/lifecycle';
 import { compileEarly } from './compile-early.ts';
+import { openKeyring } from './encryption/open-keyring.ts';
 import { collectEarly, markLate } from './memory/heap.ts';
 import { reExecForLowMemory } from './memory/re-exec.ts';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory/memory-budget.ts';
@@ -28,6 +30,8 @@ export interface ServiceStart {
   readonly memory: MemoryBudget;
   readonly log: KvLogger;
   readonly shutdown: Shutdown;
+  /** Absent without encryption at rest, and in a gateway, which stores nothing. */
+  readonly keyring?: RotatingKeyring | undefined;
 }
 
 export const version = (
@@ -79,7 +83,9 @@ export function runService(
     if (memory.garbageBytes !== undefined) collectEarly(memory.garbageBytes, memory.isShort);
     const shutdown = new Shutdown({ log });
     shutdown.onSignals();
-    await start({ config, memory, log, shutdown });
+    const isGateway = parts.includes('gateway') && !isNode;
+    const keyring = isGateway ? undefined : await openKeyring(config, log);
+    await start({ config, memory, log, shutdown, keyring });
     compileEarly();
   });
 }

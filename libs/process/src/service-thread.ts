@@ -12,6 +12,7 @@ import type { PortEnd } from '@kvstore/bus';
 import { Shutdown } from '@kvstore/lifecycle';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricFamily } from '@kvstore/metrics';
+import { openKeyring } from './encryption/open-keyring.ts';
 import type { ServiceStart } from './run-service.ts';
 import { stopOn } from './stop-on.ts';
 
@@ -107,7 +108,7 @@ function isAnswer(message: { readonly kind: string }): message is ThreadAnswer {
 }
 
 /** Called in the thread of the service. Its shutdown ends that thread, and nothing else. */
-export function threadStart({ config, memory }: ThreadData): ServiceStart {
+export async function threadStart({ config, memory }: ThreadData): Promise<ServiceStart> {
   const log = new KvLogger(config.logLevel);
   process.on('uncaughtException', stopOn(log));
   // Why not info lines: the main thread already logs the shutdown.
@@ -116,5 +117,6 @@ export function threadStart({ config, memory }: ThreadData): ServiceStart {
       if (level !== 'info') log.event(level, ...line);
     },
   };
-  return { config, memory, log, shutdown: new Shutdown({ log: faults }) };
+  const keyring = await openKeyring(config, log);
+  return { config, memory, log, keyring, shutdown: new Shutdown({ log: faults }) };
 }

@@ -1,11 +1,11 @@
-import type { KvLogger } from '@kvstore/lifecycle/logs';
+import type { EventLog } from '@kvstore/lifecycle/logs';
 import { asStartError } from '@kvstore/lifecycle';
 
 /**
  * Ends the process with one line that says why. A crashed replica is safe, a wrong one is not: nothing is flushed, nothing more
  * is acknowledged.
  */
-export function stopOn(log: KvLogger): (error: unknown) => void {
+export function stopOn(log: EventLog): (error: unknown) => void {
   return (error) => {
     const known = asStartError(error);
     if (known === undefined)

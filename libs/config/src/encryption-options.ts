@@ -1,0 +1,12 @@
+/** Whether the configuration asks for encryption at rest. */
+import { type Config, type ConfigField, configTable } from './config-table.ts';
+
+/** Also if the options are incomplete: those are refused when the keyring is made. */
+export function hasEncryption(config: Config): boolean {
+  return Object.entries(configTable).some(
+    ([field, option]) =>
+      option.key.startsWith('encryption_') &&
+      option.default === undefined &&
+      config[field as ConfigField] !== undefined,
+  );
+}

@@ -1,0 +1,95 @@
+/** The encryption of one service's data, as the control plane and the metrics show it. At most one reseal runs at a time. */
+import type { EncryptionRequest, EncryptionState } from '@kvstore/contract';
+import { KeyUnavailableError, type RotatingKeyring, type SealedData } from '@kvstore/encryption';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
+
+export class DataEncryption {
+  readonly #part: string;
+  readonly #keyring: RotatingKeyring | undefined;
+  readonly #data: SealedData;
+  readonly #log: EventLog;
+  #isResealing = false;
+  #resealError: string | undefined;
+
+  constructor(
+    part: 'consensus' | 'storage',
+    keyring: RotatingKeyring | undefined,
+    data: SealedData,
+    log: EventLog,
+  ) {
+    this.#part = part;
+    this.#keyring = keyring;
+    this.#data = data;
+    this.#log = log;
+  }
+
+  /** A reseal goes on after the answer. */
+  answer(request: EncryptionRequest): EncryptionState {
+    const keyring = this.#keyring;
+    if (request === 'reseal' && keyring && !this.#isResealing) void this.#reseal(keyring);
+    const key = keyring?.current().wrapped;
+    return {
+      ...this.#data.usage(),
+      masterKey: key?.masterKey,
+      dataKeyCreatedAt: key?.createdAt,
+      opens: keyring?.prefixes ?? [],
+      keyError: keyring?.failure?.message,
+      isResealing: this.#isResealing,
+      resealError: this.#resealError,
+    };
+  }
+
+  /** Without a keyring there are no metrics. */
+  observe(metrics: MetricRegistry): void {
+    const keyring = this.#keyring;
+    if (keyring === undefined) return;
+    const labels = { part: this.#part };
+    metrics.gauge(
+      'kvstore_encryption_master_key_available',
+      '1 if the last check of the master key succeeded, else 0.',
+      () => Number(keyring.failure === undefined),
+      labels,
+    );
+    metrics.gauge(
+      'kvstore_encryption_data_key_age_seconds',
+      'Age of the data key that encrypts new files.',
+      () => (Date.now() - keyring.current().wrapped.createdAt) / 1_000,
+      labels,
+    );
+    metrics.observe(
+      'gauge',
+      'kvstore_encryption_bytes',
+      'Stored bytes by their master key; `none` is plain text.',
+      () => {
+        const { plaintextBytes, bytesByMasterKey } = this.#data.usage();
+        return Object.entries({ none: plaintextBytes, ...bytesByMasterKey }).map(
+          ([name, value]) => ({ value, labels: { ...labels, master_key: name } }),
+        );
+      },
+    );
+  }
+
+  async #reseal(keyring: RotatingKeyring): Promise<void> {
+    const what = `the reseal of the ${this.#part}`;
+    this.#isResealing = true;
+    this.#resealError = undefined;
+    try {
+      // Why first: the key service may have a newer version of the master key.
+      await keyring.rotate();
+      await this.#data.reseal();
+      this.#log.event('info', `${what} has finished`);
+    } catch (error) {
+      this.#resealError = error instanceof Error ? error.message : String(error);
+      this.#log.event('warn', `${what} has failed`, {
+        cause: this.#resealError,
+        remedy:
+          error instanceof KeyUnavailableError
+            ? error.remedy
+            : 'fix that, then run kvstore encryption reseal again',
+      });
+    } finally {
+      this.#isResealing = false;
+    }
+  }
+}

@@ -1,0 +1,154 @@
+/** From the options `encryption.*` to a keyring. Incomplete options are refused: they must never mean plain text. */
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
+import { resolve, sep } from 'node:path';
+import { type Config, pathValue } from '@kvstore/config';
+import {
+  FileMasterKey,
+  kmsMasterKey,
+  type MasterKey,
+  RotatingKeyring,
+  vaultMasterKey,
+} from '@kvstore/encryption';
+import { judgedLookup, refusedAddress } from '@kvstore/identity';
+import { errorCode, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { DecodeError, decodeText } from '@kvstore/std';
+import { stopOn } from '../stop-on.ts';
+
+const TIMEOUT_MS = 10_000;
+const FILE_BYTES_MAX = 1024 * 1024;
+const VAULT_KEY = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
+const MAKE_KEY = 'A new key is made with `openssl rand -base64 32 > FILE`.';
+
+export async function keyringOf(config: Config, log: EventLog): Promise<RotatingKeyring> {
+  const master = await currentMaster(config);
+  const previous = await Promise.all(
+    (config.encryptionPrevious ?? []).map((key) => previousMaster(config, key)),
+  );
+  const { encryptionKeyFile: path, dataDir } = config;
+  if (path !== undefined && resolve(path).startsWith(resolve(dataDir) + sep)) {
+    const remedy = 'move it to another disk, or use Vault or KMS';
+    log.event('warn', 'the encryption key is stored with the data that it protects', {
+      path,
+      remedy,
+    });
+  }
+  return RotatingKeyring.open({
+    ...{ master, previous, clock: systemClock, timers: systemTimers, onFatal: stopOn(log) },
+    rotationMs: config.encryptionRotation,
+    onFailure: (error) => {
+      if (error === undefined) return log.event('info', 'the master key is available again');
+      log.event('warn', 'the master key is unavailable', {
+        cause: error.message,
+        consequence:
+          'requests are served with the present data key; this process cannot restart or rotate it',
+        remedy: error.remedy,
+      });
+    },
+  });
+}
+
+function currentMaster(config: Config): MasterKey | Promise<MasterKey> {
+  const { encryptionKeyFile: file, encryptionVaultKey: vault, encryptionKmsKey: kms } = config;
+  const names = 'encryption.key_file, encryption.vault.key and encryption.kms.key';
+  if ([file, vault, kms].filter((each) => each !== undefined).length > 1) {
+    throw refused(
+      `more than one of ${names} is set`,
+      'Keep one, and list an old key in encryption.previous.',
+    );
+  }
+  if (file !== undefined) return fileKey('encryption.key_file', file);
+  if (vault !== undefined) return vaultKey(config, vault);
+  if (kms !== undefined) return kmsKey(config, kms);
+  throw refused('encryption options are set, but no master key', `Set one of ${names}.`);
+}
+
+async function previousMaster(config: Config, key: string): Promise<MasterKey> {
+  if (key.startsWith('vault:')) return vaultKey(config, key.slice('vault:'.length));
+  if (key.startsWith('kms:')) return kmsKey(config, key.slice('kms:'.length));
+  const path = pathValue(key, 'encryption.previous', { env: process.env, exists: existsSync });
+  if (typeof path !== 'string') throw refused(path.message, path.remedy);
+  return fileKey('encryption.previous', path);
+}
+
+function fileKey(option: string, path: string): MasterKey {
+  return readFile(option, path, (content) => new FileMasterKey(content), MAKE_KEY);
+}
+
+function vaultKey(config: Config, key: string): Promise<MasterKey> {
+  const { encryptionVaultAddress: address, encryptionVaultRoleId: roleId } = config;
+  const { encryptionVaultTokenFile: tokenFile, encryptionVaultSecretIdFile: idFile } = config;
+  const { encryptionVaultCaFile: caFile, encryptionVaultNamespace: namespace } = config;
+  if (!VAULT_KEY.test(key)) {
+    throw refused(`${JSON.stringify(key)} is not a key of Vault`, 'Write NAME or MOUNT/NAME.');
+  }
+  if (address === undefined) {
+    throw refused('the address of Vault is not set', 'Set encryption.vault.address.');
+  }
+  const [option, path, other] =
+    roleId === undefined
+      ? ['token_file', tokenFile, idFile]
+      : ['secret_id_file', idFile, tokenFile];
+  if (path === undefined || other !== undefined) {
+    throw refused(
+      'Vault needs exactly one way to log in',
+      'Set either encryption.vault.token_file, or role_id and secret_id_file.',
+    );
+  }
+  const readSecret = (): string => readFile(`encryption.vault.${option}`, path, decodeSecret);
+  readSecret();
+  const ca = caFile && readFile('encryption.vault.ca_file', caFile, decodeText);
+  const service = serviceAt('encryption.vault.address', address);
+  return vaultMasterKey({ ...service, ca, namespace, roleId, readSecret, clock: systemClock }, key);
+}
+
+function kmsKey(config: Config, key: string): Promise<MasterKey> {
+  const { AWS_REGION, AWS_DEFAULT_REGION, AWS_ENDPOINT_URL_KMS, AWS_ENDPOINT_URL } = process.env;
+  const ofArn = /^arn:[^:]+:kms:([^:]+):/.exec(key)?.[1];
+  const region = config.encryptionKmsRegion ?? ofArn ?? (AWS_REGION || AWS_DEFAULT_REGION);
+  if (region === undefined || !/^[a-z\d-]+$/.test(region)) {
+    throw refused('KMS needs a region such as eu-west-1', 'Set encryption.kms.region.');
+  }
+  const amazon = `https://kms.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  const address =
+    config.encryptionKmsEndpoint ?? (AWS_ENDPOINT_URL_KMS || AWS_ENDPOINT_URL || amazon);
+  return kmsMasterKey({ ...serviceAt('the endpoint of KMS', address), region }, key);
+}
+
+function serviceAt(what: string, address: string) {
+  const why = refusedAddress(address, ['https', 'http']);
+  if (why !== undefined) throw refused(`${what} ${why}`, 'Write it as https://HOST:PORT.');
+  const { origin, pathname, protocol } = new URL(address);
+  const lookup = judgedLookup({ isLocal: protocol === 'http:' });
+  return { address: origin + pathname.replace(/\/+$/, ''), lookup, timeoutMs: TIMEOUT_MS };
+}
+
+function decodeSecret(content: Uint8Array): string {
+  const secret = decodeText(content).trim();
+  if (/^[!-~]+$/.test(secret)) return secret;
+  throw new DecodeError(secret === '' ? 'is empty' : 'holds more than one word');
+}
+
+function readFile<T>(
+  option: string,
+  path: string,
+  decode: (content: Uint8Array) => T,
+  remedy = 'Check that file.',
+): T {
+  let file: number | undefined;
+  try {
+    file = openSync(path, 'r');
+    const content = Buffer.alloc(FILE_BYTES_MAX);
+    return decode(content.subarray(0, readSync(file, content)));
+  } catch (error) {
+    const why =
+      error instanceof DecodeError ? error.message : `cannot be read (${errorCode(error)})`;
+    throw refused(`${option} names ${path}, which ${why}`, remedy);
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
+
+function refused(message: string, remedy: string): StartError {
+  return new StartError('CONFIGURATION', message, remedy);
+}

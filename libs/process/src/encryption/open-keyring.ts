@@ -1,0 +1,14 @@
+/** Makes the keyring of a process, or of one of its threads. Without encryption options nothing more is loaded. */
+import { type Config, hasEncryption } from '@kvstore/config';
+import type { RotatingKeyring } from '@kvstore/encryption';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+
+/** Undefined: encryption is off. Its timers do not keep the process alive. Throws `StartError` or `KeyUnavailableError`. */
+export async function openKeyring(
+  config: Config,
+  log: EventLog,
+): Promise<RotatingKeyring | undefined> {
+  if (!hasEncryption(config)) return undefined;
+  const { keyringOf } = await import('./keyring-settings.ts');
+  return keyringOf(config, log);
+}
