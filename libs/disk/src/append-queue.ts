@@ -26,6 +26,12 @@ export interface QueuedEntry {
 export class AppendQueue {
   #appends: Append[] = [];
   #bytes = 0;
+  readonly #overheadBytes: number;
+
+  /** `overheadBytes`: the most that encryption adds to a body. */
+  constructor(overheadBytes: number) {
+    this.#overheadBytes = overheadBytes;
+  }
 
   /** Bytes that the waiting entries will take in segments. */
   get bytes(): number {
@@ -36,8 +42,13 @@ export class AppendQueue {
     return this.#appends.length === 0;
   }
 
+  /** The most that the record of an entry takes. */
+  bytesOf({ body }: Entry): number {
+    return recordBytes(body.length + this.#overheadBytes);
+  }
+
   add(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
-    for (const entry of entries) this.#bytes += recordBytes(entry.body.length);
+    for (const entry of entries) this.#bytes += this.bytesOf(entry);
     return new Promise((resolve, reject) => {
       this.#appends.push({ entries, acknowledged, durable: 0, resolve, reject });
     });
@@ -61,7 +72,7 @@ export class AppendQueue {
       if (rest === 0) break;
       const taken = Math.min(rest, append.entries.length - append.durable);
       for (let i = append.durable; i < append.durable + taken; i++) {
-        this.#bytes -= recordBytes((append.entries[i] as Entry).body.length);
+        this.#bytes -= this.bytesOf(append.entries[i] as Entry);
       }
       append.durable += taken;
       rest -= taken;

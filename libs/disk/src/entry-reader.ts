@@ -6,6 +6,8 @@ import type { Disk, LogIndex } from '@kvstore/std';
 import type { Entry } from '@kvstore/raft';
 import { LogError } from '@kvstore/sequencer';
 import type { EntryIndex, Place } from './entry-index.ts';
+import type { LogRecord } from './log-record.ts';
+import type { LogSegment } from './log-segment.ts';
 import { RecordWindow } from './record-window.ts';
 
 const CHUNK_BYTES_MIN = 72 << 10;
@@ -77,15 +79,28 @@ async function readRun(
     for (let index: number = place.index; index <= last && !collected.full; index++) {
       const decoded = window.peek(offset) ?? (await window.load(offset));
       if (decoded.kind !== 'record' || decoded.record.entry.index !== index) {
-        throw new LogError(
-          'LOG_CORRUPT',
-          `entry ${index} in ${segment.path} at byte ${offset} can no longer be read: the disk has damaged it`,
-        );
+        throw damaged(index, segment, offset);
       }
-      if (index >= collected.next) collected.add(decoded.record.entry);
+      if (index >= collected.next) {
+        const entry = entryOf(decoded.record, segment);
+        if (entry === undefined) throw damaged(index, segment, offset);
+        collected.add(entry);
+      }
       offset += decoded.record.bytes;
     }
   } finally {
     await file.close();
   }
+}
+
+/** The entry as it was appended. Undefined if the record cannot be decrypted. */
+export function entryOf({ entry, sequence }: LogRecord, { cipher }: LogSegment): Entry | undefined {
+  return cipher === undefined ? entry : cipher.decrypt(entry, sequence);
+}
+
+function damaged(index: number, { path }: LogSegment, offset: number): LogError {
+  return new LogError(
+    'LOG_CORRUPT',
+    `entry ${index} in ${path} at byte ${offset} can no longer be read: the disk has damaged it`,
+  );
 }

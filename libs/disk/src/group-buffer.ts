@@ -1,10 +1,13 @@
 /**
  * Collects the records of a group, which are written and synced together. The buffer is reused, so
- * the bytes of a group are valid until `clear`.
+ * the bytes of a group are valid until `clear`. A record is encrypted once, when it is added, so a
+ * write that is retried repeats the same bytes.
  */
 import type { Entry } from '@kvstore/raft';
+import { CIPHER_OVERHEAD_BYTES } from './log-cipher.ts';
 import { encodeRecord, RECORD_BYTES_MAX, recordBytes } from './log-record.ts';
 import type { RecordMarks } from './log-record.ts';
+import type { LogSegment } from './log-segment.ts';
 
 /** Size limit of a group. The first record always fits. */
 export const GROUP_BYTES_MAX = 2 << 20;
@@ -31,15 +34,17 @@ export class GroupBuffer {
   }
 
   /** Whether a record of this entry still fits below `limitBytes` (the rest of the segment). */
-  fits(entry: Entry, limitBytes: number): boolean {
-    const end = this.#length + recordBytes(entry.body.length);
+  fits(entry: Entry, { cipher }: LogSegment, limitBytes: number): boolean {
+    const overhead = cipher === undefined ? 0 : CIPHER_OVERHEAD_BYTES;
+    const end = this.#length + recordBytes(entry.body.length + overhead);
     return end <= limitBytes && (this.#length === 0 || end <= GROUP_BYTES_MAX);
   }
 
-  add(entry: Entry, marks: RecordMarks, fingerprint: number): void {
-    const bytes = recordBytes(entry.body.length);
+  add(entry: Entry, marks: RecordMarks, { cipher, fingerprint }: LogSegment): void {
+    const stored = cipher === undefined ? entry : cipher.encrypt(entry, marks.sequence);
+    const bytes = recordBytes(stored.body.length);
     this.#reserve(bytes);
-    encodeRecord(this.#bytes, this.#length, entry, marks, fingerprint);
+    encodeRecord(this.#bytes, this.#length, stored, marks, fingerprint);
     this.records.push({ entry, offset: this.#length, bytes });
     this.#length += bytes;
   }

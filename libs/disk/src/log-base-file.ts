@@ -11,17 +11,22 @@
  *      was read from: it may have been only in the page cache.
  *
  * Payload: u64 first sequence · the base (`encodeLogBase`). Empty for a log that was never cut.
+ * If the chain of the base is encrypted, a seal follows (`log-cipher.ts`).
  */
+import type { DataKey } from '@kvstore/encryption';
 import { assert, ByteReader, ByteWriter, LOG_START } from '@kvstore/std';
-import type { Disk, LogPosition } from '@kvstore/std';
+import type { Chain, Disk, LogPosition } from '@kvstore/std';
 import type { LogBase } from '@kvstore/raft';
 import { decodeLogBase, encodeLogBase, LogError } from '@kvstore/sequencer';
+import { LogCipher, NO_CHAIN, readSeal, writeSeal } from './log-cipher.ts';
+import type { OpenedKeys, Seal } from './log-cipher.ts';
 import { createSlotFile, joinPath, openSlotFile } from './slot-file.ts';
 import type { SlotFile, SlotIdentity } from './slot-file.ts';
 
 export const LOG_BASE_FILE = 'base';
 /** Large enough for the largest configuration. */
 const BASE_SLOT_BYTES = 32 << 10;
+export const BASE_FILE_BYTES = 2 * BASE_SLOT_BYTES;
 
 export interface StoredBase {
   /** Undefined: the log begins at LOG_START. */
@@ -31,6 +36,8 @@ export interface StoredBase {
    * interrupted.
    */
   readonly firstSequence: number;
+  /** Set if the chain of the base is encrypted. That chain is then stored only here. */
+  readonly seal?: Seal | undefined;
 }
 
 const NEVER_CUT: StoredBase = { base: undefined, firstSequence: 1 };
@@ -54,14 +61,13 @@ export class LogBaseFile {
     return this.#stored;
   }
 
-  get bytes(): number {
-    return 2 * BASE_SLOT_BYTES;
-  }
-
   /** One call at a time. Durable in both copies when it resolves. */
-  async save(stored: StoredBase): Promise<void> {
-    assert(basePosition(stored).index > basePosition(this.#stored).index, 'the base goes back');
-    assert(stored.firstSequence >= this.#stored.firstSequence, 'the first segment goes back');
+  async save(base: LogBase, firstSequence: number, key: DataKey | undefined): Promise<void> {
+    const isLater = base.position.index > basePosition(this.#stored).index;
+    assert(isLater || base === this.#stored.base, 'the base goes back');
+    assert(firstSequence >= this.#stored.firstSequence, 'the first segment goes back');
+    const seal = key && LogCipher.create(key, base.position.chain).seal;
+    const stored = { base, firstSequence, seal };
     this.#generation += 1;
     await this.#slots.writeBoth(this.#generation, encodeStored(stored));
     this.#stored = stored;
@@ -87,6 +93,7 @@ export async function openLogBase(
   disk: Disk,
   directory: string,
   label: string,
+  keys: OpenedKeys,
 ): Promise<LogBaseFile> {
   const path = joinPath(directory, LOG_BASE_FILE);
   return openSlotFile(disk, path, identityOf(label), decodeStored, async (slots, newest) => {
@@ -97,18 +104,40 @@ export async function openLogBase(
       );
     }
     const { generation, slot, value } = newest;
+    const { base, seal } = value;
+    const decrypted = base && seal && withChain(base, LogCipher.open(keys, seal, path).chain);
     await slots.writeBoth(generation, encodeStored(value), slot);
-    return new LogBaseFile(slots, generation, value);
+    return new LogBaseFile(slots, generation, { ...value, base: decrypted ?? base });
   });
+}
+
+/** Writes and decrypts nothing. Undefined when neither copy can be read. */
+export function peekLogBase(
+  disk: Disk,
+  directory: string,
+  label: string,
+): Promise<StoredBase | undefined> {
+  const path = joinPath(directory, LOG_BASE_FILE);
+  return openSlotFile(disk, path, identityOf(label), decodeStored, async (slots, newest) => {
+    await slots.close();
+    return newest?.value;
+  });
+}
+
+function withChain(base: LogBase, chain: Chain): LogBase {
+  return { ...base, position: { ...base.position, chain } };
 }
 
 function identityOf(label: string): SlotIdentity {
   return { magic: 'KVLOGBAS', label, slotBytes: BASE_SLOT_BYTES };
 }
 
-export function encodeStored({ base, firstSequence }: StoredBase): Uint8Array {
+export function encodeStored({ base, firstSequence, seal }: StoredBase): Uint8Array {
   if (base === undefined) return new Uint8Array(0);
-  return encodeLogBase(new ByteWriter().u64(firstSequence), base).finish();
+  const writer = new ByteWriter().u64(firstSequence);
+  if (seal === undefined) encodeLogBase(writer, base);
+  else writeSeal(encodeLogBase(writer, withChain(base, NO_CHAIN)), seal);
+  return writer.finish();
 }
 
 /** Throws `DecodeError`. */
@@ -117,6 +146,11 @@ export function decodeStored(payload: Uint8Array): StoredBase {
   const reader = new ByteReader(payload);
   const firstSequence = reader.u64();
   const base = decodeLogBase(reader);
+  if (reader.remaining === 0 || base.position.chain !== NO_CHAIN) {
+    reader.end();
+    return { base, firstSequence };
+  }
+  const seal = readSeal(reader);
   reader.end();
-  return { base, firstSequence };
+  return { base, firstSequence, seal };
 }

@@ -12,6 +12,8 @@
  *   48  term            8
  *   56  chain           8   after this entry
  *
+ * In an encrypted segment the chain is zero, and the body is that of `log-cipher.ts`.
+ *
  * The seed ties a record to its segment: a stale block, or one of another file, fails its checksum.
  * The seed depends on the whole log before the segment, so a client cannot write a body that passes
  * for a record.
@@ -26,7 +28,7 @@ import { EntryKind } from '@kvstore/raft';
 
 export const RECORD_HEADER_BYTES = 64;
 export const RECORD_ALIGNMENT = 8;
-/** 1 MiB. The leader's batches make entries of at most 384 KiB. */
+/** 1 MiB, as stored. The leader's batches make entries of at most 384 KiB. */
 export const BODY_BYTES_MAX = 1 << 20;
 export const RECORD_BYTES_MAX = RECORD_HEADER_BYTES + BODY_BYTES_MAX;
 const MAGIC = 0x4b56_5231;

@@ -28,7 +28,8 @@ import type { Damage } from './damage.ts';
 import { basePosition } from './log-base-file.ts';
 import type { StoredBase } from './log-base-file.ts';
 import { EntryIndex } from './entry-index.ts';
-import { readEntries } from './entry-reader.ts';
+import { entryOf, readEntries } from './entry-reader.ts';
+import { LogCipher, type OpenedKeys } from './log-cipher.ts';
 import { RECORD_HEADER_BYTES } from './log-record.ts';
 import type { DecodedRecord, LogRecord, RecordHeader } from './log-record.ts';
 import type { LogSegment } from './log-segment.ts';
@@ -54,18 +55,25 @@ export interface RecoveredSegments {
   readonly cut: RecoveredLog['cut'];
 }
 
+interface LogFiles {
+  readonly disk: Disk;
+  readonly directory: string;
+  readonly label: string;
+  /** Of all encrypted segments. */
+  readonly keys: OpenedKeys;
+}
+
 /**
  * `durableSequence` is the sequence of the last record that is known to be durable. Rejects with
  * `LogError` LOG_CORRUPT.
  */
 export async function recoverSegments(
-  disk: Disk,
-  directory: string,
-  label: string,
+  files: LogFiles,
   durableSequence: number,
   stored: StoredBase,
   damage: Damage,
 ): Promise<RecoveredSegments> {
+  const { disk, directory } = files;
   const all = (await disk.list(directory)).filter(isSegmentName);
   const names = all.filter((name) => firstSequenceOf(name) >= stored.firstSequence);
   if (names.length < all.length) {
@@ -73,7 +81,7 @@ export async function recoverSegments(
     for (const name of left) await disk.unlink(joinPath(directory, name));
     await disk.syncDirectory(directory);
   }
-  const recovery = new LogRecovery(disk, directory, label, durableSequence, stored, damage);
+  const recovery = new LogRecovery(files, durableSequence, stored, damage);
   try {
     for (const [number, name] of names.entries()) {
       await recovery.readSegment(name, names[number + 1]);
@@ -90,6 +98,7 @@ class LogRecovery {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #label: string;
+  readonly #keys: OpenedKeys;
   readonly #markSequence: number;
   readonly #damage: Damage;
   readonly #segments: LogSegment[] = [];
@@ -103,9 +112,7 @@ class LogRecovery {
   #cut: RecoveredLog['cut'];
 
   constructor(
-    disk: Disk,
-    directory: string,
-    label: string,
+    { disk, directory, label, keys }: LogFiles,
     markSequence: number,
     stored: StoredBase,
     damage: Damage,
@@ -114,6 +121,7 @@ class LogRecovery {
     this.#disk = disk;
     this.#directory = directory;
     this.#label = label;
+    this.#keys = keys;
     this.#markSequence = markSequence;
     this.#index = new EntryIndex(PLACE_SPACING_BYTES, basePosition(stored));
     this.#nextSequence = stored.firstSequence;
@@ -204,11 +212,13 @@ class LogRecovery {
         0,
       );
     }
-    if (!samePosition(header.previous, this.#index.last)) {
+    const cipher = header.seal && LogCipher.open(this.#keys, header.seal, path);
+    const previous = { ...header.previous, ...(cipher && { chain: cipher.chain }) };
+    if (!samePosition(previous, this.#index.last)) {
       throw this.#corrupt(path, 'the segment does not continue the one before', 0);
     }
-    const { firstSequence, previous } = header;
-    return { path, firstSequence, previous, fingerprint, bytes, lowestIndex: Infinity };
+    const { firstSequence } = header;
+    return { path, firstSequence, previous, fingerprint, cipher, bytes, lowestIndex: Infinity };
   }
 
   /** Accepts records up to the first one that cannot be decoded. Returns what was found there. */
@@ -221,8 +231,10 @@ class LogRecovery {
       if (segment.bytes - this.#offset < RECORD_HEADER_BYTES) break;
       const decoded = window.peek(this.#offset) ?? (await window.load(this.#offset));
       if (decoded.kind !== 'record') return decoded;
-      const { record } = decoded;
-      const { entry } = record;
+      const entry = entryOf(decoded.record, segment);
+      // Why damage: the key has opened the header, and a torn record fails its checksum.
+      if (entry === undefined) throw this.#corrupt(segment.path, 'the record cannot be decrypted');
+      const record = entry === decoded.record.entry ? decoded.record : { ...decoded.record, entry };
       const follows = entry.index === this.#index.last.index + 1;
       const previous = follows ? this.#index.last : await this.#before(segment, entry.index);
       this.#check(segment, record, previous);

@@ -1,5 +1,7 @@
 /** Segment files: how a new one is begun, and before which of them the log can be compacted. */
+import type { DataKey } from '@kvstore/encryption';
 import type { Disk, DiskFile, LogPosition } from '@kvstore/std';
+import { LogCipher } from './log-cipher.ts';
 import { encodeHeader, segmentName } from './segment-header.ts';
 import { joinPath } from './slot-file.ts';
 
@@ -10,6 +12,8 @@ export interface LogSegment {
   readonly previous: LogPosition;
   /** Seed for the checksums of its records. */
   readonly fingerprint: number;
+  /** Absent: the segment is plain text. */
+  readonly cipher?: LogCipher | undefined;
   /** Size of the file, header included. */
   readonly bytes: number;
   /**
@@ -29,7 +33,7 @@ export interface SpareFile {
 /**
  * Turns a spare into the segment that follows `previous`: header, sync, rename, sync of the
  * directory. So a file with a segment's name always has a whole header. A crash before the rename
- * leaves a spare.
+ * leaves a spare. An empty segment of the same name is replaced.
  *
  * `untilSpace` retries an operation that failed for lack of space or resources.
  */
@@ -41,12 +45,16 @@ export async function beginSegment(
     readonly label: string;
     readonly firstSequence: number;
     readonly previous: LogPosition;
+    readonly key: DataKey | undefined;
   },
   untilSpace: (operation: () => Promise<void>) => Promise<void>,
 ): Promise<LogSegment> {
-  const { label, firstSequence, previous } = identity;
+  const { label, firstSequence, previous, key } = identity;
+  const { bytes } = spare;
+  const cipher = key && LogCipher.create(key, previous.chain);
   const path = joinPath(directory, segmentName(firstSequence));
-  const header = encodeHeader({ label, firstSequence, previous, segmentBytes: spare.bytes });
+  const seal = cipher?.seal;
+  const header = encodeHeader({ label, firstSequence, previous, segmentBytes: bytes, seal });
   await untilSpace(async () => {
     await spare.file.write(0, header.bytes);
     await spare.file.sync();
@@ -62,7 +70,7 @@ export async function beginSegment(
     await disk.syncDirectory(directory);
   });
   const { fingerprint } = header;
-  return { path, firstSequence, previous, fingerprint, bytes: spare.bytes, lowestIndex: Infinity };
+  return { path, firstSequence, previous, fingerprint, cipher, bytes, lowestIndex: Infinity };
 }
 
 /**
@@ -89,4 +97,21 @@ export function firstToKeep(
     if (bytes >= keptBytes && index <= limit && lowestIndex > index) return segment;
   }
   return undefined;
+}
+
+/**
+ * The oldest segment from `from` on before which the log can be compacted, once it is committed that
+ * far. Undefined if there is none.
+ */
+export function firstCuttable(
+  segments: readonly LogSegment[],
+  from: number,
+): LogSegment | undefined {
+  let found: LogSegment | undefined;
+  let lowestIndex = Infinity;
+  for (const segment of segments.slice(from).toReversed()) {
+    lowestIndex = Math.min(lowestIndex, segment.lowestIndex);
+    if (lowestIndex > segment.previous.index) found = segment;
+  }
+  return found;
 }

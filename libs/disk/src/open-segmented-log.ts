@@ -1,6 +1,6 @@
 /**
- * Opens a `SegmentedLog`: first the small files beside the segments, then recovery, then the repair
- * of damage.
+ * Opens a `SegmentedLog`: first its keys, then the small files beside the segments, then recovery,
+ * then the repair of damage.
  */
 import { assert } from '@kvstore/std';
 import { LogError } from '@kvstore/sequencer';
@@ -10,6 +10,8 @@ import type { DurableMark } from './durable-mark.ts';
 import { DurableNote } from './durable-note.ts';
 import { createLogBase, LOG_BASE_FILE, openLogBase } from './log-base-file.ts';
 import type { LogBaseFile } from './log-base-file.ts';
+import type { OpenedKeys } from './log-cipher.ts';
+import { openLogKeys } from './log-keys.ts';
 import { recoverSegments } from './log-recovery.ts';
 import { SegmentedLog } from './segmented-log.ts';
 import type { SegmentedLogOptions, SideFiles } from './segmented-log.ts';
@@ -21,13 +23,14 @@ const SEGMENT_BYTES = 16 << 20;
 /**
  * Recovers the log and prepares its next segment. On a full disk an existing log opens
  * (`spaceError` tells), but a new log does not. Rejects with `LogError` LOG_CORRUPT or LOG_FOREIGN,
- * or with `DiskError`.
+ * with `DiskError`, or with `KeyUnavailableError` before anything is written.
  */
 export async function openSegmentedLog(options: SegmentedLogOptions): Promise<SegmentedLog> {
   const { disk, directory, segmentBytes = SEGMENT_BYTES } = options;
   assert(segmentBytes % 4096 === 0 && segmentBytes > SEGMENT_HEADER_BYTES, 'segmentBytes');
   await disk.makeDirectory(directory);
   const names = await disk.list(directory);
+  const keys = await openLogKeys(options, names);
   const damage = new Damage(options);
   const open: { close(): Promise<void> }[] = [];
   let fail: (error: unknown) => void = () => undefined;
@@ -35,11 +38,11 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
     // Why first: if the mark exists and the segments do not, the log was lost and is not new.
     const mark = await openMark(options, names, damage);
     open.push(mark);
-    const base = await openBase(options, names, damage);
+    const base = await openBase(options, names, keys, damage);
     open.push(base);
     const note = await DurableNote.open(disk, directory, options.timers, (error) => fail(error));
     open.push(note);
-    const log = await recover({ ...options, segmentBytes }, { mark, base, note }, damage);
+    const log = await recover({ ...options, segmentBytes }, { mark, base, note }, keys, damage);
     fail = (error) => log.fail(error);
     open.length = 0;
     await log.start();
@@ -53,12 +56,12 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
 async function recover(
   options: SegmentedLogOptions & { readonly segmentBytes: number },
   files: SideFiles,
+  keys: OpenedKeys,
   damage: Damage,
 ): Promise<SegmentedLog> {
-  const { disk, directory, label } = options;
   const { mark, note, base } = files;
   const durable = Math.max(mark.sequence, note.found);
-  const recovered = await recoverSegments(disk, directory, label, durable, base.stored, damage);
+  const recovered = await recoverSegments({ ...options, keys }, durable, base.stored, damage);
   if (damage.error !== undefined) {
     // Why last: after a crash before this, the log ends below its mark, and that is recognised as
     // damage.
@@ -89,10 +92,11 @@ async function openMark(
 async function openBase(
   { disk, directory, label }: SegmentedLogOptions,
   names: readonly string[],
+  keys: OpenedKeys,
   damage: Damage,
 ): Promise<LogBaseFile> {
   const opened = names.includes(LOG_BASE_FILE)
-    ? await readable(openLogBase(disk, directory, label), damage)
+    ? await readable(openLogBase(disk, directory, label, keys), damage)
     : undefined;
   return opened ?? createLogBase(disk, directory, label);
 }

@@ -2,12 +2,14 @@
  * The files of a log: its segments, oldest first, and its base. Segments before the base are
  * deleted only after the base is durable.
  */
+import type { DataKey, SealedUsage } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';
 import type { Disk, LogIndex } from '@kvstore/std';
 import type { LogBase } from '@kvstore/raft';
-import { basePosition } from './log-base-file.ts';
+import { BASE_FILE_BYTES, basePosition } from './log-base-file.ts';
 import type { LogBaseFile } from './log-base-file.ts';
-import { firstToKeep } from './log-segment.ts';
+import type { Seal } from './log-cipher.ts';
+import { firstCuttable, firstToKeep } from './log-segment.ts';
 import type { LogSegment } from './log-segment.ts';
 import type { SpaceRetry } from './space-retry.ts';
 
@@ -15,6 +17,8 @@ export interface SegmentFilesOptions {
   readonly disk: Disk;
   readonly directory: string;
   readonly retry: SpaceRetry;
+  /** The key for new files. Undefined while they are plain text. */
+  readonly key: () => DataKey | undefined;
 }
 
 export class SegmentFiles {
@@ -31,7 +35,7 @@ export class SegmentFiles {
     this.#options = options;
     this.#baseFile = baseFile;
     this.#segments = segments;
-    this.#bytes = segments.reduce((sum, { bytes }) => sum + bytes, baseFile.bytes);
+    this.#bytes = segments.reduce((sum, { bytes }) => sum + bytes, BASE_FILE_BYTES);
   }
 
   get newest(): LogSegment | undefined {
@@ -46,7 +50,47 @@ export class SegmentFiles {
     return basePosition(this.#baseFile.stored).index;
   }
 
+  get usage(): Omit<SealedUsage, 'plainLeftovers'> {
+    const { base, seal } = this.#baseFile.stored;
+    const files = this.#segments.map(({ cipher, bytes }) => ({ seal: cipher?.seal, bytes }));
+    if (base !== undefined) files.push({ seal, bytes: BASE_FILE_BYTES });
+    const bytesByMasterKey: Record<string, number> = {};
+    let plaintextBytes = 0;
+    for (const { seal: each, bytes } of files) {
+      const name = each?.key.masterKey;
+      if (name === undefined) plaintextBytes += bytes;
+      else bytesByMasterKey[name] = (bytesByMasterKey[name] ?? 0) + bytes;
+    }
+    return { plaintextBytes, bytesByMasterKey };
+  }
+
+  /**
+   * The lowest index at which a cut leaves only segments under the current master key. 'none': there
+   * are no others. 'new-segment': there is no such index until a segment is begun.
+   */
+  get staleUpTo(): LogIndex | 'none' | 'new-segment' {
+    const last = this.#segments.findLastIndex(({ cipher }) => this.#isStale(cipher?.seal));
+    if (last < 0) return 'none';
+    return firstCuttable(this.#segments, last + 1)?.previous.index ?? 'new-segment';
+  }
+
+  /** Saves the base again if it is not under the current master key. */
+  async encryptBase(): Promise<void> {
+    const { base, firstSequence, seal } = this.#baseFile.stored;
+    if (base !== undefined && this.#isStale(seal)) await this.#save(base, firstSequence);
+  }
+
+  #isStale(seal: Seal | undefined): boolean {
+    return seal?.key.masterKey !== this.#options.key()?.wrapped.masterKey;
+  }
+
+  /** A segment with the name of the newest one replaces it. That one must be empty. */
   add(segment: LogSegment): void {
+    const { newest } = this;
+    if (newest?.firstSequence === segment.firstSequence && newest.lowestIndex === Infinity) {
+      this.#segments = this.#segments.slice(0, -1);
+      this.#bytes -= newest.bytes;
+    }
     const follows = this.newest === undefined || this.newest.firstSequence < segment.firstSequence;
     assert(follows, 'two segments of one name');
     this.#segments = [...this.#segments, segment];
@@ -101,7 +145,8 @@ export class SegmentFiles {
   }
 
   async #save(base: LogBase, firstSequence: number): Promise<void> {
-    await this.#options.retry.run(() => this.#baseFile.save({ base, firstSequence }));
+    const { retry, key } = this.#options;
+    await retry.run(() => this.#baseFile.save(base, firstSequence, key()));
   }
 
   async #dropBefore(sequence: number): Promise<void> {

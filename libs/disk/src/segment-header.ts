@@ -2,8 +2,8 @@
  * The first 4 KiB of a segment file. They are written and synced before the file gets its name.
  *
  *   magic (8) · version (2) · label (1 + n) · segment bytes (8) · first sequence (8) ·
- *   index, term and chain of the log's last entry when the segment was begun (24) · zeros ·
- *   CRC-32C (4) over all before it
+ *   index, term and chain of the log's last entry when the segment was begun (24) ·
+ *   in version 2, which is encrypted, a seal (`log-cipher.ts`) · zeros · CRC-32C (4) over all before it
  *
  * This checksum is also the segment's fingerprint, the seed for the checksums of its records. The
  * file is named after its first sequence. That equals the index of its first entry until a suffix
@@ -22,10 +22,12 @@ import {
   term,
 } from '@kvstore/std';
 import type { LogPosition } from '@kvstore/std';
+import { NO_CHAIN, readSeal, type Seal, writeSeal } from './log-cipher.ts';
 
 export const SEGMENT_HEADER_BYTES = 4096;
 const MAGIC = encodeUtf8('KVLOGSEG');
-const VERSION = 1;
+const VERSION_PLAIN = 1;
+const VERSION_ENCRYPTED = 2;
 
 export interface SegmentHeader {
   readonly label: string;
@@ -33,6 +35,8 @@ export interface SegmentHeader {
   readonly firstSequence: number;
   /** The last entry before the segment at the time when the segment was begun. */
   readonly previous: LogPosition;
+  /** Set if the segment is encrypted. The chain of `previous` is then stored only here. */
+  readonly seal?: Seal | undefined;
 }
 
 export type DecodedHeader =
@@ -47,10 +51,14 @@ export interface EncodedHeader {
 }
 
 export function encodeHeader(header: SegmentHeader): EncodedHeader {
+  const { previous, seal } = header;
   const writer = new ByteWriter(SEGMENT_HEADER_BYTES);
-  writer.raw(MAGIC).u16(VERSION).bytes8(encodeUtf8(header.label));
+  writer.raw(MAGIC).u16(seal === undefined ? VERSION_PLAIN : VERSION_ENCRYPTED);
+  writer.bytes8(encodeUtf8(header.label));
   writer.u64(header.segmentBytes).u64(header.firstSequence);
-  writer.u64(header.previous.index).u64(header.previous.term).u64(header.previous.chain);
+  writer.u64(previous.index).u64(previous.term);
+  if (seal === undefined) writer.u64(previous.chain);
+  else writeSeal(writer.u64(NO_CHAIN), seal);
   writer.raw(new Uint8Array(SEGMENT_HEADER_BYTES - 4 - writer.length));
   const fingerprint = crc32c(writer.view());
   return { bytes: writer.u32(fingerprint).finish(), fingerprint };
@@ -69,10 +77,12 @@ export function decodeHeader(bytes: Uint8Array): DecodedHeader {
       return { kind: 'foreign', reason: 'this is not a log segment' };
     }
     const version = reader.u16();
-    if (version !== VERSION) {
+    if (version !== VERSION_PLAIN && version !== VERSION_ENCRYPTED) {
       return { kind: 'foreign', reason: `format version ${version} is unknown to this program` };
     }
-    return { kind: 'header', header: readFields(reader), fingerprint };
+    const fields = readFields(reader);
+    const header = version === VERSION_PLAIN ? fields : { ...fields, seal: readSeal(reader) };
+    return { kind: 'header', header, fingerprint };
   } catch (error) {
     if (error instanceof DecodeError) return { kind: 'bad', reason: error.message };
     throw error;

@@ -12,9 +12,11 @@
  *   4. Bytes that `roomBytes` counts are allocated blocks of zeros.
  *   5. After a write or sync has failed, nothing more is written and no promise resolves.
  *   6. A file is deleted only when a base at or above all of its entries is durable.
+ *   7. Once a file of the log is encrypted, every later one is.
  *
  * `open-segmented-log.ts` opens it; `segment-files.ts` has its files.
  */
+import type { DataKey, Keyring, SealedUsage } from '@kvstore/encryption';
 import { assert, DiskError, logIndex } from '@kvstore/std';
 import type { Chain, Disk, DiskFile, LogIndex, Term, Timer, Timers } from '@kvstore/std';
 import { TermSpans } from '@kvstore/raft';
@@ -29,7 +31,8 @@ import type { DurableNote } from './durable-note.ts';
 import { EntryCollector, readEntries } from './entry-reader.ts';
 import { GroupBuffer } from './group-buffer.ts';
 import type { LogBaseFile } from './log-base-file.ts';
-import { BODY_BYTES_MAX, RECORD_BYTES_MAX, recordBytes } from './log-record.ts';
+import { CIPHER_OVERHEAD_BYTES } from './log-cipher.ts';
+import { RECORD_BYTES_MAX } from './log-record.ts';
 import type { RecoveredSegments } from './log-recovery.ts';
 import { beginSegment } from './log-segment.ts';
 import type { LogSegment } from './log-segment.ts';
@@ -50,6 +53,8 @@ export interface SegmentedLogOptions extends DamageHandlers {
   readonly segmentBytes?: number;
   /** True if this log has held entries before. Then an empty directory is damage. */
   readonly mustExist?: boolean;
+  /** Opens encrypted files. A log without any stays plain text until `encrypt` is called. */
+  readonly keyring?: Keyring | undefined;
 }
 
 /** The durable mark is saved at most this long after a group. */
@@ -77,7 +82,7 @@ export class SegmentedLog implements LogStore {
   readonly #spare: SpareSegment;
   readonly #index: EntryIndex;
   readonly #files: SegmentFiles;
-  readonly #queue = new AppendQueue();
+  readonly #queue: AppendQueue;
   readonly #group = new GroupBuffer();
   /**
    * The terms with all waiting appends included. Why they are kept: an append whose term goes back
@@ -97,6 +102,9 @@ export class SegmentedLog implements LogStore {
   #pumping: Promise<void> | undefined;
   /** The cuts and installations in progress. They run one after another. */
   #rebasing: Promise<void> = Promise.resolve();
+  #isEncrypting: boolean;
+  /** Callers that wait for a new segment, although the active one has room. */
+  #awaitSegment: (() => void)[] = [];
   #failure: unknown;
   #closing: Promise<void> | undefined;
 
@@ -110,7 +118,10 @@ export class SegmentedLog implements LogStore {
     this.#retry = new SpaceRetry(options.timers);
     this.#spare = new SpareSegment({ ...options, retry: this.#retry });
     this.#index = recovered.index;
-    this.#files = new SegmentFiles({ ...options, retry: this.#retry }, base, recovered.segments);
+    this.#queue = new AppendQueue(options.keyring === undefined ? 0 : CIPHER_OVERHEAD_BYTES);
+    const files = { ...options, retry: this.#retry, key: () => this.#key() };
+    this.#files = new SegmentFiles(files, base, recovered.segments);
+    this.#isEncrypting = Object.keys(this.#files.usage.bytesByMasterKey).length > 0;
     this.#terms = new TermSpans(recovered.index.base, recovered.index.spans);
     this.#lastIndex = recovered.index.last.index;
     this.#nextSequence = recovered.nextSequence;
@@ -139,6 +150,7 @@ export class SegmentedLog implements LogStore {
       await this.#spare.adopt();
       await this.#marking;
       await this.requestSpace();
+      if (this.#isEncrypting) await this.encrypt();
       if (this.#failure !== undefined) throw this.#failure;
     } catch (error) {
       await this.close();
@@ -147,7 +159,7 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * An entry counts as its body and 72 bytes. Entries that fit here will certainly be written. The
+   * An entry counts as its body and 72 bytes, or 108 with a keyring. Entries that fit here will certainly be written. The
    * room is the rest of this segment and the next one, less the most that an entry can leave unused
    * between them.
    */
@@ -165,6 +177,42 @@ export class SegmentedLog implements LogStore {
 
   get spaceError(): string | undefined {
     return this.#retry.spaceError;
+  }
+
+  /** Whether new files are encrypted. */
+  get isEncrypting(): boolean {
+    return this.#isEncrypting;
+  }
+
+  /** Sizes of the files that hold entries or a chain, by master key. */
+  get usage(): Omit<SealedUsage, 'plainLeftovers'> {
+    return this.#files.usage;
+  }
+
+  /**
+   * Encrypts all that is written from now on under the current master key, and the base. Resolves to
+   * the index up to which the log has to be cut to leave no other file; to 'none' if no cut is needed;
+   * and to 'new-segment' if there is no space for the segment that it needs. Safe to repeat.
+   */
+  async encrypt(): Promise<LogIndex | 'none' | 'new-segment'> {
+    assert(this.#options.keyring !== undefined, 'encryption needs a keyring');
+    this.#isEncrypting = true;
+    if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
+    let begun: Promise<void> | undefined;
+    // Why in turn with cuts: no segment may begin while a base is installed.
+    await this.#rebase(async () => {
+      await this.#files.encryptBase();
+      if (this.#files.staleUpTo !== 'new-segment') return;
+      begun = new Promise((resolve) => this.#awaitSegment.push(resolve));
+      this.#pumping ??= this.#pump();
+    });
+    await begun;
+    this.#assertUsable();
+    return this.#files.staleUpTo;
+  }
+
+  #key(): DataKey | undefined {
+    return this.#isEncrypting ? this.#options.keyring?.current() : undefined;
   }
 
   /** Tries again to create the next segment. Resolves when that is done or has been refused. */
@@ -282,8 +330,8 @@ export class SegmentedLog implements LogStore {
     let next: number = first.index;
     for (const entry of entries) {
       assert(entry.index === next, 'entries are contiguous');
-      assert(entry.body.length <= BODY_BYTES_MAX, 'an entry is at most 1 MiB');
-      const bytes = recordBytes(entry.body.length);
+      const bytes = this.#queue.bytesOf(entry);
+      assert(bytes <= RECORD_BYTES_MAX, 'an entry is at most 1 MiB');
       assert(bytes <= this.#options.segmentBytes - SEGMENT_HEADER_BYTES, 'larger than a segment');
       this.#terms.extend(entry.index, entry.term);
       next += 1;
@@ -334,11 +382,22 @@ export class SegmentedLog implements LogStore {
     // Why: appends of one event-loop turn share a group.
     await Promise.resolve();
     try {
-      while (!this.#queue.isEmpty) await this.#writeGroup();
+      while (!this.#queue.isEmpty || this.#awaitSegment.length > 0) {
+        await (this.#awaitSegment.length > 0 ? this.#beginSegmentEarly() : this.#writeGroup());
+      }
     } catch (error) {
       this.fail(error);
     }
+    for (const resolve of this.#awaitSegment.splice(0)) resolve();
     this.#pumping = undefined;
+  }
+
+  /** The rest of the active segment is given up only if the waiting entries do not need that room. */
+  async #beginSegmentEarly(): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure;
+    const hasRoom = this.#spare.readyBytes >= SEGMENT_HEADER_BYTES + this.#queue.bytes;
+    if (hasRoom && this.#files.staleUpTo === 'new-segment') await this.#beginSegment();
+    for (const resolve of this.#awaitSegment.splice(0)) resolve();
   }
 
   async #writeGroup(): Promise<void> {
@@ -377,9 +436,9 @@ export class SegmentedLog implements LogStore {
     const synced = this.#nextSequence - 1;
     let sequence = this.#nextSequence;
     for (const { entry, acknowledged } of this.#queue.waiting()) {
-      if (!this.#group.fits(entry, rest)) break;
+      if (!this.#group.fits(entry, active.segment, rest)) break;
       const marks = { sequence, synced, acknowledged: Math.min(acknowledged, entry.index - 1) };
-      this.#group.add(entry, marks, active.segment.fingerprint);
+      this.#group.add(entry, marks, active.segment);
       sequence += 1;
     }
     return this.#group.length > 0;
@@ -394,7 +453,7 @@ export class SegmentedLog implements LogStore {
       disk,
       directory,
       spare,
-      { label, firstSequence: this.#nextSequence, previous: this.#index.last },
+      { label, firstSequence: this.#nextSequence, previous: this.#index.last, key: this.#key() },
       (operation) => this.#retry.run(operation),
     );
     const file = await this.#retry.run(() => disk.open(segment.path));

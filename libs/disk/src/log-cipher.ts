@@ -1,0 +1,122 @@
+/**
+ * Encryption of one file of the log. It covers the bodies of entries and every chain, because a
+ * chain is an unkeyed hash that would confirm a guessed body. The plain chain fields are then zero.
+ *
+ *   seal of a file:  u16+wrapped data key · salt (16) · encrypted chain of the file (8) · tag (16)
+ *   body of a record: nonce (12) · encrypted body and chain · tag (16)
+ *
+ * The tag of a record also covers its sequence, index, term and kind. All checksums are computed over
+ * the encrypted bytes, so damage and a wrong key are never confused.
+ *
+ * Why nonces are not sequences: a truncated tail is followed by other records with the same
+ * sequences. A nonce is 8 random bytes, drawn when the file is opened, and a counter from 1.
+ */
+import { randomBytes } from 'node:crypto';
+import {
+  type DataKey,
+  decodeWrappedKey,
+  encodeWrappedKey,
+  FileCipher,
+  keyIdText,
+  NONCE_BYTES,
+  TAG_BYTES,
+  type WrappedKey,
+} from '@kvstore/encryption';
+import type { Entry } from '@kvstore/raft';
+import { LogError } from '@kvstore/sequencer';
+import { assert, ByteReader, ByteWriter, type Chain, chain } from '@kvstore/std';
+
+const SALT_BYTES = 16;
+const CHAIN_BYTES = 8;
+const COUNTER_AT = 8;
+const PURPOSE = 'log';
+const SEAL_NONCE = new Uint8Array(NONCE_BYTES);
+
+/** Stored in place of an encrypted chain. */
+export const NO_CHAIN = chain(0);
+/** By how much encryption extends the body of a record. */
+export const CIPHER_OVERHEAD_BYTES = NONCE_BYTES + CHAIN_BYTES + TAG_BYTES;
+
+export interface Seal {
+  readonly key: WrappedKey;
+  readonly salt: Uint8Array;
+  readonly encryptedChain: Uint8Array;
+}
+
+/** The result of `openKeys`. */
+export type OpenedKeys = ReadonlyMap<string, DataKey>;
+
+export class LogCipher {
+  readonly seal: Seal;
+  /** The chain before the segment, or that of the base. */
+  readonly chain: Chain;
+  readonly #cipher: FileCipher;
+  readonly #nonce = new Uint8Array(NONCE_BYTES);
+  readonly #counter = new DataView(this.#nonce.buffer, COUNTER_AT);
+
+  private constructor(cipher: FileCipher, seal: Seal, fileChain: Chain) {
+    this.#cipher = cipher;
+    this.seal = seal;
+    this.chain = fileChain;
+    this.#nonce.set(randomBytes(COUNTER_AT));
+  }
+
+  static create({ wrapped: key, secret }: DataKey, fileChain: Chain): LogCipher {
+    const salt = Uint8Array.from(randomBytes(SALT_BYTES));
+    const cipher = new FileCipher(secret, salt, PURPOSE);
+    const encryptedChain = cipher.seal(SEAL_NONCE, new ByteWriter().u64(fileChain).finish());
+    return new LogCipher(cipher, { key, salt, encryptedChain }, fileChain);
+  }
+
+  /** Throws LOG_FOREIGN: the checksum of `seal` was right, so a failure is not damage. */
+  static open(keys: OpenedKeys, seal: Seal, path: string): LogCipher {
+    const id = keyIdText(seal.key.id);
+    const key = keys.get(id);
+    assert(key !== undefined, 'all keys are opened before the log is');
+    const cipher = new FileCipher(key.secret, seal.salt, PURPOSE);
+    const plain = cipher.open(SEAL_NONCE, seal.encryptedChain);
+    if (plain === undefined) {
+      throw new LogError('LOG_FOREIGN', `${path} cannot be decrypted with its data key ${id}`);
+    }
+    return new LogCipher(cipher, seal, chain(new ByteReader(plain).u64()));
+  }
+
+  /** The entry as it is stored. Each call gives other bytes. */
+  encrypt(entry: Entry, sequence: number): Entry {
+    const { index, term, kind } = entry;
+    this.#counter.setUint32(0, this.#counter.getUint32(0) + 1);
+    const plain = new ByteWriter(entry.body.length + CHAIN_BYTES).raw(entry.body).u64(entry.chain);
+    const encrypted = this.#cipher.seal(this.#nonce, plain.view(), placeOf(entry, sequence));
+    const body = new ByteWriter(NONCE_BYTES + encrypted.length).raw(this.#nonce).raw(encrypted);
+    return { index, term, kind, chain: NO_CHAIN, body: body.view() };
+  }
+
+  /** Undefined unless `stored` came from `encrypt` for this file and sequence. */
+  decrypt(stored: Entry, sequence: number): Entry | undefined {
+    const { index, term, kind, body } = stored;
+    if (body.length < CIPHER_OVERHEAD_BYTES) return undefined;
+    const nonce = body.subarray(0, NONCE_BYTES);
+    const plain = this.#cipher.open(nonce, body.subarray(NONCE_BYTES), placeOf(stored, sequence));
+    if (plain === undefined) return undefined;
+    const end = plain.length - CHAIN_BYTES;
+    const entryChain = chain(new ByteReader(plain.subarray(end)).u64());
+    return { index, term, kind, chain: entryChain, body: plain.subarray(0, end) };
+  }
+}
+
+function placeOf({ index, term, kind }: Entry, sequence: number): Uint8Array {
+  return new ByteWriter(25).u64(sequence).u64(index).u64(term).u8(kind).view();
+}
+
+export function writeSeal(writer: ByteWriter, { key, salt, encryptedChain }: Seal): void {
+  writer.bytes16(encodeWrappedKey(key)).raw(salt).raw(encryptedChain);
+}
+
+/** Throws `DecodeError`. */
+export function readSeal(reader: ByteReader): Seal {
+  return {
+    key: decodeWrappedKey(reader.bytes16()),
+    salt: reader.raw(SALT_BYTES).slice(),
+    encryptedChain: reader.raw(CHAIN_BYTES + TAG_BYTES).slice(),
+  };
+}

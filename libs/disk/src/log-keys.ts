@@ -1,0 +1,48 @@
+/**
+ * Opens the data keys of a log before anything else is done with it. Nothing is written here, so a
+ * missing or wrong key ends the open before recovery could truncate or repair. Files that cannot be
+ * read are skipped: recovery deals with them.
+ */
+import { type Keyring, openKeys, type WrappedKey } from '@kvstore/encryption';
+import type { Disk } from '@kvstore/std';
+import { BASE_FILE_BYTES, LOG_BASE_FILE, peekLogBase } from './log-base-file.ts';
+import type { OpenedKeys } from './log-cipher.ts';
+import {
+  decodeHeader,
+  firstSequenceOf,
+  isSegmentName,
+  SEGMENT_HEADER_BYTES,
+} from './segment-header.ts';
+import { joinPath } from './slot-file.ts';
+
+interface LogFolder {
+  readonly disk: Disk;
+  readonly directory: string;
+  readonly label: string;
+  readonly keyring?: Keyring | undefined;
+}
+
+/** `names`: the files of the log. Rejects with `KeyUnavailableError`. */
+export async function openLogKeys(
+  { disk, directory, label, keyring }: LogFolder,
+  names: readonly string[],
+): Promise<OpenedKeys> {
+  const files: { key: WrappedKey; bytes: number }[] = [];
+  const base = names.includes(LOG_BASE_FILE)
+    ? await peekLogBase(disk, directory, label)
+    : undefined;
+  if (base?.seal !== undefined) files.push({ key: base.seal.key, bytes: BASE_FILE_BYTES });
+  for (const name of names.filter(isSegmentName)) {
+    if (firstSequenceOf(name) < (base?.firstSequence ?? 0)) continue;
+    const file = await disk.open(joinPath(directory, name));
+    try {
+      const decoded = decodeHeader(await file.read(0, SEGMENT_HEADER_BYTES));
+      if (decoded.kind !== 'header' || decoded.header.label !== label) continue;
+      const { seal, segmentBytes } = decoded.header;
+      if (seal !== undefined) files.push({ key: seal.key, bytes: segmentBytes });
+    } finally {
+      await file.close();
+    }
+  }
+  return openKeys(keyring, files);
+}
