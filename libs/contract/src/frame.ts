@@ -60,6 +60,7 @@ export const FrameKind = {
   compareReply: 26,
   readReplyUnderRules: 27,
   queryReplyUnderRules: 28,
+  encryptedArchive: 29,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
@@ -91,6 +92,7 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.compareReply]: ['storage'],
   [FrameKind.readReplyUnderRules]: ['storage'],
   [FrameKind.queryReplyUnderRules]: ['storage'],
+  [FrameKind.encryptedArchive]: ['consensus'],
 };
 
 export interface Sender {
@@ -256,12 +258,13 @@ export class FrameCodec {
       const mac = reader.raw(MAC_BYTES);
       reader.end();
       const isUnderFirst = timingSafeEqual(macOf(this.#secret, signed), mac);
+      const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
       if (!isUnderFirst && !this.#isUnderSecond(signed, mac)) {
-        return kind === FrameKind.archive ? FrameRefusal.archiveMac : FrameRefusal.mac;
+        return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
       const sender = sendersOf[kind].find((allowed) => allowed === role);
       if (sender === undefined || name === undefined) return FrameRefusal.role;
-      if (!isUnderFirst && kind !== FrameKind.archive) {
+      if (!isUnderFirst && !isArchived) {
         const from = `${sender}/${name}`;
         this.#underSecondSecret.set(from, (this.#underSecondSecret.get(from) ?? 0) + 1);
       }

@@ -3,11 +3,14 @@
  *
  *   frame of kind `archive`, body: u64 index of the last entry · u16 entries × entry
  *
+ * With a key, that body is encrypted (`encrypted-message.ts`).
+ *
  * Invariants
  *   1. A message holds at least one entry, and its entries follow each other.
  *   2. A message with a single entry, however large, fits in `Limits.frameBytesMax`.
  */
 import {
+  claimedKind,
   decodeArchived,
   encodeArchived,
   type FrameCodec,
@@ -15,7 +18,11 @@ import {
   FrameRefusal,
   type LogEntry,
 } from '@kvstore/contract';
-import { assert, type LogIndex, type Term } from '@kvstore/std';
+import { type DataKey, type Keyring, KeyUnavailableError } from '@kvstore/encryption';
+import { assert, DecodeError, type LogIndex, type Term } from '@kvstore/std';
+import { decryptBody, encryptBody, encryptedBodyOf } from './encrypted-message.ts';
+import type { Unavailable } from './log-streams.ts';
+import { StreamErrorKind } from './stream-error.ts';
 
 /** What an entry adds to a message besides its body, rounded up. */
 const ENTRY_OVERHEAD_BYTES = 32;
@@ -39,21 +46,62 @@ export function sealMessage(
   frames: FrameCodec,
   atTerm: Term,
   entries: readonly LogEntry[],
+  key?: DataKey,
 ): Uint8Array {
   const last = entries.at(-1);
   assert(last !== undefined, 'a message without entries');
   const body = encodeArchived({ commitIndex: last.index, entries });
-  return frames.seal(FrameKind.archive, atTerm, body);
+  return key === undefined
+    ? frames.seal(FrameKind.archive, atTerm, body)
+    : frames.seal(FrameKind.encryptedArchive, atTerm, encryptBody(key, body));
 }
 
-/** Undefined if the message is not a valid one of this cluster. `frames` counts such messages. */
+export interface OpenedMessage {
+  readonly kind: 'opened';
+  /** Undefined if the message is not a valid one of this cluster. */
+  readonly entries: readonly LogEntry[] | undefined;
+  /** Undefined: plain text. */
+  readonly masterKey: string | undefined;
+}
+
+/** Opens a plain or an encrypted message. Without its key, nothing is known about the message. */
+export async function readMessage(
+  frames: FrameCodec,
+  keyring: Keyring | undefined,
+  message: Uint8Array,
+): Promise<OpenedMessage | Unavailable> {
+  if (claimedKind(message) !== FrameKind.encryptedArchive) {
+    return { kind: 'opened', entries: openMessage(frames, message), masterKey: undefined };
+  }
+  const body = encryptedBodyOf(frames, message);
+  let entries: readonly LogEntry[] | undefined;
+  try {
+    const plain = body && (await decryptBody(frames, keyring, body));
+    entries = plain && checked(frames, decodeArchived(plain).entries);
+  } catch (error) {
+    if (error instanceof KeyUnavailableError) {
+      return { kind: 'unavailable', error: StreamErrorKind.key, detail: error.message };
+    }
+    if (!(error instanceof DecodeError)) throw error;
+    frames.refuse(FrameRefusal.malformed);
+  }
+  return { kind: 'opened', entries, masterKey: body?.key.masterKey };
+}
+
+/** Undefined if the message is not a valid plain one of this cluster. `frames` counts such messages. */
 export function openMessage(
   frames: FrameCodec,
   message: Uint8Array,
 ): readonly LogEntry[] | undefined {
   const entries = frames.receive(message, FrameKind.archive, decodeArchived)?.body.entries;
-  const first = entries?.[0];
-  if (entries === undefined) return undefined;
+  return entries && checked(frames, entries);
+}
+
+function checked(
+  frames: FrameCodec,
+  entries: readonly LogEntry[],
+): readonly LogEntry[] | undefined {
+  const first = entries[0];
   if (first !== undefined && areConsecutive(entries, first.index)) return entries;
   frames.refuse(FrameRefusal.malformed);
   return undefined;

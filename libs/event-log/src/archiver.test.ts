@@ -180,7 +180,7 @@ describe('with JetStream', () => {
       callTimeoutMs: 2_000,
     });
     const frames = framesOf(SenderRole.consensus, 'node-1');
-    expect(await inspect(streams, frames, leader, before, undefined)).toMatchObject({
+    expect(await inspect(streams, { frames, source: leader }, before, undefined)).toMatchObject({
       kind: 'whole',
       end: { next: log.lastIndex + 1 },
     });

@@ -17,9 +17,12 @@
  *      budget limits such epochs.
  *   5. When a stream is full, the next epoch begins, and its stream continues the log. Only these
  *      two streams are kept.
+ *   6. All messages of a stream are under one master key, or all are plain text. When that would
+ *      change, the next epoch begins, as for a full stream.
  */
 import type { NatsConnection } from 'nats';
 import type { FrameCodec } from '@kvstore/contract';
+import type { Keyring } from '@kvstore/encryption';
 import type { ArchiveSource, ArchiveState } from '@kvstore/sequencer';
 import {
   assert,
@@ -59,6 +62,9 @@ export interface ArchiverOptions {
   readonly group: string;
   /** Seals frames in the name of this consensus process. */
   readonly frames: FrameCodec;
+  readonly keyring?: Keyring | undefined;
+  /** Whether new messages are encrypted, if there is a keyring. While it returns undefined, the archiver waits. */
+  readonly encrypts?: () => boolean | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -139,6 +145,11 @@ export class Archiver {
     timer?.cancel();
   }
 
+  /** Ends a pause, so that a change of the master key is noticed without new entries. */
+  wake(): void {
+    this.#wake?.();
+  }
+
   status(): ArchiverStatus {
     const state = this.#options.source.state;
     const phase = this.#phase;
@@ -169,6 +180,8 @@ export class Archiver {
       this.#phase = ArchiverPhase.idle;
       return IDLE;
     }
+    const { keyring, encrypts } = this.#options;
+    if (keyring !== undefined && encrypts?.() === undefined) return this.#config.idlePauseMs;
     const tenure = this.#tenureOf(state);
     if (state.epoch < tenure.asked) {
       // Why repeated: the first proposal may have been refused.
@@ -224,13 +237,12 @@ export class Archiver {
 
   /** Finds the end of the epoch's stream. Creates the stream if this leader has begun the epoch. */
   async #open(tenure: Tenure, known: OpenStream | undefined, state: ArchiveState): Promise<number> {
-    const { frames, source } = this.#options;
     if (tenure.tidied < state.epoch) return this.#tidy(tenure, state.epoch);
     // A stream that has acknowledged nothing can be created again: no reader relies on it.
     const fresh = tenure.asked === state.epoch && (known === undefined || known.sequence === 0);
     this.counters.inspections += 1;
     const acknowledged = fresh ? undefined : known;
-    const verdict = await inspect(this.#streams, frames, source, state, acknowledged);
+    const verdict = await inspect(this.#streams, this.#options, state, acknowledged);
     if (!this.#leads(tenure)) return AT_ONCE;
     switch (verdict.kind) {
       case 'unavailable':
@@ -298,7 +310,13 @@ export class Archiver {
   // --- entries ------------------------------------------------------------------------------------
 
   async #append(tenure: Tenure, stream: OpenStream, state: ArchiveState): Promise<number> {
-    const { source, frames } = this.#options;
+    const { source, frames, keyring, encrypts } = this.#options;
+    const isEncrypted = stream.masterKey !== undefined || encrypts?.() === true;
+    const key = isEncrypted ? keyring?.current() : undefined;
+    const masterKey = key?.wrapped.masterKey;
+    if (stream.sequence > 0 && stream.masterKey !== masterKey) {
+      return this.#begin(tenure, stream.epoch, stream.next);
+    }
     const { messageBytesMax, streamBytesMax, lingerMs } = this.#config;
     const beganAtMs = this.#nowMs();
     const read =
@@ -314,7 +332,7 @@ export class Archiver {
     if (stream.sequence > 0 && stream.bytes + messageBytesMax > streamBytesMax) {
       return this.#begin(tenure, stream.epoch, stream.next);
     }
-    const frame = sealMessage(frames, tenure.term, entries);
+    const frame = sealMessage(frames, tenure.term, entries, key);
     const { epoch, sequence } = stream;
     const appended = await this.#streams.append(epoch, frame, stream);
     if (appended.kind !== 'appended') return this.#doubt(tenure, stream, appended);
@@ -324,7 +342,7 @@ export class Archiver {
     this.counters.bytes += frame.length;
     const next = logIndex(last.index + 1);
     const bytes = stream.bytes + frame.length + MESSAGE_OVERHEAD_BYTES;
-    tenure.stream = { ...stream, sequence: sequence + 1, next, bytes };
+    tenure.stream = { ...stream, sequence: sequence + 1, next, bytes, masterKey };
     source.archived(next);
     // Why compared with the commit index from before the append: under load, entries that came
     // meanwhile should fill a message first.

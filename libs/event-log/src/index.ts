@@ -3,6 +3,7 @@
  * storage reads it with `StreamArchive` when no consensus process has the entries that it needs.
  * Nothing is decided, acknowledged or elected here. A lost stream is written again.
  */
+export { ArchiveKeys } from './archive-keys.ts';
 export { Archiver } from './archiver.ts';
 export type { ArchiverOptions } from './archiver.ts';
 export type { ArchiverConfig } from './archiver-config.ts';

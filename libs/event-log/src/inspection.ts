@@ -5,13 +5,14 @@
  * message is in our own log with the same chain. Earlier messages need no check: the server refused
  * each append that did not come right after the message before.
  *
- * Everything else counts as a loss. An unavailable server is not a loss, because it says nothing about
- * the stream.
+ * Everything else counts as a loss. An unavailable server or key is not a loss, because it says
+ * nothing about the stream.
  */
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
+import type { Keyring } from '@kvstore/encryption';
 import type { ArchiveSource, ArchiveState } from '@kvstore/sequencer';
 import { logIndex, nextChain } from '@kvstore/std';
-import { openMessage } from './archive-message.ts';
+import { readMessage } from './archive-message.ts';
 import type { LogStreams, StreamEnd, StreamFacts, Unavailable } from './log-streams.ts';
 
 export const Loss = {
@@ -48,11 +49,16 @@ export type Verdict =
   | { readonly kind: 'undecided' }
   | Unavailable;
 
+interface Inspector {
+  readonly frames: FrameCodec;
+  readonly source: ArchiveSource;
+  readonly keyring?: Keyring | undefined;
+}
+
 /** `known` is the end that the stream acknowledged to this archiver, if it did. */
 export async function inspect(
   streams: LogStreams,
-  frames: FrameCodec,
-  source: ArchiveSource,
+  { frames, source, keyring }: Inspector,
   state: ArchiveState,
   known: StreamEnd | undefined,
 ): Promise<Verdict> {
@@ -67,7 +73,10 @@ export async function inspect(
   const message = await streams.message(state.epoch, lastSequence);
   if (message.kind === 'unavailable') return message;
   if (message.kind === 'missing') return lost(Loss.holes);
-  const last = openMessage(frames, message.data)?.at(-1);
+  const opened = await readMessage(frames, keyring, message.data);
+  if (opened.kind === 'unavailable') return opened;
+  const { entries, masterKey } = opened;
+  const last = entries?.at(-1);
   if (last === undefined) return lost(Loss.foreignMessage);
   // Why checked although the frame is authentic: an older message may have been copied to the end.
   if (known !== undefined && last.index + 1 < known.next) return lost(Loss.foreignMessage);
@@ -80,7 +89,7 @@ export async function inspect(
   if (own === undefined) return { kind: 'undecided' };
   if (!own) return lost(Loss.otherChain);
   const next = logIndex(last.index + 1);
-  return { kind: 'whole', end: { created, sequence: lastSequence, next, bytes } };
+  return { kind: 'whole', end: { created, sequence: lastSequence, next, bytes, masterKey } };
 }
 
 /** The loss that the server's numbers alone show. */

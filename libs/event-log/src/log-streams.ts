@@ -50,6 +50,8 @@ export interface StreamEnd {
   readonly next: LogIndex;
   /** Upper bound for the size of the whole stream. */
   readonly bytes: number;
+  /** The master key of its messages. Absent: they are plain text, or there are none. */
+  readonly masterKey?: string | undefined;
 }
 
 export type Looked = StreamFacts | { readonly kind: 'missing' } | Unavailable;

@@ -11,9 +11,10 @@
  */
 import type { NatsConnection } from 'nats';
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
+import type { Keyring } from '@kvstore/encryption';
 import type { EntryArchive } from '@kvstore/replica';
 import { logIndex, type LogIndex, nextChain } from '@kvstore/std';
-import { openMessage } from './archive-message.ts';
+import { readMessage } from './archive-message.ts';
 import { LogStreams, type Unavailable } from './log-streams.ts';
 import type { StreamErrorKind } from './stream-error.ts';
 
@@ -24,6 +25,8 @@ export interface StreamArchiveOptions {
   readonly group: string;
   /** Opens frames for this storage, and counts refused ones by reason. */
   readonly frames: FrameCodec;
+  /** Without the key of an encrypted message, a read ends there. */
+  readonly keyring?: Keyring | undefined;
   readonly callTimeoutMs?: number;
 }
 
@@ -174,7 +177,12 @@ export class StreamArchive implements EntryArchive {
     const fetched = await this.#streams.message(epoch, sequence);
     if (fetched.kind === 'unavailable') this.#count(fetched);
     if (fetched.kind !== 'message') return undefined;
-    const entries = openMessage(this.#options.frames, fetched.data);
+    const opened = await readMessage(this.#options.frames, this.#options.keyring, fetched.data);
+    if (opened.kind === 'unavailable') {
+      this.#count(opened);
+      return undefined;
+    }
+    const { entries } = opened;
     const first = entries?.[0]?.index;
     if (entries === undefined || first === undefined) {
       this.counters.refused += 1;

@@ -28,6 +28,8 @@ export const StreamErrorKind = {
    * way.
    */
   refused: 'refused',
+  /** A message is encrypted, and this process cannot open its key. */
+  key: 'key',
 } as const;
 export type StreamErrorKind = (typeof StreamErrorKind)[keyof typeof StreamErrorKind];
 

@@ -67,6 +67,11 @@ function remedyOf(error: StreamErrorKind): { readonly remedy?: string } {
         remedy:
           'none while a nats-server starts; when it lasts, restart each whose disk was full: JetStream stays off there',
       };
+    case StreamErrorKind.key:
+      return {
+        remedy:
+          'give this process that key; if it is gone for good, run kvstore encryption reseal, which begins a new stream',
+      };
     case StreamErrorKind.denied:
       return { remedy: `${GIVE_RIGHTS} what deploy/nats/nats.conf lists` };
     default:

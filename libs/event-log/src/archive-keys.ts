@@ -1,0 +1,113 @@
+/**
+ * Which master key each stream of the archive needs, and the deletion of streams that are plain text
+ * or under another master key than the current one. Only the leader reports and deletes them.
+ *
+ * The last message stands for its whole stream: the archiver begins an epoch when the master key changes.
+ */
+import type { FrameCodec } from '@kvstore/contract';
+import { KeyUnavailableError } from '@kvstore/encryption';
+import type { Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
+import type { ArchiveSource } from '@kvstore/sequencer';
+import { defaultArchiverConfig } from './archiver-config.ts';
+import { encryptedBodyOf } from './encrypted-message.ts';
+import { LogStreams, type LogStreamsOptions, type Unavailable } from './log-streams.ts';
+
+export interface ArchiveKeysOptions extends Omit<LogStreamsOptions, 'callTimeoutMs'> {
+  readonly source: Pick<ArchiveSource, 'state'>;
+  readonly frames: FrameCodec;
+  readonly keyring: Keyring;
+}
+
+interface Stream {
+  readonly epoch: number;
+  readonly created: string;
+  readonly bytes: number;
+  /** Undefined: plain text, or messages that are not ours. */
+  readonly key: WrappedKey | undefined;
+}
+
+export class ArchiveKeys {
+  readonly #options: ArchiveKeysOptions;
+  readonly #streams: LogStreams;
+  /** Those with messages. */
+  #known: readonly Stream[] = [];
+
+  constructor(options: ArchiveKeysOptions) {
+    this.#options = options;
+    const { callTimeoutMs } = defaultArchiverConfig;
+    this.#streams = new LogStreams({ ...options, callTimeoutMs });
+  }
+
+  /** As of the last `refresh` that succeeded. */
+  get usage(): Omit<SealedUsage, 'plainLeftovers'> {
+    const bytesByMasterKey: Record<string, number> = {};
+    let plaintextBytes = 0;
+    for (const { key, bytes } of this.#options.source.state === undefined ? [] : this.#known) {
+      if (key === undefined) plaintextBytes += bytes;
+      else bytesByMasterKey[key.masterKey] = (bytesByMasterKey[key.masterKey] ?? 0) + bytes;
+    }
+    return { plaintextBytes, bytesByMasterKey };
+  }
+
+  async refresh(): Promise<Unavailable | undefined> {
+    const newest = this.#options.source.state?.epoch ?? 0;
+    if (newest === 0) return undefined;
+    const found = await this.#streams.epochs();
+    if (found.kind === 'unavailable') return found;
+    const streams: Stream[] = [];
+    for (const epoch of found.epochs.filter((each) => each <= newest)) {
+      const stream = await this.#look(epoch);
+      if (stream !== undefined && 'kind' in stream) return stream;
+      if (stream !== undefined) streams.push(stream);
+    }
+    this.#known = streams;
+    return undefined;
+  }
+
+  /**
+   * Deletes the streams that are not under the current master key. Resolves to the reason why one
+   * stays, or to undefined if none does.
+   */
+  async deleteStale(): Promise<string | undefined> {
+    const { source, keyring } = this.#options;
+    const failure = await this.refresh();
+    if (failure !== undefined) return `JetStream does not answer (${failure.detail})`;
+    for (const { epoch, key } of this.#known) {
+      const { state } = source;
+      if (state === undefined) return undefined;
+      if (key?.masterKey === keyring.current().wrapped.masterKey) continue;
+      const name = this.#streams.nameOf(epoch);
+      // Why deleted without its key: the archiver cannot continue it, and would wait for that key.
+      const isInUse = epoch >= state.epoch && (key === undefined || (await this.#opens(key)));
+      if (isInUse) return `the archive has not moved on from the stream ${name}`;
+      const deleted = await this.#streams.delete(epoch);
+      if (deleted.kind === 'unavailable') return `${name} cannot be deleted (${deleted.detail})`;
+      this.#known = this.#known.filter((stream) => stream.epoch !== epoch);
+    }
+    return undefined;
+  }
+
+  async #look(epoch: number): Promise<Stream | Unavailable | undefined> {
+    const facts = await this.#streams.look(epoch);
+    if (facts.kind === 'unavailable') return facts;
+    if (facts.kind === 'missing' || facts.messages === 0) return undefined;
+    const { created, bytes } = facts;
+    const known = this.#known.find((each) => each.epoch === epoch && each.created === created);
+    if (known !== undefined) return { ...known, bytes };
+    const last = await this.#streams.message(epoch, facts.lastSequence);
+    if (last.kind === 'unavailable') return last;
+    const body =
+      last.kind === 'message' ? encryptedBodyOf(this.#options.frames, last.data) : undefined;
+    return { epoch, created, bytes, key: body?.key };
+  }
+
+  async #opens(key: WrappedKey): Promise<boolean> {
+    try {
+      await this.#options.keyring.open(key);
+      return true;
+    } catch (error) {
+      if (error instanceof KeyUnavailableError) return false;
+      throw error;
+    }
+  }
+}

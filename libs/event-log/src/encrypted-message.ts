@@ -1,0 +1,63 @@
+/**
+ * An encrypted message of the stream. It carries its own data key, so a reader needs only the master key.
+ *
+ *   frame of kind `encryptedArchive`, body: u16+wrapped data key · salt (16) · encrypted body of a plain message · tag (16)
+ *
+ * The salt is random, so each message has a key of its own and needs no nonce. The MAC of the frame
+ * covers the encrypted bytes: a damaged message and a missing key are never confused.
+ */
+import { randomBytes } from 'node:crypto';
+import { claimedKind, type FrameCodec, FrameKind, FrameRefusal } from '@kvstore/contract';
+import {
+  type DataKey,
+  decodeWrappedKey,
+  encodeWrappedKey,
+  FileCipher,
+  type Keyring,
+  missingKey,
+  NONCE_BYTES,
+  type WrappedKey,
+} from '@kvstore/encryption';
+import { ByteReader, ByteWriter } from '@kvstore/std';
+
+const SALT_BYTES = 16;
+const PURPOSE = 'archive';
+const NONCE = new Uint8Array(NONCE_BYTES);
+
+export interface EncryptedBody {
+  readonly key: WrappedKey;
+  readonly salt: Uint8Array;
+  readonly encrypted: Uint8Array;
+}
+
+export function encryptBody({ wrapped, secret }: DataKey, plain: Uint8Array): Uint8Array {
+  const salt = randomBytes(SALT_BYTES);
+  const encrypted = new FileCipher(secret, salt, PURPOSE).seal(NONCE, plain);
+  return new ByteWriter().bytes16(encodeWrappedKey(wrapped)).raw(salt).raw(encrypted).finish();
+}
+
+/** Undefined if the message is not an encrypted one of this cluster. */
+export function encryptedBodyOf(
+  frames: FrameCodec,
+  message: Uint8Array,
+): EncryptedBody | undefined {
+  if (claimedKind(message) !== FrameKind.encryptedArchive) return undefined;
+  return frames.receive(message, FrameKind.encryptedArchive, (body) => {
+    const reader = new ByteReader(body);
+    const key = decodeWrappedKey(reader.bytes16());
+    return { key, salt: reader.raw(SALT_BYTES), encrypted: reader.raw(reader.remaining) };
+  })?.body;
+}
+
+/** Undefined if the tag is wrong, which `frames` counts. Rejects with `KeyUnavailableError`. */
+export async function decryptBody(
+  frames: FrameCodec,
+  keyring: Keyring | undefined,
+  { key, salt, encrypted }: EncryptedBody,
+): Promise<Uint8Array | undefined> {
+  if (keyring === undefined) throw missingKey(key);
+  const { secret } = await keyring.open(key);
+  const plain = new FileCipher(secret, salt, PURPOSE).open(NONCE, encrypted);
+  if (plain === undefined) frames.refuse(FrameRefusal.malformed);
+  return plain;
+}
