@@ -33,8 +33,8 @@ export interface Mark {
   /** The storages of a majority of the voters hold everything up to here durably, so logs may be compacted up to it. */
   readonly cutPoint: LogIndex;
   /**
-   * A storage that has applied everything up to here, but does not hold it durably, flushes now: a change of members waits for
-   * it. It may be above the cut point. 0: no flush is needed.
+   * A storage that has applied everything up to here, but does not hold it durably, flushes now: a change of members or a reseal
+   * waits for it. It may be above the cut point. 0: no flush is needed.
    */
   readonly flushTo: LogIndex;
   /** Number of the stream to which the committed log is archived. 0: none yet. */

@@ -38,6 +38,8 @@ export interface StatusRequest {
   readonly gateway?: GatewayClaim | undefined;
   /** Indexes of entries whose times a trace needs. */
   readonly timesOf?: readonly number[];
+  /** To the leader: the storages should flush up to this entry, so that the sender can cut its log there. */
+  readonly flushTo?: number;
 }
 
 export interface ConsensusStatus {

@@ -45,7 +45,7 @@ import { FullDisk } from './log/full-disk.ts';
 import { LeaderMonitor } from './monitors/leader-monitor.ts';
 import { decodeBaseNote } from './wire/log-base-codec.ts';
 import { LeaseKeeper } from './reads/lease-keeper.ts';
-import { LogCutter } from './log/log-cutter.ts';
+import { LogCutter, type LogReader } from './log/log-cutter.ts';
 import { LogError, type LogStore } from './log/log-store.ts';
 import { LogWriter } from './log/log-writer.ts';
 import { MarkPace } from './storages/mark-pace.ts';
@@ -117,6 +117,8 @@ export class Sequencer {
   #ticks = 0;
   #soft: SoftState;
   #commitIndex: LogIndex = logIndex(0);
+  /** Marks ask the storages to flush up to here. */
+  #flushTo: LogIndex = logIndex(0);
   /** Callback of the archiver while it waits for new entries. */
   #onNews: (() => void) | undefined;
   #advancing = false;
@@ -270,6 +272,21 @@ export class Sequencer {
       return Promise.resolve({ kind: 'not-leader', leader: undefined });
     }
     return this.#memberRequests.answer(question);
+  }
+
+  /**
+   * Cuts the log up to `index` as soon as no reader needs those entries, even if that leaves less than
+   * the reserve. Returns a reader that still needs them.
+   */
+  cutWithoutReserve(index: LogIndex): LogReader | undefined {
+    return this.#cutter.cutWithoutReserve(index, this.#options.clock.monotonicMs());
+  }
+
+  /** While this node leads, its marks ask the storages to flush up to `index`. No effect until that is committed. */
+  flushStorages(index: LogIndex): void {
+    if (index <= this.#flushTo || index > this.#commitIndex) return;
+    this.#flushTo = index;
+    this.#publishMark();
   }
 
   /** The configuration in force here. It may not be committed yet. */
@@ -567,11 +584,12 @@ export class Sequencer {
     const { cutPoint, changePoint } = this.#raft.status();
     const { archiveFrom } = this.#cutter;
     this.#cutter.marked(cutPoint, archiveFrom);
+    const forChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
     this.#wire.mark({
       commitIndex: this.#commitIndex,
       chain,
       cutPoint,
-      flushTo: this.#waitsForStorages(changePoint) ? changePoint : logIndex(0),
+      flushTo: logIndex(Math.max(forChange, this.#flushTo)),
       epoch: this.#headers.epoch,
       archiveFrom,
       restMs: this.#ticker.restMs,

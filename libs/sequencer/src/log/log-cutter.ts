@@ -9,6 +9,7 @@
  *   3. The core is cut first, then the base is made durable, then files are deleted. Every replica
  *      decides for itself, with what it knows. The leader knows its followers and the archiver,
  *      whose position it publishes in its marks. All replicas know the storages from their beacons.
+ *   4. The reserve is given up only for entries up to the index of `cutWithoutReserve`.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -44,6 +45,7 @@ export class LogCutter {
   /** The highest cut point that a leader has published. */
   #cutPoint: LogIndex = logIndex(0);
   #archiveFrom: LogIndex = logIndex(0);
+  #withoutReserveTo: LogIndex = logIndex(0);
   readonly #overtaken = new Set<string>();
   #isFull = false;
   #isCutting = false;
@@ -67,6 +69,12 @@ export class LogCutter {
     this.#backups.hear(service, from, nowMs);
   }
 
+  /** Entries up to `index` go as soon as 1 and 2 allow it. Returns a reader that still needs one of them. */
+  cutWithoutReserve(index: LogIndex, nowMs: number): LogReader | undefined {
+    this.#withoutReserveTo = index;
+    return this.#readers(nowMs).find(({ needs }) => needs <= index);
+  }
+
   /** Records the values from a leader's mark, which may be this node's own. */
   marked(cutPoint: LogIndex, archiveFrom: LogIndex): void {
     // Why the highest: a cut point stays valid for ever. Voters change only if a majority of the new voters' storages
@@ -81,7 +89,8 @@ export class LogCutter {
     const { config, log, raft } = this.#options;
     this.#nextAtMs = nowMs + config.cutPeriodMs;
     const readers = this.#readers(nowMs);
-    const index = cutIndex(log, config, this.#limit(commitIndex), readers);
+    const limit = this.#limit(commitIndex);
+    const index = cutIndex(log, config, limit, readers) ?? this.#placeInReserve(limit, readers);
     const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
     for (const reader of readers) this.#judge(reader, beginsAt);
     this.#checkSize(index !== undefined);
@@ -92,6 +101,16 @@ export class LogCutter {
       .finally(() => {
         this.#isCutting = false;
       });
+  }
+
+  #placeInReserve(limit: LogIndex, readers: readonly LogReader[]): LogIndex | undefined {
+    if (this.#withoutReserveTo === 0) return undefined;
+    const unneeded = Math.min(
+      limit,
+      this.#withoutReserveTo,
+      ...readers.map(({ needs }) => needs - 1),
+    );
+    return this.#options.log.cutPlace(logIndex(Math.max(0, unneeded)), 0);
   }
 
   #limit(commitIndex: LogIndex): LogIndex {
