@@ -3,15 +3,19 @@
  * metrics.
  */
 import type { FrameCodec } from '@kvstore/contract';
-import { Archiver, ArchiverPhase, StreamErrorKind } from '@kvstore/event-log';
+import { ArchiveKeys, Archiver, ArchiverPhase, StreamErrorKind } from '@kvstore/event-log';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { NatsLanes, NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
+import type { LogEncryption } from './log-encryption.ts';
 import { logArchiveEvent } from './logging/archive-logging.ts';
 
+const KEYS_REFRESH_MS = 10_000;
+
 export interface ArchiveOptions {
+  readonly encryption: LogEncryption;
   readonly sequencer: Sequencer;
   readonly context: NodeContext;
   readonly frames: FrameCodec;
@@ -24,24 +28,34 @@ export interface ArchiveOptions {
 
 export function startArchiver(options: ArchiveOptions): void {
   const { sequencer, context, frames, lanes, eventLogSize, metrics, log, shutdown } = options;
-  const { cluster, group, clock, timers, random, onFatal } = context;
+  const { cluster, group, keyring, clock, timers, random, onFatal } = context;
+  const { encryption } = options;
+  const { connection } = lanes.data;
+  const streams = { source: sequencer.archive, connection, cluster, group, frames };
+  const keys = keyring && new ArchiveKeys({ ...streams, keyring });
+  const refreshKeys = (): void => void keys?.refresh().catch(onFatal);
   const archiver = new Archiver({
-    source: sequencer.archive,
-    connection: lanes.data.connection,
-    cluster,
-    group,
-    frames,
+    ...streams,
+    keyring,
+    encrypts: () => encryption.encryptsArchive,
     clock,
     timers,
     random,
     // The archive keeps two streams: a full one, and the one that is written.
     config: { streamBytesMax: eventLogSize / 2 },
-    onEvent: (event) => logArchiveEvent(log, event),
+    onEvent: (event) => {
+      logArchiveEvent(log, event);
+      refreshKeys();
+    },
     onFatal,
   });
   observeArchiver(metrics, archiver, group);
   archiver.start();
   shutdown.add('archiver', () => archiver.stop());
+  if (keys === undefined) return;
+  encryption.archive = { keys, wake: () => archiver.wake() };
+  const refreshing = timers.every(KEYS_REFRESH_MS, refreshKeys);
+  shutdown.add('archive keys', async () => refreshing.cancel());
 }
 
 function observeArchiver(metrics: MetricRegistry, archiver: Archiver, group: string): void {

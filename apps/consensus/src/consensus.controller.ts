@@ -13,6 +13,7 @@ import {
 import { systemClock } from '@kvstore/lifecycle';
 import { controlPattern, type Self } from '@kvstore/nest-kit';
 import { GatewayBoard } from '@kvstore/sequencer';
+import { logIndex } from '@kvstore/std';
 import type { Consensus } from './consensus.ts';
 import { CONSENSUS, CONSENSUS_SELF } from './consensus-tokens.ts';
 import { ProtectionBoard } from './protection-board.ts';
@@ -40,8 +41,12 @@ export class ConsensusController {
   @MessagePattern(controlPattern('consensus', 'status'))
   status(@Payload() request: StatusRequest): ConsensusStatus {
     const { sequencer, usage } = this.#consensus;
-    const { timesOf, protection } = request;
+    const { timesOf, protection, flushTo } = request;
     const status = this.#consensus.status();
+    if (flushTo !== undefined) {
+      sequencer?.flushStorages(logIndex(flushTo));
+      return status;
+    }
     if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
     if (protection !== undefined)
       return { ...status, protections: this.#protections.exchange(protection) };

@@ -8,7 +8,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ConsensusStatus, ConsensusUsage, DiskStart, StartMark } from '@kvstore/contract';
-import { openHardState, openSegmentedLog, openStarts } from '@kvstore/disk';
+import { openHardState, openSegmentedLog, openStarts, type SegmentedLog } from '@kvstore/disk';
+import { KeyUnavailableError } from '@kvstore/encryption';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { NodeContext } from '@kvstore/process';
@@ -16,16 +17,16 @@ import {
   answerStart,
   type HardStateStore,
   LogError,
-  type LogStore,
   Sequencer,
   type SequencerConfig,
   type StartStore,
 } from '@kvstore/sequencer';
 import { assert, type NodeId } from '@kvstore/std';
+import { LogEncryption } from './log-encryption.ts';
 import { logSequencerNotice } from './logging/sequencer-logging.ts';
 
 interface Stores {
-  readonly log: LogStore;
+  readonly log: SegmentedLog;
   readonly hardStates: HardStateStore;
   readonly starts: StartStore;
 }
@@ -35,6 +36,8 @@ const TOKEN_BYTES = 8;
 export class Consensus {
   /** Set once its sequencer is measured. */
   usage: (() => ConsensusUsage) | undefined;
+  /** The log and its archive. */
+  readonly sealedData: LogEncryption;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;
@@ -51,6 +54,7 @@ export class Consensus {
     this.#config = config;
     this.#stores = stores;
     this.#logger = logger;
+    this.sealedData = new LogEncryption(context, stores.log);
   }
 
   /**
@@ -62,7 +66,14 @@ export class Consensus {
     config: Partial<SequencerConfig>,
     logger: KvLogger,
   ): Promise<Consensus> {
-    return new Consensus(context, config, await openStores(context, logger), logger);
+    const consensus = new Consensus(context, config, await openStores(context, logger), logger);
+    await consensus.sealedData.open();
+    return consensus;
+  }
+
+  /** Called by Nest. */
+  onModuleDestroy(): void {
+    this.sealedData.stop();
   }
 
   /** Undefined until the member belongs to a cluster. */
@@ -90,6 +101,7 @@ export class Consensus {
       onNotice: (notice) => logSequencerNotice(this.#logger, notice),
       onFatal: (error) => void this.#stop(error),
     });
+    this.sealedData.start(this.#sequencer);
     return this.#sequencer;
   }
 
@@ -160,15 +172,17 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
   const shared = { disk, label, timers, mustExist: established };
   try {
     const hardStates = await openHardState({ ...shared, directory });
-    const newToken = (): string => randomBytes(TOKEN_BYTES).toString('hex');
-    const starts = await openStarts({ ...shared, directory, incarnation, newToken });
     const log = await openSegmentedLog({
       ...shared,
+      keyring: context.keyring,
       directory: `${directory}/log`,
       onTornTail: (lastIndex) => hardStates.recordTornTail(lastIndex),
       // Why not for a single voter: it has no other member from which it could get lost entries.
       ...(!isAlone && { onDamage: () => hardStates.beginRepair() }),
     });
+    // Why after the log: a start that is refused for its key must not be recorded.
+    const newToken = (): string => randomBytes(TOKEN_BYTES).toString('hex');
+    const starts = await openStarts({ ...shared, directory, incarnation, newToken });
     if (log.recovered.damage !== undefined) {
       logger.event('error', log.recovered.damage, {
         consequence:
@@ -178,6 +192,9 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     }
     return { log, hardStates, starts };
   } catch (error) {
+    if (error instanceof KeyUnavailableError) {
+      throw new StartError('CONFIGURATION', error.message, error.remedy, error);
+    }
     if (!(error instanceof LogError)) throw error;
     throw new StartError('DATA_DIR_DAMAGED', error.message, remedyOf(error, isAlone), error);
   }

@@ -145,7 +145,7 @@ export async function serveConsensus(
   const { eventLogSize } = config;
   if (nats !== undefined) {
     const archived = { sequencer, context, frames, lanes: nats, eventLogSize };
-    startArchiver({ ...archived, metrics, log, shutdown });
+    startArchiver({ ...archived, encryption: consensus.sealedData, metrics, log, shutdown });
   }
   log.event('info', 'consensus serves', { node: name, cluster_id: clusterId });
   return sequencer;

@@ -10,7 +10,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RECOVERED } from '@kvstore/config';
+import { BEFORE_RECOVERY, RECOVERED } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { decodeText } from '@kvstore/std';
@@ -19,7 +19,6 @@ import { formerNames } from './survivor.ts';
 
 export const UNFINISHED = 'recovery.new';
 const NOTE = 'recovered.json';
-const ASIDE = 'before-recovery';
 
 export interface RecoveryNote {
   readonly cluster: string;
@@ -79,8 +78,8 @@ function tryMove(move: Move, from: string, to: string): void {
 
 function freeName(dataDir: string): string {
   const taken = new Set(readdirSync(dataDir));
-  let name = ASIDE;
-  for (let number = 2; taken.has(name); number += 1) name = `${ASIDE}-${number}`;
+  let name = BEFORE_RECOVERY;
+  for (let number = 2; taken.has(name); number += 1) name = `${BEFORE_RECOVERY}-${number}`;
   return name;
 }
 

@@ -10,6 +10,8 @@ import { programLine } from '@kvstore/std';
 export const STANDALONE = 'standalone';
 /** What `kvstore recover` has made, until it is in its place. Nothing may start beside it. */
 export const RECOVERED = 'recovery.ready';
+/** The folders in which `kvstore recover` keeps the old data begin with this. */
+export const BEFORE_RECOVERY = 'before-recovery';
 
 /** One line about data that the process in `folder` does not serve. `dataDir` is absolute. */
 export function dataBeside(dataDir: string, folder: string): string | undefined {

@@ -1,0 +1,181 @@
+/**
+ * Encryption at rest of the log and of its archive: when it begins, what is left in plain text or
+ * under other master keys, and the reseal.
+ *
+ * Invariants
+ *   1. The directory is marked as encrypted before its first encrypted byte. From then on the log is
+ *      encrypted from the start of every process.
+ *   2. A new directory is encrypted from its first entry, because writes may arrive before the feature
+ *      level rises, and no older version has to open it. Any other waits for `ENCRYPTION_LEVEL`.
+ *   3. Other processes read the archive, so it is never encrypted below that level. It is not written
+ *      at all while the level is unknown, or is too low for a log that is encrypted.
+ *
+ * Consensus does not decode commands, so it asks the storages for the level until it is reached.
+ */
+import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { BEFORE_RECOVERY } from '@kvstore/config';
+import {
+  askControl,
+  ControlOperation,
+  FrameCodec,
+  SenderRole,
+  type StatusRequest,
+  type StorageStatus,
+  Subjects,
+} from '@kvstore/contract';
+import type { SegmentedLog } from '@kvstore/disk';
+import type { SealedData, SealedUsage } from '@kvstore/encryption';
+import type { ArchiveKeys } from '@kvstore/event-log';
+import type { NodeContext } from '@kvstore/process';
+import type { Sequencer } from '@kvstore/sequencer';
+import { DiskError, type Timer } from '@kvstore/std';
+
+const ENCRYPTION_LEVEL = 9;
+const POLL_MS = 500;
+const ANSWER_MS = 1_000;
+const RESEAL_MS_MAX = 120_000;
+
+export interface EncryptedArchive {
+  readonly keys: Pick<ArchiveKeys, 'usage' | 'deleteStale'>;
+  /** Ends a pause of the archiver. */
+  readonly wake: () => void;
+}
+
+export class LogEncryption implements SealedData {
+  /** Set if the log is archived and there is a keyring. */
+  archive: EncryptedArchive | undefined;
+  readonly #context: NodeContext;
+  readonly #log: SegmentedLog;
+  #frames: FrameCodec | undefined;
+  #sequencer: Sequencer | undefined;
+  /** The highest feature level that a storage has reported. 0: none has answered. */
+  #level = 0;
+  #timer: Timer | undefined;
+  #stopped = false;
+
+  constructor(context: NodeContext, log: SegmentedLog) {
+    this.#context = context;
+    this.#log = log;
+  }
+
+  /** Called before the first append. */
+  async open(): Promise<void> {
+    const { keyring, directory, established } = this.#context;
+    if (keyring !== undefined && (directory.isEncrypted || !established)) await this.#encrypt();
+  }
+
+  start(sequencer: Sequencer): void {
+    this.#sequencer = sequencer;
+    if (this.#context.keyring !== undefined) this.#pollLevel();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** Undefined: nothing may be archived yet. */
+  get encryptsArchive(): boolean | undefined {
+    if (this.#level >= ENCRYPTION_LEVEL) return true;
+    return this.#level === 0 || this.#log.isEncrypting ? undefined : false;
+  }
+
+  usage(): SealedUsage {
+    const log = this.#log.usage;
+    const archive = this.archive?.keys.usage;
+    const bytesByMasterKey = { ...log.bytesByMasterKey };
+    for (const [name, bytes] of Object.entries(archive?.bytesByMasterKey ?? {})) {
+      bytesByMasterKey[name] = (bytesByMasterKey[name] ?? 0) + bytes;
+    }
+    const dataDir = dirname(this.#context.dataPath);
+    return {
+      plaintextBytes: log.plaintextBytes + (archive?.plaintextBytes ?? 0),
+      bytesByMasterKey,
+      plainLeftovers: readdirSync(dataDir)
+        .filter((name) => name.startsWith(BEFORE_RECOVERY))
+        .map((name) => join(dataDir, name)),
+    };
+  }
+
+  /** Rejects with the reason, for an operator, if it cannot finish in two minutes. */
+  async reseal(): Promise<void> {
+    const { keyring, clock, timers } = this.#context;
+    if (keyring === undefined) throw new Error('no encryption key is set');
+    const deadlineMs = clock.monotonicMs() + RESEAL_MS_MAX;
+    for (;;) {
+      const obstacle = await this.#resealStep();
+      if (obstacle === undefined) return;
+      if (clock.monotonicMs() > deadlineMs) {
+        throw new Error(`the log is not fully encrypted with the current key: ${obstacle}`);
+      }
+      await new Promise<void>((resolve) => void timers.after(POLL_MS, resolve));
+      if (this.#stopped) throw new Error('the process is stopping');
+    }
+  }
+
+  /** Resolves to what it waits for, or to undefined when it is done. */
+  async #resealStep(): Promise<string | undefined> {
+    const sequencer = this.#sequencer;
+    if (sequencer === undefined) return 'this node is not a member yet';
+    if (this.#level < ENCRYPTION_LEVEL) {
+      return `no storage has reported feature level ${ENCRYPTION_LEVEL}`;
+    }
+    this.archive?.wake();
+    const ofArchive = await this.archive?.keys.deleteStale();
+    const staleUpTo = await this.#log.encrypt();
+    if (staleUpTo === 'none') return ofArchive;
+    if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';
+    const reader = sequencer.cutWithoutReserve(staleUpTo);
+    const { leader } = sequencer.status();
+    if (leader === undefined) return 'the cluster has no leader';
+    await this.#ask(SenderRole.consensus, leader, { flushTo: staleUpTo });
+    if (reader === undefined) return `the storages have not flushed entry ${staleUpTo}`;
+    const who = reader.node === undefined ? reader.kind : `${reader.kind} of ${reader.node}`;
+    return ofArchive ?? `the ${who} still needs entry ${reader.needs}`;
+  }
+
+  async #encrypt(): Promise<void> {
+    const { directory } = this.#context;
+    if (!this.#log.isEncrypting || !directory.isEncrypted) await directory.markEncrypted();
+    await this.#log.encrypt();
+  }
+
+  #pollLevel(): void {
+    this.#timer = this.#context.timers.after(POLL_MS, () => {
+      void this.#learnLevel()
+        .catch((error: unknown) => {
+          // Why not fatal: a full disk may refuse the mark. The next poll tries again.
+          const isPassing = error instanceof DiskError && error.retryable;
+          if (!isPassing && !this.#stopped) this.#context.onFatal(error);
+        })
+        .then(() => {
+          if (this.#level < ENCRYPTION_LEVEL && !this.#stopped) this.#pollLevel();
+        });
+    });
+  }
+
+  async #learnLevel(): Promise<void> {
+    const { voters = [] } = this.#sequencer?.configuration ?? {};
+    const nodes = [...new Set([this.#context.node, ...voters])];
+    const answers = await Promise.all(
+      nodes.map((node) => this.#ask<StorageStatus>(SenderRole.storage, node, {})),
+    );
+    const levels = answers.map((status) => (status === undefined ? 0 : (status.featureLevel ?? 1)));
+    const level = Math.max(this.#level, ...levels);
+    if (level >= ENCRYPTION_LEVEL && !this.#stopped) await this.#encrypt();
+    this.#level = level;
+  }
+
+  #ask<Answer>(
+    role: SenderRole,
+    node: string,
+    request: StatusRequest,
+  ): Promise<Answer | undefined> {
+    const { cluster, group, secret, node: name, incarnation, lanes } = this.#context;
+    const sender = { role: SenderRole.consensus, name, incarnation };
+    this.#frames ??= new FrameCodec({ cluster, group, secret, sender });
+    const subject = new Subjects(cluster, group).control(role, node, ControlOperation.status);
+    return askControl<Answer>(lanes.control, this.#frames, subject, request, ANSWER_MS);
+  }
+}
