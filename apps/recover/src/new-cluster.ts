@@ -9,6 +9,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { clusterIdOf } from '@kvstore/contract';
 import { NodeDisk, openHardState, openSegmentedLog } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
 import { systemTimers } from '@kvstore/lifecycle';
 import { DataDirectory } from '@kvstore/process';
 import { configurationOf } from '@kvstore/raft';
@@ -27,6 +28,7 @@ export async function foundCluster(
   root: string,
   { cluster, node }: { readonly cluster: string; readonly node: NodeId },
   { position, logTime, epoch }: StorageEnd,
+  keyring: Keyring | undefined,
 ): Promise<string> {
   const disk = new NodeDisk(root);
   const directory = await DataDirectory.open(disk, root, { cluster, node });
@@ -37,7 +39,11 @@ export async function foundCluster(
   const hardState = await openHardState({ ...shared, directory: 'consensus/g0' });
   await hardState.save({ term: position.term, vote: undefined });
   await hardState.close();
-  const log = await openSegmentedLog({ ...shared, directory: 'consensus/g0/log' });
+  const log = await openSegmentedLog({ ...shared, directory: 'consensus/g0/log', keyring });
+  if (keyring !== undefined) {
+    await directory.markEncrypted();
+    await log.encrypt();
+  }
   const note = encodeBaseNote({ stamp: logTime, epoch });
   await log.install({ position, configuration: configurationOf([node]), note });
   await log.close();

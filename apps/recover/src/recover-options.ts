@@ -1,4 +1,6 @@
 /** The options of `kvstore recover`. */
+import type { Keyring } from '@kvstore/encryption';
+
 export interface RecoverOptions {
   /** Absolute. */
   readonly dataDir: string;
@@ -7,6 +9,8 @@ export interface RecoverOptions {
   readonly withoutLog: boolean;
   /** The new data directory is that of a member of a cluster, not of one node alone. */
   readonly isMember: boolean;
+  /** Opens encrypted data. With it, the new data is encrypted. */
+  readonly keyring?: Keyring | undefined;
   /** Without it, nothing is changed. */
   readonly isConfirmed: boolean;
 }

@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RECOVERED, STANDALONE } from '@kvstore/config';
 import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
 import { StartError, systemTimers } from '@kvstore/lifecycle';
 import { lastConfigurationOf, type LogStore } from '@kvstore/sequencer';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
@@ -56,7 +57,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
 async function build(
   root: string,
   survivor: Survivor,
-  { dataDir, withoutLog }: RecoverOptions,
+  { dataDir, withoutLog, keyring }: RecoverOptions,
 ): Promise<Found> {
   const { folder, cluster, node, founders } = survivor;
   const path = join(dataDir, folder);
@@ -65,7 +66,9 @@ async function build(
   try {
     mkdirSync(root, { mode: 0o700 });
     copyStorage(path, root);
-    if (survivor.hasLog && !withoutLog) log = await openCopiedLog(path, root, folder, label);
+    if (survivor.hasLog && !withoutLog) {
+      log = await openCopiedLog(path, root, folder, label, keyring);
+    }
     const found = await withCopiedStore({ root, label, folder: path }, async (store) => {
       const machine = new StateMachine(store);
       const stored = { revision: machine.revision, logTime: machine.logTime };
@@ -83,7 +86,7 @@ async function build(
     rmSync(join(root, folder), { recursive: true, force: true });
     const { position, logTime, rest } = found;
     const end = { position, logTime, epoch: rest?.epoch ?? 0 };
-    const newClusterId = await foundCluster(root, survivor, end);
+    const newClusterId = await foundCluster(root, survivor, end, keyring);
     for (const directory of ['storage/g0/segments', 'storage/g0', 'storage', 'consensus', '']) {
       await new NodeDisk(root).syncDirectory(directory);
     }
@@ -101,6 +104,7 @@ async function openCopiedLog(
   root: string,
   folder: string,
   label: string,
+  keyring: Keyring | undefined,
 ): Promise<LogStore> {
   copyLog(join(path, 'consensus/g0/log'), join(root, folder, 'consensus/g0/log'));
   return openSegmentedLog({
@@ -109,6 +113,7 @@ async function openCopiedLog(
     label,
     timers: systemTimers,
     mustExist: true,
+    keyring,
   });
 }
 
