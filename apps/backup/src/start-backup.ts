@@ -56,6 +56,7 @@ export async function startBackup(start: ServiceStart): Promise<void> {
         cluster: config.cluster,
         group: GROUP,
         frames,
+        keyring: start.keyring,
       }),
     opened: () => serveMetrics(metrics, config, shutdown),
   });

@@ -9,7 +9,6 @@
 import { randomBytes } from 'node:crypto';
 import type { ConsensusStatus, ConsensusUsage, DiskStart, StartMark } from '@kvstore/contract';
 import { openHardState, openSegmentedLog, openStarts, type SegmentedLog } from '@kvstore/disk';
-import { KeyUnavailableError } from '@kvstore/encryption';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { NodeContext } from '@kvstore/process';
@@ -59,7 +58,7 @@ export class Consensus {
 
   /**
    * Opens the files, or creates them. They exist before the directory is established; after that, a
-   * missing file counts as damage. Throws `StartError`.
+   * missing file counts as damage. Throws `StartError` or `KeyUnavailableError`.
    */
   static async open(
     context: NodeContext,
@@ -192,9 +191,6 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     }
     return { log, hardStates, starts };
   } catch (error) {
-    if (error instanceof KeyUnavailableError) {
-      throw new StartError('CONFIGURATION', error.message, error.remedy, error);
-    }
     if (!(error instanceof LogError)) throw error;
     throw new StartError('DATA_DIR_DAMAGED', error.message, remedyOf(error, isAlone), error);
   }

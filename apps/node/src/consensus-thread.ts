@@ -61,6 +61,7 @@ await runMain(async () => {
     new StreamArchive({
       ...{ connection: nats.data.connection, cluster: config.cluster, group: GROUP },
       frames: connection.frames(0),
+      keyring: start.keyring,
     });
   const watchdog = new MainThreadWatchdog({
     timers: systemTimers,

@@ -1,5 +1,4 @@
 /** Maps errors in a node's files to one line with a remedy. */
-import { KeyUnavailableError } from '@kvstore/encryption';
 import { StartError } from '@kvstore/lifecycle';
 import { ManifestError, SegmentError } from '@kvstore/lsm';
 import { DivergedError } from '@kvstore/replica';
@@ -11,9 +10,6 @@ import { asDiskError, systemCodeOf } from '@kvstore/std';
 /** Other errors stay as they are. `folder` has the data of the node. */
 export function explainError(error: unknown, folder: string): unknown {
   if (error instanceof StartError) return error;
-  if (error instanceof KeyUnavailableError) {
-    return new StartError('CONFIGURATION', error.message, error.remedy, error);
-  }
   if (error instanceof DirectoryInUseError) {
     return new StartError('DATA_DIR_IN_USE', error.message, 'Stop that process first.', error);
   }

@@ -51,6 +51,7 @@ export async function startStorage(start: ServiceStart): Promise<void> {
     cluster: config.cluster,
     group: GROUP,
     frames,
+    keyring: start.keyring,
   });
   const module = StorageModule.register(context, { memory, config, metrics, archive }, log);
   const app = await ServiceApp.start(module, transport, log);
