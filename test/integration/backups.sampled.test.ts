@@ -113,8 +113,9 @@ test('random revisions since the first backup are restored as they were acknowle
   const sender = { role: 'backup', name: 'backup-1', incarnation: 1 } as const;
   const frames = new FrameCodec({ ...cluster.identity, sender });
   const subjects = new Subjects('test', 'g0');
-  const shared = { bus: cluster.bus, frames, subjects, clock: realClock, timers: realTimers };
-  const feed = new ClusterFeed({ ...shared, nodes: cluster.nodes });
+  const { lanes } = cluster;
+  const shared = { bus: lanes.data, frames, subjects, clock: realClock, timers: realTimers };
+  const feed = new ClusterFeed({ ...shared, lanes, nodes: cluster.nodes });
   await eventually('the storages are heard', () => {
     return feed.storages.sources(logIndex(1), realClock.monotonicMs()).length === 3;
   });

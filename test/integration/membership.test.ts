@@ -80,9 +80,12 @@ function watchCutPoint(): () => number {
     sender: { role: 'storage', name: 'observer', incarnation: 1 },
   });
   let told = 0;
-  cluster.bus.subscribe(new Subjects(identity.cluster, identity.group).mark, ({ payload }) => {
-    told = frames.receive(payload, FrameKind.mark, decodeMark)?.body.cutPoint ?? told;
-  });
+  cluster.lanes.control.subscribe(
+    new Subjects(identity.cluster, identity.group).mark,
+    ({ payload }) => {
+      told = frames.receive(payload, FrameKind.mark, decodeMark)?.body.cutPoint ?? told;
+    },
+  );
   return () => told;
 }
 

@@ -126,7 +126,7 @@ async function unmount(life: Life): Promise<void> {
   life.points = [];
 }
 
-/** A node joins, and the one that makes the backups leaves. */
+/** A node joins and leads, and then the one that makes the backups leaves. */
 async function replaceTheNode(life: Life): Promise<void> {
   type Members = { members: { node: string; role: string }[] };
   const old = life.node;
@@ -139,6 +139,12 @@ async function replaceTheNode(life: Life): Promise<void> {
   });
   Object.assign(life, { nodes: [added, old], hasGrown: true });
   await life.settle();
+  const { members } = await added.api.json<Members>('GET', 'admin/members');
+  await added.api.json('POST', 'admin/leader', {
+    node: members.find(({ node }) => node !== name)?.node,
+  });
+  await life.settle();
+  await backUp(life);
   await added.api.json('DELETE', `admin/members/${name}`);
   await old.process.stop();
   life.nodes = [added];

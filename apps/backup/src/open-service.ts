@@ -19,7 +19,7 @@ import {
   withRestored,
 } from '@kvstore/backup';
 import type { ClusterClient, GetRequest } from '@kvstore/cluster-client';
-import { type Bus, clusterTagOf, type FrameCodec, type Subjects } from '@kvstore/contract';
+import { clusterTagOf, type FrameCodec, type Lanes, type Subjects } from '@kvstore/contract';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { EntryArchive } from '@kvstore/replica';
@@ -31,7 +31,7 @@ export interface ServiceContext {
   readonly cluster: string;
   readonly clusterId: string;
   readonly version: string;
-  readonly bus: Bus;
+  readonly lanes: Lanes;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly nodes: readonly NodeId[];
@@ -71,14 +71,14 @@ export async function openService(
   settings: BackupSettings,
   context: ServiceContext,
 ): Promise<OpenedService> {
-  const { bus, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
+  const { lanes, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
   const mount = { notePath: join(context.dataPath, 'mount.json'), clusterId };
   const target = await openTarget(settings.target, mount).catch((error: unknown) =>
     unusableTarget(settings.target, error),
   );
   context.shutdown.add('backup target', () => target.close());
   const clusterTag = clusterTagOf(clusterId);
-  const feed = new ClusterFeed({ bus, frames, subjects, clock, nodes, clusterTag });
+  const feed = new ClusterFeed({ lanes, frames, subjects, clock, nodes, clusterTag });
   context.shutdown.add('backup feed', async () => feed.close());
   const marked = (): ClusterFeed['mark'] => feed.mark;
   const { pulls, storages } = feed;
@@ -97,7 +97,7 @@ export async function openService(
     location: `${hostname()}:${context.dataPath}`,
     confirmedCommit: () => confirmedCommit(context.client),
     maker: new BackupMaker({
-      ...{ ...shared, bus, frames, subjects, storages, clusterTag, version },
+      ...{ ...shared, bus: lanes.data, frames, subjects, storages, clusterTag, version },
       committed: async () => {
         const nodes = await context.client.status(STATUS_MS);
         return Math.max(0, ...nodes.map(({ consensus }) => consensus?.commitIndex ?? 0));

@@ -109,7 +109,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
       ...{ ...shared, frames, subjects, nodes, archive, client, version, log, shutdown },
       cluster: config.cluster,
       clusterId: options.clusterId ?? (await clusterIdFrom(connection, frames, nodes)),
-      bus: lanes.data,
+      lanes,
       dataPath,
     });
   const services = { [ROLE]: { name, frames } };

@@ -51,7 +51,8 @@ export interface Bus {
 /**
  * A service's two connections to the bus. Votes, heartbeats, marks and beacons travel on `control`, so
  * that no bulk of entries, batches and answers ever holds them up; on NATS they are two connections,
- * in one process they are the same bus.
+ * in one process they are the same bus. Between nodes without nats-servers they are separate, so a
+ * subject is always sent and heard on the same lane.
  */
 export interface Lanes {
   readonly data: Bus;

@@ -5,6 +5,7 @@
 import { MemoryBus, type Delivery } from '@kvstore/bus';
 import { ClusterClient } from '@kvstore/cluster-client';
 import {
+  type Bus,
   type BusSubscription,
   clusterTagOf,
   type ControlOperation,
@@ -71,7 +72,7 @@ export interface LocalClusterOptions {
   readonly delivery?: Delivery;
   /** Between two comparisons of what the storages hold. */
   readonly comparisonRestMs?: number;
-  /** What the consensus of a member speaks over. Default: the memory bus, which is given. */
+  /** What the consensus of a member speaks over. Default: the memory buses, which are given. */
   readonly lanesOf?: (node: NodeId, lanes: Lanes) => Promise<Lanes>;
   /** The clock of a member's machine. Default: the real one. */
   readonly clockOf?: (node: NodeId) => Clock;
@@ -91,7 +92,8 @@ const GROUP = 'g0';
 const SECRET = new Uint8Array(32).fill(7);
 
 export class LocalCluster {
-  readonly bus: MemoryBus;
+  /** A bus for each lane, as between nodes without nats-servers: a message on the wrong lane is lost. */
+  readonly lanes: Lanes;
   /** The founders. Further nodes can be started and admitted. */
   readonly nodes: readonly NodeId[];
   readonly failures: unknown[] = [];
@@ -102,12 +104,16 @@ export class LocalCluster {
 
   constructor(options: LocalClusterOptions) {
     this.#options = options;
-    this.bus = new MemoryBus(options.delivery);
+    this.lanes = {
+      data: new MemoryBus(options.delivery),
+      control: new MemoryBus(options.delivery),
+    };
     this.nodes = Array.from({ length: options.members }, (_, i) => nodeId(`node-${i + 1}`));
   }
 
-  get #lanes(): Lanes {
-    return { data: this.bus, control: this.bus };
+  /** The lane of proposals and reads. */
+  get bus(): Bus {
+    return this.lanes.data;
   }
 
   get identity() {
@@ -127,7 +133,7 @@ export class LocalCluster {
       ...this.identity,
       node,
       incarnation: ++this.#incarnation,
-      lanes: this.#lanes,
+      lanes: this.lanes,
       clock: this.#options.clockOf?.(node) ?? realClock,
       timers: realTimers,
       onFatal: (error: unknown): void => {
@@ -139,7 +145,7 @@ export class LocalCluster {
     const sequencer = new Sequencer({
       ...shared,
       leaseBoard,
-      lanes: (await this.#options.lanesOf?.(node, this.#lanes)) ?? this.#lanes,
+      lanes: (await this.#options.lanesOf?.(node, this.lanes)) ?? this.lanes,
       voters: this.nodes.includes(node) ? this.nodes : [],
       log,
       hardStates,
@@ -201,7 +207,7 @@ export class LocalCluster {
     role: SenderRole = SenderRole.consensus,
   ): BusSubscription {
     const sender = { role, name: node, incarnation: this.#incarnation };
-    return answerControl(this.bus, { ...this.identity, sender }, operation, answer);
+    return answerControl(this.lanes.control, { ...this.identity, sender }, operation, answer);
   }
 
   member(node: NodeId): Member {
@@ -224,7 +230,7 @@ export class LocalCluster {
       incarnation: ++this.#incarnation,
       nodes: this.nodes,
       home,
-      lanes: this.#lanes,
+      lanes: this.lanes,
       clock: realClock,
       timers: realTimers,
       random: new SeededRandom(this.#incarnation),
@@ -239,7 +245,7 @@ export class LocalCluster {
   async stopAll(): Promise<void> {
     for (const client of this.#clients) client.stop();
     for (const node of [...this.#members.keys()]) await this.stop(node);
-    await this.bus.close();
+    await Promise.all([this.lanes.data.close(), this.lanes.control.close()]);
   }
 }
 

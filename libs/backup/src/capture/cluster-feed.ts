@@ -4,13 +4,13 @@
  * from then on.
  */
 import {
-  type Bus,
   type BusSubscription,
   decodeBeacon,
   decodeMark,
   type FrameCodec,
   FrameKind,
   FrameRefusal,
+  type Lanes,
   type Mark,
   type Subjects,
 } from '@kvstore/contract';
@@ -18,7 +18,7 @@ import { ConsensusPulls, StoragePeers } from '@kvstore/replica';
 import { type Clock, isNodeId, type NodeId, nodeId } from '@kvstore/std';
 
 export interface ClusterFeedOptions {
-  readonly bus: Bus;
+  readonly lanes: Lanes;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly clock: Clock;
@@ -43,16 +43,16 @@ export class ClusterFeed {
   #markedMs = 0;
 
   constructor(options: ClusterFeedOptions) {
-    const { bus, frames, subjects, nodes, clusterTag } = options;
+    const { lanes, frames, subjects, nodes, clusterTag } = options;
     this.#options = options;
     this.#clusterTag = clusterTag;
     this.pulls = new ConsensusPulls({
-      ...{ bus, frames, subjects, nodes },
+      ...{ bus: lanes.data, frames, subjects, nodes },
       clusterTag: () => this.#clusterTag,
     });
     this.#subscriptions = [
-      bus.subscribe(subjects.mark, ({ payload }) => this.#onMark(payload)),
-      bus.subscribe(subjects.beacon, ({ payload }) => this.#onBeacon(payload)),
+      lanes.control.subscribe(subjects.mark, ({ payload }) => this.#onMark(payload)),
+      lanes.control.subscribe(subjects.beacon, ({ payload }) => this.#onBeacon(payload)),
     ];
   }
 
