@@ -19,7 +19,14 @@ let lost: number;
 async function lanesOf(node: NodeId, behind: Lanes): Promise<Lanes> {
   const { cluster: name, group, secret } = cluster.identity;
   const subjects = new Subjects(name, group);
-  const identity = { cluster: name, group, name: node, secret, tls: undefined };
+  const identity = {
+    cluster: name,
+    group,
+    name: node,
+    secret,
+    tls: undefined,
+    refusesPlain: () => true,
+  };
   const listener = await LinkListener.open({ identity, host: HOST, port: 0 });
   listeners.push(listener);
   proxies.set(node, await TcpProxy.start(listener.port));

@@ -40,8 +40,9 @@ export class ConsensusController {
 
   @MessagePattern(controlPattern('consensus', 'status'))
   status(@Payload() request: StatusRequest): ConsensusStatus {
-    const { sequencer, usage } = this.#consensus;
-    const { timesOf, protection, flushTo } = request;
+    const { sequencer, usage, onFeatureLevel } = this.#consensus;
+    const { timesOf, protection, flushTo, featureLevel } = request;
+    if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
     const status = this.#consensus.status();
     if (flushTo !== undefined) {
       sequencer?.flushStorages(logIndex(flushTo));
@@ -50,7 +51,10 @@ export class ConsensusController {
     if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
     if (protection !== undefined)
       return { ...status, protections: this.#protections.exchange(protection) };
-    return { ...this.#board.answer(request, status), usage: usage?.() };
+    return {
+      ...this.#board.answer(request, status),
+      usage: usage?.(),
+    };
   }
 
   @MessagePattern(controlPattern('consensus', 'members'))

@@ -37,6 +37,8 @@ export class Consensus {
   usage: (() => ConsensusUsage) | undefined;
   /** The log and its archive. */
   readonly sealedData: LogEncryption;
+  /** Set if it has connections to other processes. */
+  onFeatureLevel: ((level: number) => void) | undefined;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;

@@ -11,6 +11,7 @@ import {
   nodeIdOf,
   openLinks,
   openMember,
+  PlainLinks,
   serveMetrics,
   type ClusterConnection,
   type ServiceStart,
@@ -46,7 +47,7 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
 
 export interface ConsensusOptions {
   /** The connection to the other processes. */
-  readonly connection: ClusterConnection;
+  readonly connection: ClusterConnection & { readonly plainLinks?: PlainLinks };
   /** Absent: the processes are connected without nats-servers. */
   readonly nats?: NatsLanes | undefined;
   /** These lanes also reach the other services in this process. */
@@ -81,12 +82,13 @@ export async function serveConsensus(
     shutdown,
   });
   const frames = connection.frames(member.incarnation);
+  const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, name));
   const linked =
     nats === undefined
       ? { lanes, link: undefined }
       : await openLinks({
           ...{ config, group: GROUP, node: name, secret, tls: nats.tls, lanes },
-          ...{ frames, metrics, log, shutdown },
+          ...{ plainLinks, frames, metrics, log, shutdown },
         });
   const context = {
     ...member,
@@ -110,6 +112,7 @@ export async function serveConsensus(
   const app = await ServiceApp.start(module, transport, log);
   shutdown.add('control', () => app.close());
   const consensus = app.get<Consensus>(CONSENSUS);
+  consensus.onFeatureLevel = (level) => void plainLinks.learnLevel(level).catch(context.onFatal);
   const self = app.get<Self>(CONSENSUS_SELF);
   const codecs = [frames];
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });

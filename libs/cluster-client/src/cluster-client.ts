@@ -357,8 +357,9 @@ export class ClusterClient implements KvClient {
     protection: Protection,
     timeoutMs: number,
   ): Promise<readonly ReportedProtection[]> {
+    const request = { protection, featureLevel: this.#features.level };
     const asked = this.#routing.members.map((node) =>
-      this.#ask<ConsensusStatus>(SenderRole.consensus, node, { protection }, timeoutMs),
+      this.#ask<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
     );
     return (await Promise.all(asked)).flatMap((status) => status?.protections ?? []);
   }

@@ -34,6 +34,8 @@ export interface StatusRequest {
   readonly encryption?: EncryptionRequest;
   /** Of the gateway that asks. The answer then has `protections`. */
   readonly protection?: Protection;
+  /** Of the state, as far as the gateway that asks knows. */
+  readonly featureLevel?: number;
   /** Of the gateway that asks, once it has a session. */
   readonly gateway?: GatewayClaim | undefined;
   /** Indexes of entries whose times a trace needs. */

@@ -1,4 +1,4 @@
-/** Opens a link to one peer: connection, TLS if the cluster has it, and the handshake. */
+/** Opens a link to one peer: connection, TLS with certificates if the cluster has some, and the handshake. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as secure, TLSSocket } from 'node:tls';
@@ -37,9 +37,9 @@ export async function dialLink(
     await connected(socket, signal);
     if (tls !== undefined && socket instanceof TLSSocket) checkDialled(socket, tls);
     socket.setNoDelay(true);
-    await greet(socket, identity, { lane, to });
-    if (socket.destroyed) throw new LinkError('hung-up');
-    return socket;
+    const link = await greet(socket, identity, { lane, to });
+    if (link.destroyed) throw new LinkError('hung-up');
+    return link;
   } catch (error) {
     socket.destroy();
     throw error;

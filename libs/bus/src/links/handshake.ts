@@ -3,10 +3,14 @@
  * transcript: both nonces, the cluster, the group, the lane, both names, and the TLS channel
  * binding, if any. So nothing can be replayed, reflected or relayed by a third process.
  *
+ * A link without certificates is then encrypted (`link-encryption.ts`) if both nonces offer it.
+ * Version 0.1 takes the offer for random bytes, and makes none.
+ *
  * Invariants
  *   1. The listener sends no MAC before the dialer has authenticated: an attacker gets nothing to
  *      test guesses of the secret against.
  *   2. It ends within `HANDSHAKE_MS`, and buffers at most one short piece from an unauthenticated peer.
+ *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
  */
 import {
   createHmac,
@@ -21,6 +25,7 @@ import { TLSSocket } from 'node:tls';
 import type { FrameSecret } from '@kvstore/contract';
 import { DecodeError } from '@kvstore/std';
 import type { ReadTls } from '../nats/nats-tls.ts';
+import { encryptAccepted, encryptDialled } from './link-encryption.ts';
 import { LinkError } from './link-error.ts';
 import {
   decodeGreeting,
@@ -41,51 +46,79 @@ export interface LinkIdentity {
   readonly secret: FrameSecret;
   /** If set, both sides need a certificate. */
   readonly tls: ReadTls | undefined;
+  /** Whether a peer that cannot encrypt is refused: true once no member can be that old. */
+  readonly refusesPlain: () => boolean;
+}
+
+/** An authenticated link. */
+export interface Welcomed extends Greeting {
+  /** A `TLSSocket` unless the peer cannot encrypt. */
+  readonly socket: Socket;
 }
 
 export const HANDSHAKE_MS = 5_000;
 const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-kvstore-link';
+/** How the nonce of a side that can encrypt begins. 24 random bytes follow. */
+const OFFER = Buffer.from('KVLINKTL', 'latin1');
 
-/** The dialer's side of the handshake. Rejects with `LinkError`. */
+/** The dialer's side of the handshake. Resolves with the socket to use. Rejects with `LinkError`. */
 export function greet(
   socket: Socket,
-  { cluster, group, name: from, secret }: LinkIdentity,
+  identity: LinkIdentity,
   { lane, to }: Pick<Greeting, 'lane' | 'to'>,
-): Promise<void> {
+): Promise<Socket> {
+  const { cluster, group, name: from, secret } = identity;
   return converse(socket, async (talk) => {
-    const nonce = randomBytes(NONCE_BYTES);
-    const greeting = encodeGreeting({ nonce, cluster, group, lane, from, to });
+    const greeting = encodeGreeting({ nonce: newNonce(), cluster, group, lane, from, to });
     talk.say(greeting);
     const challenge = await talk.hear();
     if (challenge.length !== NONCE_BYTES) throw new LinkError('malformed');
     const proofs = new Proofs(secret, [greeting, challenge, bindingOf(socket)]);
-    talk.say(proofs.own('dials'));
+    const own = proofs.own('dials');
+    talk.say(own.proof);
     proofs.check('was dialled', await talk.hear());
+    if (!needsEncryption(socket, identity, challenge)) return socket;
+    return encryptDialled(socket, proofs.sessionKey(own.key), talk.closed);
   });
 }
 
-/**
- * The listener's side of the handshake. Resolves with the dialer's identity. Rejects with
- * `LinkError`.
- */
+/** The listener's side of the handshake. Rejects with `LinkError`. */
 export function welcome(
   socket: Socket,
-  { cluster, group, name, secret }: LinkIdentity,
+  identity: LinkIdentity,
   isServed: (lane: string) => boolean,
-): Promise<Greeting> {
+): Promise<Welcomed> {
+  const { cluster, group, name, secret } = identity;
   return converse(socket, async (talk) => {
     const bytes = await talk.hear();
     const greeting = decodeGreeting(bytes);
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
     if (greeting.to !== name || !isServed(greeting.lane)) throw new LinkError('name');
-    const challenge = randomBytes(NONCE_BYTES);
+    const challenge = newNonce();
     talk.say(challenge);
     const proofs = new Proofs(secret, [bytes, challenge, bindingOf(socket)]);
-    proofs.check('dials', await talk.hear());
-    talk.say(proofs.own('was dialled'));
-    return greeting;
+    const key = proofs.check('dials', await talk.hear());
+    const encrypts = needsEncryption(socket, identity, greeting.nonce);
+    talk.say(proofs.own('was dialled').proof);
+    if (!encrypts) return { ...greeting, socket };
+    return {
+      ...greeting,
+      socket: await encryptAccepted(socket, proofs.sessionKey(key), talk.closed),
+    };
   });
+}
+
+function newNonce(): Uint8Array {
+  return Buffer.concat([OFFER, randomBytes(NONCE_BYTES - OFFER.length)]);
+}
+
+/** False if it has TLS already, or the peer may do without. `nonce`: the peer's, authenticated. */
+function needsEncryption(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
+  if (socket instanceof TLSSocket) return false;
+  if (OFFER.equals(nonce.subarray(0, OFFER.length))) return true;
+  if (identity.refusesPlain()) throw new LinkError('plain');
+  return false;
 }
 
 type Side = 'dials' | 'was dialled';
@@ -101,21 +134,29 @@ class Proofs {
     this.#transcript = said;
   }
 
-  own(side: Side): Uint8Array {
-    return this.#proof(this.#keys[0] as KeyObject, side);
+  own(side: Side): { readonly key: KeyObject; readonly proof: Uint8Array } {
+    const key = this.#keys[0] as KeyObject;
+    return { key, proof: this.#mac(key, `the side that ${side}`) };
   }
 
-  check(side: Side, proof: Uint8Array): void {
-    const isRight = this.#keys.some((key) => {
-      const right = this.#proof(key, side);
+  /** Returns the secret that the peer has used. */
+  check(side: Side, proof: Uint8Array): KeyObject {
+    const used = this.#keys.find((key) => {
+      const right = this.#mac(key, `the side that ${side}`);
       return right.length === proof.length && timingSafeEqual(right, proof);
     });
-    if (!isRight) throw new LinkError('secret');
+    if (used === undefined) throw new LinkError('secret');
+    return used;
+  }
+
+  /** `key`: the secret of the dialer's proof, which both sides have. */
+  sessionKey(key: KeyObject): Uint8Array {
+    return this.#mac(key, 'the key of TLS');
   }
 
   /** Domain separation: frames are signed with the same key, and none has this prefix. */
-  #proof(key: KeyObject, side: Side): Uint8Array {
-    const mac = createHmac('sha256', key).update(`kvstore link, the side that ${side}\n`);
+  #mac(key: KeyObject, purpose: string): Uint8Array {
+    const mac = createHmac('sha256', key).update(`kvstore link, ${purpose}\n`);
     for (const part of this.#transcript) mac.update(part);
     return mac.digest();
   }
@@ -132,6 +173,7 @@ interface Talk {
   say(bytes: Uint8Array): void;
   /** The next piece. No further one is sent before this side has replied. */
   hear(): Promise<Uint8Array>;
+  readonly closed: AbortSignal;
 }
 
 async function converse<Result>(
@@ -147,6 +189,7 @@ async function converse<Result>(
     return await run({
       say: (bytes) => void socket.write(encodePiece(bytes)),
       hear: () => nextPiece(socket, reader, ended.signal),
+      closed: ended.signal,
     });
   } catch (error) {
     throw error instanceof DecodeError ? new LinkError('malformed', error) : error;

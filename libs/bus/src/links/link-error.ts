@@ -12,6 +12,8 @@ export type LinkFault =
   | 'name'
   | 'secret'
   | 'certificate'
+  /** The peer cannot encrypt, and every member has to. */
+  | 'plain'
   /** The peer has a link to another process with this one's name. */
   | 'taken'
   /** The peer did not acknowledge messages in time. */

@@ -7,7 +7,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { createServer as createSecureServer, type TLSSocket } from 'node:tls';
+import { createServer as createSecureServer, TLSSocket } from 'node:tls';
 import { HANDSHAKE_MS, type LinkIdentity, welcome } from './handshake.ts';
 import { LinkError, type LinkFault } from './link-error.ts';
 import { linkTlsOptions } from './link-tls.ts';
@@ -51,6 +51,8 @@ export class LinkListener {
   /** By lane and name of the peer. */
   readonly #links = new Map<string, Socket>();
   readonly #sockets = new Set<Socket>();
+  /** Links in plain text, with the name of the peer. */
+  readonly #plain = new Map<Socket, string>();
   #shown: NatsTls | undefined;
 
   private constructor({ identity, onRefused = () => undefined }: LinkListenerOptions) {
@@ -76,6 +78,11 @@ export class LinkListener {
   /** Number of open incoming links. */
   get links(): number {
     return this.#links.size;
+  }
+
+  /** The peers whose links are not encrypted, because their version cannot. */
+  get plainPeers(): readonly string[] {
+    return [...new Set(this.#plain.values())].toSorted();
   }
 
   /** Starts accepting the messages of a lane. */
@@ -118,19 +125,24 @@ export class LinkListener {
 
   #accept(socket: Socket): void {
     this.#sockets.add(socket);
-    socket.on('close', () => this.#sockets.delete(socket));
+    socket.on('close', () => {
+      this.#sockets.delete(socket);
+      this.#plain.delete(socket);
+    });
     socket.on('error', () => undefined);
     // Lets the kernel detect a dead peer without waking this process.
     socket.setKeepAlive(true, 60_000);
     if (this.identity.tls === undefined) void this.#welcome(socket);
   }
 
-  async #welcome(socket: Socket): Promise<void> {
-    socket.on('error', () => undefined);
-    socket.setNoDelay(true);
+  async #welcome(accepted: Socket): Promise<void> {
+    accepted.on('error', () => undefined);
+    accepted.setNoDelay(true);
+    const { remoteAddress: address = '' } = accepted;
     try {
-      const { lane, from } = await welcome(socket, this.identity, (each) => this.#lanes.has(each));
-      const { remoteAddress: address = '' } = socket;
+      const isServed = (lane: string): boolean => this.#lanes.has(lane);
+      const { lane, from, socket } = await welcome(accepted, this.identity, isServed);
+      if (!(socket instanceof TLSSocket)) this.#plain.set(socket, from);
       if (this.#lanes.get(lane)?.isSingle === true) this.#keep(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {
         take: (message) => this.#lanes.get(lane)?.take(message, from, address) ?? false,
@@ -139,7 +151,7 @@ export class LinkListener {
       link.listen();
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
-      this.#refuse(socket, error.code);
+      this.#refuse(accepted, error.code);
     }
   }
 

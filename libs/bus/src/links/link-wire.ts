@@ -6,6 +6,7 @@
  *
  *   greeting    u8 version · 32 bytes nonce · u8+cluster · u8+group · u8+lane · u8+from · u8+to
  *   challenge   32 bytes nonce
+ *   nonce       8 bytes that offer encryption, or random ones · 24 random bytes; with two offers TLS begins after the proofs
  *   proof       32 bytes MAC (`handshake.ts`)
  *   message     u8+subject · payload
  *   receipt     u32: so many bytes of messages more have arrived, their lengths included; all ones: another process has

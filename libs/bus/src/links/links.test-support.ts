@@ -14,7 +14,15 @@ export const PATIENT_MS = 60_000;
 
 export function identityOf(name: string, other: Partial<LinkIdentity> = {}): LinkIdentity {
   const secret = new Uint8Array(32).fill(1);
-  return { cluster: 'dev', group: 'g0', name, secret, tls: undefined, ...other };
+  return {
+    cluster: 'dev',
+    group: 'g0',
+    name,
+    secret,
+    tls: undefined,
+    refusesPlain: () => false,
+    ...other,
+  };
 }
 
 /** The subject that this process alone hears. */

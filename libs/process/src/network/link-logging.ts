@@ -39,6 +39,10 @@ const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
     cause: 'no authority of nats_tls.ca_file has signed its certificate',
     remedy: 'give every process of the cluster nats_tls with certificates of one authority',
   },
+  plain: {
+    cause: 'its version cannot encrypt links, and this cluster sends no plain text any more',
+    remedy: 'upgrade that process',
+  },
   taken: {
     cause: 'another process has the name of this one',
     remedy: 'give each node a name and a data directory of its own, or stop the other process',

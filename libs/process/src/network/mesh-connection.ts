@@ -26,6 +26,7 @@ import { readPeers } from '../files/peers-file.ts';
 import type { ServiceStart } from '../run-service.ts';
 import { stopOn } from '../stop-on.ts';
 import { logMeshEvent } from './link-logging.ts';
+import { PlainLinks } from './plain-links.ts';
 
 const PORTS_MAX = 100;
 const NAME_CONFLICT_MS = 5_000;
@@ -34,6 +35,7 @@ const NAME_FORGOTTEN_MS = 15_000;
 export interface MeshConnection extends ClusterConnection {
   readonly lanes: Readonly<Record<keyof Lanes, MeshBus>> & { readonly tls: ReadTls | undefined };
   readonly peers: MeshPeers;
+  readonly plainLinks: PlainLinks;
   /** Where it listens. */
   readonly endpoint: LinkEndpoint;
 }
@@ -65,8 +67,9 @@ export async function connectToMesh(
   const first = config.linkPort || own?.port || 0;
   // Another process may have taken the port of a node begun by `start`. The new port is announced.
   const isFixed = first === 0 || Boolean(config.linkPort) || !isStarted(process.env);
+  const plainLinks = await PlainLinks.open(config.dataDir, node);
   const listener = await listen(
-    { config, group, node, secret, tls, metrics, log },
+    { config, group, node, secret, tls, plainLinks, metrics, log },
     host,
     first,
     isFixed ? first : first + PORTS_MAX,
@@ -94,7 +97,7 @@ export async function connectToMesh(
   const sender = { role: SenderRole.consensus, name: node };
   log.event('info', `listening for other nodes at ${hostPort(host, port)}`);
   return {
-    ...{ secret, metrics, peers },
+    ...{ secret, metrics, peers, plainLinks },
     endpoint: { host, port },
     lanes: { ...lanes, tls },
     subjects: new Subjects(cluster, group),

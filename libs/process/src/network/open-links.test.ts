@@ -47,6 +47,7 @@ function optionsOf(node: NodeId, config: Partial<LinksOptions['config']> = {}) {
       ...config,
     },
     ...{ group: 'g0', node, secret, tls: undefined, lanes: { data: bus, control: bus } },
+    plainLinks: { areRefused: false, peers: () => [] },
     ...{ frames: new FrameCodec(identity), metrics: new MetricRegistry(), log, shutdown },
   };
 }

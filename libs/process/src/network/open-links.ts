@@ -24,14 +24,16 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { hostPort, isNodeId, type NodeId, parseHostPort, reachableHost } from '@kvstore/std';
 import { logLinkEvent, refusalLogger } from './link-logging.ts';
+import type { PlainLinks } from './plain-links.ts';
 
 export interface LinksOptions {
   readonly config: Pick<Config, 'cluster' | 'host' | 'linkPort' | 'linkHost' | 'linkAddress'>;
   readonly group: string;
   readonly node: NodeId;
   readonly secret: FrameSecret;
-  /** Certificates of the cluster; undefined: without TLS. */
+  /** Certificates of the cluster; undefined: links are encrypted by the secret. */
   readonly tls: ReadTls | undefined;
+  readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
   readonly lanes: Lanes;
   /** This process's codec, for requests to the others. */
   readonly frames: FrameCodec;
@@ -77,7 +79,7 @@ export async function listen(
   first: number,
   last = first,
 ): Promise<LinkListener> {
-  const { config, group, node: name, secret, tls, metrics, log } = options;
+  const { config, group, node: name, secret, tls, plainLinks, metrics, log } = options;
   const { cluster } = config;
   if (tls !== undefined && tls().own === undefined) {
     const remedy = 'Name a certificate and its key by nats_tls, or remove link_port.';
@@ -90,14 +92,16 @@ export async function listen(
   const logRefusal = refusalLogger(log);
   for (let port = first; ; port++) {
     try {
-      return await LinkListener.open({
-        identity: { cluster, group, name, secret, tls },
+      const listener = await LinkListener.open({
+        identity: { cluster, group, name, secret, tls, refusesPlain: () => plainLinks.areRefused },
         ...{ host, port },
         onRefused: (refusal) => {
           refused.add();
           logRefusal(refusal);
         },
       });
+      plainLinks.peers = () => listener.plainPeers;
+      return listener;
     } catch (error) {
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
       if (!isTaken || port >= last) throw listenError(error, 'link_port', host, port);

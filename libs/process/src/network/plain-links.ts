@@ -1,0 +1,54 @@
+/**
+ * Decides whether a consensus process still accepts links in plain text. It does while a member may
+ * be of a version that cannot encrypt them. Gateways report the feature level; once that rules such
+ * members out, an empty file records it for every later start.
+ */
+import { join, resolve } from 'node:path';
+import { NodeDisk } from '@kvstore/disk';
+import { type Disk, DiskError, type NodeId } from '@kvstore/std';
+
+const ENCRYPTED_LINKS_LEVEL = 9;
+const FILE = 'encrypted-links';
+
+export class PlainLinks {
+  /** The peers that have such a link to this process. Set once it listens. */
+  peers: () => readonly string[] = () => [];
+  readonly #disk: Disk;
+  #areRefused: boolean;
+  #isRecorded: boolean;
+
+  private constructor(disk: Disk, areRefused: boolean) {
+    this.#disk = disk;
+    this.#areRefused = this.#isRecorded = areRefused;
+  }
+
+  static async open(dataDir: string, node: NodeId): Promise<PlainLinks> {
+    const disk = new NodeDisk(join(resolve(dataDir), node, 'consensus'));
+    // A directory that cannot be read is reported when the member opens it.
+    const names = await disk
+      .list('')
+      .catch((error: unknown) => orDiskError<readonly string[]>(error, []));
+    return new PlainLinks(disk, names.includes(FILE));
+  }
+
+  get areRefused(): boolean {
+    return this.#areRefused;
+  }
+
+  /** The data directory has to be open. If the disk is full, the next report tries again. */
+  async learnLevel(featureLevel: number): Promise<void> {
+    if (this.#isRecorded || featureLevel < ENCRYPTED_LINKS_LEVEL) return;
+    this.#areRefused = this.#isRecorded = true;
+    try {
+      await (await this.#disk.create(FILE)).close();
+      await this.#disk.syncDirectory('');
+    } catch (error) {
+      this.#isRecorded = orDiskError(error, (error as DiskError).code === 'EXISTS');
+    }
+  }
+}
+
+function orDiskError<T>(error: unknown, instead: T): T {
+  if (error instanceof DiskError) return instead;
+  throw error;
+}
