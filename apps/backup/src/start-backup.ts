@@ -16,6 +16,8 @@ import { claimName, ControlTransport, Self, ServiceApp } from '@kvstore/nest-kit
 import {
   initialNodes,
   joinCluster,
+  logPlainTraffic,
+  plainToBackups,
   serveMetrics,
   type ClusterConnection,
   type ServiceStart,
@@ -90,6 +92,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
       'Set backup_folder or backup_bucket.',
     );
   }
+  logPlainTraffic(log, plainToBackups(config));
   const name = config.backupName;
   const { secret, lanes, metrics, subjects } = connection;
   // Why the time: it stores nothing of its own, so it cannot count its starts.

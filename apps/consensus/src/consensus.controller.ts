@@ -40,7 +40,7 @@ export class ConsensusController {
 
   @MessagePattern(controlPattern('consensus', 'status'))
   status(@Payload() request: StatusRequest): ConsensusStatus {
-    const { sequencer, usage, onFeatureLevel } = this.#consensus;
+    const { sequencer, usage, onFeatureLevel, plainTraffic } = this.#consensus;
     const { timesOf, protection, flushTo, featureLevel } = request;
     if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
     const status = this.#consensus.status();
@@ -54,6 +54,7 @@ export class ConsensusController {
     return {
       ...this.#board.answer(request, status),
       usage: usage?.(),
+      plainTraffic: plainTraffic?.(),
     };
   }
 

@@ -37,8 +37,9 @@ export class Consensus {
   usage: (() => ConsensusUsage) | undefined;
   /** The log and its archive. */
   readonly sealedData: LogEncryption;
-  /** Set if it has connections to other processes. */
+  /** These two are set if it has connections to other processes. */
   onFeatureLevel: ((level: number) => void) | undefined;
+  plainTraffic: (() => readonly string[]) | undefined;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;

@@ -12,6 +12,7 @@ import {
   openLinks,
   openMember,
   PlainLinks,
+  plainToNats,
   serveMetrics,
   type ClusterConnection,
   type ServiceStart,
@@ -113,6 +114,10 @@ export async function serveConsensus(
   shutdown.add('control', () => app.close());
   const consensus = app.get<Consensus>(CONSENSUS);
   consensus.onFeatureLevel = (level) => void plainLinks.learnLevel(level).catch(context.onFatal);
+  consensus.plainTraffic = () => [
+    ...(nats === undefined ? [] : plainToNats(config.natsUrl, nats.data).map(({ what }) => what)),
+    ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
+  ];
   const self = app.get<Self>(CONSENSUS_SELF);
   const codecs = [frames];
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });

@@ -7,7 +7,15 @@ import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-clien
 import { type Bus, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
-import { HealthRegistry, type ServiceStart, version, monitorFrames } from '@kvstore/process';
+import {
+  HealthRegistry,
+  logPlainTraffic,
+  plainAtGateway,
+  plainToBackups,
+  type ServiceStart,
+  version,
+  monitorFrames,
+} from '@kvstore/process';
 import {
   Access,
   type GatewayIdentity,
@@ -63,6 +71,9 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     backup: config.backupName,
   });
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown });
+  const plain = plainAtGateway(config, tls !== undefined);
+  logPlainTraffic(log, plain);
+  const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
     ...{ client, access, tls, self, imports, metrics, health, log },
@@ -71,7 +82,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     grpcPort: config.grpcPort,
     corsOrigins: config.corsOrigins,
     bodiesBytesMax: memory.bodyBytes,
-    identity: { cluster, group, gateway: name, version, ...host.identity },
+    identity: { cluster, group, gateway: name, version, plainTraffic, ...host.identity },
     monitor: openRequestMonitor(start, metrics, name),
     authenticator: await openAuthenticator(config, { log, shutdown, access }),
     control: new ControlTransport({ bus: lanes.control, subjects, services, log }),

@@ -74,6 +74,8 @@ export interface ConsensusStatus {
   }[];
   readonly usage?: ConsensusUsage | undefined;
   readonly encryption?: EncryptionState;
+  /** What it sends over the network without encryption. */
+  readonly plainTraffic?: readonly string[] | undefined;
   /** Of the entries that were asked for. */
   readonly times?: readonly CommitTimes[] | undefined;
 }

@@ -26,6 +26,12 @@ export type { NatsLanes } from './network/nats-lanes.ts';
 export type { NodeContext } from './node-context.ts';
 export { gatewayNameOf, initialNodes, nodeIdOf } from './node-names.ts';
 export { PlainLinks } from './network/plain-links.ts';
+export {
+  logPlainTraffic,
+  plainAtGateway,
+  plainToBackups,
+  plainToNats,
+} from './network/plain-traffic.ts';
 export { openLinks } from './network/open-links.ts';
 export type { LinkedLanes, LinksOptions } from './network/open-links.ts';
 export { openMember, systemRandom } from './open-member.ts';

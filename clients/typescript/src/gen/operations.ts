@@ -645,6 +645,8 @@ export interface StatusResponse {
   readonly open_gateways?: readonly string[];
   /** Which node makes backups. Unset for a single node, and where the backup service is a process of its own. */
   readonly backups?: BackupStatus;
+  /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
+  readonly plain_traffic?: readonly string[];
 }
 
 export interface MetricsRequest {}

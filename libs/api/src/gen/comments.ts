@@ -165,6 +165,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.capacity": "Of each node that answers: its disk, and its requests.",
     "StatusResponse.open_gateways": "Gateways that serve anyone while others of the cluster ask for credentials, by name.",
     "StatusResponse.backups": "Which node makes backups. Unset for a single node, and where the backup service is a process of its own.",
+    "StatusResponse.plain_traffic": "What this gateway and the members send beyond their machine without encryption, one sentence each.",
     "BackupStatus.running": "Whether a backup service runs.",
     "BackupStatus.standby": "Nodes that take over when it is removed or lost.",
     "Capacity": "One resource of a node: how much of it is used, and how much will be.",

@@ -671,6 +671,8 @@ export interface StatusResponse {
   readonly open_gateways: readonly string[];
   /** Which node makes backups. Unset for a single node, and where the backup service is a process of its own. */
   readonly backups: BackupStatus | undefined;
+  /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
+  readonly plain_traffic: readonly string[];
 }
 
 export type MetricsRequest = Readonly<Record<never, never>>;

@@ -467,6 +467,7 @@ const StatusResponse = message('StatusResponse', [
   ['capacity', 12, Capacity, 'list'],
   ['open_gateways', 13, 'text', 'list'],
   ['backups', 14, BackupStatus, 'optional'],
+  ['plain_traffic', 15, 'text', 'list'],
 ]);
 const MetricsRequest = message('MetricsRequest', []);
 const RequestFigures = message('RequestFigures', [

@@ -15,6 +15,7 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { type Shutdown, StartError, type StartErrorCode } from '@kvstore/lifecycle';
 import { openNatsTls, tlsRemedies } from './nats-tls.ts';
+import { logPlainTraffic, plainToNats } from './plain-traffic.ts';
 import { logBusEvent } from './bus-logging.ts';
 
 export interface NatsLanes extends Lanes {
@@ -54,6 +55,7 @@ export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
     options.shutdown.add('bus', async () => {
       await Promise.all([data.close(), control.close()]);
     });
+    logPlainTraffic(options.log, plainToNats(options.config.natsUrl, data));
     return { data, control, tls };
   } catch (error) {
     if (!(error instanceof BusConnectError)) throw error;

@@ -18,5 +18,11 @@ export const status: Handler<'Status'> = async (_request, { kv, identity, timeou
     ...clusterStatus(identity, nodes, kv, addresses),
     open_gateways: open,
     backups: backups ?? null,
+    plain_traffic: [
+      ...(identity.plainTraffic ?? []).map((what) => `${identity.gateway}: ${what}`),
+      ...nodes.flatMap(({ node, consensus }) =>
+        (consensus?.plainTraffic ?? []).map((what) => `${node}: ${what}`),
+      ),
+    ],
   };
 };

@@ -15,6 +15,8 @@ export interface GatewayIdentity {
   readonly version: string;
   /** The present NATS server of this gateway. Null without one. */
   readonly nats: () => NatsAnswer | null;
+  /** What this process sends or receives over the network without encryption. */
+  readonly plainTraffic?: readonly string[];
   /** `OpenGateways.find`. Absent: the store has no other gateways. */
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
   /** Absent: the nodes are not joined directly. */

@@ -45,6 +45,7 @@ export function statusRow(reply: Status): Row {
     ...(reply.open_gateways?.length && {
       open_gateways: `${reply.open_gateways.join(', ')} (no credentials needed there)`,
     }),
+    ...(reply.plain_traffic?.length && { not_encrypted: reply.plain_traffic.join('; ') }),
     leader: leader || 'none, so nothing is written',
     healthy: `${healthy.length} of ${members.length} members`,
     ...(reply.backups && { backups: backupsOf(reply.backups) }),

@@ -1,0 +1,32 @@
+import type { NatsBus } from '@kvstore/bus';
+import type { Config } from '@kvstore/config';
+import { plainAtGateway, plainToBackups, plainToNats, type PlainTraffic } from './plain-traffic.ts';
+
+const named = (traffic: readonly PlainTraffic[]): string[] => traffic.map(({ what }) => what);
+const config = (given: Partial<Config>): Config => ({ host: '127.0.0.1', ...given }) as Config;
+
+test('a gateway names its ports and its traces, unless they are encrypted or stay on the machine', () => {
+  const remote = { host: '0.0.0.0', tracingEndpoint: 'http://ann:secret@otel.example:4318/v1' };
+  expect(named(plainAtGateway(config(remote), false))).toEqual([
+    'REST, GraphQL and gRPC at 0.0.0.0',
+    'metrics at 0.0.0.0',
+    'traces to otel.example:4318',
+  ]);
+  const secure = { host: '10.0.0.1', tracingEndpoint: 'https://otel.example' };
+  expect(named(plainAtGateway(config(secure), true))).toEqual(['metrics at 10.0.0.1']);
+  expect(plainAtGateway(config({ tracingEndpoint: 'http://[::1]:4318' }), false)).toEqual([]);
+});
+
+test('backups over http are named unless they have a key', () => {
+  const s3 = { backupBucket: 'b', backupEndpoint: 'http://s3.example:9000' };
+  expect(named(plainToBackups(config(s3)))).toEqual(['backups to s3.example:9000']);
+  expect(plainToBackups(config({ ...s3, backupKey: 'a key' }))).toEqual([]);
+});
+
+test('nats-servers on other machines are named unless they speak TLS', () => {
+  const servers = ['nats://127.0.0.1:4222', 'nats://10.0.0.2:4222'];
+  const bus = (info: object): NatsBus => ({ connection: { info } }) as NatsBus;
+  expect(named(plainToNats(servers, bus({})))).toEqual(['NATS at 10.0.0.2:4222']);
+  expect(plainToNats(servers, bus({ tls_required: true }))).toEqual([]);
+  expect(plainToNats(servers.slice(0, 1), bus({}))).toEqual([]);
+});

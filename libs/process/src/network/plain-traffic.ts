@@ -1,0 +1,57 @@
+/** Names what a process sends or receives in plain text beyond its machine, for its log and the status. */
+import type { NatsBus } from '@kvstore/bus';
+import type { Config } from '@kvstore/config';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { isLoopback, withoutBrackets } from '@kvstore/std';
+
+export interface PlainTraffic {
+  readonly what: string;
+  /** Undefined: it has no keys, values or credentials. */
+  readonly remedy: string | undefined;
+}
+
+export function plainAtGateway(config: Config, hasTls: boolean): readonly PlainTraffic[] {
+  const { host, tracingEndpoint } = config;
+  const ports = isLoopback(host)
+    ? []
+    : [
+        ...(hasTls ? [] : [{ what: `REST, GraphQL and gRPC at ${host}`, remedy: 'set tls' }]),
+        { what: `metrics at ${host}`, remedy: undefined },
+      ];
+  return [...ports, ...plainOverHttp('traces', tracingEndpoint)];
+}
+
+export function plainToBackups(config: Config): readonly PlainTraffic[] {
+  const { backupKey, backupEndpoint = process.env['AWS_ENDPOINT_URL_S3'], backupBucket } = config;
+  const isSent = backupBucket !== undefined && backupKey === undefined;
+  return isSent ? plainOverHttp('backups', backupEndpoint) : [];
+}
+
+export function plainToNats(servers: readonly string[], bus: NatsBus): readonly PlainTraffic[] {
+  const { tls_required: isRequired, tls_available: isOffered } = bus.connection.info ?? {};
+  const remote = isRequired === true || isOffered === true ? [] : servers.flatMap(remoteAddress);
+  return remote.length === 0
+    ? []
+    : [{ what: `NATS at ${remote.join(', ')}`, remedy: 'set nats_tls' }];
+}
+
+export function logPlainTraffic(log: EventLog, traffic: readonly PlainTraffic[]): void {
+  for (const { what, remedy } of traffic) {
+    if (remedy === undefined) log.event('info', `not encrypted on the network: ${what}`);
+    else log.event('warn', `not encrypted on the network: ${what}`, { remedy });
+  }
+}
+
+function plainOverHttp(what: string, url: string | undefined): readonly PlainTraffic[] {
+  if (url === undefined || !/^http:/i.test(url)) return [];
+  return remoteAddress(url).map((address) => ({
+    what: `${what} to ${address}`,
+    remedy: 'use an https address',
+  }));
+}
+
+/** None for an address of this machine. Never the user and password of the URL. */
+function remoteAddress(url: string): readonly string[] {
+  const parsed = URL.parse(url);
+  return parsed === null || isLoopback(withoutBrackets(parsed.hostname)) ? [] : [parsed.host];
+}
