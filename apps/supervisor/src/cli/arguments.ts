@@ -60,6 +60,8 @@ export interface ClusterOptions {
   readonly natsPort: number;
   /** Whether the backup service runs as a process of its own. */
   readonly backups?: boolean;
+  /** Set by the flag. Absolute. */
+  readonly encryptionKeyFile?: string;
   /** Of the gateways. Absolute. */
   readonly authTokenFile?: string;
   /** Whether all processes speak TLS, with certificates that the command makes: `cluster-tls.ts`. */
@@ -146,6 +148,7 @@ export const OPTIONS = {
   'metrics-port': NUMBER,
   'nats-port': NUMBER,
   timeout: { value: 'SECONDS' },
+  'encryption-key-file': { value: 'FILE' },
   'no-restart': {},
   tls: {},
   help: { short: 'h' },
@@ -227,6 +230,9 @@ function clusterOptions(settings: Settings, given: Arguments): ClusterOptions {
     grpcPort: settings.integer('grpc-port', 9090, 0, PORT_MAX),
     metricsPort: settings.integer('metrics-port', 2112, 0, PORT_MAX),
     natsPort: settings.integer('nats-port', 4222, 0, PORT_MAX),
+    ...(given.has('encryption-key-file') && {
+      encryptionKeyFile: settings.path('encryption-key-file', ''),
+    }),
   };
 }
 
@@ -263,7 +269,11 @@ class Settings {
   }
 
   dataDir(): string {
-    const { value, origin } = this.#find('data-dir', './data');
+    return this.path('data-dir', './data');
+  }
+
+  path(flag: OptionName, fallback: string): string {
+    const { value, origin } = this.#find(flag, fallback);
     if (value.trim() === '') throw refused(origin, value, 'a path');
     const path = pathValue(value, origin, { env: this.#env, exists: existsSync });
     if (typeof path !== 'string') throw commandError(path);

@@ -31,6 +31,8 @@ export function helpOf(env: Environment): string {
   --nats N          nats-servers, up to 5; nodes need none (services: 1, nodes: 0)
   --no-restart      a process that ends stays dead
   --tls             TLS on all ports but those of metrics, and between the processes; later starts keep it
+  --encryption-key-file F
+                    KVSTORE_ENCRYPTION_KEY_FILE, the master key of encryption at rest; every start needs it
   --data-dir D      KVSTORE_DATA_DIR, where everything is kept (./data)
   --cluster NAME    KVSTORE_CLUSTER, the name of the cluster (dev)
   --http-port P     KVSTORE_HTTP_PORT, of the first gateway; the next one has P + 1 (8080)

@@ -253,6 +253,9 @@ function servicePlan(
       ...secretOf('KVSTORE_CLUSTER_SECRET_ALSO', environment, () => directory.secondSecret()),
       KVSTORE_DATA_DIR: options.dataDir,
       KVSTORE_CLUSTER: options.cluster,
+      ...(options.encryptionKeyFile !== undefined && {
+        KVSTORE_ENCRYPTION_KEY_FILE: options.encryptionKeyFile,
+      }),
       KVSTORE_INITIAL_CLUSTER: members.numbers.map(nodeName).join(','),
       ...(ports.nats.length > 0 && {
         KVSTORE_NATS_URL: ports.nats.map(({ client }) => natsUrl(client)).join(','),
