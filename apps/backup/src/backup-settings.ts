@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { BACKUP_KEY_BYTES, BackupKey, Schedule, BackupError } from '@kvstore/backup';
 import type { RetentionRule, TargetSettings } from '@kvstore/backup';
-import type { Config } from '@kvstore/config';
+import { type Config, hasEncryption } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 
 export interface BackupSettings {
@@ -57,13 +57,16 @@ function targetOf(config: Config): TargetSettings | undefined {
   };
 }
 
-function keysOf({ backupEncryption, backupKey, backupKeyAlso }: Config): readonly BackupKey[] {
+function keysOf(config: Config): readonly BackupKey[] {
+  const { backupEncryption, backupKey, backupKeyAlso } = config;
   if (backupKey === undefined) {
     if (backupKeyAlso)
       throw configError('backup_key_also is set without backup_key', 'Set backup_key.');
-    if (backupEncryption !== 'AES256') return [];
+    if (backupEncryption !== 'AES256' && !hasEncryption(config)) return [];
     throw configError(
-      'backups are to be encrypted, and there is no key',
+      backupEncryption === 'AES256'
+        ? 'backups are to be encrypted, and there is no key'
+        : 'the data is encrypted, and without backup_key its backups would be plain text',
       'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
