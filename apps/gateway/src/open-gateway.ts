@@ -4,6 +4,7 @@
  */
 import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
+import { hasEncryption } from '@kvstore/config';
 import { type Bus, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
@@ -21,6 +22,7 @@ import {
   type GatewayIdentity,
   openAuthenticator,
   initialRules,
+  monitorMasterKeys,
   observeClient,
   openRequestMonitor,
 } from '@kvstore/service';
@@ -91,6 +93,10 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   observeClient(metrics, client, name);
   const codecs = [client.frames, frames];
   monitorFrames({ codecs, metrics, part: role, labels: { gateway: name }, log, shutdown });
+  if (!isAlone && hasEncryption(config)) {
+    const stop = monitorMasterKeys(client, { gateway: name, log, metrics });
+    shutdown.add('key monitor', async () => stop());
+  }
   // SIGUSR2 comes some time before the process is stopped: proxies send requests elsewhere meanwhile.
   if (!isAlone) {
     process.on('SIGUSR2', () => {

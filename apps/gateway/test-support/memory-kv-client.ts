@@ -169,6 +169,10 @@ export class MemoryKvClient implements KvClient {
     return this.nodes;
   }
 
+  encryption(_request: unknown, timeoutMs: number): Promise<readonly NodeStatus[]> {
+    return this.status(timeoutMs);
+  }
+
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     await Promise.resolve();
     this.lastMemberRequest = request;

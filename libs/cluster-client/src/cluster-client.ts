@@ -5,6 +5,7 @@ import {
   type BackupRequest,
   type ConsensusStatus,
   ControlOperation,
+  type EncryptionRequest,
   FEATURE_LEVEL,
   type Failure,
   failure,
@@ -102,6 +103,7 @@ const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
   access: 7,
   definitions: 9,
 };
+const ENCRYPTION_LEVEL = 9;
 const RAISE_TIMEOUT_MS = 2_000;
 const BACKUP = 'backup-1';
 
@@ -352,6 +354,14 @@ export class ClusterClient implements KvClient {
     return nodes;
   }
 
+  encryption(
+    request: EncryptionRequest,
+    timeoutMs: number,
+  ): Promise<readonly NodeStatus[] | Failure> {
+    const level = request === 'reseal' ? ENCRYPTION_LEVEL : 0;
+    return this.#atLevel(level, timeoutMs, () => this.#nodes(timeoutMs, { encryption: request }));
+  }
+
   /** Tells each consensus process of this gateway, and returns what they have heard of all gateways. */
   async exchangeProtection(
     protection: Protection,
@@ -406,12 +416,14 @@ export class ClusterClient implements KvClient {
     return outcome.kind === 'level-raised';
   }
 
-  #nodes(timeoutMs: number): Promise<readonly NodeStatus[]> {
-    return Promise.all(this.#routing.members.map((node) => this.#nodeStatus(node, timeoutMs)));
+  #nodes(timeoutMs: number, more: StatusRequest = {}): Promise<readonly NodeStatus[]> {
+    const request = { gateway: this.#claim, ...more };
+    return Promise.all(
+      this.#routing.members.map((node) => this.#nodeStatus(node, request, timeoutMs)),
+    );
   }
 
-  async #nodeStatus(node: NodeId, timeoutMs: number): Promise<NodeStatus> {
-    const request = { gateway: this.#claim };
+  async #nodeStatus(node: NodeId, request: StatusRequest, timeoutMs: number): Promise<NodeStatus> {
     const [consensus, storage] = await Promise.all([
       this.#ask<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
       this.#ask<StorageStatus>(SenderRole.storage, node, request, timeoutMs),

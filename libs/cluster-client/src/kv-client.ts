@@ -6,6 +6,7 @@ import type {
   BackupReport,
   BackupRequest,
   ConsensusStatus,
+  EncryptionRequest,
   Failure,
   MemberList,
   MemberRequest,
@@ -125,6 +126,11 @@ export interface KvClient {
   watch(request: WatchRequest, sink: WatchSink): Watch;
   /** The status of each known node. A process that does not answer in time is undefined. */
   status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure>;
+  /** The same, with the state of encryption at rest. A reseal needs the whole cluster upgraded. */
+  encryption(
+    request: EncryptionRequest,
+    timeoutMs: number,
+  ): Promise<readonly NodeStatus[] | Failure>;
   /** Brings about the requested state, and answers with the members as they are then. */
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure>;
   /** Asks the backup service, which begins long work and answers at once. */

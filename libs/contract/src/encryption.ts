@@ -1,7 +1,7 @@
 /** Encryption at rest on the control plane. It is asked with the status, and earlier versions do not answer it. */
 
-/** `reseal` begins one, and answers at once. */
-export type EncryptionRequest = 'status' | 'reseal';
+/** `reseal` begins one, and answers at once. `check` is the status for a caller that may reseal. */
+export type EncryptionRequest = 'status' | 'check' | 'reseal';
 
 /** Of a consensus or a storage. */
 export interface EncryptionState {

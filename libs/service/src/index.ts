@@ -66,6 +66,7 @@ export type {
 } from './operations/operation.ts';
 export { Service, type ServiceParts } from './service.ts';
 export { type BackupDuties, clusterStatus, type GatewayIdentity } from './status/cluster-status.ts';
+export { monitorMasterKeys } from './status/key-monitor.ts';
 export {
   type IncomingValue,
   isApart,

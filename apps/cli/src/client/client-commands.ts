@@ -3,6 +3,7 @@ import { type ClientCommand, DECLARED } from './client-command.ts';
 import { backupCommands } from './commands/backups.ts';
 import { callCommands } from './commands/calls.ts';
 import { declaredCommand } from './commands/declared.ts';
+import { encryptionCommands } from './commands/encryption.ts';
 import { keyCommands } from './commands/keys.ts';
 import { listingCommands } from './commands/listings.ts';
 import { overviewCommands } from './commands/overview.ts';
@@ -21,6 +22,7 @@ const written: readonly ClientCommand[] = [
   ...overviewCommands,
   ...backupCommands,
   restore,
+  ...encryptionCommands,
   ...callCommands,
   ...userCommands,
 ];

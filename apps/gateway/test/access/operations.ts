@@ -51,6 +51,8 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   MemberPromote: ofMembers('cluster:write'),
   MemberPriority: { request: { node: 'node-1', priority: 1 }, needs: ['cluster:write'] },
   LeaderTransfer: ofMembers('cluster:write'),
+  EncryptionStatus: { request: {}, needs: ['cluster:read'] },
+  EncryptionReseal: { request: {}, needs: ['cluster:write'] },
   BackupList: { request: {}, needs: ['backup:read'] },
   Backup: { request: {}, needs: ['backup:write'] },
   BackupVerify: { request: { id: '20261223T020000Z-1042' }, needs: ['backup:write'] },

@@ -15,6 +15,7 @@ test.each([
   '/api/v1/admin/status',
   '/api/v1/admin/members',
   '/api/v1/admin/backups',
+  '/api/v1/admin/encryption',
   '/api/v1/whoami',
 ])('%s is answered without a majority', async (path) => {
   const { client } = gateway;

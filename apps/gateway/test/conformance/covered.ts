@@ -26,7 +26,7 @@ type Elsewhere =
   | 'LeaderTransfer'
   | 'Invite'
   | 'WhoAmI'
-  | `${'Member' | 'Role' | 'User' | 'Limit'}${string}`;
+  | `${'Encryption' | 'Member' | 'Role' | 'User' | 'Limit'}${string}`;
 
 /** If an operation has no cases, the code does not compile. */
 const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases>> = {

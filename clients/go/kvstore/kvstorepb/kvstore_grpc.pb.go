@@ -141,6 +141,13 @@ type KVStoreClient interface {
 	// leads_in_seconds says when.
 	// Example: {"node": "node-1"}
 	LeaderTransfer(ctx context.Context, in *LeaderTransferRequest, opts ...grpc.CallOption) (*LeaderTransferResponse, error)
+	// Shows how much data each member stores in plain text, and under each master key.
+	// Example: {}
+	EncryptionStatus(ctx context.Context, in *EncryptionStatusRequest, opts ...grpc.CallOption) (*EncryptionStatusResponse, error)
+	// Begins to encrypt all stored data with the current master key. The status shows when it has finished.
+	// CONDITION_FAILED: the members have no key, or different ones.
+	// Example: {}
+	EncryptionReseal(ctx context.Context, in *EncryptionResealRequest, opts ...grpc.CallOption) (*EncryptionResealResponse, error)
 	// Lists the backups of the cluster.
 	// Example: {}
 	BackupList(ctx context.Context, in *BackupListRequest, opts ...grpc.CallOption) (*BackupListResponse, error)
@@ -504,6 +511,24 @@ func (c *kVStoreClient) LeaderTransfer(ctx context.Context, in *LeaderTransferRe
 	return out, nil
 }
 
+func (c *kVStoreClient) EncryptionStatus(ctx context.Context, in *EncryptionStatusRequest, opts ...grpc.CallOption) (*EncryptionStatusResponse, error) {
+	out := new(EncryptionStatusResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/EncryptionStatus", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) EncryptionReseal(ctx context.Context, in *EncryptionResealRequest, opts ...grpc.CallOption) (*EncryptionResealResponse, error) {
+	out := new(EncryptionResealResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/EncryptionReseal", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) BackupList(ctx context.Context, in *BackupListRequest, opts ...grpc.CallOption) (*BackupListResponse, error) {
 	out := new(BackupListResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/BackupList", in, out, opts...)
@@ -749,6 +774,13 @@ type KVStoreServer interface {
 	// leads_in_seconds says when.
 	// Example: {"node": "node-1"}
 	LeaderTransfer(context.Context, *LeaderTransferRequest) (*LeaderTransferResponse, error)
+	// Shows how much data each member stores in plain text, and under each master key.
+	// Example: {}
+	EncryptionStatus(context.Context, *EncryptionStatusRequest) (*EncryptionStatusResponse, error)
+	// Begins to encrypt all stored data with the current master key. The status shows when it has finished.
+	// CONDITION_FAILED: the members have no key, or different ones.
+	// Example: {}
+	EncryptionReseal(context.Context, *EncryptionResealRequest) (*EncryptionResealResponse, error)
 	// Lists the backups of the cluster.
 	// Example: {}
 	BackupList(context.Context, *BackupListRequest) (*BackupListResponse, error)
@@ -893,6 +925,12 @@ func (UnimplementedKVStoreServer) MemberPriority(context.Context, *MemberPriorit
 }
 func (UnimplementedKVStoreServer) LeaderTransfer(context.Context, *LeaderTransferRequest) (*LeaderTransferResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method LeaderTransfer not implemented")
+}
+func (UnimplementedKVStoreServer) EncryptionStatus(context.Context, *EncryptionStatusRequest) (*EncryptionStatusResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method EncryptionStatus not implemented")
+}
+func (UnimplementedKVStoreServer) EncryptionReseal(context.Context, *EncryptionResealRequest) (*EncryptionResealResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method EncryptionReseal not implemented")
 }
 func (UnimplementedKVStoreServer) BackupList(context.Context, *BackupListRequest) (*BackupListResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method BackupList not implemented")
@@ -1525,6 +1563,42 @@ func _KVStore_LeaderTransfer_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_EncryptionStatus_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EncryptionStatusRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).EncryptionStatus(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/EncryptionStatus",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).EncryptionStatus(ctx, req.(*EncryptionStatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_EncryptionReseal_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EncryptionResealRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).EncryptionReseal(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/EncryptionReseal",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).EncryptionReseal(ctx, req.(*EncryptionResealRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_BackupList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(BackupListRequest)
 	if err := dec(in); err != nil {
@@ -1886,6 +1960,14 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "LeaderTransfer",
 			Handler:    _KVStore_LeaderTransfer_Handler,
+		},
+		{
+			MethodName: "EncryptionStatus",
+			Handler:    _KVStore_EncryptionStatus_Handler,
+		},
+		{
+			MethodName: "EncryptionReseal",
+			Handler:    _KVStore_EncryptionReseal_Handler,
 		},
 		{
 			MethodName: "BackupList",

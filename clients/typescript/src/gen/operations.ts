@@ -878,6 +878,52 @@ export interface LeaderTransferResponse {
   readonly members?: Members;
 }
 
+export interface EncryptedBytes {
+  readonly master_key?: string;
+  readonly bytes?: number;
+}
+
+export interface EncryptionProcess {
+  readonly node?: string;
+  /** "consensus", which holds the log and archives it, or "storage". */
+  readonly part?: string;
+  /** The name of its current master key. Absent: it has none. */
+  readonly master_key?: string;
+  readonly data_key_created_at?: string;
+  /** Absent: it has not answered. */
+  readonly plaintext_bytes?: number;
+  readonly encrypted?: readonly EncryptedBytes[];
+  readonly resealing?: boolean;
+  /** Why its last reseal failed. */
+  readonly reseal_error?: string;
+  /** Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone. */
+  readonly plain_leftovers?: readonly string[];
+}
+
+export interface Encryption {
+  /** Some member has a master key. */
+  readonly enabled?: boolean;
+  /** Every member has answered, and stores nothing in plain text or under a previous master key. */
+  readonly complete?: boolean;
+  readonly processes?: readonly EncryptionProcess[];
+  /** Members that do not answer or have different keys, key services that fail, folders that may hold plain text. */
+  readonly warnings?: readonly string[];
+  /** What encryption at rest does not cover. */
+  readonly never_encrypted?: readonly string[];
+}
+
+export interface EncryptionStatusRequest {}
+
+export interface EncryptionStatusResponse {
+  readonly encryption?: Encryption;
+}
+
+export interface EncryptionResealRequest {}
+
+export interface EncryptionResealResponse {
+  readonly encryption?: Encryption;
+}
+
 export interface BackupEntry {
   /** Its time, and its revision. */
   readonly id?: string;
@@ -1243,6 +1289,13 @@ export interface Operations {
    * leads_in_seconds says when.
    */
   readonly LeaderTransfer: { readonly request: LeaderTransferRequest; readonly reply: LeaderTransferResponse };
+  /** Shows how much data each member stores in plain text, and under each master key. */
+  readonly EncryptionStatus: { readonly request: EncryptionStatusRequest; readonly reply: EncryptionStatusResponse };
+  /**
+   * Begins to encrypt all stored data with the current master key. The status shows when it has finished.
+   * CONDITION_FAILED: the members have no key, or different ones.
+   */
+  readonly EncryptionReseal: { readonly request: EncryptionResealRequest; readonly reply: EncryptionResealResponse };
   /** Lists the backups of the cluster. */
   readonly BackupList: { readonly request: BackupListRequest; readonly reply: BackupListResponse };
   /** Begins a backup, unless one is being made. It is there when the list has it. */
@@ -1310,6 +1363,8 @@ export const routes = {
   MemberPromote: {"method":"POST","path":"/api/v1/admin/members/{node}/promote","body":"","answer":"members","once":false,"namespaced":false},
   MemberPriority: {"method":"PUT","path":"/api/v1/admin/members/{node}/priority","body":"*","answer":"members","once":false,"namespaced":false},
   LeaderTransfer: {"method":"POST","path":"/api/v1/admin/leader","body":"*","answer":"members","once":false,"namespaced":false},
+  EncryptionStatus: {"method":"GET","path":"/api/v1/admin/encryption","body":"","answer":"encryption","once":false,"namespaced":false},
+  EncryptionReseal: {"method":"POST","path":"/api/v1/admin/encryption/reseal","body":"","answer":"encryption","once":false,"namespaced":false},
   BackupList: {"method":"GET","path":"/api/v1/admin/backups","body":"","answer":"backups","once":false,"namespaced":false},
   Backup: {"method":"POST","path":"/api/v1/admin/backup","body":"","answer":"backups","once":false,"namespaced":false},
   BackupVerify: {"method":"POST","path":"/api/v1/admin/backups/{id}/verify","body":"","answer":"backups","once":false,"namespaced":false},

@@ -35,6 +35,8 @@ export const declarationTexts = (): DeclarationTexts => ({
     "MemberPromote": "Makes a learner a voter now. CONDITION_FAILED says what it lacks.",
     "MemberPriority": "Sets the priority of a member. Leadership moves to the voter of the highest priority once it has kept up for 30 s: leads_in_seconds says when, held_back why not.",
     "LeaderTransfer": "Moves leadership to a voter. It answers when that voter leads. A member of higher priority gets it back: leads_in_seconds says when.",
+    "EncryptionStatus": "Shows how much data each member stores in plain text, and under each master key.",
+    "EncryptionReseal": "Begins to encrypt all stored data with the current master key. The status shows when it has finished. CONDITION_FAILED: the members have no key, or different ones.",
     "BackupList": "Lists the backups of the cluster.",
     "Backup": "Begins a backup, unless one is being made. It is there when the list has it.",
     "BackupVerify": "Restores a backup into a folder of the backup service, and compares its keys with the cluster.",
@@ -232,6 +234,15 @@ export const declarationTexts = (): DeclarationTexts => ({
     "InviteResponse.node": "Nothing else has had this name.",
     "InviteResponse.inviter": "The node that answers.",
     "InviteResponse.peers": "Where each node accepts links, as node-1=10.0.0.1:4300. That of the inviter may have no host: it is where this answer came from.",
+    "Encryption.enabled": "Some member has a master key.",
+    "Encryption.complete": "Every member has answered, and stores nothing in plain text or under a previous master key.",
+    "Encryption.warnings": "Members that do not answer or have different keys, key services that fail, folders that may hold plain text.",
+    "Encryption.never_encrypted": "What encryption at rest does not cover.",
+    "EncryptionProcess.part": "\"consensus\", which holds the log and archives it, or \"storage\".",
+    "EncryptionProcess.master_key": "The name of its current master key. Absent: it has none.",
+    "EncryptionProcess.plaintext_bytes": "Absent: it has not answered.",
+    "EncryptionProcess.reseal_error": "Why its last reseal failed.",
+    "EncryptionProcess.plain_leftovers": "Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone.",
     "Backups.target": "A folder, or \"s3://bucket/prefix\".",
     "Backups.backups": "The newest first.",
     "Backups.next_at": "When the next one is due by the schedule.",
@@ -508,6 +519,12 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "node": "node-1"
       }
+    ],
+    "EncryptionStatus": [
+      {}
+    ],
+    "EncryptionReseal": [
+      {}
     ],
     "BackupList": [
       {}

@@ -904,6 +904,52 @@ export interface LeaderTransferResponse {
   readonly members: Members | undefined;
 }
 
+export interface EncryptedBytes {
+  readonly master_key: string;
+  readonly bytes: number;
+}
+
+export interface EncryptionProcess {
+  readonly node: string;
+  /** "consensus", which holds the log and archives it, or "storage". */
+  readonly part: string;
+  /** The name of its current master key. Absent: it has none. */
+  readonly master_key: string | undefined;
+  readonly data_key_created_at: number | undefined;
+  /** Absent: it has not answered. */
+  readonly plaintext_bytes: number | undefined;
+  readonly encrypted: readonly EncryptedBytes[];
+  readonly resealing: boolean;
+  /** Why its last reseal failed. */
+  readonly reseal_error: string | undefined;
+  /** Folders that were set aside after damage or a recovery. They may hold plain text, and a reseal leaves them alone. */
+  readonly plain_leftovers: readonly string[];
+}
+
+export interface Encryption {
+  /** Some member has a master key. */
+  readonly enabled: boolean;
+  /** Every member has answered, and stores nothing in plain text or under a previous master key. */
+  readonly complete: boolean;
+  readonly processes: readonly EncryptionProcess[];
+  /** Members that do not answer or have different keys, key services that fail, folders that may hold plain text. */
+  readonly warnings: readonly string[];
+  /** What encryption at rest does not cover. */
+  readonly never_encrypted: readonly string[];
+}
+
+export type EncryptionStatusRequest = Readonly<Record<never, never>>;
+
+export interface EncryptionStatusResponse {
+  readonly encryption: Encryption | undefined;
+}
+
+export type EncryptionResealRequest = Readonly<Record<never, never>>;
+
+export interface EncryptionResealResponse {
+  readonly encryption: Encryption | undefined;
+}
+
 export interface BackupEntry {
   /** Its time, and its revision. */
   readonly id: string;

@@ -616,6 +616,36 @@ const LeaderTransferRequest = message('LeaderTransferRequest', [
 const LeaderTransferResponse = message('LeaderTransferResponse', [
   ['members', 1, Members, 'optional'],
 ]);
+const EncryptedBytes = message('EncryptedBytes', [
+  ['master_key', 1, 'text', 'one'],
+  ['bytes', 2, 'uint64', 'one'],
+]);
+const EncryptionProcess = message('EncryptionProcess', [
+  ['node', 1, 'text', 'one'],
+  ['part', 2, 'text', 'one'],
+  ['master_key', 3, 'text', 'optional'],
+  ['data_key_created_at', 4, 'time', 'optional'],
+  ['plaintext_bytes', 5, 'uint64', 'optional'],
+  ['encrypted', 6, EncryptedBytes, 'list'],
+  ['resealing', 7, 'bool', 'one'],
+  ['reseal_error', 8, 'text', 'optional'],
+  ['plain_leftovers', 9, 'text', 'list'],
+]);
+const Encryption = message('Encryption', [
+  ['enabled', 1, 'bool', 'one'],
+  ['complete', 2, 'bool', 'one'],
+  ['processes', 3, EncryptionProcess, 'list'],
+  ['warnings', 4, 'text', 'list'],
+  ['never_encrypted', 5, 'text', 'list'],
+]);
+const EncryptionStatusRequest = message('EncryptionStatusRequest', []);
+const EncryptionStatusResponse = message('EncryptionStatusResponse', [
+  ['encryption', 1, Encryption, 'optional'],
+]);
+const EncryptionResealRequest = message('EncryptionResealRequest', []);
+const EncryptionResealResponse = message('EncryptionResealResponse', [
+  ['encryption', 1, Encryption, 'optional'],
+]);
 const BackupEntry = message('BackupEntry', [
   ['id', 1, 'text', 'one'],
   ['time', 2, 'time', 'optional'],
@@ -1065,6 +1095,25 @@ export const operations = {
     request: LeaderTransferRequest,
     reply: LeaderTransferResponse,
   } as Operation<messages.LeaderTransferRequest, messages.LeaderTransferResponse>,
+  /** Shows how much data each member stores in plain text, and under each master key. */
+  EncryptionStatus: {
+    name: 'EncryptionStatus',
+    path: '/kvstore.v1.KVStore/EncryptionStatus',
+    routes: [{"method":"GET","path":"/api/v1/admin/encryption","body":"","answer":"encryption"}],
+    request: EncryptionStatusRequest,
+    reply: EncryptionStatusResponse,
+  } as Operation<messages.EncryptionStatusRequest, messages.EncryptionStatusResponse>,
+  /**
+   * Begins to encrypt all stored data with the current master key. The status shows when it has finished.
+   * CONDITION_FAILED: the members have no key, or different ones.
+   */
+  EncryptionReseal: {
+    name: 'EncryptionReseal',
+    path: '/kvstore.v1.KVStore/EncryptionReseal',
+    routes: [{"method":"POST","path":"/api/v1/admin/encryption/reseal","body":"","answer":"encryption"}],
+    request: EncryptionResealRequest,
+    reply: EncryptionResealResponse,
+  } as Operation<messages.EncryptionResealRequest, messages.EncryptionResealResponse>,
   /** Lists the backups of the cluster. */
   BackupList: {
     name: 'BackupList',

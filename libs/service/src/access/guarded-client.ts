@@ -22,6 +22,7 @@ import {
 import {
   type BackupReport,
   type BackupRequest,
+  type EncryptionRequest,
   type Failure,
   failure,
   type MemberList,
@@ -43,6 +44,7 @@ import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';
 import {
   type Need,
   needsOfBackups,
+  needsOfEncryption,
   needsOfGet,
   needsOfMembers,
   needsOfQuery,
@@ -211,6 +213,15 @@ export class GuardedClient implements KvClient {
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
     return this.#report(needsOfStatus, undefined, () => this.#client.status(timeoutMs));
+  }
+
+  async encryption(
+    request: EncryptionRequest,
+    timeoutMs: number,
+  ): Promise<readonly NodeStatus[] | Failure> {
+    const ask = () => this.#client.encryption(request, timeoutMs);
+    if (request === 'status') return this.#report(needsOfEncryption, request, ask);
+    return (await this.#judgeNow(needsOfEncryption, request, timeoutMs)) ?? ask();
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {

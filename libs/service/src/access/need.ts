@@ -3,7 +3,7 @@
  * which every protocol makes in the same way: so no protocol can forget it, and it holds for exactly
  * the keys that are read or written.
  */
-import type { BackupRequest, MemberRequest } from '@kvstore/contract';
+import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
 import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
 import type { Operation, Query, RangeQuery, WriteRequest } from '@kvstore/state-machine';
 import { common, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
@@ -131,6 +131,10 @@ export function needsOfWatch({ range }: Pick<WatchRequest, 'range'>): readonly N
 
 export function needsOfMembers({ kind }: MemberRequest): readonly Need[] {
   return [kind === 'list' ? CLUSTER_READ : CLUSTER_WRITE];
+}
+
+export function needsOfEncryption(request: EncryptionRequest): readonly Need[] {
+  return [request === 'status' ? CLUSTER_READ : CLUSTER_WRITE];
 }
 
 export function needsOfBackups(request: BackupRequest): readonly Need[] {

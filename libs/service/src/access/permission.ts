@@ -5,7 +5,7 @@
  *   kvstore:write     put, delete, leases, locks         kvstore:read:config  this key alone
  *   kvstore:list      which keys there are               kvstore:*            all three, on all keys
  *   cluster:read      status, members                    backup:read          which backups there are
- *   cluster:write     members, leader, kept history      backup:write         back up, verify, restore
+ *   cluster:write     members, leader, history, reseal   backup:write         back up, verify, restore
  *   cluster:access    roles and users
  *
  * A restore also needs kvstore:write for all keys of its range.

@@ -3,6 +3,7 @@ import { accessHandlers } from './access.ts';
 import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
 import { deleteRange } from './delete-range.ts';
+import { encryptionHandlers } from './encryption.ts';
 import { history } from './history.ts';
 import { invite } from './invite.ts';
 import { deleteKey, get, put } from './key.ts';
@@ -42,6 +43,7 @@ export const handlers: Handlers = {
   Compact: compact,
   ...memberHandlers,
   Invite: invite,
+  ...encryptionHandlers,
   ...backupHandlers,
   ...accessHandlers,
 };

@@ -1,0 +1,75 @@
+/** Encryption at rest. The members reseal in the background, so `reseal` polls for the result. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { sizeText } from '@kvstore/std';
+import { CommandError } from '../../command-error.ts';
+import { notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+import { ExitCode } from '../exit-codes.ts';
+import type { Session } from '../session.ts';
+
+const POLL_MS = 500;
+
+async function ask({ kv }: Session, operation: 'EncryptionStatus' | 'EncryptionReseal') {
+  const { encryption = {} } = await kv.call(operation, {});
+  return { processes: [], warnings: [], never_encrypted: [], ...encryption };
+}
+
+type Encryption = Awaited<ReturnType<typeof ask>>;
+
+const status: ClientCommand = {
+  name: 'encryption status',
+  usage: '',
+  operations: ['EncryptionStatus'],
+  run: async (session) => show(session, await ask(session, 'EncryptionStatus')),
+};
+
+const reseal: ClientCommand = {
+  name: 'encryption reseal',
+  usage: '',
+  operations: ['EncryptionReseal'],
+  summary: 'Encrypts all stored data with the current master key, and waits for it',
+  async run(session) {
+    let state = await ask(session, 'EncryptionReseal');
+    while (state.processes.some(({ resealing }) => resealing)) {
+      await sleep(POLL_MS);
+      state = await ask(session, 'EncryptionStatus');
+    }
+    await show(session, state);
+    if (state.complete === true) return;
+    const failed = state.processes.find(({ reseal_error }) => reseal_error !== undefined);
+    const cause = failed && `${failed.part} ${failed.node}: ${failed.reseal_error}`;
+    throw new CommandError(
+      `the reseal is incomplete: ${cause ?? 'a member is down or has restarted'}. Keep the previous keys, and run the command again`,
+      ExitCode.failed,
+      'UNAVAILABLE',
+    );
+  },
+};
+
+export const encryptionCommands: readonly ClientCommand[] = [status, reseal];
+
+async function show({ output }: Session, state: Encryption): Promise<void> {
+  if (output.isJson) return output.json(state);
+  await output.rows(
+    state.processes.map(({ node, part, master_key, plaintext_bytes, encrypted = [], ...more }) => ({
+      node,
+      part,
+      master_key: master_key ?? (plaintext_bytes === undefined ? 'unknown' : 'none'),
+      plain_text: plaintext_bytes === undefined ? '' : sizeText(plaintext_bytes),
+      encrypted: encrypted
+        .map((each) => `${sizeText(each.bytes ?? 0)} with ${each.master_key}`)
+        .join(', '),
+      reseal: more.resealing === true ? 'running' : more.reseal_error,
+    })),
+  );
+  const never = state.never_encrypted.map((what) => `  ${what}\n`).join('');
+  await output.write(`\n${verdictOf(state)}\n${never && `Never encrypted:\n${never}`}`);
+  for (const warning of state.warnings) notice(warning);
+}
+
+function verdictOf({ enabled, complete }: Encryption): string {
+  if (enabled !== true) return 'Encryption at rest is off.';
+  return complete === true
+    ? 'All data is encrypted with the current master key.'
+    : 'Some data may be plain text or need a previous key: run `kvstore encryption reseal`.';
+}

@@ -1,0 +1,46 @@
+/** Logs when the members have different master keys. It stops nothing: keys are changed one member at a time. */
+import type { KvClient } from '@kvstore/cluster-client';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
+import { keyMismatch } from './encryption-status.ts';
+
+const ANSWER_MS = 1_000;
+/** Between two checks. It doubles, because the first ones may find no member yet. */
+const PAUSE_MS_MIN = 1_000;
+const PAUSE_MS_MAX = 30_000;
+
+/** Returns what stops it. */
+export function monitorMasterKeys(
+  client: Pick<KvClient, 'encryption'>,
+  { gateway, log, metrics }: { gateway: string; log: EventLog; metrics: MetricRegistry },
+): () => void {
+  let mismatch: string | undefined;
+  let timer: NodeJS.Timeout | undefined;
+  const check = async (pauseMs: number): Promise<void> => {
+    const nodes = await client.encryption('status', ANSWER_MS);
+    if (timer === undefined) return;
+    const found = 'code' in nodes ? mismatch : keyMismatch(nodes);
+    if (found !== undefined && found !== mismatch) {
+      log.event('warn', found, {
+        consequence: 'a member that falls behind cannot read the snapshots of the others',
+        remedy: 'give all the same key, and list the other one in encryption.previous',
+      });
+    }
+    mismatch = found;
+    schedule(Math.min(2 * pauseMs, PAUSE_MS_MAX));
+  };
+  const schedule = (pauseMs: number): void => {
+    timer = setTimeout(() => void check(pauseMs), pauseMs).unref();
+  };
+  schedule(PAUSE_MS_MIN);
+  metrics.gauge(
+    'kvstore_encryption_keys_differ',
+    '1 while some member lacks the master key of another one.',
+    () => Number(mismatch !== undefined),
+    { gateway },
+  );
+  return () => {
+    clearTimeout(timer);
+    timer = undefined;
+  };
+}
