@@ -168,6 +168,7 @@ export class Flusher {
       blockBytes: config.blockBytes,
       history,
       values: ids.values === undefined ? undefined : valueOptions(config, ids.values, olderBytes),
+      mayEncrypt: owner.mayEncrypt,
     };
     if (this.#hurried) segments.hurry();
     return openReaders(segments, await segments.write(memtable.share(), options), caches);

@@ -6,6 +6,7 @@
 export type { Cursor, Layer } from './cursor.ts';
 export { mergeRuns } from './compaction/merge.ts';
 export type { MergedRuns, MergeSources } from './compaction/merge.ts';
+export type { Rewrap } from './compaction/reseal.ts';
 export type { MergeResult, MergeTask } from './compaction/merge-task.ts';
 export { filterPrefixLengthOf, WHOLE_KEYS } from './key-rules.ts';
 export type { FilterRule, HistoryRules, KeyRules } from './key-rules.ts';
@@ -39,7 +40,7 @@ export { writeSegment } from './segment/write-segment.ts';
 export type { SegmentSinks } from './segment/value-separator.ts';
 export type { EngineFiles, IncomingFiles, OpenFiles } from './snapshot/engine-files.ts';
 export type { ReceivedSnapshot } from './snapshot/received-snapshot.ts';
-export { decodeSnapshotManifest } from './snapshot/snapshot-manifest.ts';
+export { decodeSnapshotManifest, encodeSnapshotManifest } from './snapshot/snapshot-manifest.ts';
 export type { SnapshotSegment } from './snapshot/snapshot-manifest.ts';
 export { TOMBSTONE } from './stored.ts';
 export type { FilterPrefixLength, Stored } from './stored.ts';

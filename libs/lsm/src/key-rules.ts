@@ -43,6 +43,8 @@ export interface HistoryRules {
     readonly levelAt: number;
     /** From this feature level on, every process can read levels, and files of format 2. */
     readonly levelOfFormat2: number;
+    /** From this feature level on, every process can read encrypted files. Undefined: like format 2. */
+    readonly levelOfEncryption?: number;
   };
 }
 

@@ -21,6 +21,7 @@ import {
   type Timer,
   type Timers,
 } from '@kvstore/std';
+import { isPlain, type Rewrap, RewrappedKeys } from './compaction/reseal.ts';
 import { Flusher, type SealedMemtable } from './flusher.ts';
 import { filterPrefixLengthOf, type KeyRules } from './key-rules.ts';
 import type { LsmConfig } from './lsm-config.ts';
@@ -30,6 +31,7 @@ import { Memtable } from './memtable/memtable.ts';
 import { hashPrefix } from './segment/bloom-filter.ts';
 import { ByteBoundedCache } from './segment/byte-bounded-cache.ts';
 import { DistantPair, DistantValue, storedOf } from './segment/distant-value.ts';
+import type { SegmentMetadata } from './segment/segment-metadata.ts';
 import type { SegmentCaches, SegmentReader } from './segment/segment-reader.ts';
 import type { SegmentStore } from './segment/segment-store.ts';
 import { ValueFiles } from './segment/value-files.ts';
@@ -121,7 +123,8 @@ export class LsmEngine {
       onEnd: (error) => this.#end(error),
       onFatal: (error) => options.onFatal(error),
     });
-    live.watermark = this.#ownerState().watermark;
+    this.#heed(this.#ownerState());
+    live.onRemoved = () => this.#settle();
     live.onCompacted = () => this.#compacted();
     live.start();
   }
@@ -177,6 +180,11 @@ export class LsmEngine {
    */
   get live(): ManifestState {
     return this.#live.state;
+  }
+
+  /** The live files, and replaced ones in plain text that are not deleted yet. */
+  get files(): readonly SegmentMetadata[] {
+    return [...this.live.segments, ...this.#live.retired.filter(isPlain)];
   }
 
   /** The files of `live` stay as they are until `release` is called. */
@@ -281,6 +289,24 @@ export class LsmEngine {
   }
 
   /**
+   * Resolves when no file is in plain text, and the manifest has only keys that `rewrap` leaves as
+   * they are. The segment store must encrypt. Waits like `flush`, and for snapshots that hold files
+   * in plain text. False: the owner's state does not allow encryption yet.
+   */
+  async reseal(rewrap: Rewrap): Promise<boolean> {
+    await this.flush();
+    if (!this.#live.mayEncrypt) return false;
+    this.#live.compactor.rewritePlain();
+    await this.#wait(() => !this.files.some(isPlain));
+    const keys = await RewrappedKeys.of(this.live.segments, rewrap);
+    this.#live.compactor.rewrap(keys);
+    await this.#wait(() => keys.applyTo(this.live.segments).length === 0);
+    if (this.#closing !== undefined) throw new Error('the engine is closing');
+    await this.#options.manifest.vacuum();
+    return true;
+  }
+
+  /**
    * Flushes once and closes. If the flush fails, everything is closed anyway and the failure is
    * thrown. The log still has the entries.
    */
@@ -345,12 +371,17 @@ export class LsmEngine {
 
   #goLive(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
     assert(sealed.position.index > this.durable.index, 'durable grows');
-    this.#live.watermark = sealed.owner.watermark;
+    this.#heed(sealed.owner);
     this.#live.flushed(segments, edit);
     this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#settle();
     this.onDurable();
+  }
+
+  #heed(durable: OwnerState): void {
+    this.#live.watermark = durable.watermark;
+    this.#live.mayEncrypt = durable.mayEncrypt;
   }
 
   #compacted(): void {
@@ -360,7 +391,11 @@ export class LsmEngine {
   }
 
   #ownerState(): OwnerState {
-    return ownerState(this.#options.keys, (key) => this.get(key));
+    const owner = ownerState(this.#options.keys, (key) => this.get(key));
+    // Why at any feature level: a new cluster takes writes before its level rises, and no older
+    // version has to read a store that began with a key.
+    const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
+    return beganWithKey ? { ...owner, format: 2, mayEncrypt: true } : owner;
   }
 
   #end(error: Error): void {

@@ -12,12 +12,14 @@
  *      `install`.
  */
 import { assert, DiskError, type LogPosition, type Timers } from '@kvstore/std';
+import type { Rewrap } from './compaction/reseal.ts';
 import type { LsmConfig } from './lsm-config.ts';
 import type { KeyRules } from './key-rules.ts';
 import { type KeyBounds, type KeyValue, LsmEngine } from './lsm-engine.ts';
 import type { LsmStatistics } from './lsm-statistics.ts';
 import { Scrubber } from './scrubber.ts';
 import { SegmentError } from './segment/segment-error.ts';
+import type { SegmentMetadata } from './segment/segment-metadata.ts';
 import type { EngineFiles, OpenFiles } from './snapshot/engine-files.ts';
 import { HeldSnapshot } from './snapshot/held-snapshot.ts';
 import { ReceivedSnapshot } from './snapshot/received-snapshot.ts';
@@ -105,6 +107,10 @@ export class LsmStore {
     return { ...this.#engine.statistics, snapshots: this.#snapshots.size };
   }
 
+  get files(): readonly SegmentMetadata[] {
+    return this.#engine.files;
+  }
+
   get stalled(): boolean {
     return this.#replacing !== undefined || this.#engine.stalled;
   }
@@ -162,6 +168,23 @@ export class LsmStore {
     }
   }
 
+  /** See `LsmEngine.reseal`. If the store is replaced meanwhile, it starts again with the new content. */
+  async reseal(rewrap: Rewrap): Promise<boolean> {
+    for (;;) {
+      await this.#replacing;
+      if (this.#damage !== undefined) {
+        throw new Error(`the storage is being rebuilt: ${this.#damage.message}`);
+      }
+      const engine = this.#engine;
+      try {
+        const isDone = await engine.reseal(rewrap);
+        if (engine === this.#engine && this.#replacing === undefined) return isDone;
+      } catch (error) {
+        if (engine === this.#engine && this.#replacing === undefined) throw error;
+      }
+    }
+  }
+
   /**
    * Reads every live file as a whole. Rejects with `SegmentError` if one is not what was written.
    * Nothing may be written meanwhile.
@@ -202,7 +225,7 @@ export class LsmStore {
 
   /**
    * Prepares to receive the snapshot that `manifest` describes. Throws `DecodeError` if it is
-   * invalid.
+   * invalid. If its files cannot be decrypted here, it rejects before anything is changed.
    */
   async receive(manifest: Uint8Array): Promise<ReceivedSnapshot> {
     const state = decodeSnapshotManifest(manifest);

@@ -11,6 +11,8 @@ export interface OwnerState {
   readonly watermark: number;
   /** The format of new segments. With format 2 there are levels, too. */
   readonly format: SegmentFormat;
+  /** Whether new segments may be encrypted. */
+  readonly mayEncrypt: boolean;
 }
 
 /** `get` reads the store at the moment that is asked for. */
@@ -18,11 +20,12 @@ export function ownerState(
   { history }: KeyRules,
   get: (key: Uint8Array) => Uint8Array | undefined,
 ): OwnerState {
-  if (history === undefined) return { watermark: 0, format: 2 };
-  const { key, watermarkAt, levelAt, levelOfFormat2 } = history.state;
+  if (history === undefined) return { watermark: 0, format: 2, mayEncrypt: true };
+  const { key, watermarkAt, levelAt, levelOfFormat2, levelOfEncryption } = history.state;
   const state = get(Uint8Array.from(key));
-  if (state === undefined) return { watermark: 0, format: 1 };
+  if (state === undefined) return { watermark: 0, format: 1, mayEncrypt: false };
   const level = new ByteReader(state.subarray(levelAt)).u16();
   const watermark = new ByteReader(state.subarray(watermarkAt)).u64();
-  return { watermark, format: level >= levelOfFormat2 ? 2 : 1 };
+  const mayEncrypt = level >= (levelOfEncryption ?? levelOfFormat2);
+  return { watermark, format: level >= levelOfFormat2 ? 2 : 1, mayEncrypt };
 }

@@ -262,7 +262,8 @@ describe('the manifest', () => {
     const { openConnection } = await import('./driver.ts');
     for (const [version, code] of [
       [3, 'MANIFEST_CORRUPT'],
-      [4, 'UNKNOWN_FORMAT'],
+      [4, 'MANIFEST_CORRUPT'],
+      [5, 'UNKNOWN_FORMAT'],
     ] as const) {
       const root = damagedCopy((copy) => {
         const connection = openConnection(manifestPath(copy));
@@ -301,13 +302,13 @@ describe('a store that cannot be opened', () => {
     const { openConnection } = await import('./driver.ts');
     const later = copyWithOrphan((root) => {
       const connection = openConnection(manifestPath(root));
-      connection.exec('PRAGMA journal_mode = WAL; PRAGMA user_version = 4');
+      connection.exec('PRAGMA journal_mode = WAL; PRAGMA user_version = 5');
       connection.close();
     });
     const before = readFileSync(manifestPath(later));
     await expect(openEngine(later, { setsAside: true })).rejects.toMatchObject({
       code: 'UNKNOWN_FORMAT',
-      message: 'manifest.db: format version 4 is not 3',
+      message: 'manifest.db: format version 5 is not 4',
     });
     expect(readFileSync(manifestPath(later)).equals(before)).toBe(true);
     expect(segmentNames(later)).toContain(ORPHAN);

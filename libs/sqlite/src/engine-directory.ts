@@ -15,8 +15,10 @@
  */
 import { access, constants, copyFile, link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { Keyring } from '@kvstore/encryption';
 import type { EngineFiles, OpenFiles } from '@kvstore/lsm';
 import { asDiskError, assert, type Clock, type Disk } from '@kvstore/std';
+import { DataKeys } from './data-keys.ts';
 import { type Fence, readFence, writeFence } from './fence-marker.ts';
 import { IncomingDirectory } from './incoming-directory.ts';
 import { MANIFEST_FILE } from './manifest-connection.ts';
@@ -34,6 +36,7 @@ export interface EngineDirectoryOptions {
   /** A thread that the caller owns and closes. Without it, the directory has its own. */
   readonly thread?: SegmentThread;
   readonly openSegmentsMax?: number | undefined;
+  readonly keyring?: Keyring | undefined;
 }
 
 export class EngineDirectory implements EngineFiles {
@@ -41,18 +44,21 @@ export class EngineDirectory implements EngineFiles {
   readonly #options: EngineDirectoryOptions;
   /** One for the life of the process: V8 can end a process in which threads start and end often. */
   readonly #thread: SegmentThread;
+  readonly #keys: DataKeys;
   #fence: Fence | undefined;
 
   constructor(options: EngineDirectoryOptions) {
     const { disk, root, directory } = options;
     this.#options = options;
     this.#thread = options.thread ?? new SegmentThread();
+    this.#keys = new DataKeys(options.keyring);
     this.incoming = new IncomingDirectory({
       disk,
       root,
       directory: `${directory}/incoming`,
       segments: `${directory}/segments`,
       thread: this.#thread,
+      keys: this.#keys,
     });
   }
 
@@ -64,12 +70,14 @@ export class EngineDirectory implements EngineFiles {
       `${directory}/segments`,
       this.#thread,
       openSegmentsMax,
+      this.#keys,
     );
     this.#fence = await classified('opening the storage', () => readFence(this.#marker));
     await disk.makeDirectory(directory);
     const manifest = await SqliteManifest.open({
       path: join(root, directory, MANIFEST_FILE),
       label,
+      keys: this.#keys,
       hasSegments: (await segments.files()).length > 0,
     });
     try {

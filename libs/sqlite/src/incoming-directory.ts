@@ -9,6 +9,7 @@
 import { join } from 'node:path';
 import type { IncomingFiles, SegmentMetadata, SnapshotSegment } from '@kvstore/lsm';
 import { DiskError, type Disk, type DiskFile } from '@kvstore/std';
+import type { DataKeys } from './data-keys.ts';
 import { SEGMENT_SUFFIX, segmentName, syncing } from './segment-names.ts';
 import type { SegmentThread } from './segment-thread.ts';
 
@@ -23,6 +24,7 @@ export interface IncomingDirectoryOptions {
   /** The directory of live segments. */
   readonly segments: string;
   readonly thread: SegmentThread;
+  readonly keys: DataKeys;
 }
 
 export class IncomingDirectory implements IncomingFiles {
@@ -33,7 +35,8 @@ export class IncomingDirectory implements IncomingFiles {
   }
 
   async prepare(segments: readonly SnapshotSegment[]): Promise<readonly number[]> {
-    const { disk, directory } = this.#options;
+    const { disk, directory, keys } = this.#options;
+    await keys.open(segments);
     await disk.makeDirectory(directory);
     const wanted = new Map(segments.map((segment) => [segment.sha256, segment]));
     const here = new Map<string, number>();

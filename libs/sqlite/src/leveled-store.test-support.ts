@@ -9,12 +9,11 @@ import {
   type KeyValue,
   type LsmConfig,
   type LsmStore,
-  type MergeTask,
   VALUE_LEVEL,
 } from '@kvstore/lsm';
 import { KEY_RULES } from '@kvstore/state-machine';
 import { assert, ByteWriter, SeededRandom } from '@kvstore/std';
-import { ManualTimers, positionAt } from '@kvstore/testing';
+import { filesMatching, ManualTimers, positionAt } from '@kvstore/testing';
 import { openConnection } from './driver.ts';
 import { DIRECTORY, openEngine, type OpenOptions } from './engine.test-support.ts';
 import { MANIFEST_FILE } from './manifest-connection.ts';
@@ -23,6 +22,8 @@ import { SegmentThread } from './segment-thread.ts';
 
 /** From this entry on, the feature level allows levels. */
 export const RAISED_AT = 121;
+/** From this entry on, it allows encryption. */
+export const ENCRYPTED_AT = 201;
 /** So many revisions can be read, in steps. */
 const KEPT = 40;
 const WATERMARK_STEP = 20;
@@ -63,7 +64,8 @@ export function watermarkAt(index: number): number {
 
 function metaAt(index: number): string {
   const meta = Buffer.alloc(60);
-  meta.writeUInt16BE(index < RAISED_AT ? 4 : 5, KEY_RULES.history.state.levelAt);
+  const level = index < RAISED_AT ? 4 : index < ENCRYPTED_AT ? 5 : 9;
+  meta.writeUInt16BE(level, KEY_RULES.history.state.levelAt);
   meta.writeBigUInt64BE(BigInt(watermarkAt(index)), KEY_RULES.history.state.watermarkAt);
   meta.writeUInt32BE(index, 50);
   return text(meta);
@@ -224,6 +226,11 @@ function versionsIn(expected: Pairs, index: number): readonly (readonly string[]
   });
 }
 
+/** The files in which a key or a value of the entries can be read. */
+export function plainFiles(root: string): string[] {
+  return filesMatching(root, new RegExp(`${VERSION}ns[01]\0|batch |([!-z])\\1{39}`));
+}
+
 interface ListedSegment {
   readonly file: string;
   readonly level: number;
@@ -281,9 +288,11 @@ export class ImpatientTimers extends ManualTimers {
 
 /** Makes no pauses. */
 class HurriedThread extends SegmentThread {
-  override merge(task: MergeTask, directory: string): Promise<BuiltMerge> {
+  override merge(
+    ...[task, directory, , secrets]: Parameters<SegmentThread['merge']>
+  ): Promise<BuiltMerge> {
     this.hurry();
-    return super.merge(task, directory);
+    return super.merge(task, directory, undefined, secrets);
   }
 }
 let thread = new HurriedThread();

@@ -3,6 +3,7 @@
  * TypeORM uses it. Failures of SQLite become errors of the engine.
  */
 import { chmodSync } from 'node:fs';
+import { KeyUnavailableError } from '@kvstore/encryption';
 import { ManifestError, SegmentError } from '@kvstore/lsm';
 import { DataSource, QueryFailedError } from 'typeorm';
 import { assertRecent, driver, type Connection } from './driver.ts';
@@ -25,7 +26,9 @@ export async function openManifestSource(path: string): Promise<DataSource> {
     driver,
     database: path,
     timeout: 0,
-    entities: Object.values(ENTITIES).flatMap(({ segment, state }) => [segment, state]),
+    entities: [
+      ...new Set(Object.values(ENTITIES).flatMap(({ segment, state }) => [segment, state])),
+    ],
     migrations: [CreateManifest1764000000000, AddSegmentLabels1764100000000],
     migrationsRun: true,
     logging: false,
@@ -70,11 +73,12 @@ export function isKnownFormat(version: number): boolean {
 
 /**
  * What a failure of SQLite or TypeORM means for the manifest at the absolute `path`. An
- * error of the engine is returned unchanged. Only failures that the disk does not explain count as
- * damage.
+ * error of the engine or of a key is returned unchanged. Only failures that the disk does not explain
+ * count as damage.
  */
 export function manifestFailure(error: unknown, path: string): unknown {
   if (error instanceof ManifestError || error instanceof SegmentError) return error;
+  if (error instanceof KeyUnavailableError) return error;
   const cause: unknown = error instanceof QueryFailedError ? error.driverError : error;
   const failure = diskErrorOf(cause, 'write', path, MANIFEST_FILE);
   if (failure !== undefined) return failure;

@@ -1,32 +1,46 @@
-/** Moves the manifest between formats 2 and 3, within the transaction that writes the new state. */
-import type { ManifestFormat } from '@kvstore/lsm';
+/** Moves the manifest between formats 2, 3 and 4, within the transaction that writes the new state. */
+import type { ManifestState } from '@kvstore/lsm';
 import { assert } from '@kvstore/std';
 import type { DataSource, EntityManager } from 'typeorm';
-import { LevelsInManifest1766500000000 } from './manifest-schema.ts';
+import {
+  DataKeysInManifest1766800000000,
+  LevelsInManifest1766500000000,
+  type TableFormat,
+} from './manifest-schema.ts';
 
-const TIMESTAMP = 1_766_500_000_000;
+const STEPS = [
+  { to: 3, timestamp: 1_766_500_000_000, migration: new LevelsInManifest1766500000000() },
+  { to: 4, timestamp: 1_766_800_000_000, migration: new DataKeysInManifest1766800000000() },
+] as const;
 
 /** The format of the tables. Those of format 1 were migrated when the file was opened. */
-export async function formatOf(source: DataSource | EntityManager): Promise<ManifestFormat> {
+export async function formatOf(source: DataSource | EntityManager): Promise<TableFormat> {
   const rows: readonly { readonly user_version: number }[] =
     await source.query('PRAGMA user_version');
-  return rows[0]?.user_version === 3 ? 3 : 2;
+  return STEPS.find(({ to }) => to === rows[0]?.user_version)?.to ?? 2;
+}
+
+/** The oldest format that can hold the state. */
+export function formatFor({ format, segments }: ManifestState): TableFormat {
+  return segments.some(({ dataKey }) => dataKey !== undefined) ? 4 : format;
 }
 
 /**
  * Does what TypeORM does with a migration, but not in a transaction of its own. So a crash leaves
  * the old format with the old state, or the new one with the new state.
  */
-export async function changeFormat(manager: EntityManager, format: ManifestFormat): Promise<void> {
+export async function changeFormat(manager: EntityManager, format: TableFormat): Promise<void> {
   const { queryRunner: runner } = manager;
   assert(runner !== undefined, 'the format changes within a transaction');
-  if ((await formatOf(manager)) === format) return;
-  const migration = new LevelsInManifest1766500000000();
-  if (format === 3) {
+  const present = await formatOf(manager);
+  for (const { to, timestamp, migration } of STEPS) {
+    if (to <= present || to > format) continue;
     await migration.up(runner);
     const insert = 'INSERT INTO migrations (timestamp, name) VALUES (?, ?)';
-    await manager.query(insert, [TIMESTAMP, migration.name]);
-  } else {
+    await manager.query(insert, [timestamp, migration.name]);
+  }
+  for (const { to, migration } of STEPS.toReversed()) {
+    if (to > present || to <= format) continue;
     await migration.down(runner);
     await manager.query('DELETE FROM migrations WHERE name = ?', [migration.name]);
   }

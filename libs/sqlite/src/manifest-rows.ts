@@ -6,21 +6,23 @@ import { createHash } from 'node:crypto';
 import {
   compressionOf,
   inManifestOrder,
-  type ManifestFormat,
   type ManifestState,
   type SegmentMetadata,
   type ValueShare,
 } from '@kvstore/lsm';
 import { chain, logIndex, term, type LogPosition } from '@kvstore/std';
-import type { SegmentRow, StateRow } from './manifest-schema.ts';
+import type { DataKeys } from './data-keys.ts';
+import { formatFor } from './manifest-format.ts';
+import type { SegmentRow, StateRow, TableFormat } from './manifest-schema.ts';
 
 /** `label` is that of the directory. A segment that another storage has written keeps its own. */
 export function segmentRow(
   segment: SegmentMetadata,
   label: string,
-  format: ManifestFormat,
+  format: TableFormat,
+  keys: DataKeys,
 ): SegmentRow {
-  const { historyBytes, newestRevision, rawBytes, values } = segment;
+  const { historyBytes, newestRevision, rawBytes, values, dataKey } = segment;
   return {
     id: segment.id,
     file: segment.file,
@@ -33,21 +35,31 @@ export function segmentRow(
     entries: segment.entries,
     tombstones: segment.tombstones,
     blocks: segment.blocks,
-    firstKey: Buffer.from(segment.firstKey),
-    lastKey: Buffer.from(segment.lastKey),
+    firstKey: Buffer.from(dataKey ? keys.encryptBounds(segment, dataKey) : segment.firstKey),
+    lastKey: dataKey ? Buffer.alloc(0) : Buffer.from(segment.lastKey),
     bytes: segment.bytes,
     sha256: segment.sha256,
     label: segment.label === label ? '' : segment.label,
-    ...(format === 3 && {
+    ...(format >= 3 && {
       historyBytes,
       newestRevision,
       rawBytes,
       valueFiles: formatShares(values),
     }),
+    ...(format === 4 && { dataKey: dataKey ? Buffer.from(dataKey).toString('base64') : '' }),
   };
 }
 
-export function segmentOf(row: SegmentRow, label: string): SegmentMetadata {
+/** Empty for a segment in plain text. */
+export function dataKeyOf({ dataKey }: SegmentRow): Pick<SegmentMetadata, 'dataKey'> {
+  return dataKey ? { dataKey: new Uint8Array(Buffer.from(dataKey, 'base64')) } : {};
+}
+
+function segmentOf(row: SegmentRow, label: string, keys: DataKeys): SegmentMetadata {
+  const { dataKey } = dataKeyOf(row);
+  const bounds = dataKey
+    ? { dataKey, ...keys.decryptBounds(row.firstKey, dataKey, row.sha256) }
+    : { firstKey: new Uint8Array(row.firstKey), lastKey: new Uint8Array(row.lastKey) };
   return {
     id: row.id,
     file: row.file,
@@ -59,8 +71,7 @@ export function segmentOf(row: SegmentRow, label: string): SegmentMetadata {
     entries: row.entries,
     tombstones: row.tombstones,
     blocks: row.blocks,
-    firstKey: new Uint8Array(row.firstKey),
-    lastKey: new Uint8Array(row.lastKey),
+    ...bounds,
     bytes: row.bytes,
     sha256: row.sha256,
     historyBytes: row.historyBytes ?? 0,
@@ -83,8 +94,8 @@ function sharesOf(text: string): readonly ValueShare[] {
   });
 }
 
-export function stateRow(label: string, state: ManifestState): StateRow {
-  const { format, historyFrom } = state;
+export function stateRow(label: string, state: ManifestState, keys: DataKeys): StateRow {
+  const format = formatFor(state);
   const row = {
     id: 1,
     formatVersion: format,
@@ -92,21 +103,26 @@ export function stateRow(label: string, state: ManifestState): StateRow {
     appliedIndex: state.position.index,
     appliedTerm: state.position.term,
     appliedChain: state.position.chain,
-    ...(format === 3 && { historyFrom }),
+    ...(format >= 3 && { historyFrom: state.historyFrom }),
   };
   return {
     ...row,
     checksum: checksum(
       row,
-      state.segments.map((segment) => segmentRow(segment, label, format)),
+      state.segments.map((segment) => segmentRow(segment, label, format, keys)),
     ),
   };
 }
 
-export function stateOf(row: StateRow, segments: readonly SegmentRow[]): ManifestState {
+/** The keys of encrypted segments must be open. */
+export function stateOf(
+  row: StateRow,
+  segments: readonly SegmentRow[],
+  keys: DataKeys,
+): ManifestState {
   return {
     position: positionOf(row.appliedIndex, row.appliedTerm, row.appliedChain),
-    segments: inManifestOrder(segments.map((segment) => segmentOf(segment, row.label))),
+    segments: inManifestOrder(segments.map((segment) => segmentOf(segment, row.label, keys))),
     format: row.historyFrom === undefined ? 2 : 3,
     historyFrom: row.historyFrom ?? 0,
   };

@@ -3,12 +3,16 @@
  * migrations change the schema. `user_version` tells a release whether it can read the file.
  *
  * A new manifest has format 2. `LevelsInManifest` is not run at open, but by the commit that raises
- * the format (`manifest-format.ts`): until then, the first release can read the file.
+ * the format (`manifest-format.ts`): until then, the first release can read the file. Likewise
+ * `DataKeysInManifest` is run by the commit that lists the first encrypted segment.
  */
 import type { ManifestFormat } from '@kvstore/lsm';
 import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm';
 
-export const MANIFEST_FORMAT_VERSION = 3;
+/** 4: format 3 with encrypted segments. */
+export type TableFormat = ManifestFormat | 4;
+
+export const MANIFEST_FORMAT_VERSION = 4;
 /** Version 1 had no labels of segments. The migration adds them. */
 export const MANIFEST_FORMAT_VERSION_MIN = 1;
 
@@ -24,17 +28,20 @@ export interface SegmentRow {
   readonly entries: number;
   readonly tombstones: number;
   readonly blocks: number;
+  /** Of an encrypted segment: first and last key, encrypted together. `lastKey` is empty then. */
   readonly firstKey: Buffer;
   readonly lastKey: Buffer;
   readonly bytes: number;
   readonly sha256: string;
   /** Label of the storage that wrote the segment. Empty: this storage. */
   readonly label: string;
-  /** This and the next ones: only in format 3. */
+  /** This and the next ones: from format 3 on. */
   readonly historyBytes?: number;
   readonly rawBytes?: number;
   readonly newestRevision?: number;
   readonly valueFiles?: string;
+  /** In format 4: the wrapped data key in base64. Empty: the file is plain text. */
+  readonly dataKey?: string;
 }
 
 export interface StateRow {
@@ -45,7 +52,7 @@ export interface StateRow {
   readonly appliedIndex: number;
   readonly appliedTerm: number;
   readonly appliedChain: number;
-  /** Only in format 3. */
+  /** From format 3 on. */
   readonly historyFrom?: number;
   /** SHA-256 over this row and all segment rows, because SQLite has no checksums. */
   readonly checksum: string;
@@ -84,13 +91,26 @@ const STATE_COLUMNS = {
   checksum: text('checksum'),
 } as const;
 
+const LEVEL_COLUMNS = {
+  historyBytes: integer('history_bytes'),
+  rawBytes: integer('raw_bytes'),
+  newestRevision: integer('newest_revision'),
+  valueFiles: text('value_files'),
+} as const;
+
+const STATE_WITH_LEVELS = new EntitySchema<StateRow>({
+  name: 'state3',
+  tableName: 'state',
+  columns: { ...STATE_COLUMNS, historyFrom: integer('history_from') },
+});
+
 export interface ManifestEntities {
   readonly segment: EntitySchema<SegmentRow>;
   readonly state: EntitySchema<StateRow>;
 }
 
 /** The same two tables, with the columns that each format has. */
-export const ENTITIES: Readonly<Record<ManifestFormat, ManifestEntities>> = {
+export const ENTITIES: Readonly<Record<TableFormat, ManifestEntities>> = {
   2: {
     segment: new EntitySchema({ name: 'segment', columns: SEGMENT_COLUMNS }),
     state: new EntitySchema({ name: 'state', columns: STATE_COLUMNS }),
@@ -99,19 +119,17 @@ export const ENTITIES: Readonly<Record<ManifestFormat, ManifestEntities>> = {
     segment: new EntitySchema({
       name: 'segment3',
       tableName: 'segment',
-      columns: {
-        ...SEGMENT_COLUMNS,
-        historyBytes: integer('history_bytes'),
-        rawBytes: integer('raw_bytes'),
-        newestRevision: integer('newest_revision'),
-        valueFiles: text('value_files'),
-      },
+      columns: { ...SEGMENT_COLUMNS, ...LEVEL_COLUMNS },
     }),
-    state: new EntitySchema({
-      name: 'state3',
-      tableName: 'state',
-      columns: { ...STATE_COLUMNS, historyFrom: integer('history_from') },
+    state: STATE_WITH_LEVELS,
+  },
+  4: {
+    segment: new EntitySchema({
+      name: 'segment4',
+      tableName: 'segment',
+      columns: { ...SEGMENT_COLUMNS, ...LEVEL_COLUMNS, dataKey: text('data_key') },
     }),
+    state: STATE_WITH_LEVELS,
   },
 };
 
@@ -175,5 +193,19 @@ export class LevelsInManifest1766500000000 implements MigrationInterface {
     await runner.query('ALTER TABLE segment DROP COLUMN value_files');
     await runner.query('ALTER TABLE state DROP COLUMN history_from');
     await runner.query('PRAGMA user_version = 2');
+  }
+}
+
+export class DataKeysInManifest1766800000000 implements MigrationInterface {
+  readonly name = 'DataKeysInManifest1766800000000';
+
+  async up(runner: QueryRunner): Promise<void> {
+    await runner.query("ALTER TABLE segment ADD COLUMN data_key TEXT NOT NULL DEFAULT ''");
+    await runner.query('PRAGMA user_version = 4');
+  }
+
+  async down(runner: QueryRunner): Promise<void> {
+    await runner.query('ALTER TABLE segment DROP COLUMN data_key');
+    await runner.query('PRAGMA user_version = 3');
   }
 }

@@ -1,4 +1,5 @@
 /** Combines the engine with the files of one directory (`EngineDirectory`). */
+import type { Keyring } from '@kvstore/encryption';
 import { lsmConfig, LsmStore, type KeyRules, type LsmConfig } from '@kvstore/lsm';
 import type { Clock, Disk, Timers } from '@kvstore/std';
 import type { SegmentThread } from './segment-thread.ts';
@@ -15,6 +16,8 @@ export interface LsmStoreOptions {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly keys: KeyRules;
   readonly config?: Partial<LsmConfig>;
+  /** Encrypts new files as soon as `keys` allow it. Without it, encrypted files are refused. */
+  readonly keyring?: Keyring | undefined;
   /** Shared by all stores of a process. The caller closes it after them. */
   readonly thread?: SegmentThread;
   /** How many segment files are open at a time. Each needs a file descriptor and some 300 KiB. */
@@ -30,12 +33,15 @@ export interface LsmStoreOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-/** Rejects with `ManifestError`, `SegmentError` or `DiskError` if the data cannot be trusted. */
+/**
+ * Rejects with `ManifestError`, `SegmentError` or `DiskError` if the data cannot be trusted, and with
+ * `KeyUnavailableError`, before any file is changed, if it cannot be decrypted.
+ */
 export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore> {
   // Why imported here: code that only locks a directory should not load TypeORM.
   const { EngineDirectory } = await import('./engine-directory.ts');
   const { disk, root, directory, label, timers, clock, keys, thread, onFatal } = options;
-  const { openSegmentsMax } = options;
+  const { openSegmentsMax, keyring } = options;
   return LsmStore.open({
     files: new EngineDirectory({
       disk,
@@ -44,6 +50,7 @@ export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore> 
       label,
       clock,
       openSegmentsMax,
+      keyring,
       ...(thread && { thread }),
     }),
     config: lsmConfig(options.config),

@@ -3,10 +3,12 @@
  * memory while the file is open; each block is one `pread`.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
+import { TAG_BYTES } from '@kvstore/encryption';
 import type { ChecksummedBytes, Compression, SegmentPart, SegmentSource } from '@kvstore/lsm';
-import { DecodeError } from '@kvstore/std';
+import { crc32c, DecodeError } from '@kvstore/std';
 import { decompress } from './block-codec.ts';
 import type { OpenSegments } from './open-segments.ts';
+import { DIRECTORY_NUMBER, SegmentCipher } from './segment-cipher.ts';
 import { SegmentHandle, type SegmentPath } from './segment-handle.ts';
 import {
   BlockDirectory,
@@ -25,6 +27,7 @@ interface Opened {
   readonly descriptor: number;
   readonly compression: Compression;
   readonly directory: BlockDirectory;
+  readonly cipher: SegmentCipher | undefined;
 }
 
 export class SegmentBlobFile implements SegmentSource {
@@ -32,12 +35,18 @@ export class SegmentBlobFile implements SegmentSource {
   /** Size of the file. No read goes beyond it. */
   readonly #bytes: number;
 
-  constructor(path: SegmentPath, bytes: number, openSegments: OpenSegments) {
+  /** `secret` is given if the manifest lists the file as encrypted. */
+  constructor(
+    path: SegmentPath,
+    bytes: number,
+    secret: Uint8Array | undefined,
+    openSegments: OpenSegments,
+  ) {
     this.#bytes = bytes;
     this.#handle = new SegmentHandle(
       path,
       openSegments,
-      () => this.#open(path.path),
+      () => this.#open(path.path, secret),
       ({ descriptor }) => closeSync(descriptor),
     );
   }
@@ -58,25 +67,32 @@ export class SegmentBlobFile implements SegmentSource {
   }
 
   #read(opened: Opened, stored: StoredBytes, kind: string, number: number): ChecksummedBytes {
-    const { descriptor, compression } = opened;
+    const { descriptor, compression, cipher } = opened;
     const { place, storedLength, length, checksum } = stored;
     const bytes = this.#handle.reading(`${kind} ${number}`, () => {
-      const found = this.#data(descriptor, place, storedLength);
+      const found =
+        cipher === undefined
+          ? this.#data(descriptor, place, storedLength)
+          : cipher.decrypt(number, this.#data(descriptor, place, storedLength + TAG_BYTES));
       return storedLength === length ? found : decompress(compression, found, length);
     });
     return { bytes, checksum };
   }
 
-  #open(path: string): Opened {
+  #open(path: string, secret: Uint8Array | undefined): Opened {
     const descriptor = openSync(path, 'r');
     try {
       const header = decodeHeader(this.#at(descriptor, HEADER_AT, HEADER_BYTES));
-      const length = directoryBytes(header.blocks);
-      const directory = new BlockDirectory(
-        this.#data(descriptor, header.directoryAt, length),
-        header,
-      );
-      return { descriptor, compression: header.compression, directory };
+      const { compression, salt, directoryAt, blocks, directoryChecksum } = header;
+      if ((salt === undefined) !== (secret === undefined)) {
+        throw new DecodeError('not encrypted as the manifest says');
+      }
+      const cipher = secret && new SegmentCipher(secret, salt);
+      const length = directoryBytes(blocks) + (cipher === undefined ? 0 : TAG_BYTES);
+      const stored = this.#data(descriptor, directoryAt, length);
+      if (crc32c(stored) !== directoryChecksum) throw new DecodeError('checksum of the directory');
+      const entries = cipher?.decrypt(DIRECTORY_NUMBER, stored) ?? stored;
+      return { descriptor, compression, directory: new BlockDirectory(entries, blocks), cipher };
     } catch (error) {
       closeSync(descriptor);
       throw error;

@@ -7,6 +7,7 @@ import { assert, ByteWriter, crc32c } from '@kvstore/std';
 import { compress } from './block-codec.ts';
 import { openConnection } from './driver.ts';
 import type { DutyCycle } from './duty-cycle.ts';
+import { DIRECTORY_NUMBER, SegmentCipher } from './segment-cipher.ts';
 import {
   directoryBytes,
   encodeHeader,
@@ -34,6 +35,7 @@ const PAGE_COUNT_AT = 28;
 export class SegmentBlobWriter implements SegmentSink {
   readonly #compression: Compression;
   readonly #duty: DutyCycle;
+  readonly #cipher: SegmentCipher | undefined;
   readonly #pieces: FilePiece[] = [new Uint8Array(PIECE_BYTES)];
   readonly #directory = new ByteWriter(directoryBytes(2_000));
   #blocks = 0;
@@ -43,10 +45,11 @@ export class SegmentBlobWriter implements SegmentSink {
   #used = HEAD_BYTES;
   #storedBytes = 0;
 
-  /** Pauses between blocks as `duty` says. */
-  constructor(compression: Compression, duty: DutyCycle) {
+  /** Pauses between blocks as `duty` says. With `secret`, the file is encrypted. */
+  constructor(compression: Compression, duty: DutyCycle, secret: Uint8Array | undefined) {
     this.#compression = compression;
     this.#duty = duty;
+    this.#cipher = secret && new SegmentCipher(secret);
   }
 
   /** Size of the blocks as they are stored, and of the parts. */
@@ -57,20 +60,22 @@ export class SegmentBlobWriter implements SegmentSink {
   block(number: number, bytes: Uint8Array, checksum: number): void {
     assert(number === this.#blocks, 'blocks come in order');
     this.#blocks += 1;
-    this.#add(compress(this.#compression, bytes) ?? bytes, bytes.length, checksum);
+    this.#add(number, compress(this.#compression, bytes) ?? bytes, bytes.length, checksum);
     this.#duty.step();
   }
 
-  part(_part: SegmentPart, bytes: Uint8Array, checksum: number): void {
-    this.#add(bytes, bytes.length, checksum);
+  part(part: SegmentPart, bytes: Uint8Array, checksum: number): void {
+    this.#add(part, bytes, bytes.length, checksum);
   }
 
   /** The whole file. Nothing can be added afterwards. */
   finish(): readonly FilePiece[] {
-    const directory = this.#directory.finish();
-    assert(directory.length === directoryBytes(this.#blocks), 'a segment has three parts');
+    const plain = this.#directory.finish();
+    assert(plain.length === directoryBytes(this.#blocks), 'a segment has three parts');
+    const directory = this.#cipher?.encrypt(DIRECTORY_NUMBER, plain) ?? plain;
     const header = encodeHeader({
       compression: this.#compression,
+      salt: this.#cipher?.salt,
       directoryAt: this.#storedBytes,
       blocks: this.#blocks,
       directoryChecksum: crc32c(directory),
@@ -84,11 +89,12 @@ export class SegmentBlobWriter implements SegmentSink {
     return this.#pieces;
   }
 
-  #add(bytes: Uint8Array, length: number, checksum: number): void {
+  #add(number: number, bytes: Uint8Array, length: number, checksum: number): void {
     const place = this.#storedBytes;
     writeDirectoryEntry(this.#directory, { place, storedLength: bytes.length, length, checksum });
-    this.#append(bytes);
-    this.#storedBytes += bytes.length;
+    const stored = this.#cipher?.encrypt(number, bytes) ?? bytes;
+    this.#append(stored);
+    this.#storedBytes += stored.length;
   }
 
   #append(bytes: Uint8Array): void {

@@ -10,7 +10,7 @@ import {
   type SegmentSink,
   type SharedMemtable,
 } from '@kvstore/lsm';
-import { InvariantError } from '@kvstore/std';
+import { assert, InvariantError } from '@kvstore/std';
 import { openConnection, type Connection } from './driver.ts';
 import { DutyCycle } from './duty-cycle.ts';
 import type { FilePiece } from './segment-blob-writer.ts';
@@ -19,18 +19,20 @@ import { SEGMENT_SCHEMA } from './segment-schema.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 
-/** `hurry` is the memory of the `Hurry` that can end the pauses. */
+/** `hurry` is the memory of the `Hurry` that can end the pauses. `secret` encrypts the files. */
 export function buildSegment(
   memtable: SharedMemtable,
   options: SegmentOptions,
   hurry: SharedArrayBuffer,
+  secret: Uint8Array | undefined,
 ): readonly BuiltSegment[] {
   const duty = new DutyCycle(hurry);
   if (options.formatVersion === 1) {
+    assert(secret === undefined, 'format 1 has no encryption');
     const { properties, file } = database(memtable, options, duty);
     return [{ properties, ...hashed(copied(file, duty), duty) }];
   }
-  const files = new SegmentFiles(options, duty);
+  const files = new SegmentFiles(options, duty, secret);
   return files.finish(writeSegment(new Memtable(memtable), options, files));
 }
 

@@ -17,6 +17,7 @@ import {
   type SharedMemtable,
 } from '@kvstore/lsm';
 import { DiskError, type Disk, type DiskFile } from '@kvstore/std';
+import { DataKeys, type NewFileKey } from './data-keys.ts';
 import { Hurry } from './duty-cycle.ts';
 import { OpenSegments } from './open-segments.ts';
 import { isLost } from './read-with-retries.ts';
@@ -40,6 +41,7 @@ export class SegmentDirectory implements SegmentStore {
   /** Owned by the caller, and closed after this directory. */
   readonly #thread: SegmentThread;
   readonly #openSegments: OpenSegments;
+  readonly #keys: DataKeys;
   /** Files that `verify` has yet to compare. */
   readonly #unverified = new Set<string>();
   readonly #merges = new Set<Promise<unknown>>();
@@ -55,12 +57,18 @@ export class SegmentDirectory implements SegmentStore {
     directory: string,
     thread: SegmentThread,
     openSegmentsMax = OPEN_SEGMENTS_MAX,
+    keys = new DataKeys(),
   ) {
+    this.#keys = keys;
     this.#disk = disk;
     this.#root = root;
     this.#directory = directory;
     this.#thread = thread;
     this.#openSegments = new OpenSegments(openSegmentsMax);
+  }
+
+  get encrypts(): boolean {
+    return this.#keys.encrypts;
   }
 
   /** Names of segment files, including temporary ones. */
@@ -88,7 +96,8 @@ export class SegmentDirectory implements SegmentStore {
     memtable: SharedMemtable,
     options: SegmentOptions,
   ): Promise<readonly SegmentMetadata[]> {
-    return this.#publishAll(await this.#thread.build(memtable, options));
+    const key = this.#keyFor(options);
+    return this.#publishAll(await this.#thread.build(memtable, options, key?.secret), key);
   }
 
   async merge(task: MergeTask): Promise<MergeResult> {
@@ -128,7 +137,8 @@ export class SegmentDirectory implements SegmentStore {
       const detail = `has ${size} bytes, the manifest says ${bytes}`;
       throw new SegmentError('SEGMENT_CORRUPT', file, detail);
     }
-    return openSegment(this.#absolute(''), segment, this.#openSegments);
+    const secret = this.#keys.secretOf(segment.dataKey);
+    return openSegment(this.#absolute(''), segment, secret, this.#openSegments);
   }
 
   async read({ file }: SegmentMetadata, offset: number, length: number): Promise<Uint8Array> {
@@ -168,16 +178,30 @@ export class SegmentDirectory implements SegmentStore {
   async #merge(task: MergeTask): Promise<MergeResult> {
     const merging = new Hurry();
     this.#merging = merging;
-    const { segments, next } = await this.#thread.merge(task, this.#absolute(''), merging);
+    const key = this.#keyFor(task.options);
+    const inputs = [...task.runs.flat(), ...task.worn].map(
+      ({ file, dataKey }) => [file, this.#keys.secretOf(dataKey)] as const,
+    );
+    const secrets = { inputs: new Map(inputs), output: key?.secret };
+    const { segments, next } = await this.#thread.merge(task, this.#absolute(''), merging, secrets);
     // Why: what follows this directory may give the id of the segment to another one.
     if (this.#closed) throw new SegmentThreadError('the directory was closed');
-    return { segments: await this.#publishAll(segments), next };
+    return { segments: await this.#publishAll(segments, key), next };
   }
 
-  async #publishAll(built: readonly BuiltSegment[]): Promise<readonly SegmentMetadata[]> {
+  #keyFor({ mayEncrypt }: SegmentOptions): NewFileKey | undefined {
+    return mayEncrypt === true ? this.#keys.current() : undefined;
+  }
+
+  async #publishAll(
+    built: readonly BuiltSegment[],
+    key: NewFileKey | undefined,
+  ): Promise<readonly SegmentMetadata[]> {
     const published: SegmentMetadata[] = [];
     try {
-      for (const segment of built) published.push(await this.#publish(segment));
+      for (const segment of built) {
+        published.push({ ...(await this.#publish(segment)), ...(key && { dataKey: key.dataKey }) });
+      }
       return published;
     } catch (error) {
       // Why: on a full disk, they would take the space that the next attempt needs.

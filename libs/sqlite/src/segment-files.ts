@@ -21,17 +21,20 @@ export class SegmentFiles implements SegmentSinks {
   readonly segment: SegmentBlobWriter;
   readonly #options: SegmentOptions;
   readonly #duty: DutyCycle;
+  readonly #secret: Uint8Array | undefined;
   #values: SegmentBlobWriter | undefined;
 
-  constructor(options: SegmentOptions, duty: DutyCycle) {
-    this.segment = new SegmentBlobWriter(options.compression, duty);
+  /** With `secret`, the files are encrypted. */
+  constructor(options: SegmentOptions, duty: DutyCycle, secret: Uint8Array | undefined) {
+    this.segment = new SegmentBlobWriter(options.compression, duty, secret);
+    this.#secret = secret;
     this.#options = options;
     this.#duty = duty;
   }
 
   values(): SegmentBlobWriter {
-    const { values, compression } = this.#options;
-    return (this.#values = new SegmentBlobWriter(values?.compression ?? compression, this.#duty));
+    const { compression } = this.#options.values ?? this.#options;
+    return (this.#values = new SegmentBlobWriter(compression, this.#duty, this.#secret));
   }
 
   /** The files to which `properties` belong: the segment, and its value file if there is one. */

@@ -8,14 +8,18 @@
  *   page 3…  u32 number of the next page (0: the last one), then data
  *
  *   data     blocks, index, filter, properties, directory, zeros to the end of the page
- *   header   u8 compression, 43 bytes that are 0 (see below), u64 place of the directory, u32 number
- *            of blocks, u32 CRC-32C of the directory, u32 CRC-32C of the header before it
+ *   header   u8 compression, u8 encryption, 32 bytes of salt, 10 bytes that are 0, u64 place of the
+ *            directory, u32 number of blocks, u32 CRC-32C of the directory, u32 CRC-32C of the header
+ *            before it
  *   directory
  *            per block, then for index, filter, properties: u64 place, u32 stored bytes, u32 bytes,
  *            u32 checksum of lsm over the uncompressed bytes
  *
  * A place counts the bytes of data before it. A block whose stored size is its size is stored raw.
- * The 43 bytes are reserved for encryption: u8 method, the id of the key, and a nonce of the file.
+ *
+ * Encryption is 0 (none, and the salt is 0) or 1 (AES-256-GCM, `segment-cipher.ts`). Then each block,
+ * each part and the directory is encrypted after compression, and followed by a tag of 16 bytes,
+ * which its stored size does not count.
  */
 import { compressionOf, SegmentPart, type Compression } from '@kvstore/lsm';
 import { ByteReader, ByteWriter, crc32c, DecodeError } from '@kvstore/std';
@@ -30,12 +34,16 @@ export const HEAD_BYTES = 2 * PAGE_BYTES;
 
 export const HEADER_BYTES = 64;
 export const HEADER_AT = HEAD_BYTES - LINK_BYTES - HEADER_BYTES;
-const RESERVED_BYTES = 43;
+export const SALT_BYTES = 32;
+const RESERVED_BYTES = 10;
+const Encryption = { none: 0, aes256Gcm: 1 } as const;
 const DIRECTORY_ENTRY_BYTES = 20;
 const PARTS: readonly number[] = [SegmentPart.index, SegmentPart.filter, SegmentPart.properties];
 
 export interface SegmentHeader {
   readonly compression: Compression;
+  /** Absent: the file is plain text. */
+  readonly salt?: Uint8Array | undefined;
   readonly directoryAt: number;
   readonly blocks: number;
   readonly directoryChecksum: number;
@@ -44,6 +52,8 @@ export interface SegmentHeader {
 export function encodeHeader(header: SegmentHeader): Uint8Array {
   const writer = new ByteWriter(HEADER_BYTES)
     .u8(header.compression)
+    .u8(header.salt === undefined ? Encryption.none : Encryption.aes256Gcm)
+    .raw(header.salt ?? new Uint8Array(SALT_BYTES))
     .raw(new Uint8Array(RESERVED_BYTES))
     .u64(header.directoryAt)
     .u32(header.blocks)
@@ -55,6 +65,9 @@ export function encodeHeader(header: SegmentHeader): Uint8Array {
 export function decodeHeader(bytes: Uint8Array): SegmentHeader {
   const reader = new ByteReader(bytes);
   const compression = compressionOf(reader.u8(), 2);
+  const encryption = reader.u8();
+  if (encryption > Encryption.aes256Gcm) throw new DecodeError('unknown encryption');
+  const salt = reader.raw(SALT_BYTES);
   reader.raw(RESERVED_BYTES);
   const directoryAt = reader.u64();
   const blocks = reader.u32();
@@ -62,7 +75,8 @@ export function decodeHeader(bytes: Uint8Array): SegmentHeader {
   const checksum = crc32c(reader.since(0));
   if (reader.u32() !== checksum) throw new DecodeError('checksum of the header');
   reader.end();
-  return { compression, directoryAt, blocks, directoryChecksum };
+  const header = { compression, directoryAt, blocks, directoryChecksum };
+  return encryption === Encryption.none ? header : { ...header, salt };
 }
 
 /** Where the bytes of a block or part are. */
@@ -86,9 +100,7 @@ export class BlockDirectory {
   readonly #blocks: number;
   readonly #entries: DataView;
 
-  /** Throws `DecodeError`. */
-  constructor(bytes: Uint8Array, { blocks, directoryChecksum }: SegmentHeader) {
-    if (crc32c(bytes) !== directoryChecksum) throw new DecodeError('checksum of the directory');
+  constructor(bytes: Uint8Array, blocks: number) {
     this.#blocks = blocks;
     this.#entries = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }

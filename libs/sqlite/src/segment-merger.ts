@@ -14,6 +14,14 @@ export interface BuiltMerge {
   readonly next: Uint8Array | undefined;
 }
 
+/** The data keys of a merge. */
+export interface MergeSecrets {
+  /** Of the encrypted inputs, by file name. */
+  readonly inputs: ReadonlyMap<string, Uint8Array | undefined>;
+  /** Undefined: the output is plain text. */
+  readonly output: Uint8Array | undefined;
+}
+
 /**
  * `directory` is the absolute path of the segments. `hurry` is the memory of the `Hurry` that can
  * end the pauses.
@@ -22,16 +30,20 @@ export function mergeSegments(
   task: MergeTask,
   directory: string,
   hurry: SharedArrayBuffer,
+  secrets: MergeSecrets | undefined,
 ): BuiltMerge {
   assert(task.options.formatVersion === 2, 'only format 2 has levels');
   const duty = new DutyCycle(hurry);
   const openSegments = new OpenSegments(OPEN_SEGMENTS_MAX);
   const sourceOf = (segment: SegmentMetadata): SegmentSource =>
-    openedWhenRead(() => openSegment(directory, segment, openSegments), duty);
+    openedWhenRead(
+      () => openSegment(directory, segment, secrets?.inputs.get(segment.file), openSegments),
+      duty,
+    );
   const runs = task.runs.map((run) => run.map(sourceOf));
   const worn = task.worn.map(sourceOf);
   try {
-    const files = new SegmentFiles(task.options, duty);
+    const files = new SegmentFiles(task.options, duty, secrets?.output);
     const { properties, next } = mergeRuns(task, { runs, worn }, files);
     return { segments: files.finish(properties), next };
   } finally {

@@ -10,10 +10,14 @@ import type { OpenSegments } from './open-segments.ts';
 import { SegmentBlobFile } from './segment-blob-file.ts';
 import { SegmentFile } from './segment-file.ts';
 
-/** `directory` is absolute. Throws `SegmentError`, or `DiskError` if resources are lacking. */
+/**
+ * `directory` is absolute, and `secret` is the data key of an encrypted file. Throws `SegmentError`,
+ * or `DiskError` if resources are lacking.
+ */
 export function openSegment(
   directory: string,
   { file, bytes, formatVersion }: SegmentMetadata,
+  secret: Uint8Array | undefined,
   openSegments: OpenSegments,
 ): SegmentSource {
   if (formatVersion > SEGMENT_FORMAT_VERSION) {
@@ -23,5 +27,5 @@ export function openSegment(
   const path = { path: join(directory, file), file };
   return formatVersion === 1
     ? new SegmentFile(path, openSegments)
-    : new SegmentBlobFile(path, bytes, openSegments);
+    : new SegmentBlobFile(path, bytes, secret, openSegments);
 }

@@ -13,7 +13,7 @@ import {
 import { DiskError } from '@kvstore/std';
 import { Hurry } from './duty-cycle.ts';
 import type { BuiltSegment } from './segment-files.ts';
-import type { BuiltMerge } from './segment-merger.ts';
+import type { BuiltMerge, MergeSecrets } from './segment-merger.ts';
 import type { SegmentTask, SegmentTaskResult } from './segment-worker.ts';
 
 const self = import.meta.url;
@@ -47,10 +47,14 @@ export class SegmentThread {
   readonly #hurry = new Hurry();
   readonly #merging = new Set<Hurry>();
 
-  /** Pauses periodically, unless `hurry` is called. */
-  async build(memtable: SharedMemtable, options: SegmentOptions): Promise<readonly BuiltSegment[]> {
+  /** Pauses periodically, unless `hurry` is called. With `secret`, the files are encrypted. */
+  async build(
+    memtable: SharedMemtable,
+    options: SegmentOptions,
+    secret?: Uint8Array,
+  ): Promise<readonly BuiltSegment[]> {
     const hurry = this.#hurry.shared;
-    const result = await this.#inTurn({ kind: 'build', memtable, options, hurry });
+    const result = await this.#inTurn({ kind: 'build', memtable, options, secret, hurry });
     if (result.kind === 'built') return result.segments;
     throw unexpected(result);
   }
@@ -59,13 +63,17 @@ export class SegmentThread {
    * `directory` is the absolute path of the segments. Pauses like `build`, and fails at its next
    * step if `merging` is given up. Also rejects with `SegmentError` or `DiskError`.
    */
-  async merge(merge: MergeTask, directory: string, merging = new Hurry()): Promise<BuiltMerge> {
+  async merge(
+    merge: MergeTask,
+    directory: string,
+    merging = new Hurry(),
+    secrets?: MergeSecrets,
+  ): Promise<BuiltMerge> {
     if (this.#hurry.isWanted) merging.begin();
     this.#merging.add(merging);
     const hurry = merging.shared;
-    const result = await this.#inTurn({ kind: 'merge', merge, directory, hurry }).finally(() =>
-      this.#merging.delete(merging),
-    );
+    const task = { kind: 'merge', merge, directory, secrets, hurry } as const;
+    const result = await this.#inTurn(task).finally(() => this.#merging.delete(merging));
     if (result.kind === 'merged') return result.merge;
     throw unexpected(result);
   }

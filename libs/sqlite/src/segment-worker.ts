@@ -18,19 +18,21 @@ import { freeMemory } from './free-memory.ts';
 import type { FilePiece } from './segment-blob-writer.ts';
 import { buildSegment } from './segment-builder.ts';
 import type { BuiltSegment } from './segment-files.ts';
-import { mergeSegments, type BuiltMerge } from './segment-merger.ts';
+import { mergeSegments, type BuiltMerge, type MergeSecrets } from './segment-merger.ts';
 
 export type SegmentTask =
   | {
       readonly kind: 'build';
       readonly memtable: SharedMemtable;
       readonly options: SegmentOptions;
+      readonly secret: Uint8Array | undefined;
       readonly hurry: SharedArrayBuffer;
     }
   | {
       readonly kind: 'merge';
       readonly merge: MergeTask;
       readonly directory: string;
+      readonly secrets: MergeSecrets | undefined;
       readonly hurry: SharedArrayBuffer;
     }
   | { readonly kind: 'hash'; readonly path: string }
@@ -96,10 +98,12 @@ function failureOf(error: unknown): SegmentTaskResult {
 
 async function run(task: Exclude<SegmentTask, { kind: 'end' }>): Promise<SegmentTaskResult> {
   if (task.kind === 'build') {
-    return { kind: 'built', segments: buildSegment(task.memtable, task.options, task.hurry) };
+    const { memtable, options, hurry, secret } = task;
+    return { kind: 'built', segments: buildSegment(memtable, options, hurry, secret) };
   }
   if (task.kind === 'merge') {
-    return { kind: 'merged', merge: mergeSegments(task.merge, task.directory, task.hurry) };
+    const { merge, directory, hurry, secrets } = task;
+    return { kind: 'merged', merge: mergeSegments(merge, directory, hurry, secrets) };
   }
   const hash = createHash('sha256');
   const file = createReadStream(task.path, { highWaterMark: 1024 * 1024 });

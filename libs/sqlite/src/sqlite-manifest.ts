@@ -6,6 +6,8 @@
  *      driver, and overlapping transactions would corrupt each other.
  *   2. When `commit` resolves, the whole edit is durable, with the format that it needs.
  *   3. The checksum in the state row covers every row, so damage is noticed at open.
+ *   4. Data keys are opened only after that checksum has passed, and before anything is changed. So
+ *      a missing key is never taken for damage.
  *
  * After a failed commit the connection is closed, and the next call reads the state again. It may
  * find what the failed commit wrote, but that may be only in the page cache. So the whole file is
@@ -25,15 +27,21 @@ import {
 } from '@kvstore/lsm';
 import { DiskError } from '@kvstore/std';
 import type { DataSource } from 'typeorm';
+import { DataKeys } from './data-keys.ts';
 import {
   isKnownFormat,
   MANIFEST_FILE,
   manifestFailure,
   openManifestSource,
 } from './manifest-connection.ts';
-import { changeFormat, formatOf } from './manifest-format.ts';
-import { checksum, segmentRow, stateOf, stateRow } from './manifest-rows.ts';
-import { ENTITIES, MANIFEST_FORMAT_VERSION } from './manifest-schema.ts';
+import { changeFormat, formatFor, formatOf } from './manifest-format.ts';
+import { checksum, dataKeyOf, segmentRow, stateOf, stateRow } from './manifest-rows.ts';
+import {
+  ENTITIES,
+  MANIFEST_FORMAT_VERSION,
+  type SegmentRow,
+  type StateRow,
+} from './manifest-schema.ts';
 
 export interface ManifestOptions {
   /** Absolute. */
@@ -45,27 +53,32 @@ export interface ManifestOptions {
    * lost.
    */
   readonly hasSegments: boolean;
+  /** Without them, a manifest with encrypted segments is refused. */
+  readonly keys?: DataKeys;
 }
 
+type Options = Required<ManifestOptions>;
+
 export class SqliteManifest implements Manifest {
-  readonly #options: ManifestOptions;
+  readonly #options: Options;
   #source: DataSource | undefined;
   #state: ManifestState;
   /** Whether the last write failed. The state that is read may then be only in the page cache. */
   #isInDoubt = false;
   #last: Promise<unknown> = Promise.resolve();
 
-  private constructor(options: ManifestOptions, source: DataSource, state: ManifestState) {
+  private constructor(options: Options, source: DataSource, state: ManifestState) {
     this.#options = options;
     this.#source = source;
     this.#state = state;
   }
 
   /**
-   * Opens or creates the manifest. Rejects with `ManifestError`, or with `DiskError` if it cannot
-   * be accessed.
+   * Opens or creates the manifest. Rejects with `ManifestError`, with `DiskError` if it cannot be
+   * accessed, or with `KeyUnavailableError`.
    */
-  static async open(options: ManifestOptions): Promise<SqliteManifest> {
+  static async open(given: ManifestOptions): Promise<SqliteManifest> {
+    const options = { keys: new DataKeys(), ...given };
     const { source, state } = await openChecked(options);
     return new SqliteManifest(options, source, state);
   }
@@ -92,6 +105,13 @@ export class SqliteManifest implements Manifest {
     });
   }
 
+  vacuum(): Promise<void> {
+    return this.#inTurn(async () => {
+      const source = await this.#connected();
+      await this.#writing(source, () => source.query('VACUUM'));
+    });
+  }
+
   close(): Promise<void> {
     return this.#inTurn(async () => {
       await this.#source?.destroy();
@@ -100,7 +120,7 @@ export class SqliteManifest implements Manifest {
   }
 
   async #write(source: DataSource, next: ManifestState, change: SegmentChange): Promise<void> {
-    await this.#writing(source, () => writeState(source, this.#options.label, next, change));
+    await this.#writing(source, () => writeState(source, this.#options, next, change));
     this.#state = next;
   }
 
@@ -146,21 +166,35 @@ interface SegmentChange {
 }
 
 async function openChecked(
-  options: ManifestOptions,
+  options: Options,
 ): Promise<{ readonly source: DataSource; readonly state: ManifestState }> {
   const source = await openManifestSource(options.path);
+  const { path, keys } = options;
+  const classified = (error: unknown): never => {
+    throw manifestFailure(error, path);
+  };
   try {
-    return { source, state: await readState(source, options) };
+    const rows = await readRows(source, options).catch(classified);
+    if (rows === undefined) return { source, state: EMPTY_MANIFEST };
+    // Why not classified: whatever the keyring throws says nothing about this file.
+    await keys.open(rows.segments.map((row) => ({ ...dataKeyOf(row), bytes: row.bytes })));
+    return { source, state: checkedState(rows, options) };
   } catch (error) {
     await source.destroy().catch(() => undefined);
-    throw manifestFailure(error, options.path);
+    throw error;
   }
 }
 
-async function readState(
-  source: DataSource,
-  { label, hasSegments }: ManifestOptions,
-): Promise<ManifestState> {
+interface Rows {
+  readonly row: StateRow;
+  readonly segments: readonly SegmentRow[];
+}
+
+/** Undefined: the manifest is new, and has the empty state now. */
+async function readRows(source: DataSource, options: Options): Promise<Rows | undefined> {
+  const { label, hasSegments, keys } = options;
+  // Why: the row of a file in plain text has keys, which must not stay in free space.
+  if (keys.encrypts) await source.query('PRAGMA secure_delete = ON');
   const entities = ENTITIES[await formatOf(source)];
   const row = await source.getRepository(entities.state).findOneBy({ id: 1 });
   const segments = await source.getRepository(entities.segment).find();
@@ -169,8 +203,8 @@ async function readState(
       const detail = 'there are segment files, but the manifest that listed them is gone';
       throw new ManifestError('MANIFEST_MISSING', MANIFEST_FILE, detail);
     }
-    await writeState(source, label, EMPTY_MANIFEST, { removed: [], added: [] });
-    return EMPTY_MANIFEST;
+    await writeState(source, options, EMPTY_MANIFEST, { removed: [], added: [] });
+    return undefined;
   }
   if (row.checksum !== checksum(row, segments)) {
     throw new ManifestError('MANIFEST_CORRUPT', MANIFEST_FILE, 'its rows fail their checksum');
@@ -188,19 +222,27 @@ async function readState(
     const detail = `format version ${newer.formatVersion} is newer than ${SEGMENT_FORMAT_VERSION}`;
     throw new SegmentError('UNKNOWN_FORMAT', newer.file, detail);
   }
-  const state = stateOf(row, segments);
-  const fault = manifestFault(state);
-  if (fault !== undefined) throw new ManifestError('MANIFEST_CORRUPT', MANIFEST_FILE, fault);
-  return state;
+  return { row, segments };
+}
+
+function checkedState({ row, segments }: Rows, { path, keys }: Options): ManifestState {
+  try {
+    const state = stateOf(row, segments, keys);
+    const fault = manifestFault(state);
+    if (fault !== undefined) throw new ManifestError('MANIFEST_CORRUPT', MANIFEST_FILE, fault);
+    return state;
+  } catch (error) {
+    throw manifestFailure(error, path);
+  }
 }
 
 async function writeState(
   source: DataSource,
-  label: string,
+  { label, keys }: Options,
   state: ManifestState,
   { removed, added }: SegmentChange,
 ): Promise<void> {
-  const { format } = state;
+  const format = formatFor(state);
   const entities = ENTITIES[format];
   await source.transaction(async (manager) => {
     await changeFormat(manager, format);
@@ -208,8 +250,8 @@ async function writeState(
       await manager.createQueryBuilder().delete().from(entities.segment).execute();
     } else if (removed.length > 0) await manager.delete(entities.segment, [...removed]);
     for (const segment of added) {
-      await manager.insert(entities.segment, segmentRow(segment, label, format));
+      await manager.insert(entities.segment, segmentRow(segment, label, format, keys));
     }
-    await manager.upsert(entities.state, stateRow(label, state), ['id']);
+    await manager.upsert(entities.state, stateRow(label, state, keys), ['id']);
   });
 }

@@ -84,6 +84,7 @@ export const KEY_RULES = {
       watermarkAt: 42,
       levelAt: 0,
       levelOfFormat2: 5,
+      levelOfEncryption: 9,
     },
   },
 } as const;

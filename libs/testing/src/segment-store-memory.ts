@@ -40,6 +40,7 @@ interface StoredSegment {
 }
 
 export class MemorySegmentStore implements SegmentStore {
+  readonly encrypts = false;
   readonly #files = new Map<string, StoredSegment>();
   hook: SegmentHook = () => undefined;
   /** Number of blocks that were read. */
@@ -223,6 +224,10 @@ export class MemoryManifest implements Manifest {
   async replace(state: ManifestState): Promise<void> {
     await this.hook('replace', 0);
     this.state = state;
+  }
+
+  vacuum(): Promise<void> {
+    return Promise.resolve();
   }
 
   close(): Promise<void> {

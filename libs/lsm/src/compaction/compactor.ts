@@ -28,6 +28,7 @@ import { type Levels, LEVELS_MAX } from '../version/levels.ts';
 import { LEVEL_MAX } from '../version/manifest-edit.ts';
 import type { Manifest, ManifestEdit } from '../version/manifest.ts';
 import { type Compaction, pickCompaction, type PickerState } from './picker.ts';
+import type { RewrappedKeys } from './reseal.ts';
 import { unreferred } from './value-wear.ts';
 
 /** Writers may have to wait for such a compaction soon, so it makes no pauses. */
@@ -47,6 +48,8 @@ export interface CompactorOptions {
   readonly levels: () => Levels;
   /** The oldest revision that can be read in the durable state. */
   readonly watermark: () => number;
+  /** Whether the durable state allows encrypted segments. */
+  readonly mayEncrypt: () => boolean;
   /** Called in the turn after the commit. A segment that moved is in both lists. */
   readonly onCompacted: (
     removed: readonly SegmentReader[],
@@ -72,6 +75,9 @@ export class Compactor {
   #running: Promise<void> | undefined;
   #error: Error | undefined;
   #stopping = false;
+  #rewritesPlain = false;
+  /** Keys that are replaced before the next compaction. */
+  readonly #rewrapped = new Set<RewrappedKeys>();
   #compactions = 0;
   #readBytes = 0;
   #writtenBytes = 0;
@@ -101,6 +107,18 @@ export class Compactor {
     if (!this.#stopping) this.#running ??= this.#run();
   }
 
+  /** From now on, files in plain text are rewritten. The segment store must encrypt new ones. */
+  rewritePlain(): void {
+    this.#rewritesPlain = true;
+    this.wake();
+  }
+
+  /** Why not committed by the caller: a compaction that moves a segment would bring its old key back. */
+  rewrap(keys: RewrappedKeys): void {
+    this.#rewrapped.add(keys);
+    this.wake();
+  }
+
   /** Resolves when nothing runs any more. What is not committed by then is given up. */
   async stop(): Promise<void> {
     this.#stopping = true;
@@ -114,6 +132,11 @@ export class Compactor {
     await Promise.resolve();
     while (!this.#stopping) {
       try {
+        for (const keys of this.#rewrapped) {
+          const live = [...this.#options.levels().all()].map(({ metadata }) => metadata);
+          await this.#relist(keys.applyTo(live));
+          this.#rewrapped.delete(keys);
+        }
         const compaction = pickCompaction(this.#state(), this.#options.config);
         if (compaction === undefined) break;
         await this.#compact(compaction);
@@ -143,21 +166,18 @@ export class Compactor {
     const byLevel = Array.from({ length: LEVELS_MAX }, (): SegmentMetadata[] => []);
     for (const { metadata } of present.all()) byLevel[metadata.level]?.push(metadata);
     const valueFiles = present.valueFiles.map(({ metadata }) => metadata);
-    return { levels: byLevel, valueFiles, watermark: watermark(), keys, cursors: this.#cursors };
+    const [cursors, rewritesPlain] = [this.#cursors, this.#rewritesPlain];
+    return { levels: byLevel, valueFiles, watermark: watermark(), keys, cursors, rewritesPlain };
   }
 
   async #compact(compaction: Compaction): Promise<void> {
     const { kind, from, to, upper, lower } = compaction;
     const { watermark, onCompacted } = this.#options;
     const historyFrom = watermark();
-    const inputs = this.#readersOf([...upper, ...lower]);
     if (kind === 'move') {
-      const removed = upper.map(({ id }) => id);
-      const edit = { removed, added: upper.map((segment) => ({ ...segment, level: to })) };
-      await this.#commit(edit);
-      for (const segment of inputs) segment.moveTo(to);
-      onCompacted(inputs, inputs, edit);
+      await this.#relist(upper.map((segment) => ({ ...segment, level: to })));
     } else {
+      const inputs = this.#readersOf([...upper, ...lower]);
       const outputs = kind === 'drop' ? [] : await this.#merge(compaction, historyFrom);
       const added = outputs.map(({ metadata }) => metadata);
       const replaced = [...inputs, ...this.#unreferred(inputs, added)];
@@ -174,6 +194,17 @@ export class Compactor {
     }
     this.#compactions += 1;
     this.#cursors[from] = upper.at(-1)?.lastKey;
+  }
+
+  /** Changes what the manifest says of live segments. Their files stay as they are. */
+  async #relist(changed: readonly SegmentMetadata[]): Promise<void> {
+    if (changed.length === 0) return;
+    const byId = new Map(changed.map((segment) => [segment.id, segment]));
+    const readers = this.#readersOf(changed);
+    const edit = { removed: [...byId.keys()], added: changed };
+    await this.#commit(edit);
+    for (const reader of readers) reader.relist(byId.get(reader.metadata.id) as SegmentMetadata);
+    this.#options.onCompacted(readers, readers, edit);
   }
 
   async #commit(edit: ManifestEdit): Promise<void> {
@@ -207,7 +238,7 @@ export class Compactor {
   }
 
   async #merge(compaction: Compaction, watermark: number): Promise<readonly SegmentReader[]> {
-    const { segments, keys, config, label, nextId } = this.#options;
+    const { segments, keys, config, label, nextId, mayEncrypt } = this.#options;
     const { from, to, upper, lower, worn, isLowest, urgency } = compaction;
     const runs = [...(from === 0 ? upper.map((segment) => [segment]) : [upper]), lower].filter(
       ({ length }) => length > 0,
@@ -226,6 +257,7 @@ export class Compactor {
           position: newestPosition([...upper, ...lower]),
           blockBytes: config.blockBytes,
           values: valueOptions(config, nextId(), sizeOf(upper)),
+          mayEncrypt: mayEncrypt(),
         };
         const { segmentBytes, valueFileBytes } = config;
         const limits = { segmentBytes, valueFileBytes };

@@ -16,7 +16,8 @@ import type { KeyRules } from '../key-rules.ts';
 import type { LsmConfig } from '../lsm-config.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import { hasOnlyChanges, LevelMetadata, LOWEST_LEVEL, type Segments } from './level-metadata.ts';
-import { ValueWear } from './value-wear.ts';
+import { isPlain } from './reseal.ts';
+import { referredBytes, ValueWear } from './value-wear.ts';
 
 export interface PickerState {
   /** Level 0 from the newest to the oldest, the others in key order. */
@@ -27,6 +28,8 @@ export interface PickerState {
   readonly keys: KeyRules;
   /** Per level: the last key of the last compaction from there. */
   readonly cursors: readonly (Uint8Array | undefined)[];
+  /** Whether files in plain text are rewritten, also those that no other compaction would touch. */
+  readonly rewritesPlain?: boolean;
 }
 
 export interface Compaction {
@@ -77,12 +80,17 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
   const choice =
     passedChanges(state) ??
     mostUrgent([levelZero(levels, config), ...tooLarge(levels, state, config)]) ??
+    plainText(levels, state, config) ??
     passedHistory(levels, state) ??
     hiddenByTombstones(levels, state, config) ??
     wornValues(levels, wear);
   if (choice?.kind !== 'merge') return choice && { ...choice, worn: [] };
-  const worn = wear.filesOf([...choice.upper, ...choice.lower], config.valueFileBytes);
-  return { ...choice, worn };
+  const inputs = [...choice.upper, ...choice.lower];
+  const worn = wear.filesOf(inputs, config.valueFileBytes);
+  if (choice.from !== choice.to || state.rewritesPlain !== true) return { ...choice, worn };
+  const referred = referredBytes(inputs);
+  const plain = state.valueFiles.filter((file) => isPlain(file) && referred.has(file.id));
+  return { ...choice, worn: [...new Set([...worn, ...plain])] };
 }
 
 /**
@@ -211,6 +219,27 @@ function smallChanges(levels: LevelMetadata, level: number, config: LsmConfig): 
   const last = levels.all[level]?.at(-1);
   const isSmall = last !== undefined && 2 * levels.bytesOf([last]) < config.segmentBytes;
   return isSmall && !(levels.merged[level] ?? []).includes(last) ? [last] : [];
+}
+
+/**
+ * A segment that is in plain text, or refers to a value file that is. It is rewritten on its level,
+ * together with those values. Level 0 is merged or moved down first.
+ */
+function plainText(
+  levels: LevelMetadata,
+  { rewritesPlain, valueFiles }: PickerState,
+  config: LsmConfig,
+): Choice | undefined {
+  if (rewritesPlain !== true) return undefined;
+  const plainValues = new Set(valueFiles.filter(isPlain).map(({ id }) => id));
+  const segment = levels.all
+    .flat()
+    .find((each) => isPlain(each) || each.values.some(({ file }) => plainValues.has(file)));
+  if (segment === undefined) return undefined;
+  const [{ level }, urgency] = [segment, WITHOUT_HURRY];
+  if (level === 0) return mergeLevelZero(levels, config, urgency);
+  const upper = [segment];
+  return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest: false, urgency };
 }
 
 /**

@@ -81,6 +81,8 @@ export interface SegmentMetadata extends SegmentProperties {
   readonly bytes: number;
   /** SHA-256 of the whole file, in lower-case hexadecimal. */
   readonly sha256: string;
+  /** The wrapped key of an encrypted file, which only the adapter understands. Absent: plain text. */
+  readonly dataKey?: Uint8Array;
 }
 
 export function encodeProperties(properties: SegmentProperties): Uint8Array {

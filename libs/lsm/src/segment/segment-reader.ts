@@ -59,9 +59,10 @@ export class SegmentReader implements Layer {
     return this.#metadata;
   }
 
-  /** The manifest lists the segment on another level. The file stays as it is. */
-  moveTo(level: number): void {
-    this.#metadata = { ...this.#metadata, level };
+  /** The manifest lists the segment on another level, or with a rewrapped key. The file stays as it is. */
+  relist(metadata: SegmentMetadata): void {
+    assert(metadata.file === this.#metadata.file, 'a segment keeps its file');
+    this.#metadata = metadata;
   }
 
   /** False: the segment does not have `key`. */

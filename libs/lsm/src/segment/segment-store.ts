@@ -24,6 +24,8 @@ export interface SegmentSource {
 }
 
 export interface SegmentStore {
+  /** Whether it has a key, and encrypts the segments whose options allow that. */
+  readonly encrypts: boolean;
   /**
    * Writes a memtable to a segment, and perhaps a value file, in another thread. When it resolves, the files
    * and their names are durable. They are not live until the manifest lists them; until then the

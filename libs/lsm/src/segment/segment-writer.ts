@@ -45,6 +45,8 @@ export interface SegmentOptions {
   readonly history?: HistoryRules | undefined;
   /** Undefined: all values are stored in the segment. Format 1 has no value files. */
   readonly values?: ValueOptions | undefined;
+  /** A `SegmentStore` that has a key encrypts the files. Not in format 1. */
+  readonly mayEncrypt?: boolean;
 }
 
 /** Receives the parts in this order: blocks 0, 1, 2…, index, filter, properties. */

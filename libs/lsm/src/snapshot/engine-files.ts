@@ -52,7 +52,7 @@ export interface EngineFiles {
 export interface IncomingFiles {
   /**
    * Removes files of other snapshots. Resolves with the number of bytes that are already here for
-   * each segment.
+   * each segment. Rejects without any change if the key of one is not available.
    */
   prepare(segments: readonly SnapshotSegment[]): Promise<readonly number[]>;
   /**

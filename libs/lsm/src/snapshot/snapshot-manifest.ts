@@ -2,8 +2,10 @@
  * The manifest of a snapshot, as another storage receives it. File names are left out, because each
  * directory has its own.
  *
- *   u16 version · u64 index · u64 term · u64 chain · u64 historyFrom, only in version 2
- *   u32 segments × (u32+properties · u64 bytes · u8+SHA-256)
+ *   u16 version · u64 index · u64 term · u64 chain · u64 historyFrom, from version 2 on
+ *   u32 segments × (u32+properties · u64 bytes · u8+SHA-256 · u16+data key, only in version 3)
+ *
+ * Version 3 is written if a segment is encrypted. One in plain text has an empty data key there.
  *
  * It comes from another machine, so everything in it is checked.
  */
@@ -28,16 +30,19 @@ import type { ManifestFormat, ManifestState } from '../version/manifest.ts';
 
 /** By the format of the manifest. The first release reads and writes version 1. */
 const VERSION_OF_FORMAT = { 2: 1, 3: 2 } as const;
+const VERSION_WITH_KEYS = 3;
 /** Leaves room for the ids of later segments. */
 const ID_END = 2 ** 31;
 /** Checked strictly, because it is also the name of the received file. */
 const SHA256 = /^[0-9a-f]{64}$/;
 const SEGMENT_OVERHEAD_BYTES = 256;
+const NO_KEY = new Uint8Array(0);
 
 /** A segment of a snapshot: `SegmentMetadata` without the file name. */
 export interface SnapshotSegment extends SegmentProperties {
   readonly bytes: number;
   readonly sha256: string;
+  readonly dataKey?: Uint8Array;
 }
 
 /** A state without the names of its files. */
@@ -45,10 +50,11 @@ export interface SnapshotState extends Omit<ManifestState, 'segments'> {
   readonly segments: readonly SnapshotSegment[];
 }
 
-export function encodeSnapshotManifest(state: ManifestState): Uint8Array {
+export function encodeSnapshotManifest(state: SnapshotState): Uint8Array {
   const { position, segments, format, historyFrom } = state;
+  const version = versionOf(state);
   const writer = new ByteWriter(64 + segments.length * SEGMENT_OVERHEAD_BYTES)
-    .u16(VERSION_OF_FORMAT[format])
+    .u16(version)
     .u64(position.index)
     .u64(position.term)
     .u64(position.chain);
@@ -56,6 +62,7 @@ export function encodeSnapshotManifest(state: ManifestState): Uint8Array {
   writer.u32(segments.length);
   for (const segment of segments) {
     writer.bytes32(encodeProperties(segment)).u64(segment.bytes).bytes8(encodeUtf8(segment.sha256));
+    if (version === VERSION_WITH_KEYS) writer.bytes16(segment.dataKey ?? NO_KEY);
   }
   return writer.finish();
 }
@@ -63,7 +70,8 @@ export function encodeSnapshotManifest(state: ManifestState): Uint8Array {
 /** Throws `DecodeError`. */
 export function decodeSnapshotManifest(manifest: Uint8Array): SnapshotState {
   const reader = new ByteReader(manifest);
-  const format = formatOf(reader.u16());
+  const version = reader.u16();
+  const format = formatOf(version);
   const index = logIndex(reader.u64());
   const position = { index, term: term(reader.u64()), chain: chain(reader.u64()) };
   const historyFrom = format === 3 ? reader.u64() : 0;
@@ -73,27 +81,35 @@ export function decodeSnapshotManifest(manifest: Uint8Array): SnapshotState {
     const bytes = reader.u64();
     const sha256 = decodeUtf8(reader.bytes8());
     if (!SHA256.test(sha256)) throw new DecodeError('no SHA-256');
-    segments.push({ ...properties, bytes, sha256 });
+    const dataKey = version === VERSION_WITH_KEYS ? reader.bytes16() : NO_KEY;
+    segments.push({ ...properties, bytes, sha256, ...(dataKey.length > 0 && { dataKey }) });
   }
   reader.end();
   const state = { segments, position, format, historyFrom };
   const fault = manifestFault(state) ?? fileFault(segments);
   if (fault !== undefined) throw new DecodeError(`a snapshot has ${fault}`);
+  if (versionOf(state) !== version) throw new DecodeError('a snapshot has lost its data keys');
   return state;
+}
+
+function versionOf({ format, segments }: SnapshotState): number {
+  const hasKeys = segments.some(({ dataKey }) => dataKey !== undefined);
+  return hasKeys ? VERSION_WITH_KEYS : VERSION_OF_FORMAT[format];
 }
 
 function formatOf(version: number): ManifestFormat {
   if (version === VERSION_OF_FORMAT[2]) return 2;
-  if (version === VERSION_OF_FORMAT[3]) return 3;
+  if (version === VERSION_OF_FORMAT[3] || version === VERSION_WITH_KEYS) return 3;
   throw new DecodeError('unknown version of a snapshot');
 }
 
 function fileFault(segments: readonly SnapshotSegment[]): string | undefined {
   const files = new Set<string>();
-  for (const { formatVersion, id, bytes, sha256 } of segments) {
+  for (const { formatVersion, id, bytes, sha256, dataKey } of segments) {
     if (formatVersion < 1 || formatVersion > SEGMENT_FORMAT_VERSION) {
       return 'a segment of an unknown format';
     }
+    if (formatVersion === 1 && dataKey !== undefined) return 'an encrypted segment of format 1';
     if (id >= ID_END) return 'an id that is too high';
     if (bytes === 0) return 'an empty segment';
     if (files.has(sha256)) return 'a segment twice';

@@ -14,6 +14,7 @@ import { writeLimit, type WriteLimit } from '../compaction/picker.ts';
 import type { KeyRules } from '../key-rules.ts';
 import type { LsmConfig } from '../lsm-config.ts';
 import { openReaders } from '../segment/open-readers.ts';
+import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentCaches, SegmentReader } from '../segment/segment-reader.ts';
 import type { SegmentStore } from '../segment/segment-store.ts';
 import { Levels } from './levels.ts';
@@ -39,6 +40,10 @@ export class LiveSegments {
   onCompacted: () => void = () => undefined;
   /** The oldest revision that can be read in the durable state. The owner of the store sets it. */
   watermark = 0;
+  /** Whether that state allows encrypted segments. Set with `watermark`. */
+  mayEncrypt = false;
+  /** Called when files are deleted that the manifest no longer lists. */
+  onRemoved: () => void = () => undefined;
   readonly #options: LiveSegmentsOptions;
   readonly #compactor: Compactor;
   readonly #holds: SegmentHolds;
@@ -49,6 +54,7 @@ export class LiveSegments {
   #flushedBytes = 0;
   /** Ends when all files are removed that nothing needs any more. */
   #removing: Promise<void> = Promise.resolve();
+  readonly #beingRemoved = new Set<SegmentMetadata>();
 
   private constructor(options: LiveSegmentsOptions, readers: readonly SegmentReader[]) {
     const { segments, recovered } = options;
@@ -61,13 +67,19 @@ export class LiveSegments {
       const files = free.map(({ metadata }) => metadata);
       // What cannot be removed now, the next open removes.
       const removed = segments.remove(files).catch(() => undefined);
-      this.#removing = this.#removing.then(() => removed);
+      for (const file of files) this.#beingRemoved.add(file);
+      this.#removing = this.#removing.then(async () => {
+        await removed;
+        for (const file of files) this.#beingRemoved.delete(file);
+        this.onRemoved();
+      });
     });
     this.#compactor = new Compactor({
       ...options,
       nextId: () => this.nextId(),
       levels: () => this.#levels,
       watermark: () => this.watermark,
+      mayEncrypt: () => this.mayEncrypt,
       onCompacted: (removed, added, edit) => this.#compacted(removed, added, edit),
     });
   }
@@ -86,6 +98,15 @@ export class LiveSegments {
 
   get levels(): Levels {
     return this.#levels;
+  }
+
+  /** Files that the manifest no longer lists, and that are still on the disk. */
+  get retired(): readonly SegmentMetadata[] {
+    return [...Array.from(this.#holds.retired, ({ metadata }) => metadata), ...this.#beingRemoved];
+  }
+
+  get compactor(): Pick<Compactor, 'rewritePlain' | 'rewrap'> {
+    return this.#compactor;
   }
 
   /** Whether writers must wait until compactions have caught up. */

@@ -51,5 +51,7 @@ export interface Manifest {
    * allows a repetition, the old state is still there.
    */
   replace(state: ManifestState): Promise<void>;
+  /** Leaves nothing of earlier states in its files. Rejects like `commit`. */
+  vacuum(): Promise<void>;
   close(): Promise<void>;
 }

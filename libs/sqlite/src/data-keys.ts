@@ -1,0 +1,101 @@
+/**
+ * The data keys of one store. Every key of a live file is opened before the file is used, so reads,
+ * flushes and merges never wait for the keyring, and never fail for a key.
+ */
+import {
+  decodeWrappedKey,
+  encodeWrappedKey,
+  FileCipher,
+  keyIdText,
+  type Keyring,
+  KeyUnavailableError,
+  NONCE_BYTES,
+  openKeys,
+} from '@kvstore/encryption';
+import type { SegmentMetadata } from '@kvstore/lsm';
+import { assert, ByteReader, ByteWriter, encodeUtf8 } from '@kvstore/std';
+
+export interface NewFileKey {
+  /** For `SegmentMetadata`. */
+  readonly dataKey: Uint8Array;
+  readonly secret: Uint8Array;
+}
+
+type KeyedFile = Pick<SegmentMetadata, 'dataKey' | 'bytes'>;
+type Bounds = Pick<SegmentMetadata, 'firstKey' | 'lastKey'>;
+
+/** The salt is the SHA-256 of the file, so its key encrypts only these bounds. */
+const BOUNDS_NONCE = new Uint8Array(NONCE_BYTES);
+
+export class DataKeys {
+  readonly #keyring: Keyring | undefined;
+  /** By id, which stays when a key is rewrapped. */
+  readonly #secrets = new Map<string, Uint8Array>();
+  /** Why cached: the checksum of each commit covers all rows. */
+  readonly #bounds = new WeakMap<SegmentMetadata, Uint8Array>();
+
+  /** Without a keyring, new files are plain text. */
+  constructor(keyring?: Keyring) {
+    this.#keyring = keyring;
+  }
+
+  get encrypts(): boolean {
+    return this.#keyring !== undefined;
+  }
+
+  current(): NewFileKey | undefined {
+    if (this.#keyring === undefined) return undefined;
+    const { wrapped, secret } = this.#keyring.current();
+    this.#secrets.set(keyIdText(wrapped.id), secret);
+    return { dataKey: encodeWrappedKey(wrapped), secret };
+  }
+
+  /** Rejects with `KeyUnavailableError`, or with `DecodeError` if one is not a wrapped key. */
+  async open(files: readonly KeyedFile[]): Promise<void> {
+    const encrypted = files.flatMap(({ dataKey, bytes }) =>
+      dataKey === undefined ? [] : [{ key: decodeWrappedKey(dataKey), bytes }],
+    );
+    for (const [id, { secret }] of await openKeys(this.#keyring, encrypted)) {
+      this.#secrets.set(id, secret);
+    }
+  }
+
+  /** Undefined for a file in plain text. */
+  secretOf(dataKey: Uint8Array | undefined): Uint8Array | undefined {
+    if (dataKey === undefined) return undefined;
+    const secret = this.#secrets.get(keyIdText(decodeWrappedKey(dataKey).id));
+    assert(secret !== undefined, 'the key of a file is opened before the file');
+    return secret;
+  }
+
+  /** First and last key of an encrypted segment, for the manifest. The same bytes each time. */
+  encryptBounds(segment: SegmentMetadata, dataKey: Uint8Array): Uint8Array {
+    let encrypted = this.#bounds.get(segment);
+    if (encrypted === undefined) {
+      const plain = new ByteWriter().bytes16(segment.firstKey).bytes16(segment.lastKey).view();
+      encrypted = this.#boundsCipher(dataKey, segment.sha256).seal(BOUNDS_NONCE, plain);
+      this.#bounds.set(segment, encrypted);
+    }
+    return encrypted;
+  }
+
+  /** `encrypted` has passed the manifest's checksum. So a failure is not damage, but a wrong key. */
+  decryptBounds(encrypted: Uint8Array, dataKey: Uint8Array, sha256: string): Bounds {
+    const plain = this.#boundsCipher(dataKey, sha256).open(BOUNDS_NONCE, encrypted);
+    if (plain === undefined) {
+      const { masterKey } = decodeWrappedKey(dataKey);
+      throw new KeyUnavailableError(
+        masterKey,
+        `the master key ${masterKey} gives a data key that does not decrypt the storage`,
+        'Set the key that the data was encrypted with. The data is unchanged.',
+      );
+    }
+    const reader = new ByteReader(plain);
+    return { firstKey: reader.bytes16(), lastKey: reader.bytes16() };
+  }
+
+  #boundsCipher(dataKey: Uint8Array, sha256: string): FileCipher {
+    const secret = this.secretOf(dataKey) as Uint8Array;
+    return new FileCipher(secret, encodeUtf8(sha256), 'segment bounds');
+  }
+}

@@ -1,0 +1,47 @@
+/** `SealedData` for a store: how much of it is encrypted under which master key, and its reseal. */
+import {
+  decodeWrappedKey,
+  encodeWrappedKey,
+  type Keyring,
+  type SealedData,
+  type SealedUsage,
+} from '@kvstore/encryption';
+import type { LsmStore } from '@kvstore/lsm';
+
+export class SealedStore implements SealedData {
+  readonly #store: LsmStore;
+  readonly #keyring: Keyring | undefined;
+  readonly #leftovers: () => readonly string[];
+
+  /** `keyring` is the one that the store was opened with. `leftovers` lists the folders set aside. */
+  constructor(store: LsmStore, keyring: Keyring | undefined, leftovers: () => readonly string[]) {
+    this.#store = store;
+    this.#keyring = keyring;
+    this.#leftovers = leftovers;
+  }
+
+  usage(): SealedUsage {
+    let plaintextBytes = 0;
+    const byMasterKey = new Map<string, number>();
+    for (const { dataKey, bytes } of this.#store.files) {
+      if (dataKey === undefined) {
+        plaintextBytes += bytes;
+        continue;
+      }
+      const { masterKey } = decodeWrappedKey(dataKey);
+      byMasterKey.set(masterKey, (byMasterKey.get(masterKey) ?? 0) + bytes);
+    }
+    const bytesByMasterKey = Object.fromEntries(byMasterKey);
+    return { plaintextBytes, bytesByMasterKey, plainLeftovers: this.#leftovers() };
+  }
+
+  async reseal(): Promise<void> {
+    const keyring = this.#keyring;
+    if (keyring === undefined) throw new Error('this storage has no encryption key');
+    const isDone = await this.#store.reseal(async (dataKey) => {
+      const key = decodeWrappedKey(dataKey);
+      return keyring.isCurrentMaster(key) ? undefined : encodeWrappedKey(await keyring.rewrap(key));
+    });
+    if (!isDone) throw new Error('the feature level of this storage does not allow encryption yet');
+  }
+}
