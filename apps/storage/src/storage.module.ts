@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { clusterTagOf } from '@kvstore/contract';
+import { KeyUnavailableError, type SealedData } from '@kvstore/encryption';
 import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -17,14 +18,16 @@ import {
   type ReplicaNotice,
   type ReplicaStore,
 } from '@kvstore/replica';
-import { loadCodec, openLsmStore } from '@kvstore/sqlite';
+import { loadCodec, openLsmStore, SealedStore } from '@kvstore/sqlite';
 import { FeatureLevelError, KEY_RULES, RELEASED_LEVEL } from '@kvstore/state-machine';
 import { observeCapacity } from './capacity/capacity-metrics.ts';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
+import { leftoversOf } from './leftovers.ts';
 import { sealShare } from './seal-share.ts';
 import { StorageController } from './storage.controller.ts';
-import { REPLICA, STORAGE_SELF } from './storage-tokens.ts';
+import { REPLICA, SEALED_STORE, STORAGE_SELF } from './storage-tokens.ts';
 
+const OPENED = Symbol('OpenedReplica');
 const REMEDY_OF_NEWER = 'Start that version, or this one on a copy from before the upgrade.';
 
 export interface StorageOptions {
@@ -35,6 +38,11 @@ export interface StorageOptions {
   readonly archive?: EntryArchive;
 }
 
+interface OpenedReplica {
+  readonly replica: Replica;
+  readonly sealed: SealedData;
+}
+
 @Module({})
 export class StorageModule {
   static register(context: NodeContext, options: StorageOptions, log: KvLogger): DynamicModule {
@@ -42,7 +50,13 @@ export class StorageModule {
       module: StorageModule,
       controllers: [StorageController],
       providers: [
-        { provide: REPLICA, useFactory: () => openReplica(context, options, log) },
+        { provide: OPENED, useFactory: () => openReplica(context, options, log) },
+        { provide: REPLICA, inject: [OPENED], useFactory: ({ replica }: OpenedReplica) => replica },
+        {
+          provide: SEALED_STORE,
+          inject: [OPENED],
+          useFactory: ({ sealed }: OpenedReplica) => sealed,
+        },
         {
           provide: UsageMonitor,
           inject: [REPLICA],
@@ -56,7 +70,7 @@ export class StorageModule {
         },
         { provide: STORAGE_SELF, useValue: new Self('storage', context.node) },
       ],
-      exports: [REPLICA, STORAGE_SELF],
+      exports: [REPLICA, SEALED_STORE, STORAGE_SELF],
     };
   }
 }
@@ -65,8 +79,8 @@ async function openReplica(
   context: NodeContext,
   { archive, memory, config }: StorageOptions,
   log: KvLogger,
-): Promise<Replica> {
-  const { disk, dataPath, cluster, group, timers, clock, node, nodes } = context;
+): Promise<OpenedReplica> {
+  const { disk, dataPath, cluster, group, timers, clock, node, nodes, keyring } = context;
   requireCodec(config.compression);
   const share = sealShare(node, nodes);
   let replica: Replica | undefined;
@@ -85,6 +99,7 @@ async function openReplica(
       // Why not for a single node: no other one has the data to rebuild it from.
       setsAside: nodes.length > 1,
       keys: KEY_RULES,
+      keyring,
       config: {
         memtableBytes: Math.ceil(memory.memtableBytes * share),
         memtableLogBytes: Math.ceil(memory.memtableLogBytes * share),
@@ -116,8 +131,11 @@ async function openReplica(
       });
     replica = await openOnSoundStore(open, store, nodes.length > 1);
     refuseRelease(context, replica);
-    return replica;
+    return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {
+    if (error instanceof KeyUnavailableError) {
+      throw new StartError('CONFIGURATION', `storage: ${error.message}`, error.remedy, error);
+    }
     if (error instanceof FeatureLevelError) {
       throw new StartError(
         'DATA_DIR_OF_NEWER_VERSION',
@@ -224,6 +242,13 @@ function handleNotice(
     case 'snapshot-installed':
       log.event('info', `${node} holds a snapshot of ${notice.source} now`, {
         index: notice.index,
+      });
+      return;
+    case 'missing-key':
+      log.event('error', `${node} cannot decrypt the snapshot of ${notice.source}`, {
+        cause: notice.reason,
+        consequence: 'its own data is unchanged; it cannot catch up, and keeps trying',
+        remedy: notice.remedy,
       });
       return;
     case 'level-raised':

@@ -55,6 +55,8 @@ export class Recovery {
   readonly #peers: StoragePeers;
   readonly #receiver: SnapshotReceiver;
   readonly #rebuild: Rebuild;
+  /** Master keys that were reported since the last installed snapshot. */
+  readonly #missingKeys = new Set<string>();
   #needs: LogIndex | undefined;
   /** There may be files of an unfinished transfer, maybe of an earlier process. */
   #hasRests = true;
@@ -72,6 +74,11 @@ export class Recovery {
       applied,
       needs: (from) => this.#need(from),
       replace: (install) => this.#replace('snapshot', install),
+      onMissingKey: (source, { masterKey, message: reason, remedy }) => {
+        if (this.#missingKeys.has(masterKey)) return;
+        this.#missingKeys.add(masterKey);
+        options.onNotice?.({ kind: 'missing-key', source, reason, remedy });
+      },
     });
     this.#rebuild = new Rebuild({
       ...options,
@@ -80,6 +87,7 @@ export class Recovery {
       receiver: this.#receiver,
       onInstalled: (source) => {
         const { index } = store.applied;
+        this.#missingKeys.clear();
         options.onNotice?.({ kind: 'snapshot-installed', source, index });
       },
     });

@@ -42,6 +42,13 @@ export type ReplicaNotice =
   | { readonly kind: 'differing' }
   /** A snapshot of another storage has replaced the data here. */
   | { readonly kind: 'snapshot-installed'; readonly source: NodeId; readonly index: LogIndex }
+  /** The snapshot of `source` cannot be decrypted here. The data here is unchanged. */
+  | {
+      readonly kind: 'missing-key';
+      readonly source: NodeId;
+      readonly reason: string;
+      readonly remedy: string;
+    }
   /** The data has reached a feature level that older builds cannot read. `isEmpty`: nothing was written yet. */
   | { readonly kind: 'level-raised'; readonly level: number; readonly isEmpty: boolean }
   /** The storage serves again after a fence. */

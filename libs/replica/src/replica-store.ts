@@ -106,7 +106,10 @@ export interface ReplicaStore extends OrderedStore {
   isDamage(error: unknown): boolean;
   /** A snapshot of the durable data. */
   snapshot(): StoreSnapshot;
-  /** Begins or resumes to receive a snapshot. Throws `DecodeError` for an invalid manifest. */
+  /**
+   * Begins or resumes to receive a snapshot. Throws `DecodeError` for an invalid manifest, and `KeyUnavailableError` if its
+   * files cannot be decrypted here.
+   */
   receive(manifest: Uint8Array): Promise<IncomingSnapshot>;
   /** Removes the pieces of snapshots that are not needed any more. */
   dropIncoming(): Promise<void>;

@@ -21,6 +21,7 @@ import {
   StorageOperation,
   type Subjects,
 } from '@kvstore/contract';
+import { KeyUnavailableError } from '@kvstore/encryption';
 import {
   type Chain,
   DecodeError,
@@ -52,6 +53,8 @@ export const ReceiveOutcome = {
   damaged: 'damaged',
   /** This storage has no space for it, or lacks other resources. */
   noSpace: 'no-space',
+  /** It is encrypted with a master key that this process cannot use. */
+  noKey: 'no-key',
   /** This storage no longer needs it, or started another attempt. */
   givenUp: 'given-up',
 } as const;
@@ -71,6 +74,8 @@ export interface SnapshotReceiverOptions {
   readonly needs: (from: LogIndex | undefined) => void;
   /** Runs the step that replaces the store, while nothing else uses it. */
   readonly replace: (step: () => Promise<void>) => Promise<void>;
+  /** Called when an attempt ends with `no-key`. */
+  readonly onMissingKey?: (source: NodeId, error: KeyUnavailableError) => void;
 }
 
 const OPEN_TIMEOUT_MS = 8_000;
@@ -123,6 +128,7 @@ export class SnapshotReceiver {
       return ReceiveOutcome.installed;
     } catch (error) {
       this.#options.needs(undefined);
+      if (error instanceof KeyUnavailableError) this.#options.onMissingKey?.(source, error);
       return outcomeOf(error);
     } finally {
       if (transfer !== undefined) this.#close(source, transfer);
@@ -271,6 +277,7 @@ function outcomeOfRefusal(reason: SnapshotRefusal): ReceiveOutcome {
 function outcomeOf(error: unknown): ReceiveOutcome {
   if (error instanceof Ended) return error.outcome;
   if (error instanceof BusError) return ReceiveOutcome.lost;
+  if (error instanceof KeyUnavailableError) return ReceiveOutcome.noKey;
   if (error instanceof DecodeError) return ReceiveOutcome.damaged;
   if (error instanceof DiskError && error.retryable) return ReceiveOutcome.noSpace;
   throw error;
