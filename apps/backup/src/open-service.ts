@@ -20,6 +20,7 @@ import {
 } from '@kvstore/backup';
 import type { ClusterClient, GetRequest } from '@kvstore/cluster-client';
 import { clusterTagOf, type FrameCodec, type Lanes, type Subjects } from '@kvstore/contract';
+import type { Keyring } from '@kvstore/encryption';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { EntryArchive } from '@kvstore/replica';
@@ -39,6 +40,8 @@ export interface ServiceContext {
   readonly archive: EntryArchive | undefined;
   /** Reads what a backup is compared with, and writes what is restored. */
   readonly client: RestoreServiceOptions['client'] & Pick<ClusterClient, 'status'>;
+  /** Has the cluster's master key. Only making a backup needs it. */
+  readonly keyring?: Keyring | undefined;
   /** This process's data directory. Scratch stores are created below it. */
   readonly dataPath: string;
   readonly clock: Clock;
@@ -103,6 +106,7 @@ export async function openService(
         return Math.max(0, ...nodes.map(({ consensus }) => consensus?.commitIndex ?? 0));
       },
       cluster: { id: clusterId, name: context.cluster },
+      keyring: context.keyring,
     }),
     schedule,
     retention,

@@ -5,6 +5,7 @@
  *
  * Runs one at a time, and never concurrently with `prune`.
  */
+import type { Keyring } from '@kvstore/encryption';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import { ReceiveOutcome, SnapshotReceiver, type StoragePeers } from '@kvstore/replica';
 import { BackupError } from '../backup-error.ts';
@@ -27,6 +28,8 @@ export interface BackupMakerOptions extends Pick<
   /** The cluster's tag in frames. */
   readonly clusterTag: number;
   readonly version: string;
+  /** Has the cluster's master key. A backup of an encrypted store needs it. */
+  readonly keyring?: Keyring | undefined;
 }
 
 export interface MadeBackup {
@@ -96,10 +99,10 @@ export class BackupMaker {
     minIndex: LogIndex,
     repository: Repository,
   ): Promise<MadeBackup | ReceiveOutcome> {
-    const { clock, cluster, clusterTag, version } = this.#options;
+    const { clock, cluster, clusterTag, version, keyring } = this.#options;
     const { bus, frames, subjects, pulls, marked } = this.#options;
     const timeMs = this.#nextTime(clock.wallMs());
-    const upload = new SnapshotUpload(repository, timeMs);
+    const upload = new SnapshotUpload(repository, timeMs, keyring);
     const receiver = new SnapshotReceiver({
       ...{ bus, frames, subjects, pulls, marked },
       store: upload,

@@ -3,6 +3,7 @@
  * already has are not received again.
  */
 import { createHash } from 'node:crypto';
+import type { Keyring } from '@kvstore/encryption';
 import { decodeSnapshotManifest, type SnapshotSegment } from '@kvstore/lsm';
 import type { IncomingSnapshot, ReplicaStore } from '@kvstore/replica';
 import { assert, type LogPosition, revision, type Revision } from '@kvstore/std';
@@ -11,6 +12,7 @@ import { onePart } from '../objects/parts.ts';
 import { type BackupFile, backupIdOf } from '../repository/backup-record.ts';
 import { forEachConcurrently } from '../repository/concurrent-requests.ts';
 import type { Repository } from '../repository/repository.ts';
+import { backupManifest } from './backup-manifest.ts';
 import { Handoff } from './handoff.ts';
 
 /** What a backup has, once all of it is in the target. */
@@ -38,13 +40,15 @@ interface Sending {
 export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   readonly #repository: Repository;
   readonly #timeMs: number;
+  readonly #keyring: Keyring | undefined;
   #id: string | undefined;
   #uploaded: UploadedSnapshot | undefined;
   #sentBytes = 0;
   #incoming: IncomingFiles | undefined;
 
-  /** `timeMs` is that of the backup. */
-  constructor(repository: Repository, timeMs: number) {
+  /** `timeMs` is that of the backup. `keyring` opens the data keys of an encrypted store. */
+  constructor(repository: Repository, timeMs: number, keyring?: Keyring) {
+    this.#keyring = keyring;
     this.#repository = repository;
     this.#timeMs = timeMs;
   }
@@ -60,7 +64,8 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
     if (this.#id !== undefined) await this.#repository.backups.abandon(this.#id);
   }
 
-  async receive(manifest: Uint8Array): Promise<IncomingSnapshot> {
+  async receive(received: Uint8Array): Promise<IncomingSnapshot> {
+    const manifest = await backupManifest(received, this.#keyring, this.#repository.folder.keys);
     const { segments, position, historyFrom } = decodeSnapshotManifest(manifest);
     // Why also `historyFrom`: the last change may be a removal that was dropped with other history.
     const revisions = segments.map(({ newestRevision }) => newestRevision);

@@ -44,7 +44,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const expectNoOtherSource = async (): Promise<void> => {
     if (isRollback) await sourceOf(options, false);
   };
-  const scratch = await ScratchStore.open(scratchOptions);
+  const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
   try {
     // Why fixed after the first attempt: the log may go on, also with what is being restored.
     const point = state.source === undefined ? request : { revision: state.source.revision };

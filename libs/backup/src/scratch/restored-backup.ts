@@ -16,9 +16,9 @@ export async function withRestored<Result>(
   options: RestoredBackupOptions,
   use: (scratch: ScratchStore) => Promise<Result>,
 ): Promise<Result> {
-  const scratch = await ScratchStore.open(options);
+  const { files, folder } = options.repository;
+  const scratch = await ScratchStore.open({ ...options, backupKeys: folder.keys });
   try {
-    const { files } = options.repository;
     await takeBackup(scratch, files, options.backup, (sha256, from) => files.get(sha256, from));
     return await use(scratch);
   } finally {

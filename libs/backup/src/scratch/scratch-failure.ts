@@ -1,4 +1,5 @@
 /** Failures of the local folder in which a restore works, as `BackupError`. */
+import { KeyUnavailableError } from '@kvstore/encryption';
 import { ManifestError, SegmentError } from '@kvstore/lsm';
 import { DirectoryInUseError } from '@kvstore/sqlite';
 import { FeatureLevelError } from '@kvstore/state-machine';
@@ -21,6 +22,11 @@ export function scratchFailure(folder: string, error: unknown): unknown {
       'Wait for the other restore, or use another folder.',
       error,
     );
+  }
+  if (error instanceof KeyUnavailableError) {
+    const what = `the scratch store in ${folder} cannot be decrypted: ${error.message}`;
+    const remedy = 'Set backup_key or backup_key_also to that key, or remove the folder.';
+    return new BackupError('WRONG_KEY', what, remedy, error);
   }
   if (error instanceof DiskError) {
     return failed(error.message, `Give ${folder} space and permissions, and restore again.`, error);

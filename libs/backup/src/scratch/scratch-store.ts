@@ -30,6 +30,8 @@ import {
 } from '@kvstore/state-machine';
 import { assert, type Clock, DecodeError, type LogPosition, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import type { BackupKey } from '../objects/backup-key.ts';
+import { BackupKeyring } from '../objects/backup-keyring.ts';
 import { type Origin, readOrigin, removeOrigin, writeOrigin } from './origin.ts';
 import { scratchDamaged, scratchFailure, whileFlushing } from './scratch-failure.ts';
 import { type ReadFile, receiveFiles } from './snapshot-files.ts';
@@ -40,6 +42,8 @@ export interface ScratchStoreOptions {
   readonly timers: Timers;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly config?: Partial<LsmConfig>;
+  /** They open an encrypted snapshot. The first one encrypts what is replayed. */
+  readonly backupKeys?: readonly BackupKey[];
   /** Shared by all stores of a process. The caller closes it after them. */
   readonly thread?: SegmentThread;
 }
@@ -229,7 +233,7 @@ export class ScratchStore {
 }
 
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {
-  const { folder, timers, clock, config, thread } = options;
+  const { folder, timers, clock, config, thread, backupKeys = [] } = options;
   const disk = new NodeDisk(folder);
   const health: Health = { failure: undefined };
   const store = await openLsmStore({
@@ -240,6 +244,7 @@ async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promis
     timers,
     clock,
     keys: KEY_RULES,
+    keyring: BackupKeyring.of(backupKeys),
     config: { ...SMALL, ...config },
     setsAside: false,
     ...(thread && { thread }),

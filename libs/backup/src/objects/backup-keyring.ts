@@ -1,0 +1,75 @@
+/**
+ * The backup keys as master keys. A backup of an encrypted store has its data keys wrapped by the
+ * backup key, and a scratch store encrypts under it. So neither needs the cluster's master key.
+ */
+import { randomBytes } from 'node:crypto';
+import {
+  type DataKey,
+  FileCipher,
+  KEY_ID_BYTES,
+  type Keyring,
+  KeyUnavailableError,
+  NONCE_BYTES,
+  type WrappedKey,
+} from '@kvstore/encryption';
+import { BACKUP_KEY_BYTES, type BackupKey } from './backup-key.ts';
+
+/** Each data key is wrapped under a key of its own, derived from its id. */
+const NONCE = new Uint8Array(NONCE_BYTES);
+
+export class BackupKeyring implements Keyring {
+  readonly #keys: readonly BackupKey[];
+  readonly #first: BackupKey;
+  #current: DataKey | undefined;
+
+  private constructor(first: BackupKey, keys: readonly BackupKey[]) {
+    this.#first = first;
+    this.#keys = keys;
+  }
+
+  /** The first of `keys` wraps, all of them unwrap. Undefined if there is none. */
+  static of(keys: readonly BackupKey[]): BackupKeyring | undefined {
+    return keys[0] && new BackupKeyring(keys[0], keys);
+  }
+
+  /** It never rotates: a scratch store lives for one restore. */
+  current(): DataKey {
+    if (this.#current === undefined) {
+      const secret = randomBytes(BACKUP_KEY_BYTES);
+      const key = { id: randomBytes(KEY_ID_BYTES), createdAt: Date.now() };
+      this.#current = { wrapped: this.wrap(key, secret), secret };
+    }
+    return this.#current;
+  }
+
+  async open(wrapped: WrappedKey): Promise<DataKey> {
+    const { id, masterKey } = wrapped;
+    const key = this.#keys.find((each) => nameOf(each) === masterKey);
+    const secret = key && cipherOf(key, id).open(NONCE, wrapped.wrapped);
+    if (secret !== undefined) return { wrapped, secret };
+    const message = `the data is encrypted with the key ${masterKey}, which is not set`;
+    throw new KeyUnavailableError(masterKey, message, 'Set backup_key_also to that key.');
+  }
+
+  isCurrentMaster({ masterKey }: WrappedKey): boolean {
+    return masterKey === nameOf(this.#first);
+  }
+
+  async rewrap(key: WrappedKey): Promise<WrappedKey> {
+    return this.wrap(key, (await this.open(key)).secret);
+  }
+
+  /** The same bytes each time, so a manifest that has not changed is stored once. */
+  wrap({ id, createdAt }: Pick<WrappedKey, 'id' | 'createdAt'>, secret: Uint8Array): WrappedKey {
+    const wrapped = cipherOf(this.#first, id).seal(NONCE, secret);
+    return { id, createdAt, masterKey: nameOf(this.#first), wrapped };
+  }
+}
+
+function nameOf({ id }: BackupKey): string {
+  return `backup:${id}`;
+}
+
+function cipherOf(key: BackupKey, id: Uint8Array): FileCipher {
+  return new FileCipher(key.objectKey(id), id, 'backup data key');
+}
