@@ -96,6 +96,7 @@ export class SimStorageFiles {
           manifest: {
             commit: (edit) => this.#commit(process, (state) => applyEdit(state, edit)),
             replace: (state) => this.#commit(process, () => state),
+            vacuum: () => Promise.resolve(),
             close: () => Promise.resolve(),
           },
         }),
@@ -150,6 +151,7 @@ export class SimStorageFiles {
 }
 
 class MountedSegments implements SegmentStore {
+  readonly encrypts = false;
   readonly #inner: MemorySegmentStore;
   readonly #step: () => Promise<void>;
   readonly #wait: () => Promise<void>;
