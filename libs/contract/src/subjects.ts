@@ -174,6 +174,8 @@ function permissionsOf({
           `${prefix}.live`,
           `${prefix}.mark`,
           ...['raft', 'vote', 'hello'].map((each) => `${prefix}.consensus.*.${each}`),
+          // For encryption at rest: it asks for the feature level, and for a flush.
+          ...['consensus', 'storage'].map((each) => `${prefix}.${each}.*.status`),
           `${prefix}.log.*`,
           ...answers('consensus', 'storage', 'gateway', 'backup'),
           '$JS.API.INFO',
@@ -190,7 +192,7 @@ function permissionsOf({
           `${prefix}.consensus.*.pull`,
           `${prefix}.storage.*.snapshot`,
           `${prefix}.gateway.*.outcomes`,
-          ...answers('storage', 'gateway', 'backup'),
+          ...answers('consensus', 'storage', 'gateway', 'backup'),
           ...['INFO', 'MSG.GET'].map((each) => `$JS.API.STREAM.${each}.*`),
         ],
         subscribe: [...heard, `${prefix}.live`, `${prefix}.mark`, `${prefix}.beacon`],
