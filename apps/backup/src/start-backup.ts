@@ -113,6 +113,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
       cluster: config.cluster,
       clusterId: options.clusterId ?? (await clusterIdFrom(connection, frames, nodes)),
       lanes,
+      keyring: start.keyring,
       dataPath,
     });
   const services = { [ROLE]: { name, frames } };

@@ -41,12 +41,15 @@ export class ConsensusController {
   @MessagePattern(controlPattern('consensus', 'status'))
   status(@Payload() request: StatusRequest): ConsensusStatus {
     const { sequencer, usage, onFeatureLevel, plainTraffic } = this.#consensus;
-    const { timesOf, protection, flushTo, featureLevel } = request;
+    const { timesOf, encryption, protection, flushTo, featureLevel } = request;
     if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
     const status = this.#consensus.status();
     if (flushTo !== undefined) {
       sequencer?.flushStorages(logIndex(flushTo));
       return status;
+    }
+    if (encryption !== undefined) {
+      return { ...status, encryption: this.#consensus.encryption.answer(encryption) };
     }
     if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
     if (protection !== undefined)

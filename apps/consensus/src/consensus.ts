@@ -11,7 +11,7 @@ import type { ConsensusStatus, ConsensusUsage, DiskStart, StartMark } from '@kvs
 import { openHardState, openSegmentedLog, openStarts, type SegmentedLog } from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import type { NodeContext } from '@kvstore/process';
+import { DataEncryption, type NodeContext } from '@kvstore/process';
 import {
   answerStart,
   type HardStateStore,
@@ -37,6 +37,7 @@ export class Consensus {
   usage: (() => ConsensusUsage) | undefined;
   /** The log and its archive. */
   readonly sealedData: LogEncryption;
+  readonly encryption: DataEncryption;
   /** These two are set if it has connections to other processes. */
   onFeatureLevel: ((level: number) => void) | undefined;
   plainTraffic: (() => readonly string[]) | undefined;
@@ -57,6 +58,7 @@ export class Consensus {
     this.#stores = stores;
     this.#logger = logger;
     this.sealedData = new LogEncryption(context, stores.log);
+    this.encryption = new DataEncryption('consensus', context.keyring, this.sealedData, logger);
   }
 
   /**

@@ -139,6 +139,7 @@ export async function serveConsensus(
   // Why only now: the sequencer receives nothing before it starts.
   codecs.push(sequencer.frames);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
+  consensus.encryption.observe(metrics);
   const writers = [() => sequencer.log.spaceError];
   monitorDisk({ path: context.dataPath, writers, metrics, log, shutdown });
   const { cut } = sequencer.log.recovered;

@@ -84,6 +84,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   const isNew = sequencer.log.recovered.last.index === 0;
   await startServices(context, { sequencer, replica, client }, log, shutdown);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
+  consensus.encryption.observe(metrics);
   observeStorage(metrics, replica, GROUP);
   const writers = [() => sequencer.log.spaceError, () => replica.status().flushError];
   monitorDisk({ path: context.dataPath, writers, metrics, health, log, shutdown });

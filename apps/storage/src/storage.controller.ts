@@ -3,6 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
 import type { Hello, HelloRequest, StatusRequest, StorageStatus } from '@kvstore/contract';
 import { controlPattern, type Self } from '@kvstore/nest-kit';
+import { DataEncryption } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { REPLICA, STORAGE_SELF } from './storage-tokens.ts';
@@ -12,15 +13,18 @@ export class StorageController {
   readonly #replica: Replica;
   readonly #self: Self;
   readonly #monitor: UsageMonitor;
+  readonly #encryption: DataEncryption;
 
   constructor(
     @Inject(REPLICA) replica: Replica,
     @Inject(STORAGE_SELF) self: Self,
     @Inject(UsageMonitor) monitor: UsageMonitor,
+    @Inject(DataEncryption) encryption: DataEncryption,
   ) {
     this.#replica = replica;
     this.#self = self;
     this.#monitor = monitor;
+    this.#encryption = encryption;
   }
 
   @MessagePattern(controlPattern('storage', 'hello'))
@@ -29,8 +33,11 @@ export class StorageController {
   }
 
   @MessagePattern(controlPattern('storage', 'status'))
-  status(@Payload() { timesOf }: StatusRequest): StorageStatus {
+  status(@Payload() { timesOf, encryption }: StatusRequest): StorageStatus {
     const replica = this.#replica;
+    if (encryption !== undefined) {
+      return { ...replica.status(), encryption: this.#encryption.answer(encryption) };
+    }
     if (timesOf !== undefined) return { ...replica.status(), times: replica.times.of(timesOf) };
     const monitor = this.#monitor;
     return {

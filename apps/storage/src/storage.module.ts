@@ -11,7 +11,12 @@ import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { Self } from '@kvstore/nest-kit';
-import type { MemoryBudget, NodeContext, ServiceStart } from '@kvstore/process';
+import {
+  DataEncryption,
+  type MemoryBudget,
+  type NodeContext,
+  type ServiceStart,
+} from '@kvstore/process';
 import {
   type EntryArchive,
   Replica,
@@ -25,7 +30,7 @@ import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { leftoversOf } from './leftovers.ts';
 import { sealShare } from './seal-share.ts';
 import { StorageController } from './storage.controller.ts';
-import { REPLICA, SEALED_STORE, STORAGE_SELF } from './storage-tokens.ts';
+import { REPLICA, STORAGE_SELF } from './storage-tokens.ts';
 
 const OPENED = Symbol('OpenedReplica');
 const REMEDY_OF_NEWER = 'Start that version, or this one on a copy from before the upgrade.';
@@ -53,9 +58,13 @@ export class StorageModule {
         { provide: OPENED, useFactory: () => openReplica(context, options, log) },
         { provide: REPLICA, inject: [OPENED], useFactory: ({ replica }: OpenedReplica) => replica },
         {
-          provide: SEALED_STORE,
+          provide: DataEncryption,
           inject: [OPENED],
-          useFactory: ({ sealed }: OpenedReplica) => sealed,
+          useFactory({ sealed }: OpenedReplica) {
+            const encryption = new DataEncryption('storage', context.keyring, sealed, log);
+            encryption.observe(options.metrics);
+            return encryption;
+          },
         },
         {
           provide: UsageMonitor,
@@ -70,7 +79,7 @@ export class StorageModule {
         },
         { provide: STORAGE_SELF, useValue: new Self('storage', context.node) },
       ],
-      exports: [REPLICA, SEALED_STORE, STORAGE_SELF],
+      exports: [REPLICA, STORAGE_SELF],
     };
   }
 }
@@ -134,7 +143,7 @@ async function openReplica(
     return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {
     if (error instanceof KeyUnavailableError) {
-      throw new StartError('CONFIGURATION', `storage: ${error.message}`, error.remedy, error);
+      throw new StartError(error.code, `storage: ${error.message}`, error.remedy, error);
     }
     if (error instanceof FeatureLevelError) {
       throw new StartError(
