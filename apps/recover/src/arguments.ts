@@ -13,9 +13,14 @@ Without --yes it only says what that data has, and what may be missing. The old 
   --without-log         uses only what storage has, if the log is damaged
   --member              for kvstore consensus and storage, in place of kvstore start
   --yes                 makes the new cluster
+
+For encrypted data, set its keys as for the node: by KVSTORE_ENCRYPTION_ variables, in kvstore.yaml, or with
+  --encryption-key-file <file>   --encryption-previous <key,…>   --config <file>
 `;
 
+const KEY_FLAGS = ['encryption-key-file', 'encryption-previous', 'config'];
 const OPTIONS: Options = {
+  ...Object.fromEntries(KEY_FLAGS.map((name) => [name, { value: 'FILE' }])),
   'data-dir': { value: 'FOLDER' },
   from: { value: 'FOLDER' },
   'without-log': {},
@@ -28,7 +33,7 @@ const OPTIONS: Options = {
 export function parseOptions(
   line: readonly string[],
   env: NodeJS.ProcessEnv,
-): RecoverOptions | 'help' {
+): (RecoverOptions & { readonly keyFlags: readonly string[] }) | 'help' {
   const given = readArguments(line, OPTIONS);
   checkWords('', given.words);
   if (given.has('help')) return 'help';
@@ -38,5 +43,8 @@ export function parseOptions(
     withoutLog: given.has('without-log'),
     isMember: given.has('member'),
     isConfirmed: given.has('yes'),
+    keyFlags: KEY_FLAGS.filter((name) => given.has(name)).map(
+      (name) => `--${name}=${given.text(name)}`,
+    ),
   };
 }

@@ -1,6 +1,7 @@
 /** The copy of a node's storage, to which the rest of its log is applied. */
 import { systemClock, systemTimers, StartError } from '@kvstore/lifecycle';
 import { NodeDisk } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
 import type { LsmStore } from '@kvstore/lsm';
 import { openLsmStore } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
@@ -17,16 +18,19 @@ const POLL_MS = 500;
 /** How long a flush may fail. The engine itself retries forever. */
 const FAILING_MS_MAX = 3_000;
 
+interface StoreCopy {
+  readonly root: string;
+  readonly label: string;
+  readonly folder: string;
+  readonly keyring: Keyring | undefined;
+}
+
 /**
  * Runs `use` with the store in `root`, and closes it. What `use` has applied is durable then.
  * `folder` is where the data came from. Rejects with the first failure, also one in the background.
  */
 export async function withCopiedStore<Result>(
-  {
-    root,
-    label,
-    folder,
-  }: { readonly root: string; readonly label: string; readonly folder: string },
+  { root, label, folder, keyring }: StoreCopy,
   use: (store: LsmStore) => Promise<Result>,
 ): Promise<Result> {
   let broken: (error: Error) => void = () => undefined;
@@ -40,6 +44,7 @@ export async function withCopiedStore<Result>(
     timers: systemTimers,
     clock: systemClock,
     keys: KEY_RULES,
+    keyring,
     config: SMALL,
     setsAside: false,
     onFatal: (error) => broken(error),

@@ -69,7 +69,7 @@ async function build(
     if (survivor.hasLog && !withoutLog) {
       log = await openCopiedLog(path, root, folder, label, keyring);
     }
-    const found = await withCopiedStore({ root, label, folder: path }, async (store) => {
+    const found = await withCopiedStore({ root, label, folder: path, keyring }, async (store) => {
       const machine = new StateMachine(store);
       const stored = { revision: machine.revision, logTime: machine.logTime };
       const rest = log && (await applyRest(log, store, machine));

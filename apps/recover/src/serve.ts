@@ -2,6 +2,7 @@
 import { UsageError } from '@kvstore/config';
 import { runMain } from '@kvstore/lifecycle';
 import { HELP, parseOptions } from './arguments.ts';
+import { keyringFor } from './keys.ts';
 import { recover } from './recover.ts';
 
 /** Why: the stores' timers do not keep the process alive. */
@@ -10,7 +11,9 @@ const awake = setInterval(() => undefined, 60_000);
 await runMain(async () => {
   try {
     const options = parseOptions(process.argv.slice(2), process.env);
-    process.stdout.write(options === 'help' ? HELP : await recover(options));
+    if (options === 'help') return void process.stdout.write(HELP);
+    const keyring = await keyringFor(options.keyFlags);
+    process.stdout.write(await recover({ ...options, keyring }));
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     process.stderr.write(
