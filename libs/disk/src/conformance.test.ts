@@ -7,6 +7,7 @@ import {
   logStoreConformance,
   ManualTimers,
   MemoryDisk,
+  MemoryKeyring,
 } from '@kvstore/testing';
 import { openHardState } from './hard-state-file.ts';
 import { NodeDisk } from './node-disk.ts';
@@ -32,6 +33,16 @@ for (const segmentBytes of [32 * 1024, 64 * 1024]) {
 logStoreConformance('SegmentedLog on MemoryDisk', async () => {
   const options = { disk: new MemoryDisk(), directory: 'log', label, timers, segmentBytes: 32768 };
   return { open: () => openSegmentedLog(options) };
+});
+logStoreConformance('SegmentedLog with encryption on MemoryDisk', async () => {
+  const options = { disk: new MemoryDisk(), directory: 'log', label, timers, segmentBytes: 32768 };
+  return {
+    open: async () => {
+      const log = await openSegmentedLog({ ...options, keyring: new MemoryKeyring() });
+      await log.encrypt();
+      return log;
+    },
+  };
 });
 hardStateConformance('HardStateFile on NodeDisk', async () => {
   const { disk, dispose } = await temporaryDisk();

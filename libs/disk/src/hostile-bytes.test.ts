@@ -3,12 +3,14 @@
  * corrected after the damage, so that the checks behind it are tested, too.
  */
 import { join } from 'node:path';
+import { type Entry, EntryKind } from '@kvstore/raft';
 import { chain, crc32c, encodeUtf8, logIndex, nodeId, term } from '@kvstore/std';
-import { hostileBytes, makeBase, makeBody, makeEntries } from '@kvstore/testing';
+import { hostileBytes, makeBase, makeBody, makeEntries, MemoryKeyring } from '@kvstore/testing';
 import { decodeSequence, encodeSequence } from './durable-mark.ts';
 import { decodeNote, encodeNote } from './durable-note.ts';
 import * as hardState from './hard-state-file.ts';
 import * as logBase from './log-base-file.ts';
+import { LogCipher } from './log-cipher.ts';
 import {
   decodeRecord,
   encodeRecord,
@@ -93,8 +95,11 @@ for (const [name, seal] of [
 }
 
 const header = { label: 'c/g0', segmentBytes: 1 << 20, firstSequence: 12, previous: position };
+const cipher = LogCipher.create(new MemoryKeyring('a').current(), position.chain);
 hostileBytes('segment header', {
-  samples: [unsealed(encodeHeader(header).bytes)],
+  samples: [header, { ...header, seal: cipher.seal }].map((each) =>
+    unsealed(encodeHeader(each).bytes),
+  ),
   decode: (bytes) => {
     const decoded = decodeHeader(sealed(bytes, SEGMENT_HEADER_BYTES));
     return decoded.kind === 'header' ? decoded.header : decoded.reason;
@@ -104,6 +109,30 @@ hostileBytes('segment header', {
   isOpenEnded: true,
   isLenient: true,
   corpus,
+});
+
+const [plainEntry] = makeEntries(undefined, 3, [makeBody(5, 1)]) as [Entry];
+const storedEntry = cipher.encrypt(plainEntry, marks.sequence);
+hostileBytes('encrypted body', {
+  samples: [storedEntry.body],
+  decode: (body) => {
+    const entry = cipher.decrypt({ ...storedEntry, body }, marks.sequence);
+    if (entry !== undefined) expect([body, entry]).toEqual([storedEntry.body, plainEntry]);
+    return entry;
+  },
+  refusalOf: (entry) => (entry === undefined ? 'not authentic' : undefined),
+  corpus,
+});
+
+test('an encrypted body is valid only at its own place', () => {
+  expect(cipher.decrypt(storedEntry, marks.sequence + 1)).toBeUndefined();
+  for (const other of [
+    { index: logIndex(2) },
+    { term: term(4) },
+    { kind: EntryKind.configuration },
+  ]) {
+    expect(cipher.decrypt({ ...storedEntry, ...other }, marks.sequence)).toBeUndefined();
+  }
 });
 
 const identity = { magic: 'KVHARDST', label: 'c/g0/a' };
@@ -177,6 +206,17 @@ hostileBytes('log base', {
   samples: [logBase.encodeStored({ firstSequence: 12, base: makeBase(position) })],
   decode: logBase.decodeStored,
   encode: logBase.encodeStored,
+  refusalOf: ({ base }) => (base === undefined ? 'never cut' : undefined),
+  corpus,
+});
+
+const encryptedBase = { firstSequence: 12, base: makeBase(position), seal: cipher.seal };
+hostileBytes('log base', {
+  samples: [logBase.encodeStored(encryptedBase)],
+  decode: logBase.decodeStored,
+  encode: logBase.encodeStored,
+  // Without its seal it is a base in plain text.
+  isOpenEnded: true,
   refusalOf: ({ base }) => (base === undefined ? 'never cut' : undefined),
   corpus,
 });

@@ -2,10 +2,11 @@
  * Takes a crash image at every disk operation of a workload, with every fate of the unsynced
  * writes. The recovered log must be a prefix of the appended records with at least all acknowledged
  * ones. Its base is the one before or after a cut under way. Then the recovery itself is crashed in
- * the same way.
+ * the same way. All of it also with encryption, and while keys are rotated and the log is resealed.
  */
 import { equalBytes, LOG_START, logIndex, SeededRandom } from '@kvstore/std';
 import type { Disk, LogPosition } from '@kvstore/std';
+import type { Keyring } from '@kvstore/encryption';
 import type { Entry, LogBase } from '@kvstore/raft';
 import {
   amount,
@@ -15,6 +16,7 @@ import {
   makeEntries,
   ManualTimers,
   MemoryDisk,
+  MemoryKeyring,
   some,
   UNSYNCED_FATES,
 } from '@kvstore/testing';
@@ -24,9 +26,18 @@ import type { SegmentedLog } from './segmented-log.ts';
 const SEGMENT_BYTES = 12 * 1024;
 const none = logIndex(0);
 
-function open(disk: Disk, timers = new ManualTimers()): Promise<SegmentedLog> {
+/** The keyring of the process. With one, every log is encrypted from its start. */
+let keyring: Keyring | undefined;
+
+afterEach(() => {
+  keyring = undefined;
+});
+
+async function open(disk: Disk, timers = new ManualTimers()): Promise<SegmentedLog> {
   const options = { disk, directory: 'log', label: 'c/g0', timers, segmentBytes: SEGMENT_BYTES };
-  return openSegmentedLog(options);
+  const log = await openSegmentedLog({ ...options, keyring });
+  if (keyring !== undefined) await log.encrypt();
+  return log;
 }
 
 /** An entry, or a base that replaced everything before it. */
@@ -153,6 +164,34 @@ async function workload(disk: Disk, history: History): Promise<void> {
   await log.close();
 }
 
+/** A plain log is encrypted, gets another data key, and then another master key twice. */
+async function rotations(disk: Disk, history: History): Promise<void> {
+  let log = await open(disk);
+  const push = (lengths: readonly number[], inTerm = 1, after = history.length) =>
+    history.append(log, history.next(after, inTerm, lengths));
+  const restart = async (next: Keyring): Promise<void> => {
+    await log.close();
+    keyring = next;
+    log = await open(disk);
+  };
+  await push([3000, 3000, 3000]);
+  await history.cut(log);
+  const first = new MemoryKeyring('a');
+  await restart(first);
+  await push([20, 3000], 2, 2);
+  first.rotate();
+  await Promise.all([log.encrypt(), push([3000, 3000, 3000], 2)]);
+  await Promise.all([history.cut(log), push([100], 2)]);
+  await restart(new MemoryKeyring('b', ['a']));
+  await history.cut(log);
+  // The only segment is empty now, and is replaced.
+  await restart(new MemoryKeyring('c', ['b']));
+  await push([500], 2);
+  expect(log.usage).toEqual({ plaintextBytes: 0, bytesByMasterKey: { c: expect.any(Number) } });
+  await log.close();
+  keyring = new MemoryKeyring('c', ['a', 'b']);
+}
+
 /**
  * A log whose newest segment is empty, because a crash lost or tore its first group (`fate`). Then
  * a base is installed, and the log goes on, begins new segments and is cut.
@@ -276,29 +315,39 @@ async function expectDurable(
   await reopened.close();
 }
 
-test('every crash leaves a prefix of the records with all that was acknowledged', async () => {
-  const history = new History();
-  const images = await crashImages(history);
-  expect(images.length).toBeGreaterThan(500);
-  const random = new SeededRandom(11);
-  let cuts = 0;
-  for (const image of some(images, 120)) {
-    const log = await opened(image);
-    const after = image.disk.crashImage(random, { unsynced: 'lost' });
-    const count = await verify(log, history.records, image);
-    if (log.recovered.cut !== undefined) cuts += 1;
-    if (random.below(3) === 0 || image.what.includes('killed')) {
-      await expectDurable(
-        log,
-        image.disk,
-        { ...image, disk: after },
-        history.records.slice(0, count),
-      );
+const SWEEPS = [
+  { name: 'in plain text', work: workload, master: undefined, sample: 120 },
+  { name: 'encrypted', work: workload, master: 'a', sample: 20 },
+  { name: 'during rotations and reseals', work: rotations, master: undefined, sample: 30 },
+];
+
+test.each(SWEEPS)(
+  '$name, every crash leaves a prefix of the records with all that was acknowledged',
+  async ({ work, master, sample }) => {
+    keyring = master === undefined ? undefined : new MemoryKeyring(master);
+    const history = new History();
+    const images = await crashImages(history, new MemoryDisk(), work);
+    expect(images.length).toBeGreaterThan(500);
+    const random = new SeededRandom(11);
+    let cuts = 0;
+    for (const image of some(images, sample)) {
+      const log = await opened(image);
+      const after = image.disk.crashImage(random, { unsynced: 'lost' });
+      const count = await verify(log, history.records, image);
+      if (log.recovered.cut !== undefined) cuts += 1;
+      if (random.below(3) === 0 || image.what.includes('killed')) {
+        await expectDurable(
+          log,
+          image.disk,
+          { ...image, disk: after },
+          history.records.slice(0, count),
+        );
+      }
+      await log.close();
     }
-    await log.close();
-  }
-  expect(cuts).toBeGreaterThan(amount(0, 10));
-});
+    expect(cuts).toBeGreaterThan(amount(0, 10));
+  },
+);
 
 test.each(['lost', 'torn'] as const)(
   'a base is put in place over an empty segment, whose first group was %s, through every crash',
@@ -318,28 +367,32 @@ test.each(['lost', 'torn'] as const)(
   60_000,
 );
 
-test('a crash during recovery changes nothing', async () => {
-  const history = new History();
-  const images = await crashImages(history);
-  const random = new SeededRandom(13);
-  let compound = 0;
-  for (const image of images) {
-    if (random.below(amount(200, 24)) !== 0) continue;
-    const second: Image[] = [];
-    const disk = new FaultyDisk(image.disk, (operation) => {
-      if (operation.kind === 'read' || operation.kind === 'list') return;
-      const fate = UNSYNCED_FATES[random.below(4)] ?? 'lost';
-      const what = `${image.what}, then ${fate} at ${operation.kind} ${operation.path}`;
-      const crashed = image.disk.crashImage(random, { unsynced: fate });
-      second.push({ ...image, disk: crashed, what });
-    });
-    await (await open(disk)).close();
-    for (const next of second) {
-      const log = await opened(next);
-      await verify(log, history.records, next);
-      await log.close();
-      compound += 1;
+test.each(SWEEPS.slice(0, amount(1, SWEEPS.length)))(
+  '$name, a crash during recovery changes nothing',
+  async ({ work, master }) => {
+    keyring = master === undefined ? undefined : new MemoryKeyring(master);
+    const history = new History();
+    const images = await crashImages(history, new MemoryDisk(), work);
+    const random = new SeededRandom(13);
+    let compound = 0;
+    for (const image of images) {
+      if (random.below(amount(200, 24)) !== 0) continue;
+      const second: Image[] = [];
+      const disk = new FaultyDisk(image.disk, (operation) => {
+        if (operation.kind === 'read' || operation.kind === 'list') return;
+        const fate = UNSYNCED_FATES[random.below(4)] ?? 'lost';
+        const what = `${image.what}, then ${fate} at ${operation.kind} ${operation.path}`;
+        const crashed = image.disk.crashImage(random, { unsynced: fate });
+        second.push({ ...image, disk: crashed, what });
+      });
+      await (await open(disk)).close();
+      for (const next of second) {
+        const log = await opened(next);
+        await verify(log, history.records, next);
+        await log.close();
+        compound += 1;
+      }
     }
-  }
-  expect(compound).toBeGreaterThan(amount(10, 200));
-});
+    expect(compound).toBeGreaterThan(amount(10, 200));
+  },
+);
