@@ -2,8 +2,9 @@
 import { join } from 'node:path';
 import { encodeArchived, FrameKind, type LogEntry, SenderRole } from '@kvstore/contract';
 import { logIndex, term } from '@kvstore/std';
-import { hostileBytes, makeBody, makeEntries } from '@kvstore/testing';
+import { hostileBytes, makeBody, makeEntries, MemoryKeyring } from '@kvstore/testing';
 import { areConsecutive, openMessage } from './archive-message.ts';
+import { encryptBody, encryptedBodyOf } from './encrypted-message.ts';
 import { framesOf } from './log-archive.test-support.ts';
 
 const archiver = framesOf(SenderRole.consensus, 'node-1');
@@ -20,5 +21,15 @@ hostileBytes<readonly LogEntry[] | undefined>('archive message', {
     return opened;
   },
   refusalOf: (opened) => (opened === undefined ? 'malformed' : undefined),
+  corpus: join(import.meta.dirname, '../testdata/hostile'),
+});
+
+hostileBytes('encrypted message', {
+  samples: [encryptBody(new MemoryKeyring('a').current(), makeBody(3, 1))],
+  decode: (body) =>
+    encryptedBodyOf(archiver, archiver.seal(FrameKind.encryptedArchive, term(1), body)),
+  refusalOf: (body) => (body === undefined ? 'malformed' : undefined),
+  // The tag decides about the rest.
+  isOpenEnded: true,
   corpus: join(import.meta.dirname, '../testdata/hostile'),
 });

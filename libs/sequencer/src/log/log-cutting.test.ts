@@ -38,6 +38,26 @@ test('every replica cuts its log where no storage needs it, and keeps the reserv
   await expectFirstIndex(41);
 });
 
+test('a replica gives up its reserve on request, but nothing that a reader needs', async () => {
+  await started({ logReserveBytes: 1e9 });
+  await group.commitTo(20);
+  group.tell(n1, 20);
+  group.tell(n2, 20);
+  group.tell(n3, 7);
+  const { sequencer } = group.of(n2);
+  sequencer.cutWithoutReserve(logIndex(15));
+  await eventually('it is cut', () => sequencer.status().logFirstIndex === 8);
+  expect(sequencer.cutWithoutReserve(logIndex(15))).toEqual({
+    kind: 'storage',
+    node: n3,
+    needs: 8,
+  });
+  group.tell(n3, 20);
+  await eventually('it is cut again', () => sequencer.status().logFirstIndex > 8);
+  expect(group.firstIndexes()).toEqual([1, 16, 1]);
+  expect(overtaken()).toEqual([]);
+});
+
 test('what the storage of a minority lacks stays, until too much is kept for it', async () => {
   await started({ logLagBytesMax: 30 * ENTRY_BYTES });
   await group.commitTo(20);

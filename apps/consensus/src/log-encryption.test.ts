@@ -1,0 +1,91 @@
+/** When the log of a single voter begins to be encrypted. A responder stands in for its storage. */
+import { MemoryBus } from '@kvstore/bus';
+import { encodeControl, FrameCodec, FrameKind, SenderRole, Subjects } from '@kvstore/contract';
+import type { Keyring } from '@kvstore/encryption';
+import type { KvLogger } from '@kvstore/lifecycle/logs';
+import { DataDirectory, type NodeContext } from '@kvstore/process';
+import { nodeId, SeededRandom, term } from '@kvstore/std';
+import { eventually, ManualTimers, MemoryDisk, MemoryKeyring, realClock } from '@kvstore/testing';
+import { Consensus } from './consensus.ts';
+
+const node = nodeId('node-1');
+const identity = { cluster: 'dev', group: 'g0', secret: new Uint8Array(32) };
+const logger = { event: () => undefined } as unknown as KvLogger;
+
+let disk: MemoryDisk;
+let bus: MemoryBus;
+let timers: ManualTimers;
+let running: Consensus | undefined;
+const failures: unknown[] = [];
+
+beforeEach(() => {
+  disk = new MemoryDisk();
+  bus = new MemoryBus();
+  timers = new ManualTimers();
+});
+afterEach(async () => {
+  await stop();
+  await bus.close();
+  expect(failures).toEqual([]);
+});
+
+async function stop(): Promise<void> {
+  running?.onModuleDestroy();
+  await running?.stores.log.close();
+  running = undefined;
+}
+
+async function restart(keyring: Keyring | undefined) {
+  await stop();
+  const directory = await DataDirectory.open(disk, '/data', { cluster: identity.cluster, node });
+  const { incarnation, established } = directory.identity;
+  await directory.found('id', { [node]: directory.identity.disk });
+  const context: NodeContext = {
+    ...{ ...identity, node, nodes: [node], incarnation, established, directory },
+    keyring: keyring as NodeContext['keyring'],
+    ...{ disk, dataPath: '/data', lanes: { data: bus, control: bus } },
+    ...{ clock: realClock, timers, random: new SeededRandom(1) },
+    onFatal: (error) => failures.push(error),
+  };
+  running = await Consensus.open(context, {}, logger);
+  await directory.establish();
+  running.begin();
+  return { directory, log: running.stores.log, encryption: running.sealedData };
+}
+
+function storageAt(featureLevel: number): { featureLevel: number } {
+  const status = { featureLevel };
+  const sender = { role: SenderRole.storage, name: node, incarnation: 1 };
+  const frames = new FrameCodec({ ...identity, sender });
+  const subject = new Subjects(identity.cluster, identity.group).control('storage', node, 'status');
+  bus.subscribe(subject, (message) =>
+    message.respond(frames.seal(FrameKind.controlReply, term(0), encodeControl(status))),
+  );
+  return status;
+}
+
+const polled = (what: string, condition: () => boolean): Promise<void> =>
+  eventually(what, () => {
+    timers.fire();
+    return condition();
+  });
+
+test('a new directory is encrypted at once, and its archive waits for the level', async () => {
+  const { directory, log, encryption } = await restart(new MemoryKeyring());
+  expect([directory.isEncrypted, log.isEncrypting]).toEqual([true, true]);
+  expect(encryption.encryptsArchive).toBeUndefined();
+  storageAt(9);
+  await polled('the level is known', () => encryption.encryptsArchive === true);
+});
+
+test('an older directory stays plain text below level 9, and never returns to it', async () => {
+  await restart(undefined);
+  const storage = storageAt(8);
+  const { directory, log, encryption } = await restart(new MemoryKeyring());
+  await polled('the level is known', () => encryption.encryptsArchive === false);
+  expect([directory.isEncrypted, log.isEncrypting]).toEqual([false, false]);
+  storage.featureLevel = 9;
+  await polled('encryption begins', () => encryption.encryptsArchive === true);
+  expect([directory.isEncrypted, log.isEncrypting]).toEqual([true, true]);
+  expect((await restart(new MemoryKeyring())).log.isEncrypting).toBe(true);
+});
