@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { appendCommand, beginBatch, encodeEntryBody, type LogEntry } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
 import type { LsmConfig, LsmStore } from '@kvstore/lsm';
 import { Applier } from '@kvstore/replica';
 import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
@@ -108,7 +109,7 @@ export class TestHistory {
     this.#applier = new Applier(store, this.#machine);
   }
 
-  static async begin(seed: number): Promise<TestHistory> {
+  static async begin(seed: number, keyring?: Keyring): Promise<TestHistory> {
     const root = temporaryFolder();
     const store = await openLsmStore({
       disk: new NodeDisk(root),
@@ -118,6 +119,7 @@ export class TestHistory {
       timers: realTimers,
       clock: realClock,
       keys: KEY_RULES,
+      keyring,
       // So small that a backup has several files, also for values.
       config: { memtableBytes: 96 * 1024, levelZeroSegments: 3, valueThreshold: 500 },
       setsAside: false,
