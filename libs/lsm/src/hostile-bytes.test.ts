@@ -146,9 +146,14 @@ hostileBytes('snapshot manifest', {
       format: 3,
       historyFrom: 7,
     }),
+    encodeSnapshotManifest({
+      segments: [segment(1), { ...segment(2), formatVersion: 2, dataKey: Uint8Array.of(7, 8, 9) }],
+      position: at(50),
+      format: 3,
+      historyFrom: 0,
+    }),
   ],
   decode: decodeSnapshotManifest,
-  encode: ({ segments, ...state }) =>
-    encodeSnapshotManifest({ ...state, segments: segments.map((each) => ({ ...each, file: '' })) }),
+  encode: encodeSnapshotManifest,
   corpus,
 });

@@ -15,6 +15,7 @@ import {
   type SnapshotRequest,
   Subjects,
 } from '@kvstore/contract';
+import { KeyUnavailableError } from '@kvstore/encryption';
 import {
   chain,
   DiskError,
@@ -138,6 +139,7 @@ beforeEach(async () => {
     marked: () => undefined,
     needs: (from) => needs.push(from),
     replace: (step) => step(),
+    onMissingKey: (node, error) => failures.push([node, error]),
   });
 });
 afterEach(() => bus.close());
@@ -263,6 +265,15 @@ describe('a storage that asks for a snapshot', () => {
     expect(await receive()).toBe('no-space');
     failing('IO');
     await expect(receive()).rejects.toThrow('a write failed');
+  });
+
+  test('without the key of the snapshot says so, and keeps its data', async () => {
+    write(target, 'own');
+    const error = new KeyUnavailableError('a', 'the master key a is not set', 'Set it.');
+    target.receive = () => Promise.reject(error);
+    expect(await receive()).toBe('no-key');
+    expect(failures).toEqual([[SENDER, error]]);
+    expect([target.applied.index, target.damage]).toEqual([1, undefined]);
   });
 
   test('hears of a source that does not serve, is busy, or is not there', async () => {

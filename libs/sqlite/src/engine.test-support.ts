@@ -4,6 +4,7 @@ import { link, open, rename, rm, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
 import {
   Compression,
   type KeyRules,
@@ -75,6 +76,7 @@ export interface OpenOptions {
   readonly setsAside?: boolean;
   readonly config?: Partial<LsmConfig>;
   readonly keys?: KeyRules;
+  readonly keyring?: Keyring | undefined;
   readonly thread?: SegmentThread;
   readonly timers?: ManualTimers;
   readonly onFatal?: (error: Error) => void;
@@ -90,6 +92,7 @@ export function openEngine(root: string, options: OpenOptions = {}): Promise<Lsm
     clock: { wallMs: () => Date.UTC(2026, 0, 2, 3, 4, 5, 678) },
     setsAside: options.setsAside ?? false,
     keys: options.keys ?? UNLEVELED_KEYS,
+    keyring: options.keyring,
     config: options.config ?? {},
     thread: options.thread ?? thread,
     onFatal:

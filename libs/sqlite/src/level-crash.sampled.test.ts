@@ -11,6 +11,7 @@ import {
   expectEntries,
   expectSoundFiles,
   openLeveled,
+  plainFiles,
 } from './leveled-store.test-support.ts';
 
 /** Crashes that are tested at the same time. */
@@ -40,7 +41,8 @@ afterAll(async () => {
 
 /** Returns the entry up to which everything was reported durable. */
 async function interrupted(root: string, power: PowerCutDisk, phase: number): Promise<number> {
-  const store = await openLeveled(root, { disk: power.disk }).catch(() => undefined);
+  const { keyring } = PHASES[phase]!;
+  const store = await openLeveled(root, { disk: power.disk, keyring }).catch(() => undefined);
   if (store === undefined) return 0;
   const working = runner.run(phase, store);
   await Promise.race([working, power.failure]).catch((error: unknown) => {
@@ -60,20 +62,24 @@ async function cutAt(phase: number, operations: number, fate: Fate): Promise<voi
   const durable = await interrupted(root, power, phase);
   await power.cut(random, fate);
 
+  const { keyring } = PHASES[phase]!;
   const again = new PowerCutDisk(root);
   again.cutAfter(random.below(RECOVERY));
-  const opened = await openLeveled(root, { disk: again.disk }).catch(() => undefined);
+  const opened = await openLeveled(root, { disk: again.disk, keyring }).catch(() => undefined);
   await opened?.close().catch(() => undefined);
   await again.cut(random, fate);
 
-  const store = await openLeveled(root);
+  const store = await openLeveled(root, { keyring });
   expect(store.applied.index).toBeGreaterThanOrEqual(durable);
   expect(store.durable.index).toBe(store.applied.index);
   expectEntries(store);
+  // A reseal that was interrupted can be finished.
+  if (keyring !== undefined) await runner.run(phase, store);
   await writeAndSettle(store, store.applied.index + 20, store.applied.index + 30);
   expectEntries(store);
   await expectSoundFiles(root);
   await store.close();
+  if (keyring !== undefined) expect(plainFiles(root)).toEqual([]);
   crashes += 1;
 }
 

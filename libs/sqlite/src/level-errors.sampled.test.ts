@@ -117,7 +117,8 @@ async function failAt(phase: number, fault: Fault, at: number): Promise<void> {
   let stop: (error: Error) => void = () => undefined;
   const fatal = new Promise<never>((_, reject) => (stop = reject));
   fatal.catch(() => undefined);
-  const options = { disk: new NodeDisk(root, faulty.calls), timers, onFatal: stop };
+  const { keyring } = PHASES[phase]!;
+  const options = { disk: new NodeDisk(root, faulty.calls), timers, keyring, onFatal: stop };
   let durable = 0;
   let failure: unknown;
   let store: LsmStore | undefined;
@@ -141,7 +142,7 @@ async function failAt(phase: number, fault: Fault, at: number): Promise<void> {
   if (failure !== undefined) expectNamed(failure);
   if (failure !== undefined && fault !== 'EIO' && store !== undefined) throw failure;
 
-  const again = await openLeveled(root, { timers });
+  const again = await openLeveled(root, { timers, keyring });
   expect(again.applied.index).toBeGreaterThanOrEqual(durable);
   expectEntries(again);
   await writeAndSettle(again, again.applied.index + 20);

@@ -3,21 +3,27 @@
  * before has left, so a test need not run them all to interrupt one.
  */
 import { cpSync } from 'node:fs';
+import type { Keyring } from '@kvstore/encryption';
 import type { LsmStore } from '@kvstore/lsm';
 import type { Disk } from '@kvstore/std';
+import { amount, MemoryKeyring } from '@kvstore/testing';
 import { temporaryRoot } from './engine.test-support.ts';
 import {
   copySnapshot,
   expectEntries,
   expectSoundFiles,
   openLeveled,
+  plainFiles,
   RAISED_AT,
   settled,
   writeUpTo,
 } from './leveled-store.test-support.ts';
+import { SealedStore } from './sealed-store.ts';
 
 interface Phase {
   readonly name: string;
+  /** Absent: encryption is off. */
+  readonly keyring?: Keyring;
   /** Can be repeated after it has failed. */
   readonly work: (store: LsmStore, source: LsmStore) => Promise<void>;
 }
@@ -29,7 +35,22 @@ export async function writeAndSettle(store: LsmStore, ...ends: readonly number[]
   }
 }
 
-export const PHASES: readonly Phase[] = [
+const firstKeyring = new MemoryKeyring('first');
+const secondKeyring = new MemoryKeyring('second', ['first']);
+
+/** Reseals beside writes, with a new data key. */
+async function reseal(store: LsmStore, keyring: MemoryKeyring, end: number): Promise<void> {
+  await writeAndSettle(store, end - 20);
+  keyring.rotate();
+  const data = new SealedStore(store, keyring, () => []);
+  await Promise.all([data.reseal(), writeUpTo(store, end)]);
+  await settled(store);
+  const { masterKey } = keyring.current().wrapped;
+  const bytesByMasterKey = { [masterKey]: store.statistics.segmentBytes };
+  expect(data.usage()).toEqual({ plaintextBytes: 0, bytesByMasterKey, plainLeftovers: [] });
+}
+
+const PLAIN_PHASES: readonly Phase[] = [
   {
     name: 'the format of the release',
     work: (store) => writeAndSettle(store, 60, RAISED_AT - 1),
@@ -59,6 +80,22 @@ export const PHASES: readonly Phase[] = [
   },
 ];
 
+const ENCRYPTED_PHASES: readonly Phase[] = [
+  {
+    name: 'a rotation of the data key, and the first reseal',
+    keyring: firstKeyring,
+    work: (store) => reseal(store, firstKeyring, 440),
+  },
+  {
+    name: 'a change of the master key',
+    keyring: secondKeyring,
+    work: (store) => reseal(store, secondKeyring, 480),
+  },
+];
+
+/** A quick run has the reseal in `encryption.test.ts`, without faults. */
+export const PHASES = [...PLAIN_PHASES, ...ENCRYPTED_PHASES.slice(0, amount(0, Infinity))];
+
 export class PhaseRunner {
   /** Of another storage, which sends its snapshot. */
   readonly #source: LsmStore;
@@ -75,13 +112,14 @@ export class PhaseRunner {
     const source = await openLeveled(temporaryRoot(), { label: 'cluster/g0/n2' });
     await writeAndSettle(source, 160, 260, 350);
     const roots = [temporaryRoot()];
-    for (const [phase, { work }] of PHASES.entries()) {
+    for (const [phase, { work, keyring }] of PHASES.entries()) {
       const root = copyOf(roots[phase] as string);
-      const store = await openLeveled(root, { disk: diskOf(root, phase) });
+      const store = await openLeveled(root, { disk: diskOf(root, phase), keyring });
       await work(store, source);
       expectEntries(store);
       await expectSoundFiles(root);
       await store.close();
+      expect(plainFiles(root).length > 0).toBe(keyring === undefined);
       roots.push(root);
     }
     return new PhaseRunner(source, roots);

@@ -3,10 +3,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
 import { lsmConfig, LsmStore, type KeyRules, type LsmConfig } from '@kvstore/lsm';
 import type { ReplicaStore } from '@kvstore/replica';
 import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
 import { encodeUtf8 } from '@kvstore/std';
+import { amount } from './evidence.ts';
+import { MemoryKeyring } from './keyring-memory.ts';
 import { realClock, realTimers } from './local-cluster.ts';
 import type { StoreHarness } from './log-store-conformance.ts';
 import { orderedStoreConformance, replicaStoreConformance } from './ordered-store-conformance.ts';
@@ -49,7 +52,7 @@ function engineInMemory(config: Partial<LsmConfig>): () => Promise<StoreHarness<
   };
 }
 
-async function engineOnFiles(): Promise<StoreHarness<ReplicaStore>> {
+async function engineOnFiles(keyring?: Keyring): Promise<StoreHarness<ReplicaStore>> {
   const root = await mkdtemp(join(tmpdir(), 'kvstore-engine-'));
   return {
     open: () =>
@@ -62,6 +65,7 @@ async function engineOnFiles(): Promise<StoreHarness<ReplicaStore>> {
         clock: realClock,
         setsAside: true,
         keys,
+        keyring,
         thread,
         onFatal: failLoudly,
       }),
@@ -83,4 +87,7 @@ replicaStoreConformance(
   'LsmStore with tiny memtables and blocks, without caches',
   engineInMemory({ memtableBytes: 256, blockBytes: 32, blockCacheBytes: 0, indexCacheBytes: 0 }),
 );
-replicaStoreConformance('LsmStore on SQLite files', engineOnFiles);
+replicaStoreConformance('LsmStore on SQLite files', () => engineOnFiles());
+if (amount(0, 1) > 0) {
+  replicaStoreConformance('LsmStore on encrypted files', () => engineOnFiles(new MemoryKeyring()));
+}

@@ -1,0 +1,76 @@
+/** The store of the release 540eda48 is encrypted by a reseal, and that release then refuses it. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { NodeDisk } from '@kvstore/disk';
+import type { LsmStore } from '@kvstore/lsm';
+import { openLsmStore, SealedStore } from '@kvstore/sqlite';
+import { KEY_RULES } from '@kvstore/state-machine';
+import { logIndex } from '@kvstore/std';
+import { filesBelow, filesMatching, MemoryKeyring, realClock, realTimers } from '@kvstore/testing';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { releasedPackage, unpackStore } from './fixtures.ts';
+
+const directory = temporaryDirectory();
+const root = join(directory.path, 'data/standalone');
+const storage = join(root, 'storage');
+const keyring = new MemoryKeyring();
+
+/** Every stored version has its namespace in its key. */
+const MARKER = /default/;
+
+function open(): Promise<LsmStore> {
+  const identity = readFileSync(join(root, 'identity.json'), 'utf8');
+  const { cluster, node } = JSON.parse(identity) as { cluster: string; node: string };
+  return openLsmStore({
+    ...{ disk: new NodeDisk(root), root, directory: 'storage/g0', label: `${cluster}/g0/${node}` },
+    ...{ timers: realTimers, clock: realClock, keys: KEY_RULES, keyring, setsAside: false },
+    onFatal: (error) => {
+      throw error;
+    },
+  });
+}
+
+function raiseLevel(store: LsmStore): void {
+  const { key, levelAt, levelOfEncryption } = KEY_RULES.history.state;
+  const state = Buffer.from(store.get(Uint8Array.from(key))!);
+  state.writeUInt16BE(levelOfEncryption, levelAt);
+  store.put(Uint8Array.from(key), state);
+  store.endEntry({ ...store.applied, index: logIndex(store.applied.index + 1) }, 1);
+}
+
+const contentOf = (store: LsmStore): string[] =>
+  Array.from(store.scan({ from: new Uint8Array(0) }), ({ key, value }) =>
+    Buffer.concat([key, value]).toString('base64'),
+  );
+
+let before: { readonly plain: readonly string[]; readonly content: readonly string[] };
+
+beforeAll(async () => {
+  unpackStore(directory.path);
+  const store = await open();
+  raiseLevel(store);
+  before = { plain: filesMatching(storage, MARKER), content: contentOf(store) };
+  await new SealedStore(store, keyring, () => []).reseal();
+  await store.close();
+});
+afterAll(() => directory.remove());
+
+test('no file has plain text, and the content is the same', async () => {
+  expect(before.plain).toContain(join(storage, 'g0/manifest.db'));
+  expect(filesMatching(storage, MARKER)).toEqual([]);
+  const store = await open();
+  expect(contentOf(store)).toEqual(before.content);
+  await store.close();
+});
+
+test('the release refuses it as that of a newer version, and leaves it as it is', () => {
+  const files = filesBelow(storage);
+  const main = join(releasedPackage(), 'dist/standalone/main.js');
+  const ports = { KVSTORE_HTTP_PORT: '0', KVSTORE_GRPC_PORT: '0', KVSTORE_METRICS_PORT: '0' };
+  const env = { ...ports, KVSTORE_DATA_DIR: join(directory.path, 'data') };
+  const options = { env, cwd: directory.path, encoding: 'utf8', timeout: 60_000 } as const;
+  const { stdout, stderr } = spawnSync(process.execPath, [main], options);
+  expect(stdout + stderr).toMatch(/manifest.db: format version 4.*DATA_DIR_OF_NEWER_VERSION/);
+  expect(filesBelow(storage)).toEqual(files);
+});
