@@ -1,0 +1,75 @@
+/** Tokens over time, against a server that has only what they need. `test/e2e/key-services.verify.test.ts` has a real Vault. */
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { VirtualTime } from '@kvstore/testing';
+import { VaultClient, type VaultSettings } from './vault-client.ts';
+
+const TTL_MS = 60_000;
+
+let time: VirtualTime;
+let server: Server;
+/** When each token expires. */
+let tokens: Map<unknown, number>;
+
+beforeEach(async () => {
+  time = new VirtualTime();
+  tokens = new Map();
+  server = createServer(({ url = '', headers }, response) => {
+    if (url.endsWith('/silent')) return;
+    const isLogin = url.endsWith('/login');
+    const token = isLogin ? `login-${tokens.size}` : headers['x-vault-token'];
+    if (!isLogin && (tokens.get(token) ?? 0) <= time.nowMs) {
+      return void response.writeHead(403).end('{"errors":["permission\\n denied"]}');
+    }
+    if (url.startsWith('/v1/auth/')) tokens.set(token, time.nowMs + TTL_MS);
+    const auth = { client_token: token, lease_duration: TTL_MS / 1_000 };
+    response.end(JSON.stringify({ auth, data: token }));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+});
+afterEach(() => {
+  server.closeAllConnections();
+  return once(server.close(), 'close');
+});
+
+function clientOf(settings: Partial<VaultSettings>): VaultClient {
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return new VaultClient({
+    address,
+    timeoutMs: 60_000,
+    clock: time,
+    readSecret: () => 'given',
+    ...settings,
+  });
+}
+
+test.each([
+  ['given', {}],
+  ['login-1', { roleId: 'role' }],
+])('the token %s outlives its TTL while it is used', async (token, settings) => {
+  tokens.set('given', TTL_MS);
+  const client = clientOf(settings);
+  for (; time.nowMs < 3 * TTL_MS; time.nowMs += TTL_MS / 2) {
+    expect(await client.post('use', {})).toBe(token);
+  }
+});
+
+test('an AppRole logs in again when its token has expired', async () => {
+  const client = clientOf({ roleId: 'role' });
+  await client.post('use', {});
+  time.nowMs += TTL_MS;
+  expect(await client.post('use', {})).toBe('login-1');
+});
+
+test('a refused token is one line, and its replacement is used at once', async () => {
+  let token = 'expired';
+  const client = clientOf({ readSecret: () => token });
+  await expect(client.post('use', {})).rejects.toThrow(/^status 403, permission denied$/);
+  tokens.set((token = 'new'), TTL_MS);
+  expect(await client.post('use', {})).toBe('new');
+});
+
+test('a request without an answer ends', async () => {
+  await expect(clientOf({ timeoutMs: 20 }).post('silent', {})).rejects.toThrow('no answer within');
+});

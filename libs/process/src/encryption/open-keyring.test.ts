@@ -1,0 +1,58 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { loadConfig } from '@kvstore/config';
+import { assert } from '@kvstore/std';
+import { openKeyring } from './open-keyring.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'kvstore-'));
+const [key, empty] = [join(folder, 'key'), join(folder, 'empty')];
+writeFileSync(key, randomBytes(32).toString('hex'));
+writeFileSync(empty, '\n');
+afterAll(() => rmSync(folder, { recursive: true }));
+
+async function keyringOf(options: Readonly<Record<string, string>>) {
+  const env = Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [`KVSTORE_ENCRYPTION_${name}`, value]),
+  );
+  const outcome = await loadConfig({
+    argv: [],
+    env,
+    readFile: () => undefined,
+    exists: () => false,
+  });
+  assert(outcome.kind === 'config', 'there are no flags');
+  return openKeyring(outcome.config, { event: () => undefined });
+}
+
+test('there is a keyring only with a master key', async () => {
+  expect(await keyringOf({})).toBeUndefined();
+  const keyring = await keyringOf({ KEY_FILE: key });
+  keyring?.close();
+  expect(keyring?.current().wrapped.masterKey).toMatch(/^file:[\da-f]{16}$/);
+});
+
+/** Each case is refused before it is used. */
+const VAULT = { VAULT_KEY: 'kvstore', VAULT_ADDRESS: 'http://127.0.0.1:0' };
+
+test.each([
+  [{ PREVIOUS: key }, 'no master key'],
+  [{ VAULT_ADDRESS: VAULT.VAULT_ADDRESS }, 'no master key'],
+  [{ KEY_FILE: key, KMS_KEY: 'alias/a' }, 'more than one'],
+  [{ KEY_FILE: empty }, 'which is empty'],
+  [{ KEY_FILE: key, PREVIOUS: join(folder, 'none') }, 'cannot be read (ENOENT)'],
+  [{ KEY_FILE: key, ROTATION: '0' }, 'at least 1s'],
+  [{ VAULT_KEY: 'kvstore' }, 'address of Vault'],
+  [{ ...VAULT, VAULT_KEY: 'a b' }, 'not a key of Vault'],
+  [VAULT, 'one way to log in'],
+  [{ ...VAULT, VAULT_TOKEN_FILE: key, VAULT_ROLE_ID: 'role' }, 'one way to log in'],
+  [{ ...VAULT, VAULT_TOKEN_FILE: empty }, 'which is empty'],
+  [{ ...VAULT, VAULT_TOKEN_FILE: key, VAULT_ADDRESS: 'vault' }, 'not a URL'],
+  [{ KMS_KEY: 'alias/a', KMS_REGION: 'EU', KMS_ENDPOINT: 'none' }, 'needs a region'],
+])('incomplete or wrong options are refused: %#', async (options, why) => {
+  await expect(keyringOf(options)).rejects.toMatchObject({
+    code: 'CONFIGURATION',
+    message: expect.stringContaining(why),
+  });
+});
