@@ -9,9 +9,11 @@ import { Plot } from './plot.tsx';
 
 type Status = ReplyOf<'Status'>;
 type Metrics = ReplyOf<'Metrics'>;
+type Encryption = ReplyOf<'EncryptionStatus'>['encryption'];
 type Capacity = NonNullable<Status['capacity']>[number];
 
 const EVERY_MS = 1_000;
+const ENCRYPTION_EVERY_MS = 10_000;
 /** A member that does not answer is waited for as long. */
 const CALL = { timeout: '2s', retry: false } as const;
 const [BLUE, ORANGE, RED] = ['#2f81f7', '#db8b1f', '#e5484d'];
@@ -38,6 +40,11 @@ export function ClusterView({ session: { kv } }: { session: Session }) {
     [kv],
     EVERY_MS,
   );
+  const { value: atRest } = useLoaded(
+    () => kv.call('EncryptionStatus', {}, CALL),
+    [kv],
+    ENCRYPTION_EVERY_MS,
+  );
   if (value === undefined) return <Problem of={error} />;
   const [status, metrics] = value;
   return (
@@ -49,7 +56,7 @@ export function ClusterView({ session: { kv } }: { session: Session }) {
             <p class={`notice ${level}`}>{text}</p>
           ))}
         </div>
-        <Summary status={status} metrics={metrics} />
+        <Summary status={status} metrics={metrics} encryption={atRest?.encryption} />
         <Nodes status={status} metrics={metrics} />
         <Hour metrics={metrics} />
         <Requests metrics={metrics} />
@@ -59,7 +66,15 @@ export function ClusterView({ session: { kv } }: { session: Session }) {
   );
 }
 
-function Summary({ status, metrics }: { status: Status; metrics: Metrics }) {
+function Summary({
+  status,
+  metrics,
+  encryption,
+}: {
+  status: Status;
+  metrics: Metrics;
+  encryption: Encryption;
+}) {
   const { leader, term, members = [] } = status.groups?.[0] ?? {};
   const facts = {
     Leader: leader ?? 'none',
@@ -68,6 +83,7 @@ function Summary({ status, metrics }: { status: Status; metrics: Metrics }) {
     Revision: count(status.revision),
     Keys: count(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
     'Requests a second': count(metrics.seconds?.at(-1)?.count),
+    Encryption: encryption && (encryption.complete ? 'on' : encryption.enabled ? 'partial' : 'off'),
   };
   return (
     <dl class="facts">
