@@ -124,6 +124,16 @@ test.each(apps)('%s has certificates in docker-compose.tls.yml', (name) => {
   expect('KVSTORE_TLS_CERT_FILE' in variables).toBe(roleOf(name) === SenderRole.gateway);
 });
 
+test.each(apps)('%s has its keys in docker-compose.encryption.yml', (name) => {
+  const service = servicesOf(root, 'docker-compose.encryption.yml')[name];
+  const { environment = {}, secrets = [] } = service as Service & { secrets?: string[] };
+  expect(environment).toHaveProperty('KVSTORE_ENCRYPTION_KEY_FILE');
+  expect('KVSTORE_BACKUP_KEY_FILE' in environment).toBe(roleOf(name) === SenderRole.backup);
+  expect(secrets.map((secret) => `/run/secrets/${secret}`)).toEqual(
+    roleOf(name) === SenderRole.gateway ? [] : Object.values(environment),
+  );
+});
+
 test('both processes of a node, and only they, share its volume', () => {
   for (const [name, { volumes: mounted }] of apps) {
     const own = {

@@ -32,6 +32,8 @@ data:
       ca_file: /run/kvstore/tls/ca.crt
       cert_file: /run/kvstore/tls/tls.crt
       key_file: /run/kvstore/tls/tls.key
+    # At rest: docs/encryption.md. Backups then need backup.storage.key_file.
+    # encryption: { key_file: /run/kvstore/secrets/encryption-key }
     request_log: slow_and_failed
     backup:
       node: node-1
