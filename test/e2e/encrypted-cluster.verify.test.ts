@@ -1,0 +1,148 @@
+/** Encryption at rest of whole clusters: no file of any process has a marker, nor has one of the nats-server. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { releasedPackage } from '../releases/fixtures.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import {
+  encryptionOf,
+  expectMarkers,
+  filesWithMarker,
+  keysInUse,
+  kvstore,
+  newKeyFile,
+  reseal,
+  writeMarkers,
+} from '../support/encrypted-data.ts';
+import { NumberedWriters } from '../support/numbered-writers.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const TEST_MS = 300_000;
+const STEP_MS = 90_000;
+/** Compression could hide plain text from the search. */
+const FLUSHES = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_COMPRESSION: 'none' };
+
+let directory: ReturnType<typeof temporaryDirectory>;
+let dataDir: string;
+let key: string;
+
+beforeEach(() => {
+  directory = temporaryDirectory();
+  dataDir = join(directory.path, 'data');
+  key = newKeyFile(directory.path, 'master.key');
+});
+afterEach(async () => {
+  await killLeftoverClusters();
+  directory.remove();
+}, STEP_MS);
+
+const restOf = (cluster: ClusterProcess): string => cluster.http[0] as string;
+
+async function started(args: readonly string[], env: Readonly<Record<string, string>>) {
+  const cluster = await ClusterProcess.start({ dataDir, args, env: { ...FLUSHES, ...env } });
+  await cluster.untilEqual();
+  return cluster;
+}
+
+test.each(EACH_LAYOUT)(
+  '%s: no plain text after flushes, a backup, a new key and a snapshot',
+  async (_, args) => {
+    const backups = join(directory.path, 'backups');
+    mkdirSync(backups);
+    const env = {
+      KVSTORE_BACKUP_FOLDER: backups,
+      KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
+    };
+    // Why not `started`: the first writes come as early as they can.
+    let cluster = await ClusterProcess.start({
+      dataDir,
+      args: [...args, '--encryption-key-file', key],
+      env: { ...FLUSHES, ...env },
+    });
+    const rounds = ['a', 'b', 'c'];
+    for (const round of rounds) await writeMarkers(restOf(cluster), round);
+    const backUp = async () => (await kvstore(restOf(cluster), 'backup', 'now')).code === 0;
+    await eventually('a backup is made', backUp, STEP_MS);
+    expect(filesWithMarker(directory.path)).toEqual([]);
+    expect(await encryptionOf(restOf(cluster))).toMatchObject({ complete: true });
+    const [old] = await keysInUse(restOf(cluster));
+    cluster.expectNothingForbidden();
+    await cluster.stop();
+
+    const next = newKeyFile(directory.path, 'next.key');
+    const withNext = { ...env, KVSTORE_ENCRYPTION_KEY_FILE: next };
+    cluster = await started(args, { ...withNext, KVSTORE_ENCRYPTION_PREVIOUS: key });
+    const writers = new NumberedWriters(cluster, 2);
+    await reseal(restOf(cluster));
+    await writers.stop();
+    expect(await keysInUse(restOf(cluster))).not.toContain(old);
+    cluster.expectNothingForbidden();
+    await cluster.stop();
+
+    // The reseal has cut the logs, so an empty storage needs a snapshot.
+    rmSync(join(dataDir, 'node-1/storage'), { recursive: true });
+    cluster = await started(args, withNext);
+    expect(cluster.log(cluster.processWith('storage-1'))).toContain('holds a snapshot');
+    await expectMarkers(restOf(cluster), ...rounds);
+    await cluster.stop();
+    expect(filesWithMarker(directory.path)).toEqual([]);
+  },
+  TEST_MS,
+);
+
+test.each(EACH_LAYOUT)(
+  '%s: a store of 540eda48 has no plain text after a reseal',
+  async (layout, args) => {
+    const main = join(releasedPackage(), 'dist/supervisor/main.js');
+    let cluster = await ClusterProcess.start({ dataDir, args, env: FLUSHES, main });
+    for (const round of ['a', 'b']) await writeMarkers(restOf(cluster), round);
+    await cluster.untilEqual();
+    await cluster.stop();
+    const holders = [
+      'node-2/consensus',
+      'node-2/storage',
+      ...(layout === 'services' ? ['nats-1'] : []),
+    ];
+    for (const holder of holders) expect(filesWithMarker(join(dataDir, holder))).not.toEqual([]);
+
+    cluster = await started(args, { KVSTORE_ENCRYPTION_KEY_FILE: key });
+    await eventually(
+      'the upgrade is complete',
+      async () => {
+        const status = (await cluster.status()) as { feature_level?: number };
+        return (status.feature_level ?? 0) >= 9;
+      },
+      STEP_MS,
+    );
+    expect(await encryptionOf(restOf(cluster))).toMatchObject({ enabled: true, complete: false });
+    await reseal(restOf(cluster));
+    expect(filesWithMarker(dataDir)).toEqual([]);
+    await expectMarkers(restOf(cluster), 'a', 'b');
+    cluster.expectNothingForbidden();
+  },
+  TEST_MS,
+);
+
+test(
+  'members with different keys serve, and are named',
+  async () => {
+    const other = newKeyFile(directory.path, 'other.key');
+    const script = `if(process.env.KVSTORE_NODE_ID==='node-3')process.env.KVSTORE_ENCRYPTION_KEY_FILE=${JSON.stringify(other)}`;
+    const cluster = await started(['--layout', 'nodes'], {
+      KVSTORE_ENCRYPTION_KEY_FILE: key,
+      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script).replaceAll("'", '%27')}`,
+    });
+    await writeMarkers(restOf(cluster), 'a');
+    await expectMarkers(cluster.http[2] as string, 'a');
+    const line =
+      /different master keys: file:\w+ on .*node-2; file:\w+ on consensus node-3, storage node-3/;
+    await eventually('it is logged', () => line.test(cluster.log('node-1')), STEP_MS);
+    expect(await cluster.metric('node-1', 'kvstore_encryption_keys_differ')).toBe(1);
+    expect((await kvstore(restOf(cluster), 'encryption', 'status')).output).toMatch(line);
+    const refused = await kvstore(restOf(cluster), 'encryption', 'reseal');
+    expect(refused.output).toMatch(line);
+    expect(refused.code).not.toBe(0);
+  },
+  TEST_MS,
+);

@@ -1,0 +1,163 @@
+/** Encryption at rest of one node, with a key file. */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { filesBelow, longTest } from '@kvstore/testing';
+import {
+  encryptionOf,
+  expectMarkers,
+  filesWithMarker,
+  keysInUse,
+  kvstore,
+  newKeyFile,
+  reseal,
+  writeMarkers,
+} from '../support/encrypted-data.ts';
+import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+let directory: ReturnType<typeof temporaryDirectory>;
+let data: string;
+let key: string;
+
+beforeEach(() => {
+  directory = temporaryDirectory();
+  data = join(directory.path, 'data');
+  key = newKeyFile(directory.path, 'master.key');
+});
+afterEach(() => {
+  killLeftovers();
+  directory.remove();
+});
+
+const start = (...args: readonly string[]): Promise<NodeProcess> =>
+  NodeProcess.start({ dataDir: directory.path, args });
+
+/** The one line of a node that does not start. */
+async function refusal(...args: readonly string[]): Promise<string> {
+  const { code, output } = await NodeProcess.startFails({ dataDir: directory.path, args });
+  expect([code, output]).toEqual([1, expect.stringMatching(/^kvstore: .*\n$/)]);
+  return output;
+}
+
+/** Of all files but the count of starts, and the shared memory of SQLite, which has no data. */
+function checksums(): object {
+  const files = [...filesBelow(data)].filter(([path]) => !/identity\.json|-shm$/.test(path));
+  return Object.fromEntries(
+    files.map(([path, text]) => [path, createHash('sha256').update(text).digest('hex')]),
+  );
+}
+
+test('a node with a key stores no plain text', async () => {
+  const node = await start('--encryption-key-file', key);
+  await writeMarkers(node.rest, 'first');
+  await expectMarkers(node.rest, 'first');
+  expect(await encryptionOf(node.rest)).toMatchObject({ enabled: true, complete: true });
+  expect(await node.stop()).toBe(0);
+  expect(filesWithMarker(data)).toEqual([]);
+}, 60_000);
+
+longTest()(
+  'a wrong or missing key changes nothing, and the right key opens everything',
+  async () => {
+    let node = await start('--encryption-key-file', key);
+    await writeMarkers(node.rest, 'flushed');
+    await node.stop();
+    node = await start('--encryption-key-file', key);
+    await writeMarkers(node.rest, 'logged');
+    const [name = ''] = await keysInUse(node.rest);
+    await node.kill();
+
+    const before = checksums();
+    const other = newKeyFile(directory.path, 'other.key');
+    for (const args of [[], ['--encryption-key-file', other]]) {
+      expect(await refusal(...args)).toMatch(
+        new RegExp(`master key ${name}.* [KM]B still need that key \\(KEY_UNAVAILABLE\\)`),
+      );
+      expect(checksums()).toEqual(before);
+    }
+    node = await start('--encryption-key-file', key);
+    await expectMarkers(node.rest, 'flushed', 'logged');
+  },
+  120_000,
+);
+
+longTest()(
+  'an idle store is encrypted, and its old key is needed until a reseal',
+  async () => {
+    let node = await start();
+    await writeMarkers(node.rest, 'plain');
+    expect(await kvstore(node.rest, 'encryption', 'reseal')).toEqual({
+      code: expect.any(Number),
+      output: expect.stringContaining('no member that answers has an encryption key'),
+    });
+    await node.stop();
+    expect(filesWithMarker(data)).not.toEqual([]);
+
+    node = await start('--encryption-key-file', key);
+    expect((await kvstore(node.rest, 'encryption', 'status')).output).toContain(
+      'may be plain text',
+    );
+    await reseal(node.rest);
+    expect(filesWithMarker(data)).toEqual([]);
+    const [old = ''] = await keysInUse(node.rest);
+    await node.kill();
+
+    const next = ['--encryption-key-file', newKeyFile(directory.path, 'next.key')];
+    node = await start(...next, '--encryption-previous', key);
+    await writeMarkers(node.rest, 'next');
+    expect(await keysInUse(node.rest)).toContain(old);
+    await node.stop();
+    expect(await refusal(...next)).toMatch(new RegExp(`${old}.*B still need.*encryption.previous`));
+
+    node = await start(...next, '--encryption-previous', key);
+    await reseal(node.rest);
+    await node.kill();
+    node = await start(...next);
+    await expectMarkers(node.rest, 'plain', 'next');
+    expect(filesWithMarker(data)).toEqual([]);
+  },
+  120_000,
+);
+
+longTest()(
+  'a short key file is refused before there is a data directory',
+  async () => {
+    writeFileSync(key, 'c2hvcnQ=\n');
+    expect(await refusal('--encryption-key-file', key)).toContain('5 bytes, and 32 are needed');
+    expect(existsSync(data)).toBe(false);
+  },
+  60_000,
+);
+
+longTest()(
+  'backups of encrypted data need a key of their own',
+  async () => {
+    const backups = join(directory.path, 'backups');
+    mkdirSync(backups);
+    const args = ['--encryption-key-file', key, '--backup-folder', backups];
+    expect(await refusal(...args)).toContain('without backup_key');
+  },
+  60_000,
+);
+
+longTest()(
+  'recover needs the key, and writes no plain text',
+  async () => {
+    let node = await start('--encryption-key-file', key);
+    await writeMarkers(node.rest, 'first');
+    await node.kill();
+    const program = [process.execPath, join(root, 'dist/cli/main.js'), 'recover', '--yes'] as const;
+    const recover = (...args: readonly string[]) =>
+      NodeProcess.startFails({ dataDir: directory.path, program, args });
+    expect(await recover()).toEqual({
+      code: 1,
+      output: expect.stringContaining('KEY_UNAVAILABLE'),
+    });
+    expect(await recover('--encryption-key-file', key)).toMatchObject({ code: 0 });
+    expect(filesWithMarker(data)).toEqual([]);
+    node = await start('--encryption-key-file', key);
+    await expectMarkers(node.rest, 'first');
+  },
+  120_000,
+);

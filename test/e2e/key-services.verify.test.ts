@@ -1,0 +1,229 @@
+/** Master keys in a real Vault, and in moto, a server with the API of AWS KMS. `PATH` names `vault` and `moto_server`. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import {
+  encryptionOf,
+  expectMarkers,
+  filesWithMarker,
+  keysInUse,
+  newKeyFile,
+  reseal,
+  writeMarkers,
+} from '../support/encrypted-data.ts';
+import { freePort } from '../support/free-port.ts';
+import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { NumberedWriters } from '../support/numbered-writers.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { hasVault, Vault } from '../support/vault.ts';
+
+const TEST_MS = 300_000;
+const STEP_MS = 90_000;
+const OFTEN = { KVSTORE_ENCRYPTION_ROTATION: '2s', KVSTORE_MEMTABLE_SIZE: '1MB' };
+const withVault = hasVault ? test : test.skip;
+const withMoto = spawnSync('which', ['moto_server']).status === 0 ? test : test.skip;
+
+let directory: ReturnType<typeof temporaryDirectory>;
+let stopPeer: (() => Promise<unknown>) | undefined;
+
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(async () => {
+  killLeftovers();
+  await killLeftoverClusters();
+  await stopPeer?.();
+  stopPeer = undefined;
+  directory.remove();
+}, STEP_MS);
+
+async function startVault(): Promise<Vault> {
+  const vault = await Vault.start(directory.path);
+  stopPeer = () => vault.stop();
+  return vault;
+}
+
+/** No write is retried, so `stop` rejects if a request has failed. */
+async function clusterWithWriters(env: Readonly<Record<string, string>>) {
+  const dataDir = join(directory.path, 'data');
+  const cluster = await ClusterProcess.start({
+    dataDir,
+    args: ['--layout', 'nodes'],
+    env: { ...OFTEN, ...env },
+  });
+  await cluster.untilEqual();
+  const writers = new NumberedWriters(cluster, 2, { retry: false });
+  const untilAvailable = (count: number): Promise<void> =>
+    eventually(
+      `${count} parts have the master key`,
+      async () =>
+        (await cluster.metric('node-1', 'kvstore_encryption_master_key_available')) === count,
+      STEP_MS,
+    );
+  return { cluster, rest: cluster.http[0] as string, writers, untilAvailable };
+}
+
+withVault(
+  'no request fails while Vault is sealed, restarted and rotated',
+  async () => {
+    const vault = await startVault();
+    const { cluster, rest, writers, untilAvailable } = await clusterWithWriters(
+      await vault.appRole({ token_ttl: '1h' }),
+    );
+    await writeMarkers(rest, 'before');
+
+    await vault.post('sys/seal');
+    await untilAvailable(0);
+    await writeMarkers(rest, 'sealed');
+    expect(cluster.log('node-1')).toMatch(
+      /Vault is sealed.*the master key is unavailable|the master key is unavailable.*Vault is sealed/,
+    );
+    expect((await encryptionOf(rest)).warnings).toContainEqual(expect.stringContaining('sealed'));
+    await vault.stop();
+    await writeMarkers(rest, 'down');
+    await vault.launch();
+    await vault.unseal();
+    await untilAvailable(2);
+
+    await vault.post('sys/leases/revoke-prefix/auth/approle/login');
+    await vault.post('transit/keys/kvstore/rotate');
+    await reseal(rest);
+    expect(await keysInUse(rest)).toEqual(['vault:transit/kvstore:v2']);
+    await vault.post('transit/keys/kvstore/config', { min_decryption_version: 2 });
+    expect((await writers.stop()).writes).toBeGreaterThan(0);
+
+    await cluster.kill('node-1');
+    await cluster.untilReady();
+    await expectMarkers(rest, 'before', 'sealed', 'down');
+    expect(filesWithMarker(cluster.dataDir)).toEqual([]);
+  },
+  TEST_MS,
+);
+
+withVault(
+  'a first start without Vault is refused, and a key file is changed to Vault',
+  async () => {
+    const vault = await startVault();
+    const options = { dataDir: directory.path, env: vault.variables };
+    await vault.stop();
+    expect(await NodeProcess.startFails(options)).toEqual({
+      code: 1,
+      output: expect.stringMatching(/^kvstore: Vault at .*ECONNREFUSED.*\(KEY_UNAVAILABLE\).*\n$/),
+    });
+    expect(existsSync(join(directory.path, 'data'))).toBe(false);
+    await vault.launch();
+    await vault.unseal();
+
+    const file = newKeyFile(directory.path, 'master.key');
+    let node = await NodeProcess.start({ ...options, env: { KVSTORE_ENCRYPTION_KEY_FILE: file } });
+    await writeMarkers(node.rest, 'file');
+    await node.stop();
+    node = await NodeProcess.start({ ...options, args: ['--encryption-previous', file] });
+    await reseal(node.rest);
+    await node.kill();
+    node = await NodeProcess.start(options);
+    await expectMarkers(node.rest, 'file');
+    await node.stop();
+
+    // The key of another cluster, with the same name.
+    await vault.post('sys/remount', { from: 'transit', to: 'moved' });
+    await eventually(
+      'another key has its name',
+      () =>
+        vault.post('sys/mounts/transit', { type: 'transit' }).then(
+          () => true,
+          () => false,
+        ),
+      STEP_MS,
+    );
+    await vault.post('transit/keys/kvstore');
+    expect(await NodeProcess.startFails(options)).toEqual({
+      code: 1,
+      output: expect.stringMatching(
+        /^kvstore: .*cannot decrypt.*vault:transit\/kvstore:v1.*still need.*\n$/,
+      ),
+    });
+  },
+  TEST_MS,
+);
+
+test(
+  'a start ends with one line if the key service never answers',
+  async () => {
+    const silent = createServer((socket) => socket.resume().on('error', () => undefined));
+    await once(silent.listen(0, '127.0.0.1'), 'listening');
+    stopPeer = () => once(silent.close(), 'close');
+    const env = {
+      KVSTORE_ENCRYPTION_VAULT_ADDRESS: `http://127.0.0.1:${(silent.address() as AddressInfo).port}`,
+      KVSTORE_ENCRYPTION_VAULT_KEY: 'kvstore',
+      KVSTORE_ENCRYPTION_VAULT_TOKEN_FILE: newKeyFile(directory.path, 'token'),
+    };
+    expect(await NodeProcess.startFails({ dataDir: directory.path, env })).toEqual({
+      code: 1,
+      output: expect.stringMatching(/^kvstore: Vault at .*no answer within 10000 ms.*\n$/),
+    });
+  },
+  TEST_MS,
+);
+
+withMoto(
+  'no request fails while KMS hangs, and its alias moves to another key',
+  async () => {
+    const port = await freePort();
+    const endpoint = `http://127.0.0.1:${port}`;
+    const moto = spawn('moto_server', ['-H', '127.0.0.1', '-p', String(port)], { stdio: 'ignore' });
+    stopPeer = async () => moto.kill('SIGKILL') && once(moto, 'exit');
+    const kms = async (action: string, body: object) => {
+      const headers = {
+        'content-type': 'application/x-amz-json-1.1',
+        'x-amz-target': `TrentService.${action}`,
+        authorization: 'AWS4-HMAC-SHA256 Credential=test/20260101/eu-west-1/kms/aws4_request',
+      };
+      const answer = await fetch(endpoint, { method: 'POST', headers, body: JSON.stringify(body) });
+      expect(answer.status).toBe(200);
+      return answer.text();
+    };
+    const newKey = async () =>
+      (JSON.parse(await kms('CreateKey', {})) as { KeyMetadata: { Arn: string } }).KeyMetadata.Arn;
+    await eventually(
+      'moto listens',
+      () =>
+        fetch(`${endpoint}/moto-api/`).then(
+          () => true,
+          () => false,
+        ),
+      STEP_MS,
+    );
+    const [first, second] = [await newKey(), await newKey()];
+    await kms('CreateAlias', { AliasName: 'alias/kvstore', TargetKeyId: first });
+
+    const { cluster, rest, writers, untilAvailable } = await clusterWithWriters({
+      AWS_ACCESS_KEY_ID: 'test',
+      AWS_SECRET_ACCESS_KEY: 'test',
+      KVSTORE_ENCRYPTION_KMS_KEY: 'alias/kvstore',
+      KVSTORE_ENCRYPTION_KMS_REGION: 'eu-west-1',
+      KVSTORE_ENCRYPTION_KMS_ENDPOINT: endpoint,
+    });
+    await writeMarkers(rest, 'before');
+    expect(await keysInUse(rest)).toEqual([`kms:${first}`]);
+    moto.kill('SIGSTOP');
+    await untilAvailable(0);
+    await writeMarkers(rest, 'hanging');
+    moto.kill('SIGCONT');
+    await untilAvailable(2);
+
+    await kms('UpdateAlias', { AliasName: 'alias/kvstore', TargetKeyId: second });
+    await reseal(rest);
+    expect(await keysInUse(rest)).toEqual([`kms:${second}`]);
+    expect((await writers.stop()).writes).toBeGreaterThan(0);
+    await cluster.kill('node-1');
+    await cluster.untilReady();
+    await expectMarkers(rest, 'before', 'hanging');
+    expect(filesWithMarker(cluster.dataDir)).toEqual([]);
+  },
+  TEST_MS,
+);
