@@ -2,7 +2,8 @@
  * The metrics that the processes of a cluster serve, for their page of the reference. Why from running processes:
  * type and help text stand in the code, but only the series of a metric tell its labels.
  */
-import { mkdirSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MetricRegistry } from '@kvstore/metrics';
 import { eventually } from '@kvstore/testing';
@@ -19,14 +20,21 @@ export interface ServedMetric {
   readonly apps: Set<string>;
 }
 
-/** Starts a cluster of three nodes with backups, and stops it. */
+/** Starts a cluster of three nodes with backups and encryption, and stops it. */
 export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   const directory = temporaryDirectory();
   const backups = join(directory.path, 'backups');
   mkdirSync(backups);
+  const keyFile = join(directory.path, 'master.key');
+  writeFileSync(keyFile, randomBytes(32));
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'data'),
-    env: { KVSTORE_BACKUP_FOLDER: backups, KVSTORE_LINK_PORT: '0' },
+    env: {
+      KVSTORE_BACKUP_FOLDER: backups,
+      KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
+      KVSTORE_ENCRYPTION_KEY_FILE: keyFile,
+      KVSTORE_LINK_PORT: '0',
+    },
   });
   try {
     // The metrics of requests begin with the first one.

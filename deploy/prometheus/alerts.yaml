@@ -192,6 +192,24 @@ groups:
           summary: 'The cluster had a backup service, and none runs now.'
           runbook: docs/runbook.md#kvstorebackupstopped
 
+      - alert: KVStoreMasterKeyUnavailable
+        expr: |
+          kvstore_encryption_master_key_available == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use its master key, and could not restart.'
+          runbook: docs/runbook.md#kvstoremasterkeyunavailable
+
+      - alert: KVStoreMasterKeysDiffer
+        expr: |
+          kvstore_encryption_keys_differ == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Some member lacks the master key of another one.'
+          runbook: docs/runbook.md#kvstoremasterkeysdiffer
+
       - alert: KVStoreCertificateEnds
         expr: |
           kvstore_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400

@@ -1,4 +1,4 @@
-/** Every process of a recorded cluster loads it first. Files in the folder `TEST_FAULTS` set its clock off, slow its disk, and take its token away. */
+/** Every process of a recorded cluster loads it first. Files in the folder `TEST_FAULTS` set its clock off, slow its disk, take its token away, and replace its master key. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
@@ -11,6 +11,10 @@ function setting(name: string): number {
 }
 
 if (setting(`no-token-${node}`) === 1) delete process.env['KVSTORE_AUTH_TOKEN_FILE'];
+if (fs.existsSync(`${folder}/key-${node}`)) {
+  delete process.env['KVSTORE_ENCRYPTION_VAULT_KEY'];
+  process.env['KVSTORE_ENCRYPTION_KEY_FILE'] = `${folder}/key-${node}`;
+}
 
 const read = () => ({
   clockMs: setting('clock') + setting(`clock-${node}`),

@@ -18,7 +18,7 @@ async function record(name: string, { args, minutes, prepare, strike }: Scenario
   const directory = temporaryDirectory();
   const undo = [() => directory.remove()];
   const env = {
-    ...prepare?.(directory.path, (step) => undo.unshift(step)),
+    ...(await prepare?.(directory.path, (step) => undo.unshift(step))),
     TEST_FAULTS: directory.path,
     NODE_OPTIONS: `--import ${join(import.meta.dirname, 'preloaded.ts')}`,
   };

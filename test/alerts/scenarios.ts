@@ -1,5 +1,6 @@
 /** The runs that are recorded: each brings about faults in a real cluster, for as long as their alerts need. */
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import {
   cpSync,
   mkdirSync,
@@ -16,6 +17,9 @@ import { Authority } from '@kvstore/tls/authority';
 import { eventually } from '@kvstore/testing';
 import type { ClusterProcess } from '../support/cluster-process.ts';
 import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
+import { Vault } from '../support/vault.ts';
+
+type Variables = Readonly<Record<string, string>>;
 
 export interface Scenario {
   /** The alerts that have to fire, without `KVStore`. If there is none, no alert may. */
@@ -25,7 +29,10 @@ export interface Scenario {
   readonly args: readonly string[];
   readonly minutes: number;
   /** Returns variables for the cluster. `folder` is empty; the data will be in `data` below it. */
-  readonly prepare?: (folder: string, later: (undo: () => void) => void) => Record<string, string>;
+  readonly prepare?: (
+    folder: string,
+    later: (undo: () => void) => void,
+  ) => Variables | Promise<Variables>;
   /** Called after half a minute without a fault. */
   readonly strike?: (cluster: ClusterProcess, folder: string) => Promise<void> | void;
 }
@@ -51,6 +58,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     ...{ causes: [], args: [], minutes: 10, prepare: withBackups },
     lacks: [
       'kvstore_gateway_left_open',
+      'kvstore_encryption_master_key_available',
+      'kvstore_encryption_keys_differ',
       'kvstore_backup_archive_failing',
       'kvstore_backup_fork_timestamp_seconds',
     ],
@@ -137,6 +146,17 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       writeFileSync(join(folder, 'no-token-node-2'), '1');
       await cluster.kill('node-2');
     },
+  },
+  'lost-vault': {
+    ...{ causes: ['MasterKeyUnavailable', 'MasterKeysDiffer'], args: THREE, minutes: 3 },
+    // One node has a key file in place of Vault. The others lose their token.
+    async prepare(folder, later) {
+      const vault = await Vault.start(folder);
+      later(() => void vault.stop());
+      writeFileSync(join(folder, 'key-node-2'), randomBytes(32));
+      return vault.variables;
+    },
+    strike: (_, folder) => writeFileSync(join(folder, 'vault-token'), 'revoked'),
   },
   'unmounted-backups': {
     ...{ causes: ['BackupPlaceLost'], args: ONE_AND_BACKUP, minutes: 2.5 },
