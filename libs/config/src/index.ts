@@ -17,7 +17,7 @@ export type { Config, ConfigField } from './config-table.ts';
 export { hasEncryption } from './encryption-options.ts';
 export { keptByNpm } from './kept-by-npm.ts';
 export { oddFolderNotice } from './path-value.ts';
-export { parseDuration } from './units.ts';
+export { parseByteSize, parseDuration } from './units.ts';
 export { flagOf } from './config-table.ts';
 export { variableOf } from './config-table.ts';
 export { BEFORE_RECOVERY, dataBeside, RECOVERED } from './data-beside.ts';

@@ -219,6 +219,22 @@ export const cipherSuites = listType('suite,…', `some of ${CIPHER_SUITES.join(
   list.every((each) => CIPHER_SUITES.some((known) => known === each)) ? list : undefined,
 );
 
+const AUDIT_EVENTS = [
+  'authentication_failure',
+  'authorization_failure',
+  'admin_operations',
+  'data_access',
+] as const;
+
+export const auditEvents = listType('event,…', `some of ${AUDIT_EVENTS.join(', ')}`, (list) =>
+  list.every((each) => AUDIT_EVENTS.some((known) => known === each)) ? list : undefined,
+) as OptionType<readonly (typeof AUDIT_EVENTS)[number][]>;
+
+export const anchorInterval = optionType('duration', 'a duration from 1s to 1d', (value) => {
+  const ms = parseDuration(value) ?? 0;
+  return ms >= 1_000 && ms <= 86_400_000 ? ms : undefined;
+});
+
 const SECRET_LENGTH_MIN = 16;
 
 /** At least 16 characters, so that a mistyped file name does not become a guessable secret. */

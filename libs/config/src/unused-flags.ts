@@ -39,6 +39,11 @@ const DEPENDENCIES: readonly Dependency[] = [
     isMet: (config) => config.encryptionKmsKey !== undefined || hasPrevious(config, 'kms:'),
   },
   {
+    fields: ['auditEvents', 'auditKey', 'auditAnchorInterval'],
+    needs: '--audit-destinations',
+    isMet: ({ auditDestinations }) => auditDestinations !== undefined,
+  },
+  {
     fields: ['natsPassword'],
     needs: '--nats-user',
     isMet: ({ natsUser }) => natsUser !== undefined,
