@@ -9,7 +9,7 @@ const layers = [
   ['http1'],
   ['lifecycle'],
   ['config', 'identity', 'metrics', 'tls', 'tracing'],
-  ['process'],
+  ['process', 'audit'],
   ['nest-kit', 'service'],
 ];
 const above = (layer) =>

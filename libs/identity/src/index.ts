@@ -1,8 +1,8 @@
 /** identity: finds out whose credentials a request has: signed tokens, passwords of the store or of a directory. */
-export { judgedLookup } from './judged-lookup.ts';
 export { JwtVerifier } from './jwt-verifier.ts';
 export type { Proven } from './jwt-verifier.ts';
 export { LdapLogin } from './ldap-login.ts';
 export { PasswordChecks } from './password-checks.ts';
 export { hashPassword, invalidPassword } from './password-hash.ts';
-export { refusedAddress } from './refused-address.ts';
+export { judgedAddresses, judgedLookup } from './judged-lookup.ts';
+export { refusedAddress, refusedResolved, targetOf } from './refused-address.ts';

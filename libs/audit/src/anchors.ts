@@ -1,0 +1,73 @@
+/**
+ * Anchors: the heads of chains, kept in the store. Whoever cuts the end off an audit file cannot change them.
+ *
+ * The store has one document for each gateway, with its latest chains. A gateway merges what it knows into
+ * what is stored, so an anchor that a restore has set back is raised again.
+ *
+ * Invariant: the store keeps the anchors of at most `GATEWAYS_MAX` gateways, and `CHAINS_MAX` of each.
+ */
+import type { ChainName, Head } from './record.ts';
+
+export interface Anchor extends ChainName, Head {
+  /** When the chain began, in milliseconds since 1970. */
+  readonly started: number;
+}
+
+export interface StoredAnchors {
+  readonly gateway: string;
+  readonly version: number;
+  readonly anchors: readonly Anchor[];
+}
+
+/** Its methods reject if the store does not answer. */
+export interface AnchorStore {
+  list(): Promise<readonly StoredAnchors[]>;
+  /** Rejects unless the document has `version`; 0: there is none. `anchors` undefined deletes it. */
+  set(gateway: string, version: number, anchors: readonly Anchor[] | undefined): Promise<void>;
+}
+
+export const CHAINS_MAX = 64;
+export const GATEWAYS_MAX = 64;
+
+export class Anchors {
+  readonly #gateway: string;
+  readonly #store: AnchorStore;
+  #known: readonly Anchor[] = [];
+
+  constructor(gateway: string, store: AnchorStore) {
+    this.#gateway = gateway;
+    this.#store = store;
+  }
+
+  /** Writes nothing if the store has these heads. */
+  async store(heads: readonly Anchor[]): Promise<void> {
+    const all = await this.#store.list();
+    const own = all.find(({ gateway }) => gateway === this.#gateway);
+    const stored = own?.anchors ?? [];
+    this.#known = merged([...stored, ...this.#known], heads);
+    if (JSON.stringify(this.#known) === JSON.stringify(stored)) return;
+    const others = all.filter((each) => each !== own);
+    for (const { gateway, version } of surplusOf(others)) {
+      await this.#store.set(gateway, version, undefined);
+    }
+    await this.#store.set(this.#gateway, own?.version ?? 0, this.#known);
+  }
+}
+
+/** The furthest anchor of each chain. The running chains come last, whatever the clock says. */
+function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
+  const furthest = new Map<string, Anchor>();
+  for (const anchor of earlier.toSorted((a, b) => a.seq - b.seq))
+    furthest.set(anchor.chain, anchor);
+  for (const { chain } of running) furthest.delete(chain);
+  const ended = [...furthest.values()].sort(
+    (a, b) => a.started - b.started || a.chain.localeCompare(b.chain),
+  );
+  return [...ended, ...running].slice(-CHAINS_MAX);
+}
+
+/** The gateways whose last start is longest ago. */
+function surplusOf(others: readonly StoredAnchors[]): readonly StoredAnchors[] {
+  const startOf = ({ anchors }: StoredAnchors): number => anchors.at(-1)?.started ?? 0;
+  return others.toSorted((a, b) => startOf(b) - startOf(a)).slice(GATEWAYS_MAX - 1);
+}

@@ -1,0 +1,189 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { KvLogger } from '@kvstore/lifecycle/logs';
+import { MetricRegistry } from '@kvstore/metrics';
+import { eventually } from '@kvstore/testing';
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
+import { openAuditLog } from './open-audit-log.ts';
+
+const ends: (() => unknown)[] = [];
+let folder: string;
+let path: string;
+
+beforeEach(() => {
+  const directory = temporaryDirectory();
+  ends.push(() => directory.remove());
+  [folder, path] = [directory.path, join(directory.path, 'audit.log')];
+});
+afterEach(async () => {
+  for (const end of ends.splice(0).reverse()) await end();
+});
+
+async function webhook(handle: (request: IncomingMessage, response: ServerResponse) => unknown) {
+  const server = createServer((request, response) => void handle(request, response));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  ends.push(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/events`;
+}
+
+test('a webhook that does not answer delays nothing, and its dropped records are counted', async () => {
+  const received: string[] = [];
+  const mayAnswer = Promise.withResolvers<void>();
+  const url = await webhook(async (request, response) => {
+    received.push(...(await text(request)).trimEnd().split('\n'));
+    await mayAnswer.promise;
+    response.end();
+  });
+  const { audit, metric } = startAuditLog([
+    { type: 'webhook', url, queue_size: '64KB' },
+    { type: 'file', path },
+  ]);
+  for (let n = 0; n < 2_000; n++) audit.record(put(`key-${n}`));
+  expect(await audit.recordNow(put('waited-for'))).toBe(true);
+  const isPut = (line: string): boolean => line.includes('"Put"');
+  expect(linesIn(path).filter(isPut).length).toBe(2_001);
+  const dropped = metric('dropped_total', 'webhook');
+  expect([dropped > 1_000, metric('dropped_total', 'file')]).toEqual([true, 0]);
+
+  mayAnswer.resolve();
+  await eventually('the count has arrived', () => received.join().includes('"dropped"'));
+  await audit.close();
+  expect(await verify([received])).toMatchObject({ faults: [], chains: [{ dropped }] });
+  expect(new Set(received.filter(isPut)).size).toBe(2_001 - dropped);
+  expect(received.join()).toContain('waited-for');
+});
+
+test('a webhook gets its headers, and the same lines again after an error or a redirect', async () => {
+  const [statuses, bodies, seen] = [[500, 307], [] as string[], new Set<unknown>()];
+  const url = await webhook(async (request, response) => {
+    seen.add(`${request.url} ${request.headers.authorization} ${request.headers['content-type']}`);
+    bodies.push(await text(request));
+    response.writeHead(statuses.shift() ?? 204, { location: '/elsewhere' }).end();
+  });
+  const headers = { Authorization: 'Bearer ${TOKEN}' };
+  const { audit, metric } = startAuditLog([{ type: 'webhook', url, headers }]);
+  expect(await audit.recordNow(put('a'))).toBe(true);
+  expect([bodies.length, new Set(bodies).size, metric('records_total', 'webhook')]).toEqual([
+    3, 1, 2,
+  ]);
+  await audit.close();
+  expect([...seen]).toEqual(['/events Bearer t0ken application/x-ndjson']);
+  expect(await verify([bodies.join('').split('\n')])).toMatchObject({ records: 3, faults: [] });
+});
+
+test('a record that is waited for fails in time if no destination accepts it', async () => {
+  const url = await webhook((_, response) => response.writeHead(503).end());
+  const { audit, metric } = startAuditLog([{ type: 'webhook', url: `${url}?t0ken` }], {
+    waitMs: 20,
+  });
+  expect(await audit.recordNow(put('a'))).toBe(false);
+  await eventually('it is known to fail', () => metric('failing', 'webhook') === 1);
+  expect(audit.failing).toMatch(/^audit records do not reach http:[/\d.:]+: it answers with 503$/);
+  await audit.close();
+});
+
+test('the longest record is one datagram that a syslog server takes', async () => {
+  const server = createSocket('udp4');
+  const messages: string[] = [];
+  server.on('message', (message) => messages.push(message.toString()));
+  await once(server.bind(0, '127.0.0.1'), 'listening');
+  ends.push(() => server.close());
+  const address = `udp://127.0.0.1:${server.address().port}`;
+  const { audit } = startAuditLog([
+    { type: 'syslog', address, facility: 'LOG_AUTH', severity: 'LOG_INFO' },
+  ]);
+  for (const letter of ['k', 'я', '\u001b']) {
+    const keys = Array.from({ length: 1_000 }, () => letter.repeat(1_024));
+    audit.record({ ...put(''), keys, principal: letter.repeat(5_000) });
+  }
+  await audit.close();
+  await eventually('all have arrived', () => messages.length === 5);
+  for (const message of messages) {
+    expect(message).toMatch(/^<38>1 \d{4}\S+Z \S+ kvstore \d+ audit - \{[ -~]{1,7900}$/);
+  }
+  expect(messages.filter((each) => each.includes('"truncated":true')).length).toBe(3);
+  expect(await verify([messages])).toMatchObject({ records: 5, faults: [] });
+});
+
+test('syslog over TCP counts octets, and connects again', async () => {
+  let received = '';
+  const sockets: Socket[] = [];
+  const server = createTcpServer((socket) => {
+    sockets.push(socket.on('data', (data) => (received += data.toString())));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  ends.push(() => server.close());
+  const address = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { audit } = startAuditLog([{ type: 'syslog', address, facility: 'local3' }]);
+  await eventually('the start has arrived', () => received.includes('"start"'));
+  await once(sockets[0]!.end(), 'close');
+  await audit.close();
+  await eventually('the stop has arrived', () => received.includes('"stop"'));
+  const frames = [...received.matchAll(/(\d+) (<158>1 .*?"\})/g)];
+  expect(frames.map(([, length, message]) => Number(length) - message!.length)).toEqual([0, 0]);
+});
+
+test('files are rotated by size, private, and begun anew when one is deleted', async () => {
+  const { audit } = startAuditLog([{ type: 'file', path, max_size: '64KB', max_files: 2 }]);
+  for (let round = 0; round < 4; round++) {
+    for (let n = 0; n < 70; n++) audit.record(put('k'.repeat(1_000)));
+    await audit.recordNow(put(`round-${round}`));
+  }
+  const names = readdirSync(folder).filter((name) => name.startsWith('audit'));
+  expect(names).toEqual(['audit.log', 'audit.log.1', 'audit.log.2']);
+  expect(statSync(path).mode & 0o777).toBe(0o600);
+  const files = names.map((name) => linesIn(join(folder, name)));
+  expect(files.map((lines) => /round-\d/.exec(lines.join())?.[0])).toEqual([
+    'round-3',
+    'round-2',
+    'round-1',
+  ]);
+  expect((await verify(files)).faults).toEqual([]);
+  rmSync(path);
+  await audit.close();
+  expect((await verify([linesIn(path), ...files])).faults).toEqual([]);
+  expect(linesIn(path).length).toBe(2);
+});
+
+test('a running chain is anchored, also after the store has failed', async () => {
+  const store = new MemoryAnchors();
+  const list = jest.spyOn(store, 'list').mockRejectedValue(new Error('no leader'));
+  const { audit } = startAuditLog([{ type: 'file', path }], { store, anchorEveryMs: 5 });
+  ends.push(() => audit.close());
+  await eventually(
+    'it says so',
+    () => audit.failing === 'the audit log is not anchored: no leader',
+  );
+  list.mockRestore();
+  audit.record(put('a'));
+  await eventually('it is anchored', () => store.all[0]?.seq === 3 && audit.failing === undefined);
+});
+
+test('a file that another gateway writes, or that is a folder, stops the start', async () => {
+  const open = (file: string) =>
+    openAuditLog(
+      {
+        ...{ auditEvents: [], auditKey: undefined, auditAnchorInterval: 1_000 },
+        auditDestinations: [{ type: 'file', path: file }],
+      },
+      {
+        ...{ gateway: 'gateway-1', isAlone: true, clusterSecret: Buffer.from('secret') },
+        ...{
+          store: new MemoryAnchors(),
+          metrics: new MetricRegistry(),
+          log: new KvLogger('fatal'),
+        },
+      },
+    );
+  const first = await open(path);
+  ends.push(() => first.close());
+  await expect(open(path)).rejects.toThrow(`${path} is in use by another gateway or destination`);
+  mkdirSync(`${path}s`);
+  await expect(open(`${path}s`)).rejects.toThrow('cannot be written (it is not a regular file)');
+});

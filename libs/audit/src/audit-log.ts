@@ -1,0 +1,149 @@
+/** The audit log of one gateway: it passes each entry to every destination, and anchors their chains in the store. */
+import { once } from 'node:events';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
+import { Anchors, type AnchorStore } from './anchors.ts';
+import { Delivery } from './delivery.ts';
+import type { Configured } from './destinations/configured.ts';
+import { type AuditEntry, type AuditEvent, type AuditKey, encodeEntry } from './record.ts';
+
+export interface AuditLogOptions {
+  readonly gateway: string;
+  readonly events: readonly AuditEvent[];
+  readonly destinations: readonly Configured[];
+  readonly key: AuditKey;
+  readonly store: AnchorStore;
+  readonly anchorEveryMs: number;
+  /** Time limit for a destination to accept a record that is waited for. */
+  readonly waitMs: number;
+  readonly metrics: MetricRegistry;
+  readonly log: EventLog;
+}
+
+/** The store may not serve yet when a gateway starts. */
+const ANCHOR_RETRY_MS = 2_000;
+
+export class AuditLog {
+  readonly events: ReadonlySet<AuditEvent>;
+  readonly #options: AuditLogOptions;
+  readonly #deliveries: readonly Delivery[];
+  readonly #anchors: Anchors;
+  #anchoring: Promise<void> | undefined;
+  #anchorFailure: string | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(options: AuditLogOptions) {
+    const { gateway, events, destinations, key, store, metrics, log } = options;
+    this.events = new Set(events);
+    this.#options = options;
+    this.#deliveries = destinations.map((each) => new Delivery(each, gateway, key, log));
+    this.#anchors = new Anchors(gateway, store);
+    for (const delivery of this.#deliveries) observe(metrics, delivery);
+  }
+
+  /** The destinations on other machines that get records in plain text. */
+  get plainPlaces(): readonly string[] {
+    const all = this.#options.destinations.map(({ destination }) => destination);
+    return all.filter(({ isPlain }) => isPlain).map(({ place }) => place);
+  }
+
+  /** What does not work now, in one line. */
+  get failing(): string | undefined {
+    const failures = [...this.#deliveries.map(({ failing }) => failing), this.#anchorFailure];
+    return failures.filter(Boolean).join('; ') || undefined;
+  }
+
+  start(): void {
+    this.record({ event: 'audit', operation: 'start', events: [...this.events] }, true);
+    this.#anchorIn(ANCHOR_RETRY_MS);
+  }
+
+  /** Never waits. `isImportant`: it may use the reserve of a full queue. */
+  record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {
+    const encoded = encodeEntry(entry);
+    for (const delivery of this.#deliveries) delivery.add(encoded, isImportant);
+  }
+
+  /** Resolves with whether any destination has accepted it in time. */
+  async recordNow(entry: AuditEntry): Promise<boolean> {
+    const encoded = encodeEntry(entry);
+    const queued = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
+    return this.#inTime((signal) => Promise.any(queued.map((each) => each.flush(signal))));
+  }
+
+  /** Call it after the last request, and while the store still serves. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    const all = this.#deliveries;
+    this.record({ event: 'audit', operation: 'stop' }, true);
+    await this.#inTime((signal) => Promise.allSettled(all.map((each) => each.flush(signal))));
+    await this.#inTime(async () => {
+      await this.#anchoring;
+      await this.#anchor();
+    });
+    await this.#inTime(() => Promise.allSettled(all.map((each) => each.close())));
+  }
+
+  async #inTime(work: (signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), this.#options.waitMs);
+    const done = work(late.signal).then(
+      () => true,
+      () => false,
+    );
+    const isDone = await Promise.race([done, once(late.signal, 'abort').then(() => false)]);
+    clearTimeout(timer);
+    late.abort();
+    return isDone;
+  }
+
+  #anchorIn(ms: number): void {
+    if (this.#isClosed) return;
+    const { anchorEveryMs } = this.#options;
+    const anchor = async (): Promise<void> => {
+      await (this.#anchoring = this.#anchor());
+      this.#anchorIn(this.#anchorFailure === undefined ? anchorEveryMs : ANCHOR_RETRY_MS);
+    };
+    this.#timer = setTimeout(() => void anchor(), Math.min(ms, anchorEveryMs)).unref();
+  }
+
+  async #anchor(): Promise<void> {
+    const { log } = this.#options;
+    const heads = await Promise.allSettled(this.#deliveries.map((each) => each.anchor()));
+    try {
+      await this.#anchors.store(heads.flatMap((head) => ('value' in head && head.value) || []));
+      if (this.#anchorFailure !== undefined) log.event('info', 'the audit log is anchored');
+      this.#anchorFailure = undefined;
+    } catch (error) {
+      const failure = `the audit log is not anchored: ${(error as Error).message}`;
+      const consequence = 'the removal of its latest records would not be noticed';
+      if (this.#anchorFailure === undefined) log.event('warn', failure, { consequence });
+      this.#anchorFailure = failure;
+    }
+  }
+}
+
+function observe(metrics: MetricRegistry, delivery: Delivery): void {
+  const { gateway, destination } = delivery.name;
+  const labels = { gateway, destination };
+  metrics.observedCounter(
+    'kvstore_audit_records_total',
+    'Audit records that a destination has accepted.',
+    () => delivery.written,
+    labels,
+  );
+  metrics.observedCounter(
+    'kvstore_audit_dropped_total',
+    'Audit records that were dropped, because the queue of a destination was full.',
+    () => delivery.dropped,
+    labels,
+  );
+  metrics.gauge(
+    'kvstore_audit_failing',
+    '1 while a destination of the audit log accepts no records.',
+    () => Number(delivery.failing !== undefined),
+    labels,
+  );
+}

@@ -1,0 +1,176 @@
+/**
+ * The queue and the chain of one destination. Entries are chained a batch at a time, when they leave the queue.
+ *
+ * Invariants
+ *   1. `add` never waits. An entry for which the queue has no room is dropped and counted.
+ *   2. A chain has no gaps: dropped entries never get a number, and a later record has their count.
+ *   3. An entry leaves the queue when the destination has accepted it. A retry sends the same lines.
+ */
+import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
+import type { Anchor } from './anchors.ts';
+import type { Configured } from './destinations/configured.ts';
+import type { Destination } from './destinations/destination.ts';
+import { type AuditKey, type ChainName, chainRecords, encodeEntry, NO_RECORD } from './record.ts';
+
+/** Entries wait this long for others, unless a request waits for them. */
+const GATHER_MS = 25;
+const BATCH_BYTES_MAX = 512 * 1024;
+/** Room beyond the limit of the queue, so that a flood of other records cannot displace administrative changes. */
+const RESERVE_BYTES = 256 * 1024;
+const RETRY_MS_MIN = 100;
+const RETRY_MS_MAX = 5_000;
+
+export class Delivery {
+  readonly name: ChainName;
+  /** Entries that were dropped since the start. */
+  dropped = 0;
+  /** Why the last write failed. Undefined: it did not. */
+  failing: string | undefined;
+  readonly #destination: Destination;
+  readonly #queueBytesMax: number;
+  readonly #key: AuditKey;
+  readonly #log: EventLog;
+  readonly #startedMs = Date.now();
+  readonly #queue: string[] = [];
+  #queueBytes = 0;
+  /** Entries that have left the queue. */
+  #sent = 0;
+  /** Each is called when so many entries are sent. */
+  readonly #waiters = new Map<() => void, number>();
+  #head = NO_RECORD;
+  #droppedOnRecord = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #retryMs = RETRY_MS_MIN;
+  #isSending = false;
+  #isClosed = false;
+
+  constructor(configured: Configured, gateway: string, key: AuditKey, log: EventLog) {
+    this.name = { gateway, destination: configured.name, chain: key.newChainId() };
+    this.#destination = configured.destination;
+    this.#queueBytesMax = configured.queueBytesMax;
+    this.#key = key;
+    this.#log = log;
+  }
+
+  /** Records that the destination has accepted. */
+  get written(): number {
+    return this.#head.seq;
+  }
+
+  /** Returns whether there was room. */
+  add(entry: string, usesReserve: boolean): boolean {
+    const bytesMax = this.#queueBytesMax + (usesReserve ? RESERVE_BYTES : 0);
+    if (this.#queueBytes + entry.length > bytesMax) {
+      this.dropped++;
+      this.#logDropped();
+      return false;
+    }
+    this.#enqueue(entry);
+    if (!this.#isSending && this.#timer === undefined) this.#sendIn(GATHER_MS);
+    return true;
+  }
+
+  /** Sends now. Resolves when all that was added is accepted and synced. Rejects if `signal` aborts before it is accepted. */
+  async flush(signal: AbortSignal): Promise<void> {
+    if (this.#queue.length > 0) {
+      const { promise, resolve, reject } = Promise.withResolvers<void>();
+      signal.addEventListener('abort', () => reject(signal.reason));
+      this.#waiters.set(resolve, this.#sent + this.#queue.length);
+      if (!this.#isSending) this.#sendIn(0);
+      await promise.finally(() => this.#waiters.delete(resolve));
+    }
+    await this.#destination.sync?.();
+  }
+
+  /** Of the last record that a crash cannot take back. Undefined: there is none. */
+  async anchor(): Promise<Anchor | undefined> {
+    const head = this.#head;
+    await this.#destination.sync?.();
+    return head.seq === 0 ? undefined : { ...this.name, started: this.#startedMs, ...head };
+  }
+
+  /** What is still in the queue is lost, and logged as that. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    const lost = this.#queue.length + this.dropped - this.#droppedOnRecord;
+    if (lost > 0) this.#log.event('error', `${lost} audit records did not reach ${this.#place}`);
+    await this.#destination.close();
+  }
+
+  get #place(): string {
+    return this.#destination.place;
+  }
+
+  readonly #logDropped = rarely(() => {
+    this.#log.event('error', `audit records for ${this.#place} are dropped: its queue is full`, {
+      remedy: 'fix the destination, raise its queue_size, or audit fewer kinds of event',
+    });
+  });
+
+  #enqueue(entry: string): void {
+    this.#queue.push(entry);
+    this.#queueBytes += entry.length;
+  }
+
+  #sendIn(ms: number): void {
+    clearTimeout(this.#timer);
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#send(), ms);
+  }
+
+  async #send(): Promise<void> {
+    this.#timer = undefined;
+    this.#isSending = true;
+    try {
+      await this.#sendBatch();
+      if (this.failing !== undefined)
+        this.#log.event('info', `audit records reach ${this.#place} again`);
+      this.failing = undefined;
+      this.#retryMs = RETRY_MS_MIN;
+      const isUrgent = this.#waiters.size > 0 || this.#queueBytes >= BATCH_BYTES_MAX / 2;
+      if (this.#queue.length > 0) this.#sendIn(isUrgent ? 0 : GATHER_MS);
+    } catch (error) {
+      this.#noteFailure(error as NodeJS.ErrnoException);
+      this.#sendIn(this.#waiters.size > 0 ? RETRY_MS_MIN : this.#retryMs);
+      this.#retryMs = Math.min(this.#retryMs * 2, RETRY_MS_MAX);
+    } finally {
+      this.#isSending = false;
+    }
+  }
+
+  async #sendBatch(): Promise<void> {
+    const offset = await this.#destination.prepare?.();
+    let [count, bytes] = [0, 0];
+    for (const entry of this.#queue) {
+      count++;
+      if ((bytes += entry.length) >= BATCH_BYTES_MAX) break;
+    }
+    const entries = this.#queue.slice(0, count);
+    // Why: it proves that nothing was removed from the beginning of the file.
+    if (offset !== undefined)
+      entries.unshift(encodeEntry({ event: 'audit', operation: 'open', offset }));
+    const { lines, head } = chainRecords(this.#key, this.name, this.#head, entries);
+    await this.#destination.write(lines);
+    this.#head = head;
+    this.#queue.splice(0, count);
+    this.#queueBytes -= bytes;
+    this.#sent += count;
+    this.#recordDropped();
+    for (const [resolve, sent] of this.#waiters) if (sent <= this.#sent) resolve();
+  }
+
+  #recordDropped(): void {
+    const count = this.dropped - this.#droppedOnRecord;
+    if (count > 0) this.#enqueue(encodeEntry({ event: 'audit', operation: 'dropped', count }));
+    this.#droppedOnRecord = this.dropped;
+  }
+
+  #noteFailure({ message, code }: NodeJS.ErrnoException): void {
+    const isFirst = this.failing === undefined && !this.#isClosed;
+    // A failure of several addresses has no message.
+    this.failing = `audit records do not reach ${this.#place}: ${message || code}`;
+    if (!isFirst) return;
+    const consequence = 'they are queued, and dropped when the queue is full';
+    this.#log.event('error', this.failing, { consequence });
+  }
+}

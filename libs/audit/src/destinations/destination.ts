@@ -1,0 +1,25 @@
+/** Where records go. `prepare` and `write` are called one at a time, and again after a failure. */
+export interface Destination {
+  /** For messages. It has no secret. */
+  readonly place: string;
+  /** Records leave this machine in plain text. */
+  readonly isPlain?: boolean;
+  /** Before each `write`. Returns the size of the file if the next line is the first since it was opened. */
+  prepare?(): Promise<number | undefined>;
+  /** Resolves when the destination has accepted all lines. */
+  write(lines: readonly string[]): Promise<void>;
+  /** Resolves when accepted lines survive a power failure. */
+  sync?(): Promise<void>;
+  /** Does not wait for the peer. */
+  close(): Promise<void>;
+}
+
+/** Time limit for a server to accept one batch. */
+export const SEND_MS_MAX = 10_000;
+
+/** PEM. */
+export interface TlsFiles {
+  readonly ca?: Buffer | undefined;
+  readonly cert?: Buffer | undefined;
+  readonly key?: Buffer | undefined;
+}

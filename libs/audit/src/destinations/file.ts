@@ -1,0 +1,116 @@
+/**
+ * Appends to a file, and rotates it by size: `audit.log` becomes `audit.log.1`, and so on.
+ *
+ * Invariants
+ *   1. One process writes a file: it holds the lock `.audit.log.lock` beside it.
+ *   2. A write that fails leaves no part of its lines.
+ */
+import { type FileHandle, open, rename, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { errorCode } from '@kvstore/lifecycle';
+import { acquireDirectoryLock, type DirectoryLock } from '@kvstore/sqlite';
+import type { Destination } from './destination.ts';
+
+export interface FileOptions {
+  /** Absolute. */
+  readonly path: string;
+  readonly bytesMax: number;
+  /** Rotated files that are kept. */
+  readonly filesMax: number;
+}
+
+const NEWLINE = 0x0a;
+
+export class FileDestination implements Destination {
+  readonly place: string;
+  readonly #options: FileOptions;
+  #lock: DirectoryLock | undefined;
+  #file: FileHandle | undefined;
+  #inode = 0;
+  #bytes = 0;
+  #isJustOpened = false;
+
+  constructor(options: FileOptions) {
+    this.place = options.path;
+    this.#options = options;
+  }
+
+  async prepare(): Promise<number | undefined> {
+    const { path, bytesMax } = this.#options;
+    this.#lock ??= acquireDirectoryLock(join(dirname(path), `.${basename(path)}.lock`));
+    // Why each time: an operator may have moved, deleted or emptied the file.
+    const found = await stat(path).catch(ignoreMissing);
+    if (found?.isFile() === false) throw new Error('it is not a regular file');
+    const isFull = found !== undefined && found.size >= bytesMax;
+    if (isFull || found?.ino !== this.#inode || found.size !== this.#bytes) await this.#closeFile();
+    if (isFull) await this.#rotate();
+    this.#file ??= await this.#open();
+    return this.#isJustOpened ? this.#bytes : undefined;
+  }
+
+  async write(lines: readonly string[]): Promise<void> {
+    const file = this.#file as FileHandle;
+    const bytes = Buffer.from(`${lines.join('\n')}\n`, 'latin1');
+    try {
+      await file.appendFile(bytes);
+    } catch (error) {
+      await file.truncate(this.#bytes);
+      throw error;
+    }
+    this.#bytes += bytes.length;
+    this.#isJustOpened = false;
+  }
+
+  async sync(): Promise<void> {
+    await this.#file?.datasync();
+  }
+
+  async close(): Promise<void> {
+    await this.#closeFile().finally(() => this.#lock?.release());
+  }
+
+  async #open(): Promise<FileHandle> {
+    const { path } = this.#options;
+    const file = await open(path, 'a+', 0o600);
+    try {
+      const { ino, size } = await file.stat();
+      const { buffer } = await file.read(Buffer.of(NEWLINE), 0, 1, Math.max(size - 1, 0));
+      // A crash may have left a part of a line.
+      const isTorn = buffer[0] !== NEWLINE;
+      if (isTorn) await file.appendFile('\n');
+      await syncFolder(dirname(path));
+      [this.#inode, this.#bytes, this.#isJustOpened] = [ino, size + Number(isTorn), true];
+      return file;
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  async #closeFile(): Promise<void> {
+    const file = this.#file;
+    await file?.datasync().finally(() => {
+      this.#file = undefined;
+      return file.close();
+    });
+  }
+
+  /** Only the files before the first free number move, so a rotation that was interrupted deletes nothing more. */
+  async #rotate(): Promise<void> {
+    const { path, filesMax } = this.#options;
+    let free = 1;
+    while (free < filesMax && (await stat(`${path}.${free}`).catch(ignoreMissing))) free++;
+    for (; free > 1; free--) await rename(`${path}.${free - 1}`, `${path}.${free}`);
+    await rename(path, `${path}.1`);
+  }
+}
+
+async function syncFolder(path: string): Promise<void> {
+  const folder = await open(path, 'r');
+  await folder.sync().finally(() => folder.close());
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (errorCode(error) !== 'ENOENT') throw error;
+  return undefined;
+}

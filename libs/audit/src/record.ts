@@ -1,0 +1,101 @@
+/**
+ * The format of a record: one line of JSON, in ASCII. Its last field is the HMAC of all bytes before
+ * that field, which include its number in its chain and the HMAC of the record before it.
+ *
+ * Invariant: a line fits a syslog message of 8,096 bytes, the default limit of rsyslog.
+ */
+import { createHmac, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
+import type { Config } from '@kvstore/config';
+
+export type AuditEvent = Config['auditEvents'][number];
+
+/** What happened. Fields that are undefined are left out. */
+export interface AuditEntry {
+  /** `audit`: about the audit log itself. */
+  readonly event: AuditEvent | 'audit';
+  readonly operation: string;
+}
+
+/** The last record of a chain. */
+export interface Head {
+  readonly seq: number;
+  readonly mac: string;
+}
+
+/** The records of one run of one gateway for one destination. */
+export interface ChainName {
+  readonly gateway: string;
+  readonly destination: string;
+  /** Begins with the id of its key. */
+  readonly chain: string;
+}
+
+export const NO_RECORD: Head = { seq: 0, mac: '' };
+export const RECORD_START = '{"time":"';
+export const KEY_ID_LENGTH = 8;
+/** Hexadecimal digits: HMAC-SHA-256, truncated to 128 bits (RFC 2104, section 5). */
+const MAC_LENGTH = 32;
+const ENTRY_BYTES_MAX = 7_400;
+const NOT_ASCII = /[\u007f-\uffff]/;
+
+export class AuditKey {
+  readonly id: string;
+  readonly #key: KeyObject;
+
+  /** The key is derived, so `secret` may have other uses. */
+  constructor(secret: string) {
+    this.#key = createSecretKey(createHmac('sha256', secret).update('kvstore audit').digest());
+    this.id = this.mac('id').slice(0, KEY_ID_LENGTH);
+  }
+
+  /** `text` has one byte in each character. */
+  mac(text: string): string {
+    const hmac = createHmac('sha256', this.#key).update(text, 'latin1');
+    return hmac.digest('hex').slice(0, MAC_LENGTH);
+  }
+
+  newChainId(): string {
+    return `${this.id}-${randomBytes(8).toString('hex')}`;
+  }
+}
+
+let timeMs = 0;
+let start = '';
+
+/** The part of a record that is the same for all destinations. Long fields are cut, and `truncated` says so. */
+export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date.now()): string {
+  if (nowMs !== timeMs) start = `${RECORD_START}${new Date((timeMs = nowMs)).toISOString()}",`;
+  let json = asciiJson(entry);
+  for (let max = 1_024; json.length > ENTRY_BYTES_MAX && max >= 1; max /= 2) {
+    json = asciiJson({ ...entry, truncated: true }, (_name, value) => {
+      if (typeof value === 'string') return value.slice(0, max);
+      return Array.isArray(value) ? value.slice(0, Math.ceil(max / 16)) : value;
+    });
+  }
+  return start + json.slice(1, -1);
+}
+
+/** Appends encoded entries to a chain. The same arguments give the same lines. */
+export function chainRecords(
+  key: AuditKey,
+  { gateway, destination, chain }: ChainName,
+  after: Head,
+  entries: readonly string[],
+): { readonly lines: readonly string[]; readonly head: Head } {
+  const name = `,${JSON.stringify({ gateway, destination, chain }).slice(1, -1)},"seq":`;
+  let { seq, mac } = after;
+  const lines = entries.map((entry) => {
+    const signed = `${entry}${name}${++seq},"prev":"${mac}"`;
+    mac = key.mac(signed);
+    return `${signed},"mac":"${mac}"}`;
+  });
+  return { lines, head: { seq, mac } };
+}
+
+/** Why ASCII: no text of a client can then act on a terminal, or be changed by a syslog server. */
+function asciiJson(value: object, replacer?: (name: string, value: unknown) => unknown): string {
+  const json = JSON.stringify(value, replacer);
+  if (!NOT_ASCII.test(json)) return json;
+  const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return json.replaceAll(new RegExp(NOT_ASCII, 'g'), escape);
+}

@@ -1,0 +1,277 @@
+/**
+ * Checks audit files, given in any order, against their key and the anchors of the store.
+ *
+ * Records in a row of one chain are a run. Each record is checked as it is read; then the runs of each
+ * chain must join, and reach its anchor. Memory is needed for each run, not for each record.
+ *
+ * Two removals leave no trace: of the oldest files as a whole, as rotation does it, and of the newest
+ * records after the last anchor. The verdict says where each chain begins, and up to where it is anchored.
+ */
+import type { Anchor } from './anchors.ts';
+import { type AuditKey, type ChainName, KEY_ID_LENGTH, RECORD_START } from './record.ts';
+
+export interface AuditFile {
+  readonly name: string;
+  /** One byte in each character, without the line feed. */
+  readonly lines: AsyncIterable<string> | Iterable<string>;
+}
+
+export interface ChainSummary extends ChainName {
+  readonly from: string;
+  readonly to: string;
+  readonly first: number;
+  readonly last: number;
+  /** Number of the last record that the store vouches for. */
+  readonly anchored: number | undefined;
+  /** Entries that the gateway has dropped, by its own records. */
+  readonly dropped: number;
+}
+
+export interface Verdict {
+  readonly records: number;
+  readonly chains: readonly ChainSummary[];
+  /** None: nothing was changed. At most `FINDINGS_MAX`. */
+  readonly faults: readonly string[];
+  /** What a crash or a retry explains. At most `FINDINGS_MAX`. */
+  readonly notes: readonly string[];
+}
+
+interface Signed extends ChainName {
+  readonly time: string;
+  readonly event: string;
+  readonly operation: string;
+  readonly seq: number;
+  readonly prev: string;
+  readonly mac: string;
+  /** Of `open`: the size of the file before it. */
+  readonly offset?: number;
+  readonly count?: number;
+}
+
+interface Run {
+  /** `file:line` */
+  readonly place: string;
+  readonly first: Signed;
+  last: Signed;
+}
+
+const FINDINGS_MAX = 1_000;
+const RECORD_END = /,"chain":"([\da-f-]+)","seq":\d+,"prev":"[\da-f]*"(,"mac":"([\da-f]+)"\})$/;
+
+export async function verifyFiles(
+  files: readonly AuditFile[],
+  keys: readonly AuditKey[],
+  anchors: readonly Anchor[],
+): Promise<Verdict> {
+  const verifier = new Verifier(keys, anchors);
+  for (const file of files) await verifier.read(file);
+  return verifier.finish();
+}
+
+class Verifier {
+  readonly #keys: ReadonlyMap<string, AuditKey>;
+  readonly #anchors: ReadonlyMap<string, Anchor>;
+  readonly #runs: Run[] = [];
+  readonly #dropped = new Map<string, number>();
+  readonly #unknownKeys = new Set<string>();
+  readonly #faults: string[] = [];
+  readonly #notes: string[] = [];
+  #records = 0;
+
+  constructor(keys: readonly AuditKey[], anchors: readonly Anchor[]) {
+    this.#keys = new Map(keys.map((key) => [key.id, key]));
+    this.#anchors = new Map(anchors.map((anchor) => [anchor.chain, anchor]));
+  }
+
+  async read({ name, lines }: AuditFile): Promise<void> {
+    const runs = new Map<string, Run>();
+    let before: Signed | undefined;
+    /** A crash explains an incomplete line only at the end of what a gateway wrote. */
+    let incomplete: string | undefined;
+    let [number, nextOffset] = [0, 0];
+    for await (const raw of lines) {
+      const [place, offset] = [`${name}:${++number}`, nextOffset];
+      nextOffset += raw.length + 1;
+      const line = raw.replace(/^\xef\xbb\xbf|\r$/g, '');
+      if (line.trim() === '') continue;
+      const record = this.#parse(line, place);
+      if (incomplete !== undefined) this.#judgeIncomplete(incomplete, record);
+      incomplete = record === 'incomplete' ? place : undefined;
+      if (typeof record !== 'object') continue;
+      if (isOfFile(record)) this.#checkPosition(record, before, offset, place);
+      this.#add(record, runs, place);
+      before = record;
+    }
+    if (incomplete !== undefined) this.#judgeIncomplete(incomplete, 'incomplete');
+  }
+
+  finish(): Verdict {
+    const byChain = Map.groupBy(this.#runs, ({ first }) => first.chain);
+    const chains = [...byChain.values()]
+      .map((runs) => this.#join(runs))
+      .sort((a, b) => a.from.localeCompare(b.from));
+    for (const series of Map.groupBy(chains, seriesOf).values()) this.#checkSeries(series);
+    if (this.#records === 0) this.#fault('there is no valid record');
+    return { records: this.#records, chains, faults: this.#faults, notes: this.#notes };
+  }
+
+  /** Undefined: a fault. */
+  #parse(line: string, place: string): Signed | 'incomplete' | undefined {
+    // A syslog server writes a header of its own in front.
+    const text = line.slice(Math.max(line.indexOf(RECORD_START), 0));
+    const [, chain = '', end = '', mac] = RECORD_END.exec(text) ?? [];
+    if (mac === undefined) {
+      const isBeginning = line.startsWith(RECORD_START) || RECORD_START.startsWith(line);
+      if (isBeginning && !isJson(line)) return 'incomplete';
+      return this.#fault(`${place}: this is not an audit record`);
+    }
+    const id = chain.slice(0, KEY_ID_LENGTH);
+    const key = this.#keys.get(id);
+    if (key === undefined) {
+      if (this.#unknownKeys.has(id) || this.#faults.length >= FINDINGS_MAX) return undefined;
+      this.#unknownKeys.add(id);
+      const given = [...this.#keys.keys()].join(', ');
+      return this.#fault(`${place}: records need the key with the id ${id}; given: ${given}`);
+    }
+    const isSigned = key.mac(text.slice(0, -end.length)) === mac;
+    const record = isSigned ? (JSON.parse(text) as Signed) : undefined;
+    if (record !== undefined && (text === line || !isOfFile(record))) return record;
+    return this.#fault(`${place}: the record was changed`);
+  }
+
+  #judgeIncomplete(place: string, next: Signed | 'incomplete' | undefined): void {
+    const isAtEnd = next === 'incomplete' || next?.offset !== undefined;
+    if (isAtEnd) this.#note(`${place}: an incomplete record, as a crash leaves it`);
+    else this.#fault(`${place}: the record was changed`);
+  }
+
+  /** A gateway begins with a record that has the size of the file, whenever it opens one. */
+  #checkPosition(record: Signed, before: Signed | undefined, offset: number, place: string): void {
+    if (record.offset === undefined) {
+      if (record.chain === before?.chain) return;
+      this.#fault(`${place}: records before this one were removed or moved`);
+    } else if (offset < record.offset) {
+      this.#fault(
+        `${place}: ${record.offset - offset} bytes before this record were removed or moved`,
+      );
+    }
+  }
+
+  #add(record: Signed, runs: Map<string, Run>, place: string): void {
+    const { chain, seq, prev, mac } = record;
+    const run = runs.get(chain);
+    if (run !== undefined && seq <= run.last.seq && seq >= run.first.seq && !isOfFile(record)) {
+      // A batch is sent again if its answer was lost. A chain has only one record of each number.
+      return this.#note(`${place}: record ${seq} has arrived twice`);
+    }
+    this.#records++;
+    if (record.event === 'audit' && record.operation === 'dropped') {
+      this.#dropped.set(chain, (this.#dropped.get(chain) ?? 0) + (record.count ?? 0));
+    }
+    const anchor = this.#anchors.get(chain);
+    if (anchor?.seq === seq && anchor.mac !== mac) {
+      this.#fault(`${place}: the record differs from its anchor in the store`);
+    }
+    if (run !== undefined && seq === run.last.seq + 1) {
+      if (prev !== run.last.mac) this.#fault(`${place}: the record does not continue its chain`);
+      run.last = record;
+      return;
+    }
+    if (run !== undefined && seq <= run.last.seq) {
+      this.#fault(`${place}: record ${seq} is out of order: it follows record ${run.last.seq}`);
+    }
+    const next = { place, first: record, last: record };
+    runs.set(chain, next);
+    this.#runs.push(next);
+  }
+
+  #join(runs: readonly Run[]): ChainSummary {
+    const [oldest, ...others] = runs.toSorted((a, b) => a.first.seq - b.first.seq) as [
+      Run,
+      ...Run[],
+    ];
+    let end = oldest.last;
+    for (const { place, first, last } of others) {
+      if (first.seq > end.seq + 1) {
+        this.#fault(
+          `${place}: missing before this one: ${recordsText(end.seq + 1, first.seq - 1)}`,
+        );
+      } else if (first.seq <= end.seq) {
+        const twice = `${place}: record ${first.seq} is there twice`;
+        if (isOfFile(first)) this.#fault(twice);
+        else this.#note(twice);
+      } else if (first.prev !== end.mac) {
+        this.#fault(`${place}: the record does not continue its chain`);
+      }
+      if (last.seq > end.seq) end = last;
+    }
+    const { gateway, destination, chain, time: from, seq: first } = oldest.first;
+    const anchored = this.#anchors.get(chain)?.seq;
+    if (anchored !== undefined && anchored > end.seq) {
+      const missing = recordsText(end.seq + 1, anchored);
+      this.#fault(`chain ${chain} of ${gateway}: its end was cut off. Missing: ${missing}`);
+    }
+    const dropped = this.#dropped.get(chain) ?? 0;
+    return {
+      gateway,
+      destination,
+      chain,
+      from,
+      to: end.time,
+      first,
+      last: end.seq,
+      anchored,
+      dropped,
+    };
+  }
+
+  /** The chains of one gateway and destination, by time. Only the oldest may have lost its beginning to rotation. */
+  #checkSeries(series: readonly ChainSummary[]): void {
+    const [oldest, ...later] = series as [ChainSummary, ...ChainSummary[]];
+    for (const { chain, gateway, first } of later.filter((each) => each.first > 1)) {
+      this.#fault(
+        `chain ${chain} of ${gateway}: its beginning is missing: ${recordsText(1, first - 1)}`,
+      );
+    }
+    const present = new Set(series.map(({ chain }) => chain));
+    for (const anchor of this.#anchors.values()) {
+      const { chain, gateway, started, seq } = anchor;
+      if (seriesOf(anchor) !== seriesOf(oldest) || present.has(chain)) continue;
+      if (started < Date.parse(oldest.from)) continue;
+      const since = new Date(started).toISOString();
+      this.#fault(
+        `chain ${chain} of ${gateway}, begun at ${since}, is missing: ${recordsText(1, seq)}`,
+      );
+    }
+  }
+
+  #fault(text: string): undefined {
+    if (this.#faults.length < FINDINGS_MAX) this.#faults.push(text);
+    return undefined;
+  }
+
+  #note(text: string): void {
+    if (this.#notes.length < FINDINGS_MAX) this.#notes.push(text);
+  }
+}
+
+function isOfFile({ destination }: ChainName): boolean {
+  return destination.startsWith('file');
+}
+
+function seriesOf({ gateway, destination }: ChainName): string {
+  return `${gateway} ${destination}`;
+}
+
+function recordsText(first: number, last: number): string {
+  return first === last ? `record ${first}` : `records ${first} to ${last}`;
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
