@@ -97,8 +97,8 @@ export class Gateway {
       ...{ log, control, corsOrigins },
       rawBodyMethods: ['PUT', 'DELETE'],
       limits: { ...(bodiesBytesMax && { bodiesBytesMax }), ...options.httpLimits },
-      refusalOf: (request, route) =>
-        authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route),
+      refusalOf: (request, route, id) =>
+        authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id),
     });
     return new Gateway(options, service, http, open);
   }
@@ -114,6 +114,7 @@ export class Gateway {
       const pending = client.upgradePending;
       return pending.length === 0 ? undefined : `not finished: ${pending.join(', ')}`;
     });
+    this.service.audit?.log.start();
     try {
       this.httpPort = await this.http.listen(host, httpPort);
       this.grpcPort = await this.#grpc.listen(host, grpcPort, tls);
@@ -140,6 +141,7 @@ export class Gateway {
     // an error.
     this.#sockets.stop(graceMs);
     await Promise.all([this.http.close(graceMs), this.#grpc.close(graceMs)]);
+    await this.service.audit?.log.close();
   }
 }
 
@@ -179,8 +181,11 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
     });
   serve('/api/v1/watch', async (request) => {
     const caller = await service.calls.authenticate(credentialsOf(request));
-    return (socket) =>
-      caller.kind === 'failure' ? refuseSocket(socket, caller) : new WatchSocket(socket, service);
+    return (socket) => {
+      if (caller.kind === 'caller') return new WatchSocket(socket, service);
+      service.audit?.refused('websocket', 'Connect', socket.sender, caller);
+      return refuseSocket(socket, caller);
+    };
   });
   serve('/graphql', () => http.get(GraphqlController).handlerFactory());
   return sockets;

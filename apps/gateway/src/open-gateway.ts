@@ -72,13 +72,20 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     sentBytesMax: memory.sentBytes,
     backup: config.backupName,
   });
-  const tls = await GatewayTls.open(config, { metrics, health, log, shutdown });
-  const plain = plainAtGateway(config, tls !== undefined);
+  const isAudited =
+    (config.auditEnabled ?? String(config.auditDestinations !== undefined)) === 'true';
+  const audit = isAudited
+    ? await (
+        await import('./open-audit.ts')
+      ).openAudit(start, host.cluster, { client, access, health, metrics })
+    : undefined;
+  const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit });
+  const plain = plainAtGateway(config, tls !== undefined, audit?.log.plainPlaces);
   logPlainTraffic(log, plain);
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
-    ...{ client, access, tls, self, imports, metrics, health, log },
+    ...{ client, access, audit, tls, self, imports, metrics, health, log },
     host: config.host,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,

@@ -2,7 +2,13 @@
  * A gateway over a `MemoryKvClient` on a free port, with helpers that check what every answer must
  * have.
  */
-import { Access, type Authenticator, NO_AUTHENTICATION, RequestMonitor } from '@kvstore/service';
+import {
+  Access,
+  type Authenticator,
+  NO_AUTHENTICATION,
+  type RequestAudit,
+  RequestMonitor,
+} from '@kvstore/service';
 import { nodeId } from '@kvstore/std';
 import { connect } from 'node:net';
 import { MemoryBus } from '@kvstore/bus';
@@ -33,6 +39,8 @@ export class GatewayHarness {
   tls: GatewayTls | undefined;
   /** Set it before `start`. */
   monitor = new RequestMonitor(this.metrics);
+  /** Set it before `start`. */
+  audit: RequestAudit | undefined;
   #gateway: Gateway | undefined;
 
   async start(
@@ -62,6 +70,7 @@ export class GatewayHarness {
       authenticator,
       access: this.access,
       tls: this.tls,
+      audit: this.audit,
       self: new Self('gateway', 'gateway-1'),
       control: testControl(this.log),
       metrics: this.metrics,

@@ -1,6 +1,6 @@
 /**
  * The pipeline of every call in every protocol:
- * trace → authenticate → authorize → decode → run → encode, then map errors and record.
+ * trace → authenticate → authorize → decode → run → encode, then map errors, record and audit.
  * A protocol supplies a `Call` and a `Codec`, and does none of the rest.
  *
  * Invariants
@@ -16,6 +16,7 @@ import type { RequestCode } from '@kvstore/metrics';
 import type { Trace, TraceFields } from '@kvstore/tracing';
 import type { RestoreAccess } from './access/restore-access.ts';
 import type { Store, Stores } from './access/stores.ts';
+import type { OperationAudit, RequestAudit } from './audit/request-audit.ts';
 import {
   ANONYMOUS,
   type Caller,
@@ -67,6 +68,8 @@ export interface CallsParts {
   readonly restoreAccess: RestoreAccess;
   readonly identity: GatewayIdentity;
   readonly monitor: RequestMonitor;
+  /** Undefined: there is no audit log. */
+  readonly audit?: RequestAudit | undefined;
   readonly log: EventLog;
 }
 
@@ -75,6 +78,7 @@ interface Route<C extends Call, Name extends HandlerName, Input, Answer> {
   readonly handler: Handler<Name>;
   readonly codec: Codec<C, Input, OutputOf<Name>, Answer>;
   readonly monitor: OperationMonitor;
+  readonly audit: OperationAudit | undefined;
 }
 
 export class Calls {
@@ -93,7 +97,8 @@ export class Calls {
   ): Endpoint<C, Answer> {
     const { monitor } = this.#parts;
     const handler = handlers[name] as Handler<Name>;
-    const route = { name, handler, codec, monitor: monitor.operation(protocol, label) };
+    const audit = this.#parts.audit?.operation(protocol, name === 'ListAll' ? 'List' : name);
+    const route = { name, handler, codec, monitor: monitor.operation(protocol, label), audit };
     if (monitor.tracer === undefined) return (call) => this.#run(route, call, undefined);
     return (call) =>
       isTraceable(call)
@@ -148,23 +153,30 @@ export class Calls {
   }
 
   async #run<C extends Call, Name extends HandlerName, Input extends InputOf<Name>, Answer>(
-    { name, handler, codec, monitor }: Route<C, Name, Input, Answer>,
+    { name, handler, codec, monitor, audit }: Route<C, Name, Input, Answer>,
     call: C,
     trace: Trace | undefined,
   ): Promise<Answer> {
     let why: Failure | undefined;
+    const audited = audit?.begin(call);
     try {
       // Why decoded first: the ticket of a restore replaces credentials, and its handler checks it.
       const hasTicket = name === 'BackupList' && isTicketRequest(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;
+      audited?.authenticated(caller);
       const store = caller.kind === 'failure' ? caller : this.#parts.stores.enter(caller);
       if ('code' in store) return codec.fail(call, (why = store));
       const decoded = codec.decode(call, store.caller.principal);
       const input = decoded instanceof Promise ? await decoded : decoded;
       const context = this.#contextOf(call, store);
-      const output = checkTimeout(context.timeoutMs) ?? (await handler(input, context));
+      audited?.decoded(input, store.client);
+      const refusal =
+        checkTimeout(context.timeoutMs) ??
+        (audited?.isChange === true ? await audited.recordFirst() : undefined);
+      const output = refusal ?? (await handler(input, context));
       if (isFailure(output)) return codec.fail(call, (why = output));
+      audited?.answered(output);
       const answer = codec.encode(call, output, input, context);
       return answer instanceof Promise ? await answer : answer;
     } catch (error) {
@@ -172,6 +184,7 @@ export class Calls {
       return codec.fail(call, why);
     } finally {
       monitor.record(why?.code ?? 'OK', call.arrivedMs, call, trace);
+      audited?.end(why);
     }
   }
 

@@ -7,6 +7,8 @@ export { Access } from './access/access.ts';
 export { initialRules } from './access/initial-rules.ts';
 export { type LoginConfig, loginsOf } from './access/logins.ts';
 export { Stores } from './access/stores.ts';
+export { anchorStore } from './audit/anchor-store.ts';
+export { RequestAudit, type Sender } from './audit/request-audit.ts';
 export {
   type Authenticator,
   type Caller,

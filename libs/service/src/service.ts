@@ -3,6 +3,7 @@ import type { KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { RestoreAccess, type RestoreAccessParts } from './access/restore-access.ts';
 import { Stores } from './access/stores.ts';
+import type { RequestAudit } from './audit/request-audit.ts';
 import { Calls, type CallsParts } from './call.ts';
 import { KvApi } from './kv/kv-api.ts';
 import { observeValues } from './monitoring/client-metrics.ts';
@@ -12,7 +13,7 @@ import type { GatewayIdentity } from './status/cluster-status.ts';
 import { Watches } from './watch/watches.ts';
 
 export interface ServiceParts
-  extends RestoreAccessParts, Pick<CallsParts, 'identity' | 'monitor' | 'log'> {
+  extends RestoreAccessParts, Pick<CallsParts, 'identity' | 'monitor' | 'audit' | 'log'> {
   readonly client: KvClient;
   readonly metrics: MetricRegistry;
 }
@@ -25,15 +26,18 @@ export class Service {
   readonly kv: KvApi;
   readonly identity: GatewayIdentity;
   readonly monitor: RequestMonitor;
+  /** For requests that a protocol refuses before they become calls. */
+  readonly audit: RequestAudit | undefined;
 
   constructor(parts: ServiceParts) {
     const { client, access, authenticator, identity, monitor, metrics } = parts;
     if (monitor.tracer !== undefined) client.tracer = clusterTracer(monitor.tracer);
     this.identity = identity;
     this.monitor = monitor;
+    this.audit = parts.audit;
     this.kv = new KvApi(client);
     this.stores = new Stores(client, this.kv, access);
-    this.watches = new Watches(this.stores, authenticator, metrics);
+    this.watches = new Watches(this.stores, authenticator, metrics, parts.audit);
     const restoreAccess = new RestoreAccess(parts);
     this.calls = new Calls({ ...parts, stores: this.stores, restoreAccess });
     observeValues(metrics, this.kv.values, identity.gateway);

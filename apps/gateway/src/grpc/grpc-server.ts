@@ -10,7 +10,7 @@ import { type Metadata, RpcServer, type Status } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
-import type { Calls, Service } from '@kvstore/service';
+import type { Service } from '@kvstore/service';
 import type { TlsListener } from '@kvstore/tls';
 import { credentialsOfCall } from '../tls/client-certificate.ts';
 import { GrpcCall } from './grpc-call.ts';
@@ -26,14 +26,14 @@ const MESSAGE_BYTES_MAX = 24 * 1024 * 1024;
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
 export class GrpcServer {
-  readonly #calls: Calls;
+  readonly #service: Service;
   readonly #health = new HealthService([SERVICE_NAME]);
   readonly #server: RpcServer;
   #listener: TlsListener | undefined;
 
   /** `bodiesBytesMax`: size limit for messages that are arriving or not answered yet. */
   constructor(service: Service, log: EventLog, bodiesBytesMax = Infinity) {
-    this.#calls = service.calls;
+    this.#service = service;
     this.#server = new RpcServer({
       refusalOf: (metadata, socket) => this.#refusalOf(metadata, socket),
       messageBytesMax: MESSAGE_BYTES_MAX,
@@ -87,11 +87,20 @@ export class GrpcServer {
    * waits for it. Reflection does not: it shows what is in the package, too.
    */
   #refusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
-    const caller = this.#calls.authenticate(credentialsOfCall({ metadata, socket }));
+    const credentials = credentialsOfCall({ metadata, socket });
+    const caller = this.#service.calls.authenticate(credentials);
     // The method reports it if the check fails.
     if (caller instanceof Promise) return void caller.catch(() => undefined);
     if (caller.kind === 'caller') return undefined;
-    if (metadata.get(':path')?.startsWith(HEALTH_PATHS) === true) return undefined;
-    return grpcFailure(caller, requestIdOf(metadata.get(REQUEST_ID_HEADER)));
+    const target = metadata.get(':path');
+    if (target?.startsWith(HEALTH_PATHS) === true) return undefined;
+    const requestId = requestIdOf(metadata.get(REQUEST_ID_HEADER));
+    this.#service.audit?.refused(
+      'grpc',
+      'POST',
+      { requestId, credentials, socket, target },
+      caller,
+    );
+    return grpcFailure(caller, requestId);
   }
 }

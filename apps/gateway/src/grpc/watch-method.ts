@@ -22,9 +22,10 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
   const begin: StreamHandler = (message, call) => {
     const output = new StreamOutput(call);
     try {
-      const credentials = credentialsOfCall(call);
+      const { requestId } = output;
+      const sender = { requestId, credentials: credentialsOfCall(call), socket: call.socket };
       const request = decodeMessage(asked, message);
-      const watching = watches.watch('grpc', credentials, request, output);
+      const watching = watches.watch('grpc', sender, request, output);
       call.onDrain = () => {
         output.goOn();
         watching.resume();

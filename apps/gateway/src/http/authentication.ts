@@ -30,15 +30,22 @@ const BACKUPS = '/api/v1/admin/backups';
 
 /** Undefined: the request may go on to `route`. */
 export async function refusalBeforeRoute(
-  { calls, stores }: Service,
+  { calls, stores, audit }: Service,
   request: IncomingMessage,
   route: string | undefined,
+  requestId: string,
 ): Promise<Failure | undefined> {
   if (isPublic(request)) return undefined;
-  const caller = await calls.authenticate(credentialsOfRequest(request));
-  if (caller.kind === 'failure') return caller;
-  // It names the members, as the status does, and no operation checks it.
-  return route === '/readyz' ? stores.of(caller).client.refusalOfStatus : undefined;
+  const credentials = credentialsOfRequest(request);
+  const caller = await calls.authenticate(credentials);
+  // `/readyz?verbose` names the members, as the status does, and no operation checks it.
+  if (caller.kind === 'caller' && route !== '/readyz') return undefined;
+  const why = caller.kind === 'failure' ? caller : stores.of(caller).client.refusalOfStatus;
+  if (why === undefined) return undefined;
+  const { method = '', url: target, socket } = request;
+  const protocol = route === '/graphql' ? 'graphql' : 'rest';
+  audit?.refused(protocol, method, { requestId, credentials, socket, target }, why, caller);
+  return why;
 }
 
 function isPublic({ method, url = '', headers }: IncomingMessage): boolean {

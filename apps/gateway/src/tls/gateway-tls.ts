@@ -5,6 +5,7 @@ import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { followFiles, type HealthRegistry } from '@kvstore/process';
+import type { RequestAudit } from '@kvstore/service';
 import {
   type ClientAuth,
   type Identity,
@@ -29,6 +30,7 @@ interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
   readonly lookMs?: number;
+  readonly audit?: RequestAudit | undefined;
 }
 
 const CLIENT_AUTH: Readonly<Record<Config['tlsClientAuth'], ClientAuth>> = {
@@ -46,11 +48,21 @@ export class GatewayTls {
   readonly #listeners: TlsListener[] = [];
   #identity: Identity;
 
-  private constructor(config: TlsConfig, identity: Identity, { metrics, health, log }: Parts) {
+  private constructor(
+    config: TlsConfig,
+    identity: Identity,
+    { metrics, health, log, audit }: Parts,
+  ) {
     this.#config = config;
     this.#identity = identity;
     const count = observeTls(metrics, () => this.#identity.validToMs);
-    this.#onRefused = tellRefusals(log, count);
+    const tell = tellRefusals(log, count);
+    this.#onRefused = (refusal) => {
+      tell(refusal);
+      const { cause, address } = refusal;
+      if (cause === 'certificate' || cause === 'no-certificate')
+        audit?.refusedHandshake(address, cause);
+    };
     health.addNote('certificate', () => endOf(this.#identity, Date.now()));
     const end = endOf(identity, Date.now());
     if (end !== undefined) log.event('warn', end, {});

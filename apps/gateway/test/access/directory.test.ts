@@ -59,7 +59,12 @@ test('a watch ends when the directory refuses its user', async () => {
   const ends: string[] = [];
   const end = ({ code }: Failure): void => void ends.push(code);
   const output = { open: jest.fn(), changes: () => true, progress: jest.fn(), end };
-  watches.watch('sse', ANN, decodeJson(streamOf('Watch').request, { prefix: '' }), output);
+  watches.watch(
+    'sse',
+    { credentials: ANN, requestId: 'id' },
+    decodeJson(streamOf('Watch').request, { prefix: '' }),
+    output,
+  );
   now.mockReturnValue(Date.now() + LATER_MS);
   await watches.verifyAgain();
   expect(ends).toEqual([]);

@@ -44,6 +44,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   Retention: { request: {}, needs: ['cluster:read'] },
   SetRetention: { request: { age_seconds: 600, revisions: 0 }, needs: ['cluster:write'] },
   Compact: { request: { revision: 1 }, needs: ['cluster:write'] },
+  AuditAnchors: { request: {}, needs: ['cluster:read'] },
   MemberList: { request: {}, needs: ['cluster:read'] },
   MemberAdd: ofMembers('cluster:write'),
   Invite: { request: { public_key: 'none' }, needs: ['cluster:access'] },

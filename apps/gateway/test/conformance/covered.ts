@@ -24,6 +24,7 @@ type Elsewhere =
   | 'Status'
   | 'Metrics'
   | 'LeaderTransfer'
+  | 'AuditAnchors'
   | 'Invite'
   | 'WhoAmI'
   | `${'Encryption' | 'Member' | 'Role' | 'User' | 'Limit'}${string}`;

@@ -116,6 +116,9 @@ type KVStoreClient interface {
 	// says what can still be read.
 	// Example: {"revision": 1}
 	Compact(ctx context.Context, in *CompactRequest, opts ...grpc.CallOption) (*CompactResponse, error)
+	// Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.
+	// Example: {}
+	AuditAnchors(ctx context.Context, in *AuditAnchorsRequest, opts ...grpc.CallOption) (*AuditAnchorsResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error)
@@ -448,6 +451,15 @@ func (c *kVStoreClient) Compact(ctx context.Context, in *CompactRequest, opts ..
 	return out, nil
 }
 
+func (c *kVStoreClient) AuditAnchors(ctx context.Context, in *AuditAnchorsRequest, opts ...grpc.CallOption) (*AuditAnchorsResponse, error) {
+	out := new(AuditAnchorsResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/AuditAnchors", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error) {
 	out := new(MemberListResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MemberList", in, out, opts...)
@@ -749,6 +761,9 @@ type KVStoreServer interface {
 	// says what can still be read.
 	// Example: {"revision": 1}
 	Compact(context.Context, *CompactRequest) (*CompactResponse, error)
+	// Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.
+	// Example: {}
+	AuditAnchors(context.Context, *AuditAnchorsRequest) (*AuditAnchorsResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error)
@@ -904,6 +919,9 @@ func (UnimplementedKVStoreServer) SetRetention(context.Context, *SetRetentionReq
 }
 func (UnimplementedKVStoreServer) Compact(context.Context, *CompactRequest) (*CompactResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Compact not implemented")
+}
+func (UnimplementedKVStoreServer) AuditAnchors(context.Context, *AuditAnchorsRequest) (*AuditAnchorsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method AuditAnchors not implemented")
 }
 func (UnimplementedKVStoreServer) MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberList not implemented")
@@ -1437,6 +1455,24 @@ func _KVStore_Compact_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_AuditAnchors_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AuditAnchorsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).AuditAnchors(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/AuditAnchors",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).AuditAnchors(ctx, req.(*AuditAnchorsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_MemberList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(MemberListRequest)
 	if err := dec(in); err != nil {
@@ -1932,6 +1968,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Compact",
 			Handler:    _KVStore_Compact_Handler,
+		},
+		{
+			MethodName: "AuditAnchors",
+			Handler:    _KVStore_AuditAnchors_Handler,
 		},
 		{
 			MethodName: "MemberList",

@@ -785,6 +785,26 @@ export interface CompactResponse {
   readonly revision?: number;
 }
 
+export interface AuditAnchorsRequest {}
+
+/** A chain has the records of one run of one gateway for one destination. */
+export interface AuditAnchor {
+  readonly gateway?: string;
+  /** `file`, `syslog` or `webhook`, with a number from the second of a type on. */
+  readonly destination?: string;
+  readonly chain?: string;
+  /** When the chain began. */
+  readonly started?: string;
+  /** Number of the anchored record, from 1. */
+  readonly seq?: number;
+  /** Its HMAC. */
+  readonly mac?: string;
+}
+
+export interface AuditAnchorsResponse {
+  readonly anchors?: readonly AuditAnchor[];
+}
+
 export interface Member {
   readonly node?: string;
   /** "voter" or "learner". */
@@ -1265,6 +1285,8 @@ export interface Operations {
    * says what can still be read.
    */
   readonly Compact: { readonly request: CompactRequest; readonly reply: CompactResponse };
+  /** Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store. */
+  readonly AuditAnchors: { readonly request: AuditAnchorsRequest; readonly reply: AuditAnchorsResponse };
   /** Lists the members of the cluster. */
   readonly MemberList: { readonly request: MemberListRequest; readonly reply: MemberListResponse };
   /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
@@ -1356,6 +1378,7 @@ export const routes = {
   Retention: {"method":"GET","path":"/api/v1/admin/retention","body":"","answer":"","once":false,"namespaced":false},
   SetRetention: {"method":"PUT","path":"/api/v1/admin/retention","body":"*","answer":"","once":false,"namespaced":false},
   Compact: {"method":"POST","path":"/api/v1/admin/compact","body":"*","answer":"","once":false,"namespaced":false},
+  AuditAnchors: {"method":"GET","path":"/api/v1/admin/audit/anchors","body":"","answer":"","once":false,"namespaced":false},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},
   Invite: {"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":"","once":false,"namespaced":false},

@@ -28,6 +28,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Retention": "Shows how much history is kept, and from when on there is some.",
     "SetRetention": "Sets how much history is kept. The cluster drops by itself what the rule does not keep.",
     "Compact": "Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest` says what can still be read.",
+    "AuditAnchors": "Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
     "Invite": "Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds. CONDITION_FAILED: the cluster has nats-servers.",
@@ -221,6 +222,11 @@ export const declarationTexts = (): DeclarationTexts => ({
     "CompactRequest.revision": "The oldest one that shall be left.",
     "CompactResponse.oldest": "The oldest revision that can be read now.",
     "CompactResponse.revision": "Of the store.",
+    "AuditAnchor": "A chain has the records of one run of one gateway for one destination.",
+    "AuditAnchor.destination": "`file`, `syslog` or `webhook`, with a number from the second of a type on.",
+    "AuditAnchor.started": "When the chain began.",
+    "AuditAnchor.seq": "Number of the anchored record, from 1.",
+    "AuditAnchor.mac": "Its HMAC.",
     "MemberStatus.address": "As in Member. The host of the node that answers may be 0.0.0.0 or [::], until another node has reached it.",
     "StorageStatus.chain": "Chain of the log up to applied_index: equal wherever the index is.",
     "Members.configuration_index": "Of the log's entry that holds this configuration; 0: the cluster was founded with it.",
@@ -485,6 +491,9 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "revision": 1
       }
+    ],
+    "AuditAnchors": [
+      {}
     ],
     "MemberList": [
       {}

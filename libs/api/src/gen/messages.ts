@@ -811,6 +811,26 @@ export interface CompactResponse {
   readonly revision: number;
 }
 
+export type AuditAnchorsRequest = Readonly<Record<never, never>>;
+
+/** A chain has the records of one run of one gateway for one destination. */
+export interface AuditAnchor {
+  readonly gateway: string;
+  /** `file`, `syslog` or `webhook`, with a number from the second of a type on. */
+  readonly destination: string;
+  readonly chain: string;
+  /** When the chain began. */
+  readonly started: number | undefined;
+  /** Number of the anchored record, from 1. */
+  readonly seq: number;
+  /** Its HMAC. */
+  readonly mac: string;
+}
+
+export interface AuditAnchorsResponse {
+  readonly anchors: readonly AuditAnchor[];
+}
+
 export interface Member {
   readonly node: string;
   /** "voter" or "learner". */

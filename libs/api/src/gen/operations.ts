@@ -553,6 +553,18 @@ const CompactResponse = message('CompactResponse', [
   ['oldest_at', 2, 'time', 'optional'],
   ['revision', 3, 'uint64', 'one'],
 ]);
+const AuditAnchorsRequest = message('AuditAnchorsRequest', []);
+const AuditAnchor = message('AuditAnchor', [
+  ['gateway', 1, 'text', 'one'],
+  ['destination', 2, 'text', 'one'],
+  ['chain', 3, 'text', 'one'],
+  ['started', 4, 'time', 'optional'],
+  ['seq', 5, 'uint64', 'one'],
+  ['mac', 6, 'text', 'one'],
+]);
+const AuditAnchorsResponse = message('AuditAnchorsResponse', [
+  ['anchors', 1, AuditAnchor, 'list'],
+]);
 const Member = message('Member', [
   ['node', 1, 'text', 'one'],
   ['role', 2, 'text', 'one'],
@@ -1029,6 +1041,14 @@ export const operations = {
     request: CompactRequest,
     reply: CompactResponse,
   } as Operation<messages.CompactRequest, messages.CompactResponse>,
+  /** Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store. */
+  AuditAnchors: {
+    name: 'AuditAnchors',
+    path: '/kvstore.v1.KVStore/AuditAnchors',
+    routes: [{"method":"GET","path":"/api/v1/admin/audit/anchors","body":"","answer":""}],
+    request: AuditAnchorsRequest,
+    reply: AuditAnchorsResponse,
+  } as Operation<messages.AuditAnchorsRequest, messages.AuditAnchorsResponse>,
   /** Lists the members of the cluster. */
   MemberList: {
     name: 'MemberList',

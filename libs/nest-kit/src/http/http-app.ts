@@ -45,6 +45,7 @@ export interface HttpAppOptions {
   readonly refusalOf?: (
     request: IncomingMessage,
     route: string | undefined,
+    requestId: string,
   ) => Failure | undefined | Promise<Failure | undefined>;
   /** Serves the message patterns of the application's controllers. */
   readonly control?: ControlTransport;
@@ -272,7 +273,7 @@ function refuseBefore(
   refusalOf: NonNullable<HttpAppOptions['refusalOf']>,
 ): void {
   adapter.getInstance().addHook('onRequest', async (request) => {
-    const refusal = await refusalOf(request.raw, request.routeOptions.url);
+    const refusal = await refusalOf(request.raw, request.routeOptions.url, request.id);
     if (refusal !== undefined) throw new FailureException(refusal);
   });
 }

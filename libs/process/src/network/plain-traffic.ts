@@ -10,7 +10,11 @@ export interface PlainTraffic {
   readonly remedy: string | undefined;
 }
 
-export function plainAtGateway(config: Config, hasTls: boolean): readonly PlainTraffic[] {
+export function plainAtGateway(
+  config: Config,
+  hasTls: boolean,
+  plainAudit: readonly string[] = [],
+): readonly PlainTraffic[] {
   const { host, tracingEndpoint } = config;
   const ports = isLoopback(host)
     ? []
@@ -18,7 +22,11 @@ export function plainAtGateway(config: Config, hasTls: boolean): readonly PlainT
         ...(hasTls ? [] : [{ what: `REST, GraphQL and gRPC at ${host}`, remedy: 'set tls' }]),
         { what: `metrics at ${host}`, remedy: undefined },
       ];
-  return [...ports, ...plainOverHttp('traces', tracingEndpoint)];
+  const audit = plainAudit.map((place) => ({
+    what: `audit records to ${place}`,
+    remedy: 'use a tls:// address',
+  }));
+  return [...ports, ...plainOverHttp('traces', tracingEndpoint), ...audit];
 }
 
 export function plainToBackups(config: Config): readonly PlainTraffic[] {

@@ -86,6 +86,11 @@ export class GuardedClient implements KvClient {
     this.#caller = caller;
   }
 
+  /** It changes when credentials are checked that were not looked at before. */
+  get principal(): string {
+    return this.#caller.principal;
+  }
+
   get notReady(): string | undefined {
     return this.#client.notReady;
   }

@@ -1,4 +1,5 @@
 /** The handler of each operation. The build fails until a declared method is registered here. */
+import { auditAnchors } from '../audit/anchor-store.ts';
 import { accessHandlers } from './access.ts';
 import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
@@ -41,6 +42,7 @@ export const handlers: Handlers = {
   Retention: retention,
   SetRetention: setRetention,
   Compact: compact,
+  AuditAnchors: auditAnchors,
   ...memberHandlers,
   Invite: invite,
   ...encryptionHandlers,

@@ -7,6 +7,7 @@ import type { StreamRequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Stores } from '../access/stores.ts';
+import type { RequestAudit, Sender } from '../audit/request-audit.ts';
 import type { Caller, Credentials, Authenticator } from '../auth/authenticator.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
 import { watchTargetOf } from './watch-target.ts';
@@ -33,8 +34,15 @@ export class Watches {
     graphql: new Map(),
   };
   readonly #ticker: NodeJS.Timeout;
+  readonly #audit: RequestAudit | undefined;
 
-  constructor(stores: Stores, authenticator: Authenticator, metrics: MetricRegistry) {
+  constructor(
+    stores: Stores,
+    authenticator: Authenticator,
+    metrics: MetricRegistry,
+    audit?: RequestAudit,
+  ) {
+    this.#audit = audit;
     this.#stores = stores;
     this.#authenticator = authenticator;
     authenticator.onRevoked(() => this.#endRevoked());
@@ -48,21 +56,31 @@ export class Watches {
   /** Throws `FailureException`. `timeoutMs` limits the time until the watch is open. */
   watch(
     protocol: WatchProtocol,
-    credentials: Credentials,
+    sender: Sender,
     request: StreamRequestOf<'Watch'>,
     output: WatchOutput,
     timeoutMs: number = Limits.timeoutMsDefault,
   ): Watching {
-    const caller = this.#authenticator.admit(credentials);
-    if (caller.kind === 'failure') throw new FailureException(caller);
-    const target = watchTargetOf(request);
-    const refusal = checkTimeout(timeoutMs);
-    if (refusal !== undefined) throw new FailureException(refusal);
-    const open = this.#open[protocol];
-    const { client } = this.#stores.of(caller);
-    const watching = new Watching(client, target, timeoutMs, output, () => open.delete(watching));
-    open.set(watching, { caller, credentials });
-    return watching;
+    const { credentials } = sender;
+    const audited = this.#audit?.operation(protocol, 'Watch').begin(sender);
+    try {
+      const caller = this.#authenticator.admit(credentials);
+      audited?.authenticated(caller);
+      if (caller.kind === 'failure') throw new FailureException(caller);
+      const { client } = this.#stores.of(caller);
+      audited?.decoded(request, client);
+      const target = watchTargetOf(request);
+      const refusal = checkTimeout(timeoutMs);
+      if (refusal !== undefined) throw new FailureException(refusal);
+      const open = this.#open[protocol];
+      const to = audited?.watching(output) ?? output;
+      const watching = new Watching(client, target, timeoutMs, to, () => open.delete(watching));
+      open.set(watching, { caller, credentials });
+      return watching;
+    } catch (error) {
+      if (error instanceof FailureException) audited?.end(error.failure);
+      throw error;
+    }
   }
 
   /** Clients continue at another gateway, or at this one when it is back. */

@@ -4,7 +4,7 @@
  * be sent by POST.
  */
 import { type Failure, refuse } from '@kvstore/contract';
-import type { Credentials, Service } from '@kvstore/service';
+import type { Sender, Service } from '@kvstore/service';
 import {
   type ExecutionArgs,
   type ExecutionResult,
@@ -45,7 +45,7 @@ export type SubscriptionServer = Server<Extra>;
 /** Shared by all sockets. */
 export function newSubscriptionServer(
   schema: GraphQLSchema,
-  { calls, watches }: Service,
+  { calls, watches, audit }: Service,
 ): SubscriptionServer {
   const shown = (errors: readonly unknown[], { extra }: SocketContext): never[] =>
     answeredErrors(errors.map(withoutWrapper), calls, extra.requestId) as never[];
@@ -53,15 +53,17 @@ export function newSubscriptionServer(
     onConnect: async (context) => {
       const { socket } = context.extra;
       socket.connected(context);
-      const caller = await calls.authenticate(socket.credentials);
-      if (caller.kind === 'failure') socket.refuse(caller);
-      return caller.kind === 'caller';
+      const caller = await calls.authenticate(socket.sender.credentials);
+      if (caller.kind === 'caller') return true;
+      audit?.refused('graphql', 'Connect', socket.sender, caller);
+      socket.refuse(caller);
+      return false;
     },
     onSubscribe: (context, id, payload) => {
       try {
         const { slots, socket } = context.extra;
         checkRoom(context, id);
-        const contextValue = new SubscriptionContext(watches, socket.credentials, slots);
+        const contextValue = new SubscriptionContext(watches, socket.sender, slots);
         return { ...argumentsOf(schema, payload), contextValue };
       } catch (error) {
         return errorsOf(error);
@@ -105,13 +107,13 @@ export class GraphqlSocket implements SocketHandler {
     this.#context = context;
   }
 
-  /** A browser can send them only as a parameter of `connection_init`. */
-  get credentials(): Credentials {
+  /** A browser can send credentials only as a parameter of `connection_init`. */
+  get sender(): Sender {
     const { authorization, Authorization = authorization } = this.#context?.connectionParams ?? {};
-    const { connection, credentials } = this.#socket;
+    const { connection, sender } = this.#socket;
     return typeof Authorization === 'string'
-      ? credentialsOn(connection, Authorization)
-      : credentials;
+      ? { ...sender, credentials: credentialsOn(connection, Authorization) }
+      : sender;
   }
 
   /** The reason is what a client shows, and has at most 123 bytes. */

@@ -1,5 +1,5 @@
 /** The context for the resolvers of one subscription, over all its events. */
-import type { Credentials, Watches } from '@kvstore/service';
+import type { Sender, Watches } from '@kvstore/service';
 import { ValueRoom } from '../value-room.ts';
 import { watchRequestOf } from '../messages.ts';
 import type { Slots } from './slots.ts';
@@ -13,13 +13,13 @@ const PROGRESS_MS = 30_000;
 
 export class SubscriptionContext {
   readonly #watches: Watches;
-  readonly #credentials: Credentials;
+  readonly #sender: Sender;
   readonly #slots: Slots;
   #room = new ValueRoom();
 
-  constructor(watches: Watches, credentials: Credentials, slots: Slots) {
+  constructor(watches: Watches, sender: Sender, slots: Slots) {
     this.#watches = watches;
-    this.#credentials = credentials;
+    this.#sender = sender;
     this.#slots = slots;
   }
 
@@ -27,7 +27,7 @@ export class SubscriptionContext {
   watch(args: Readonly<Record<string, unknown>>): AsyncIterable<ToldChange> {
     const changes = new WatchChanges(this.#slots);
     const request = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
-    return changes.begin(this.#watches.watch('graphql', this.#credentials, request, changes));
+    return changes.begin(this.#watches.watch('graphql', this.#sender, request, changes));
   }
 
   /** Each event has its own size limit. */

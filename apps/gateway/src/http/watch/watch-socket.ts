@@ -77,10 +77,8 @@ export class WatchSocket implements SocketHandler {
       if (size >= SUBSCRIPTIONS_MAX) throw new FailureException(tooMany());
       const subscription = new Subscription(id, this.#socket, this);
       const request = decodeJson(asked, fields);
-      const { credentials } = this.#socket;
-      subscription.begin(
-        this.#service.watches.watch('websocket', credentials, request, subscription),
-      );
+      const { sender } = this.#socket;
+      subscription.begin(this.#service.watches.watch('websocket', sender, request, subscription));
       this.#subscriptions.set(id, subscription);
     } catch (error) {
       this.#refused(this.#failureOf(error), id);

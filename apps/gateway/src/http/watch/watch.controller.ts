@@ -39,8 +39,7 @@ export class WatchController {
     const wanted = withLastEvent(await decode(call), request);
     const refusal = await new Promise<Failure | undefined>((resolve) => {
       const output = new EventStream(request, reply, resolve);
-      const { credentials, timeoutMs } = call;
-      const watching = this.#watches.watch('sse', credentials, wanted, output, timeoutMs);
+      const watching = this.#watches.watch('sse', call, wanted, output, call.timeoutMs);
       reply.raw
         .on('drain', () => watching.resume())
         .on('close', () => {

@@ -6,7 +6,7 @@
  * `silentTicksMax` ticks.
  */
 import type { Duplex } from 'node:stream';
-import type { Credentials } from '@kvstore/service';
+import type { Credentials, Sender } from '@kvstore/service';
 import type { WebSocket } from 'ws';
 
 /** Implements a protocol on a socket. */
@@ -57,6 +57,10 @@ export class OpenSocket {
       socket.resume();
       if (this.isOpen) this.#handler?.drained();
     });
+  }
+
+  get sender(): Sender {
+    return { requestId: this.requestId, credentials: this.credentials, socket: this.connection };
   }
 
   setHandler(handler: SocketHandler): void {

@@ -1,0 +1,33 @@
+/** The audit log of a gateway. This module is loaded only if there is one. */
+import { openAuditLog } from '@kvstore/audit';
+import type { ClusterClientOptions, KvClient } from '@kvstore/cluster-client';
+import type { MetricRegistry } from '@kvstore/metrics';
+import type { HealthRegistry, ServiceStart } from '@kvstore/process';
+import { type Access, anchorStore, RequestAudit } from '@kvstore/service';
+
+interface Parts {
+  readonly client: KvClient;
+  readonly access: Access;
+  readonly health: HealthRegistry;
+  readonly metrics: MetricRegistry;
+}
+
+/** Throws `StartError`. */
+export async function openAudit(
+  { config, log }: ServiceStart,
+  { gateway, secret, isAlone = false }: ClusterClientOptions,
+  { client, access, health, metrics }: Parts,
+): Promise<RequestAudit> {
+  const clusterSecret = secret instanceof Uint8Array ? secret : secret[0];
+  const store = anchorStore(client);
+  const audit = await openAuditLog(config, {
+    gateway,
+    isAlone,
+    clusterSecret,
+    store,
+    metrics,
+    log,
+  });
+  health.addNote('audit', () => audit.failing);
+  return new RequestAudit(audit, access);
+}

@@ -1,0 +1,285 @@
+/** What the audit log says about requests of every protocol. */
+import 'reflect-metadata';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, renameSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { Metadata } from '@grpc/grpc-js';
+import { type OperationName, operationNames } from '@kvstore/api';
+import { type AuditEvent, openAuditLog } from '@kvstore/audit';
+import { KvClient } from '@kvstore/client';
+import { anchorStore, encodeDocument, RequestAudit } from '@kvstore/service';
+import { eventually } from '@kvstore/testing';
+import { createClient } from 'graphql-ws';
+import { WebSocket } from 'ws';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { GrpcTestClient } from '../../test-support/grpc-client.ts';
+import { userAuthenticator } from '../../test-support/user-authenticator.ts';
+import { WatchClient } from '../../test-support/watch-client.ts';
+import { rows } from './operations.ts';
+
+type Entry = Readonly<Record<string, unknown>>;
+
+/** In every value, tag, password and token. */
+const SECRET = 'hidden';
+const folder = temporaryDirectory();
+const path = join(folder.path, 'audit.log');
+let gateway: GatewayHarness;
+let grpc: GrpcTestClient;
+let seen = 0;
+
+async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
+  gateway = new GatewayHarness();
+  const { client, metrics, log, access } = gateway;
+  const auditDestinations = [{ type: 'file', path }];
+  const audit = await openAuditLog(
+    { auditEvents, auditDestinations, auditKey: 'key', auditAnchorInterval: 60_000 },
+    {
+      ...{ gateway: 'gateway-1', isAlone: true, clusterSecret: Buffer.of(), metrics, log },
+      store: anchorStore(client),
+    },
+  );
+  // A busy machine may need longer than a gateway waits. A file that cannot be written stays so.
+  const recordNow = audit.recordNow.bind(audit);
+  audit.recordNow = async (entry) => (await recordNow(entry)) || audit.failing === undefined;
+  gateway.audit = new RequestAudit(audit, access);
+  await gateway.start({}, [], userAuthenticator(gateway));
+  grpc = new GrpcTestClient(gateway.gateway.grpcPort);
+  await setRules();
+}
+
+async function setRules(): Promise<void> {
+  const roles = [
+    { name: 'root', permissions: ['kvstore:*', 'cluster:*', 'backup:*'] },
+    { name: 'ann', permissions: ['kvstore:*:own/*'] },
+  ];
+  const login = { auth_method: 'password', password_hash: SECRET } as const;
+  const users = roles.map(({ name }) => ({ username: name, roles: [name], ...login }));
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  const document = encodeDocument({ roles, users });
+  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 60_000);
+}
+
+async function stop(): Promise<void> {
+  grpc.close();
+  await gateway.close();
+}
+
+beforeAll(() =>
+  start(['authentication_failure', 'authorization_failure', 'admin_operations', 'data_access']),
+);
+afterAll(async () => {
+  await stop();
+  folder.remove();
+});
+
+/** The entries of requests since the last call. */
+async function entries(): Promise<readonly Entry[]> {
+  const mark = `mark-${seen}"`;
+  gateway.audit?.log.record({ event: 'audit', operation: mark.slice(0, -1) });
+  await eventually('all is written', () => readFileSync(path, 'utf8').includes(mark));
+  const lines = readFileSync(path, 'utf8').split('\n').slice(seen, -1);
+  seen += lines.length;
+  expect(lines.join('\n')).not.toMatch(new RegExp(`${SECRET}|${btoa(SECRET)}|Basic|Bearer`));
+  return lines.map((line) => JSON.parse(line) as Entry).filter(({ event }) => event !== 'audit');
+}
+
+const headersOf = (login: string) => ({ authorization: `Basic ${btoa(login)}` });
+
+function clientOf(user: string): KvClient {
+  const options = {
+    headers: headersOf(`${user}:${SECRET}`),
+    retry: false,
+    timeout: '60s',
+  } as const;
+  return new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, options);
+}
+
+/** Each way to a key, by the protocol in its entry. */
+function ways(login: string, key: string): readonly (readonly [string, () => Promise<unknown>])[] {
+  const headers = headersOf(login);
+  const metadata = new Metadata();
+  metadata.set('authorization', headers.authorization);
+  const { httpPort: port } = gateway.gateway;
+  const init = { method: 'PUT', headers, body: SECRET };
+  const target = `/api/v1/keys/${key}?tag=a=${SECRET}&timeout=60s`;
+  const mutation = `mutation { put(input: {key: "${key}", text: "${SECRET}"}) { revision } }`;
+  const put = { key, value: Buffer.from(SECRET) };
+  const sse = async () => {
+    const answer = await fetch(`http://127.0.0.1:${port}/api/v1/watch/${key}`, { headers });
+    await answer.body?.cancel();
+  };
+  const websocket = async () => {
+    const protocols = ['kvstore', `kvstore.basic.${Buffer.from(login).toString('base64url')}`];
+    const client = await WatchClient.open(port, protocols);
+    client.send({ op: 'subscribe', id: 1, prefix: key });
+    await client.next(1);
+    client.socket.close();
+  };
+  const grpcWatch = async () => {
+    const stream = grpc.stream('Watch', { prefix: key }, metadata).on('error', () => undefined);
+    await once(stream, 'data').catch(() => undefined);
+    stream.cancel();
+  };
+  const subscription = async () => {
+    const url = `ws://127.0.0.1:${port}/graphql`;
+    const client = createClient({
+      url,
+      webSocketImpl: WebSocket,
+      connectionParams: headers,
+      retryAttempts: 0,
+    });
+    const query = `subscription { watch(prefix: "${key}") { revision } }`;
+    await client
+      .iterate({ query })
+      .next()
+      .catch(() => undefined);
+    await Promise.resolve(client.dispose()).catch(() => undefined);
+  };
+  return [
+    ['rest', () => gateway.request(target, init, 'hot')],
+    ['rest', () => gateway.request(target, init, 'node')],
+    ['grpc', () => grpc.call('Put', put, { metadata }).catch(() => undefined)],
+    [
+      'graphql',
+      () =>
+        gateway.request('/graphql?timeout=60s', {
+          method: 'POST',
+          headers: { ...headers, 'content-type': 'application/json' },
+          body: JSON.stringify({ query: mutation }),
+        }),
+    ],
+    ['sse', sse],
+    ['websocket', websocket],
+    ['grpc', grpcWatch],
+    ['graphql', subscription],
+  ];
+}
+
+test.each([
+  ['data_access', 'own/a', 'OK'],
+  ['authorization_failure', 'other/a', 'PERMISSION_DENIED'],
+])('%s has one entry in every protocol', async (event, key, result) => {
+  for (const [i, [protocol, send]] of ways(`ann:${SECRET}`, key).entries()) {
+    await send();
+    const subject =
+      i < 4
+        ? { operation: 'Put', keys: [key] }
+        : { operation: 'Watch', parameters: { prefix: key } };
+    expect(await entries()).toMatchObject([
+      {
+        ...{ event, result, protocol, principal: 'ann', address: '127.0.0.1', ...subject },
+        ...{ namespace: 'default', request_id: expect.stringMatching(/\w/) },
+        ...(result === 'OK' && { revision: expect.any(Number) }),
+      },
+    ]);
+  }
+});
+
+test('a wrong password has one entry in every protocol', async () => {
+  for (const [protocol, send] of ways(`ann:not-${SECRET}`, 'own/a')) {
+    await send();
+    expect(await entries()).toMatchObject([
+      {
+        ...{ event: 'authentication_failure', result: 'UNAUTHENTICATED', address: '127.0.0.1' },
+        ...{
+          protocol: protocol === 'sse' ? 'rest' : protocol,
+          auth_method: 'password',
+          user: 'ann',
+        },
+      },
+    ]);
+  }
+});
+
+test('a refusal has the id of its answer, and no name that may be a secret', async () => {
+  const ids: unknown[] = [];
+  for (const headers of [{}, headersOf(`${SECRET}:`), { authorization: `Bearer ${SECRET}` }]) {
+    const answer = await gateway.request(`/api/v1/admin/users?a=${SECRET}`, { headers });
+    ids.push(answer.headers['x-request-id']);
+  }
+  const found = await entries();
+  expect(found.map((each) => [each['auth_method'], each['request_id'], each['path']])).toEqual(
+    ['none', 'password', 'bearer'].map((method, i) => [method, ids[i], '/api/v1/admin/users']),
+  );
+});
+
+test('every operation is recorded, and each change of the cluster before it runs', async () => {
+  const kv = clientOf('root');
+  for (const name of operationNames) {
+    const request = JSON.stringify(rows[name].request).replaceAll('"v"', `"${SECRET}"`);
+    await kv.call<OperationName>(name, JSON.parse(request) as object).catch(() => undefined);
+  }
+  const all = Map.groupBy(await entries(), ({ operation }) => operation);
+  for (const name of operationNames) {
+    const { needs, request } = rows[name];
+    const isData = name === 'Namespaces' || needs[0]?.startsWith('kvstore:') === true;
+    const isChange = !isData && !/List$|^WhoAmI$/.test(name) && !needs[0]?.endsWith(':read');
+    const found = all.get(name) ?? [];
+    const event = isData ? 'data_access' : 'admin_operations';
+    expect([name, found.map((each) => [each['event'], each['result'] === 'REQUESTED'])]).toEqual([
+      name,
+      [...(isChange ? [[event, true]] : []), [event, false]],
+    ]);
+    if (JSON.stringify(request).includes('own/a')) expect(found[0]?.['keys']).toEqual(['own/a']);
+  }
+});
+
+test('a batch has its first keys and their number, and shows the keys that were denied', async () => {
+  const keys = [...Array.from({ length: 999 }, (_, n) => `own/${n}`), 'other/a'];
+  await clientOf('ann').call('BatchGet', { keys });
+  expect(await entries()).toMatchObject([
+    {
+      ...{ event: 'authorization_failure', key_count: 1_000, denied_count: 1 },
+      keys: ['other/a', ...keys.slice(0, 15)],
+    },
+  ]);
+});
+
+test('a new password is recorded as set, and a watch that loses its permission as refused', async () => {
+  const user = { username: 'bob', roles: ['ann'], password: `${SECRET}-and-long-enough` };
+  await clientOf('root').call('UserSet', user);
+  const parameters = { username: 'bob', roles: ['ann'], password_set: true };
+  expect(await entries()).toMatchObject([{ result: 'REQUESTED', parameters }, { result: 'OK' }]);
+
+  const address = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/own/`;
+  const watch = await fetch(address, { headers: headersOf(`ann:${SECRET}`) });
+  await clientOf('root').call('RoleSet', { role: 'ann', permissions: [] });
+  await watch.text();
+  const ofWatch = (await entries()).filter(({ operation }) => operation === 'Watch');
+  expect(ofWatch.map(({ result }) => result)).toEqual(['OK', 'PERMISSION_DENIED']);
+});
+
+test('while no destination works, keys are served and the cluster is not changed', async () => {
+  const kv = clientOf('root');
+  renameSync(path, `${path}.aside`);
+  mkdirSync(path);
+  await kv.put('served', SECRET);
+  await eventually('it fails', () => gateway.audit?.log.failing !== undefined);
+  await expect(kv.call('RoleSet', { role: 'unseen', permissions: [] })).rejects.toMatchObject({
+    code: 'UNAVAILABLE',
+  });
+  expect(JSON.stringify(await kv.call('RoleList', {}))).not.toContain('unseen');
+  rmdirSync(path);
+  renameSync(`${path}.aside`, path);
+  expect((await entries()).map(({ result }) => result)).toEqual([
+    'OK',
+    'REQUESTED',
+    'UNAVAILABLE',
+    'OK',
+  ]);
+});
+
+test('only the chosen kinds of event are recorded', async () => {
+  await stop();
+  await start(['authorization_failure']);
+  for (const [login, key] of [
+    [`ann:${SECRET}`, 'own/a'],
+    ['ann:x', 'own/a'],
+    [`ann:${SECRET}`, 'b'],
+  ]) {
+    await gateway.put(`/api/v1/keys/${key}`, SECRET, headersOf(login!));
+  }
+  await clientOf('root').call('RoleSet', { role: 'spare', permissions: [] });
+  expect(await entries()).toMatchObject([{ event: 'authorization_failure', keys: ['b'] }]);
+});

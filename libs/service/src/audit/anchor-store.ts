@@ -1,0 +1,42 @@
+/** The anchors of the audit log as stored definitions, one for each gateway, and `AuditAnchors`, which lists them. */
+import type { Anchor, AnchorStore } from '@kvstore/audit';
+import { Definitions, type KvClient } from '@kvstore/cluster-client';
+import { FailureException } from '@kvstore/contract';
+import type { Handler } from '../operations/operation.ts';
+
+const KIND = 'audit-anchors';
+const TIMEOUT_MS = 10_000;
+
+/** `client`: of the gateway itself. */
+export function anchorStore(client: KvClient): AnchorStore {
+  const definitions = new Definitions(client, 'audit');
+  return {
+    async list() {
+      const found = await definitions.list(KIND, TIMEOUT_MS);
+      if ('code' in found) throw new FailureException(found);
+      return found.map(({ id, version, body }) => ({
+        gateway: id.name,
+        version,
+        anchors: anchorsIn(body),
+      }));
+    },
+    async set(gateway, version, anchors) {
+      const id = { kind: KIND, namespace: '', name: gateway };
+      const done = await (anchors === undefined
+        ? definitions.delete(id, version, TIMEOUT_MS)
+        : definitions.set(id, Buffer.from(JSON.stringify(anchors)), version, TIMEOUT_MS));
+      if (done.kind === 'failure') throw new FailureException(done);
+    },
+  };
+}
+
+export const auditAnchors: Handler<'AuditAnchors'> = async (_request, context) => {
+  const { client, principal, timeoutMs } = context;
+  const found = await new Definitions(client, principal).list(KIND, timeoutMs);
+  if ('code' in found) return found;
+  return { anchors: found.flatMap(({ body }) => anchorsIn(body)) };
+};
+
+function anchorsIn(body: Uint8Array): readonly Anchor[] {
+  return JSON.parse(Buffer.from(body).toString()) as Anchor[];
+}

@@ -1,0 +1,218 @@
+/**
+ * Turns calls, watches and refusals of every protocol into entries of the audit log.
+ *
+ * Invariants
+ *   1. A request has one entry, with its result. An administrative change has another one before it runs.
+ *   2. An entry has no credentials, no query of a URL, and of a request only what `subject.ts` selects.
+ */
+import type { Socket } from 'node:net';
+import { operationNames, operationOf } from '@kvstore/api';
+import type { AuditEvent, AuditLog } from '@kvstore/audit';
+import { type Failure, failure } from '@kvstore/contract';
+import type { Access } from '../access/access.ts';
+import type { Caller, Credentials } from '../auth/authenticator.ts';
+import { readCredentials } from '../auth/credentials.ts';
+import type { RequestFacts } from '../monitoring/request-log.ts';
+import type { WatchOutput } from '../watch/watch-output.ts';
+import { deniedKeysOf, KEYS_MAX, parametersOf, type Subject, subjectOf } from './subject.ts';
+
+/** Who has sent a request. */
+export interface Sender extends RequestFacts {
+  readonly credentials: Credentials;
+}
+
+/** One operation of one protocol. */
+export interface OperationAudit {
+  begin(sender: Sender): AuditedRequest;
+}
+
+interface Operation {
+  readonly protocol: string;
+  readonly name: string;
+  /** Undefined: it is recorded only if access is refused. */
+  readonly event: AuditEvent | undefined;
+  readonly isAdministrative: boolean;
+  readonly isChange: boolean;
+}
+
+const NOT_RECORDED = failure(
+  'UNAVAILABLE',
+  'Nothing was changed, because no destination of the audit log accepts records. The log of the gateway says why.',
+  { retryAfterMs: 1_000 },
+);
+
+export class RequestAudit {
+  readonly log: AuditLog;
+  readonly #access: Access;
+
+  constructor(log: AuditLog, access: Access) {
+    this.log = log;
+    this.#access = access;
+  }
+
+  operation(protocol: string, name: string): OperationAudit {
+    const declared = operationNames.find((each) => each === name);
+    const route = declared && operationOf(declared).routes[0];
+    const isAdministrative = route?.path.startsWith('/api/v1/admin/') === true || name === 'WhoAmI';
+    const kind = isAdministrative ? 'admin_operations' : 'data_access';
+    const event = this.log.events.has(kind) ? kind : undefined;
+    const isChange = event === 'admin_operations' && route?.method !== 'GET';
+    const operation = { protocol, name, event, isAdministrative, isChange } as const;
+    return { begin: (sender) => new AuditedRequest(this.log, this.#access, operation, sender) };
+  }
+
+  /** For a request that is refused before it becomes a call. `caller`: what its authentication gave. */
+  refused(
+    protocol: string,
+    name: string,
+    sender: Sender,
+    why: Failure,
+    caller: Caller | Failure = why,
+  ): void {
+    const operation = {
+      protocol,
+      name,
+      event: undefined,
+      isAdministrative: false,
+      isChange: false,
+    };
+    const request = new AuditedRequest(this.log, this.#access, operation, sender);
+    request.authenticated(caller);
+    request.end(why);
+  }
+
+  /** For a connection whose client certificate is missing or not accepted. */
+  refusedHandshake(address: string | undefined, cause: string): void {
+    const event = 'authentication_failure';
+    if (!this.log.events.has(event)) return;
+    const auth_method = cause === 'certificate' ? 'certificate' : 'none';
+    const who = { address, auth_method, protocol: 'tls' };
+    this.log.record({ event, operation: 'Connect', result: 'UNAUTHENTICATED', ...who });
+  }
+}
+
+/** The steps of a request are reported in the order of these methods. Any may be left out but `end`. */
+class AuditedRequest {
+  readonly #log: AuditLog;
+  readonly #access: Access;
+  readonly #operation: Operation;
+  readonly #sender: Sender;
+  readonly #address: string | undefined;
+  #isAuthenticationRefused = false;
+  #caller: { readonly principal: string } | undefined;
+  #input: object | undefined;
+  #output: { readonly revision?: number; readonly succeeded?: boolean } | undefined;
+
+  constructor(log: AuditLog, access: Access, operation: Operation, sender: Sender) {
+    this.#log = log;
+    this.#access = access;
+    this.#operation = operation;
+    this.#sender = sender;
+    // Why now: a socket that is closed has no address.
+    this.#address = (sender.socket as Socket | undefined)?.remoteAddress;
+  }
+
+  /** Then it may run only after `recordFirst`. */
+  get isChange(): boolean {
+    return this.#operation.isChange;
+  }
+
+  authenticated(caller: Caller | Failure): void {
+    if (caller.kind === 'caller') this.#caller = caller;
+    else this.#isAuthenticationRefused = true;
+  }
+
+  /** `client` knows the principal of credentials that are checked later. */
+  decoded(input: object, client: { readonly principal: string }): void {
+    this.#input = input;
+    this.#caller = client;
+  }
+
+  /** Returns the refusal if no destination has accepted the record in time. */
+  async recordFirst(): Promise<Failure | undefined> {
+    const isRecorded = await this.#log.recordNow(this.#entry('admin_operations', 'REQUESTED'));
+    return isRecorded ? undefined : NOT_RECORDED;
+  }
+
+  answered(output: object): void {
+    this.#output = output;
+  }
+
+  end(why: Failure | undefined): void {
+    const denied = this.#output && deniedKeysOf(this.#output);
+    const refusal = this.#refusalOf(denied === undefined ? why?.code : 'PERMISSION_DENIED');
+    const event = refusal ?? this.#operation.event;
+    if (event === undefined) return;
+    const entry = this.#entry(event, why?.code ?? 'OK');
+    if (event === 'authentication_failure') {
+      this.#log.record({ ...entry, principal: undefined, ...this.#claim() }, this.isChange);
+    } else if (denied === undefined) this.#log.record(entry, this.isChange);
+    else {
+      const others = entry.keys?.filter((key) => !denied.includes(key)) ?? [];
+      const keys = [...denied, ...others].slice(0, KEYS_MAX);
+      this.#log.record({ ...entry, keys, denied_count: denied.length });
+    }
+  }
+
+  /** A watch is recorded when it opens or fails to, and again if it loses its access. */
+  watching(output: WatchOutput): WatchOutput {
+    return {
+      open: (revision) => {
+        this.answered({ revision });
+        this.end(undefined);
+        output.open(revision);
+      },
+      changes: (revision, before) => output.changes(revision, before),
+      progress: (revision) => output.progress(revision),
+      end: (why, delivered) => {
+        if (this.#output === undefined || this.#refusalOf(why.code) !== undefined) this.end(why);
+        output.end(why, delivered);
+      },
+    };
+  }
+
+  /** Undefined: access was not refused, or such refusals are not recorded. */
+  #refusalOf(code: Failure['code'] | undefined): AuditEvent | undefined {
+    if (code === undefined) return undefined;
+    const isUnknown = this.#isAuthenticationRefused || code === 'UNAUTHENTICATED';
+    if (!isUnknown && code !== 'PERMISSION_DENIED') return undefined;
+    const event = isUnknown ? 'authentication_failure' : 'authorization_failure';
+    return this.#log.events.has(event) ? event : undefined;
+  }
+
+  #entry(event: AuditEvent, result: string) {
+    const { protocol, name, isAdministrative } = this.#operation;
+    const input = this.#input;
+    const { namespace, keys, count, parameters }: Subject =
+      input === undefined ? {} : isAdministrative ? parametersOf(input) : subjectOf(name, input);
+    const output = this.#output;
+    return {
+      event,
+      operation: name,
+      result,
+      principal: this.#caller?.principal,
+      address: this.#address,
+      protocol,
+      request_id: this.#sender.requestId,
+      path: input === undefined ? this.#sender.target?.replace(/[?#].*$/s, '') : undefined,
+      namespace,
+      keys,
+      key_count: count,
+      parameters,
+      succeeded: output?.succeeded,
+      revision: output?.revision,
+    };
+  }
+
+  /** Why only names of users: people type passwords and tokens in place of a name. */
+  #claim(): { readonly auth_method: string; readonly user?: string } {
+    const { credentials } = this.#sender;
+    if (credentials === undefined) return { auth_method: 'none' };
+    const shown = readCredentials(credentials);
+    if (shown === undefined) return { auth_method: 'unknown' };
+    if (shown.kind === 'jwt') return { auth_method: 'bearer' };
+    const isName =
+      shown.kind === 'certificate' || this.#access.rules.userOf(shown.username) !== undefined;
+    return { auth_method: shown.kind, ...(isName && { user: shown.username }) };
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * What the audit log says about the input of an operation. Fields are selected by name, so text in a
+ * field that is added to the API later is not recorded until it is listed here.
+ */
+import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
+import { textOf } from '../operations/entry.ts';
+import type { DeleteInput, GetInput, PutInput } from '../operations/operation.ts';
+
+export interface Subject {
+  readonly namespace?: string | undefined;
+  /** The first `KEYS_MAX`. */
+  readonly keys?: readonly string[] | undefined;
+  /** Of all keys, if there are more. */
+  readonly count?: number | undefined;
+  readonly parameters?: object | undefined;
+}
+
+type Message = Readonly<Record<string, unknown>>;
+
+export const KEYS_MAX = 16;
+
+/** Fields with a key, or with a list of keys or of messages that have one. `name` is that of a lock. */
+const KEY_FIELDS = [
+  'key',
+  'name',
+  'keys',
+  'entries',
+  'operations',
+  'success',
+  'failure',
+  'compare',
+];
+const DATA_PARAMETERS = ['prefix', 'start', 'end', 'lease', 'revision', 'from_revision'];
+const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
+  ...['namespace', 'node', 'role', 'permissions'],
+  ...['username', 'roles', 'auth_method', 'namespace_prefix', 'namespaces'],
+  ...['id', 'time', 'backup', 'only_namespace', 'prefix', 'from'],
+]);
+
+/** Of an operation on keys, leases or locks. */
+export function subjectOf(operation: string, input: object): Subject {
+  if (operation === 'Put') return oneKey(input as PutInput);
+  if (operation === 'Get') return oneKey((input as GetInput).read);
+  if (operation === 'Delete') return oneKey((input as DeleteInput).command);
+  const message = input as Message;
+  const items = KEY_FIELDS.flatMap((field) => message[field] || []) as (string | { key: string })[];
+  const keys = [...new Set(items.map((item) => (typeof item === 'string' ? item : item.key)))];
+  const parameters = DATA_PARAMETERS.filter((field) => message[field]);
+  return {
+    namespace: 'namespace' in input ? (input.namespace as string) || DEFAULT_NAMESPACE : undefined,
+    keys: keys.length === 0 ? undefined : keys.slice(0, KEYS_MAX),
+    count: keys.length > KEYS_MAX ? keys.length : undefined,
+    parameters: objectOf(parameters.map((field) => [field, message[field]])),
+  };
+}
+
+function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Subject {
+  return { namespace, keys: [textOf(key)] };
+}
+
+/** Of an administrative operation. */
+export function parametersOf(input: object): Subject {
+  const fields = Object.entries(input).filter(([field, value]) =>
+    ADMINISTRATIVE_TEXTS.has(field)
+      ? value !== ''
+      : typeof value === 'number' || typeof value === 'boolean',
+  );
+  if ('password' in input && input.password) fields.push(['password_set', true]);
+  return { parameters: objectOf(fields) };
+}
+
+/** A batch succeeds as a whole, even if access to some of its keys is refused. Undefined: none was. */
+export function deniedKeysOf(output: object): readonly string[] | undefined {
+  const { results } = output as { results?: readonly { key: string; code?: string }[] };
+  const denied = results?.filter(
+    ({ code }) => code === 'PERMISSION_DENIED' || code === 'UNAUTHENTICATED',
+  );
+  return denied?.length ? denied.map(({ key }) => key) : undefined;
+}
+
+function objectOf(fields: readonly (readonly [string, unknown])[]): object | undefined {
+  return fields.length === 0 ? undefined : Object.fromEntries(fields);
+}
