@@ -1,5 +1,6 @@
 /** All commands that talk to a store, and how a command line selects one. */
 import { type ClientCommand, DECLARED } from './client-command.ts';
+import { auditVerify } from './commands/audit.ts';
 import { backupCommands } from './commands/backups.ts';
 import { callCommands } from './commands/calls.ts';
 import { declaredCommand } from './commands/declared.ts';
@@ -23,6 +24,7 @@ const written: readonly ClientCommand[] = [
   ...backupCommands,
   restore,
   ...encryptionCommands,
+  auditVerify,
   ...callCommands,
   ...userCommands,
 ];

@@ -77,7 +77,12 @@ const commands = allClientCommands().map((command) => [command.name, command] as
 
 /** The options whose help gives an empty value a meaning, and those that may be repeated. */
 const MAY_BE_EMPTY = ['ls --start', 'lock --value', 'lock acquire --value'];
-const REPEATABLE = ['put --tag', 'user set --role', 'user set --in-namespace'];
+const REPEATABLE = [
+  'audit verify --audit-key-file',
+  'put --tag',
+  'user set --role',
+  'user set --in-namespace',
+];
 
 test.each(commands)('%s refuses what is empty, repeated or unknown', async (name, command) => {
   const refusalOf = async (...options: readonly string[]) =>

@@ -1,0 +1,121 @@
+/** `audit verify`: checks audit files against their key, and against the anchors in the store. */
+import { readFileSync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
+import type { Anchor, Verdict } from '@kvstore/audit';
+import { type Arguments, UsageError } from '@kvstore/config';
+import { DecodeError, decodeLine, systemCodeOf } from '@kvstore/std';
+import { CommandError } from '../../command-error.ts';
+import { escapeControls, notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+import type { Session } from '../session.ts';
+
+/** Of a line. No record is so long, so what is cut off here is a fault in any case. */
+const LINE_BYTES_MAX = 64 * 1024;
+
+export const auditVerify: ClientCommand = {
+  name: 'audit verify',
+  usage: 'FILE…',
+  operations: ['AuditAnchors'],
+  summary: 'Checks that no record of an audit log was changed, removed or reordered',
+  details:
+    'Name all files of a gateway, in any order, as in audit.log*. The exit code is 1 if anything is found.',
+  options: {
+    'audit-key-file': {
+      value: 'FILE',
+      isRepeatable: true,
+      text: 'audit.key_file or else the cluster secret, once for each key; else KVSTORE_AUDIT_KEY_FILE',
+    },
+    offline: {
+      excludes: ['endpoints', 'token-file', 'user', 'timeout'],
+      text: 'asks the store for no anchors, and so cannot notice that the end was cut off',
+    },
+  },
+  async run(session, given) {
+    const secrets = keyFilesOf(given).map(readSecret);
+    const { AuditKey, verifyFiles } = await import('@kvstore/audit');
+    // Why in this order: the files then have at least what is anchored, even if a gateway writes and rotates them.
+    const anchors = given.has('offline') ? [] : await anchorsOf(session);
+    const opened: (readonly [string, FileHandle])[] = [];
+    try {
+      for (const name of new Set(given.words)) {
+        opened.push([name, await open(name).catch((error: unknown) => unreadable(name, error))]);
+      }
+      const files = opened.map(([name, file]) => ({ name, lines: linesOf(name, file) }));
+      const keys = secrets.map((secret) => new AuditKey(secret));
+      await report(await verifyFiles(files, keys, anchors), anchors, session);
+    } finally {
+      await Promise.all(opened.map(([, file]) => file.close()));
+    }
+  },
+};
+
+async function report(
+  verdict: Verdict,
+  anchors: readonly Anchor[],
+  { output }: Session,
+): Promise<void> {
+  const { records, chains, faults, notes } = verdict;
+  if (output.isJson) await output.json(verdict);
+  else {
+    await output.rows(chains.map((chain) => ({ ...chain, anchored: chain.anchored ?? 'no' })));
+    const lines = [...notes.map((note) => `note: ${note}`), ...faults];
+    if (faults.length === 0) lines.push(`${records} records are intact`);
+    await output.write(lines.map((line) => `${escapeControls(line)}\n`).join(''));
+  }
+  const dropped = chains.reduce((sum, chain) => sum + chain.dropped, 0);
+  if (dropped > 0) notice(`${dropped} more were dropped by a gateway, because its queue was full`);
+  const others = new Set(anchors.map(({ gateway }) => gateway));
+  for (const { gateway } of chains) others.delete(gateway);
+  if (others.size > 0) notice(`these files have no records of ${[...others].join(', ')}`);
+  if (faults.length > 0) throw new CommandError('the audit log is not intact', 1, 'NOT_INTACT');
+}
+
+function keyFilesOf(given: Arguments): readonly string[] {
+  if (given.has('audit-key-file')) return given.all('audit-key-file');
+  const named = process.env['KVSTORE_AUDIT_KEY_FILE'];
+  if (named) return [named];
+  throw new UsageError(
+    '--audit-key-file is missing: name audit.key_file, or without one the cluster secret, such as data/cluster-secret',
+  );
+}
+
+/** As the gateway reads it. */
+function readSecret(path: string): string {
+  try {
+    const secret = decodeLine(readFileSync(path));
+    if (secret !== '') return secret;
+  } catch (error) {
+    return unreadable(path, error);
+  }
+  throw new CommandError(`${path} has no key`);
+}
+
+async function anchorsOf({ kv }: Session): Promise<readonly Anchor[]> {
+  const { anchors = [] } = await kv.call('AuditAnchors', {});
+  return anchors.map(
+    (each) => ({ ...each, started: new Date(each.started ?? 0).getTime() }) as Anchor,
+  );
+}
+
+async function* linesOf(name: string, file: FileHandle): AsyncGenerator<string> {
+  let rest = '';
+  try {
+    for await (const part of file.createReadStream({ encoding: 'latin1', autoClose: false })) {
+      if (rest === '' && (part as string).startsWith('\x1f\x8b')) {
+        throw new CommandError(`${name} is compressed: unpack it with gunzip first`);
+      }
+      const lines = (rest + (part as string)).split('\n');
+      rest = (lines.pop() as string).slice(0, LINE_BYTES_MAX);
+      yield* lines;
+    }
+  } catch (error) {
+    unreadable(name, error);
+  }
+  yield rest;
+}
+
+function unreadable(path: string, error: unknown): never {
+  if (error instanceof DecodeError) throw new CommandError(`${path}: ${error.message}`);
+  const code = error instanceof CommandError ? undefined : systemCodeOf(error);
+  throw code === undefined ? error : new CommandError(`cannot read ${path} (${code})`);
+}

@@ -1,0 +1,59 @@
+/** rsyslog for tests: one process on free ports of 127.0.0.1. Tests that need it skip themselves without `rsyslogd` in `PATH`. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
+import { Authority } from './certificates.ts';
+
+export const hasRsyslog = spawnSync('rsyslogd', ['-v']).error === undefined;
+
+/** It writes what each transport has received to a file of its own in `folder`. TLS needs its module for OpenSSL. */
+export async function startRsyslog(folder: string) {
+  const authority = new Authority(folder, 'syslog-ca');
+  const { certFile, keyFile } = authority.issue('syslog', {
+    name: 'syslog',
+    names: 'IP:127.0.0.1',
+  });
+  const [udp, tcp, tls] = (await anyFreePorts(3)) as [number, number, number];
+  const fileOf = (transport: string): string => join(folder, `${transport}.syslog`);
+  const input = (transport: string, type: string, port: number, more = ''): string => `
+    ruleset(name="${transport}") { action(type="omfile" file="${fileOf(transport)}" template="line") }
+    input(type="${type}" address="127.0.0.1" port="${port}" ruleset="${transport}" ${more})`;
+  const config = join(folder, 'rsyslog.conf');
+  writeFileSync(
+    config,
+    `global(defaultNetstreamDriverCAFile="${authority.caFile}"
+      defaultNetstreamDriverCertFile="${certFile}" defaultNetstreamDriverKeyFile="${keyFile}")
+    module(load="imudp") module(load="imtcp")
+    template(name="line" type="string" string="%pri-text% %app-name% %msgid% %msg%\\n")
+    ${input('udp', 'imudp', udp)}
+    ${input('tcp', 'imtcp', tcp)}
+    ${input('tls', 'imtcp', tls, 'streamDriver.name="ossl" streamDriver.mode="1" streamDriver.authMode="anon"')}
+    `,
+  );
+  const child = spawn('rsyslogd', ['-n', '-f', config, '-i', join(folder, 'rsyslog.pid')]);
+  let output = '';
+  child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  const stop = async (): Promise<void> => {
+    if (child.exitCode === null && child.kill('SIGKILL')) await once(child, 'exit');
+  };
+  const accepts = async (): Promise<boolean> => {
+    const socket = connect(tcp, '127.0.0.1');
+    return once(socket, 'connect').then(
+      () => Boolean(socket.end()),
+      () => false,
+    );
+  };
+  await eventually(() => `rsyslogd listens: ${output}`, accepts).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
+  return {
+    ...{ ports: { udp, tcp, tls }, caFile: authority.caFile, fileOf, stop },
+    received: (transport: string): string =>
+      existsSync(fileOf(transport)) ? readFileSync(fileOf(transport), 'utf8') : '',
+  };
+}
