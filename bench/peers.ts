@@ -32,6 +32,8 @@ interface Options extends PairsOptions {
   readonly layout: Layout;
   /** Our clients ask a gateway beside a follower. */
   readonly atFollower: boolean;
+  /** Further options of our processes. */
+  readonly variables: Readonly<Record<string, string>>;
   /** The figures replace those in docs/benchmarks.md and the README. */
   readonly write: boolean;
 }
@@ -44,8 +46,8 @@ export async function benchPeers(args: readonly string[]): Promise<unknown> {
   try {
     const directory = teardown.temporaryDirectory();
     const certificate = options.tls ? makeCertificate(directory) : undefined;
-    const { cpuProfiles, layout, atFollower } = options;
-    const own = { cpuProfiles, certificate, layout, atFollower };
+    const { cpuProfiles, layout, atFollower, variables } = options;
+    const own = { cpuProfiles, certificate, layout, atFollower, variables };
     const ours = await startKvstoreCluster(directory, teardown, own);
     const peer = await startPeer(options, directory, teardown, certificate);
     const systems = typeof peer === 'string' ? [ours] : [ours, peer];
@@ -69,6 +71,7 @@ function readOptions(args: readonly string[]): Options {
     tls: { type: 'boolean', default: false },
     layout: { type: 'string', default: 'services' },
     follower: { type: 'boolean', default: false },
+    env: { type: 'string', multiple: true, default: [] },
     write: { type: 'boolean', default: false },
   });
   if (given.write && (given['no-etcd'] || findEtcd() === undefined)) {
@@ -92,8 +95,15 @@ function readOptions(args: readonly string[]): Options {
     tls: given.tls,
     layout: layoutOption(given.layout),
     atFollower: given.follower,
+    variables: Object.fromEntries(given.env.map(variableOf)),
     write: given.write,
   };
+}
+
+function variableOf(text: string): readonly [string, string] {
+  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(text) ?? [];
+  if (name === undefined) throw new UsageError(`--env takes NAME=VALUE, not "${text}"`);
+  return [name, value];
 }
 
 /** The system, or why there is none. */
