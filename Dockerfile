@@ -18,7 +18,7 @@ RUN for app in standalone node consensus storage gateway recover backup; do \
       mkdir -p apps/$app && ln -s ../../dist/$app apps/$app/dist; \
     done
 # Empty volumes take over these owners.
-RUN mkdir /data /secrets /backups && chown node:node /data /secrets /backups && chmod 700 /data /secrets /backups
+RUN for folder in /data /secrets /backups /var/log/kvstore; do install -d -o node -g node -m 700 $folder; done
 USER node
 ENV KVSTORE_DATA_DIR=/data
 # Otherwise glibc keeps the holes between large buffers.

@@ -47,6 +47,7 @@ withSchema('it fits the schema of Compose (COMPOSE_SCHEMA: path of compose-spec.
   expect(faults(text)).toEqual([]);
   expect(faults(readFileSync(join(root, 'docker-compose.tls.yml'), 'utf8'))).toEqual([]);
   expect(faults(readFileSync(join(root, 'docker-compose.encryption.yml'), 'utf8'))).toEqual([]);
+  expect(faults(readFileSync(join(root, 'docker-compose.audit.yml'), 'utf8'))).toEqual([]);
   expect(faults(text.replace('restart: unless-stopped', 'restart: [always]'))).not.toEqual([]);
   expect(faults(text.replace('init: true', 'inits: true'))).not.toEqual([]);
 });

@@ -3,6 +3,7 @@
  *
  *   cluster-secret   key of the frames' MAC
  *   cluster-secret-also   empty: one more that is accepted, while the first is changed
+ *   audit-key        key of the audit log, for docker-compose.audit.yml
  *   nats/<user>      the NATS password of one process; all gateways have that of the first
  *   nats.conf        the same passwords, and the routes, as variables for deploy/nats/nats.conf
  *
@@ -21,6 +22,7 @@ const ROUTE = /\$(route_(\w+))/g;
 export function generateSecrets(directory: string, natsConfiguration: string): void {
   mkdirSync(join(directory, 'nats'), { recursive: true, mode: 0o700 });
   secret(join(directory, 'cluster-secret'));
+  secret(join(directory, 'audit-key'));
   const also = join(directory, 'cluster-secret-also');
   if (!existsSync(also)) replace(also, '');
   const text = readFileSync(natsConfiguration, 'utf8');

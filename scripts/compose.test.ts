@@ -275,6 +275,7 @@ test('secrets are made once, and no two are the same', () => {
   const files = [
     'cluster-secret',
     'cluster-secret-also',
+    'audit-key',
     'nats.conf',
     ...[...users, 'route'].map((user) => `nats/${user}`),
   ];

@@ -35,6 +35,9 @@ data:
     # At rest: docs/encryption.md. Backups then need backup.storage.key_file.
     # encryption: { key_file: /run/kvstore/secrets/encryption-key }
     request_log: slow_and_failed
+    # audit:
+    #   key_file: /run/kvstore/secrets/audit-key
+    #   destinations: [{ type: file, path: /data/audit/audit.log }]
     backup:
       node: node-1
       # storage: { bucket: kvstore-backups, region: eu-central-1 }
