@@ -33,6 +33,9 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
       KVSTORE_BACKUP_FOLDER: backups,
       KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
       KVSTORE_ENCRYPTION_KEY_FILE: keyFile,
+      KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([
+        { type: 'file', path: join(directory.path, 'audit') },
+      ]),
       KVSTORE_LINK_PORT: '0',
     },
   });
