@@ -315,15 +315,22 @@ async function expectDurable(
   await reopened.close();
 }
 
+/** A small sample need not have a torn tail (`cutsMin`). The whole sweep always has some. */
 const SWEEPS = [
-  { name: 'in plain text', work: workload, master: undefined, sample: 120 },
-  { name: 'encrypted', work: workload, master: 'a', sample: 20 },
-  { name: 'during rotations and reseals', work: rotations, master: undefined, sample: 30 },
+  { name: 'in plain text', work: workload, master: undefined, sample: 120, cutsMin: 1 },
+  { name: 'encrypted', work: workload, master: 'a', sample: 20, cutsMin: 0 },
+  {
+    name: 'during rotations and reseals',
+    work: rotations,
+    master: undefined,
+    sample: 30,
+    cutsMin: 0,
+  },
 ];
 
 test.each(SWEEPS)(
   '$name, every crash leaves a prefix of the records with all that was acknowledged',
-  async ({ work, master, sample }) => {
+  async ({ work, master, sample, cutsMin }) => {
     keyring = master === undefined ? undefined : new MemoryKeyring(master);
     const history = new History();
     const images = await crashImages(history, new MemoryDisk(), work);
@@ -345,7 +352,7 @@ test.each(SWEEPS)(
       }
       await log.close();
     }
-    expect(cuts).toBeGreaterThan(amount(0, 10));
+    expect(cuts).toBeGreaterThanOrEqual(amount(cutsMin, 11));
   },
 );
 
