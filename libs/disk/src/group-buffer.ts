@@ -5,7 +5,7 @@
  */
 import type { Entry } from '@kvstore/raft';
 import { CIPHER_OVERHEAD_BYTES } from './log-cipher.ts';
-import { encodeRecord, RECORD_BYTES_MAX, recordBytes } from './log-record.ts';
+import { encodeRecord, RECORD_BYTES_MAX, RECORD_HEADER_BYTES, recordBytes } from './log-record.ts';
 import type { RecordMarks } from './log-record.ts';
 import type { LogSegment } from './log-segment.ts';
 
@@ -34,16 +34,17 @@ export class GroupBuffer {
   }
 
   /** Whether a record of this entry still fits below `limitBytes` (the rest of the segment). */
-  fits(entry: Entry, { cipher }: LogSegment, limitBytes: number): boolean {
-    const overhead = cipher === undefined ? 0 : CIPHER_OVERHEAD_BYTES;
-    const end = this.#length + recordBytes(entry.body.length + overhead);
+  fits(entry: Entry, segment: LogSegment, limitBytes: number): boolean {
+    const end = this.#length + bytesIn(segment, entry);
     return end <= limitBytes && (this.#length === 0 || end <= GROUP_BYTES_MAX);
   }
 
-  add(entry: Entry, marks: RecordMarks, { cipher, fingerprint }: LogSegment): void {
-    const stored = cipher === undefined ? entry : cipher.encrypt(entry, marks.sequence);
-    const bytes = recordBytes(stored.body.length);
+  add(entry: Entry, marks: RecordMarks, segment: LogSegment): void {
+    const { cipher, fingerprint } = segment;
+    const bytes = bytesIn(segment, entry);
     this.#reserve(bytes);
+    const bodyAt = this.#length + RECORD_HEADER_BYTES;
+    const stored = cipher?.encrypt(entry, marks.sequence, this.#bytes.subarray(bodyAt)) ?? entry;
     encodeRecord(this.#bytes, this.#length, stored, marks, fingerprint);
     this.records.push({ entry, offset: this.#length, bytes });
     this.#length += bytes;
@@ -62,4 +63,8 @@ export class GroupBuffer {
     grown.set(this.bytes);
     this.#bytes = grown;
   }
+}
+
+function bytesIn({ cipher }: LogSegment, { body }: Entry): number {
+  return recordBytes(body.length + (cipher === undefined ? 0 : CIPHER_OVERHEAD_BYTES));
 }

@@ -112,7 +112,7 @@ hostileBytes('segment header', {
 });
 
 const [plainEntry] = makeEntries(undefined, 3, [makeBody(5, 1)]) as [Entry];
-const storedEntry = cipher.encrypt(plainEntry, marks.sequence);
+const storedEntry = cipher.encrypt(plainEntry, marks.sequence, new Uint8Array(64));
 hostileBytes('encrypted body', {
   samples: [storedEntry.body],
   decode: (body) => {

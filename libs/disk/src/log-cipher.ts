@@ -81,14 +81,19 @@ export class LogCipher {
     return new LogCipher(cipher, seal, chain(new ByteReader(plain).u64()));
   }
 
-  /** The entry as it is stored. Each call gives other bytes. */
-  encrypt(entry: Entry, sequence: number): Entry {
+  /** The entry as it is stored. Its body is written to the start of `target`. Each call gives other bytes. */
+  encrypt(entry: Entry, sequence: number, target: Uint8Array): Entry {
     const { index, term, kind } = entry;
+    const { length } = entry.body;
     this.#counter.setUint32(0, this.#counter.getUint32(0) + 1);
-    const plain = new ByteWriter(entry.body.length + CHAIN_BYTES).raw(entry.body).u64(entry.chain);
-    const encrypted = this.#cipher.seal(this.#nonce, plain.view(), placeOf(entry, sequence));
-    const body = new ByteWriter(NONCE_BYTES + encrypted.length).raw(this.#nonce).raw(encrypted);
-    return { index, term, kind, chain: NO_CHAIN, body: body.view() };
+    // Why put together in `target`: a buffer of its own costs more than the encryption.
+    target.set(entry.body);
+    target.set(new ByteWriter(CHAIN_BYTES).u64(entry.chain).view(), length);
+    const plain = target.subarray(0, length + CHAIN_BYTES);
+    target.set(this.#cipher.seal(this.#nonce, plain, placeOf(entry, sequence)), NONCE_BYTES);
+    target.set(this.#nonce);
+    const body = target.subarray(0, length + CIPHER_OVERHEAD_BYTES);
+    return { index, term, kind, chain: NO_CHAIN, body };
   }
 
   /** Undefined unless `stored` came from `encrypt` for this file and sequence. */
