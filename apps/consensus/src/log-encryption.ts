@@ -119,7 +119,9 @@ export class LogEncryption implements SealedData {
     const sequencer = this.#sequencer;
     if (sequencer === undefined) return 'this node is not a member yet';
     if (this.#level < ENCRYPTION_LEVEL) {
-      return `no storage has reported feature level ${ENCRYPTION_LEVEL}`;
+      return this.#level === 0
+        ? 'no storage answers; nats-servers need the permissions of this version'
+        : `the cluster has feature level ${this.#level}: upgrade all of its processes`;
     }
     this.archive?.wake();
     const ofArchive = await this.archive?.keys.deleteStale();
