@@ -4,8 +4,8 @@
  *
  *   (principal, namespace, idempotency key) → u64 digest · u64 expires at · outcome
  *
- * Every outcome is kept for 24 hours of log time, including that of a failed condition. From
- * feature level 4 on, a key may have a life of its own (`idempotency-life.ts`).
+ * An outcome is kept for 24 hours of log time, including that of a failed condition, but not a refusal
+ * by a quota. From feature level 4 on, a key may have a life of its own (`idempotency-life.ts`).
  */
 import type { LogTimeMs } from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';

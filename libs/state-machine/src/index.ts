@@ -87,6 +87,8 @@ export { decodeQuery, decodeResult, encodeQuery, revisionNeededBy } from './quer
 export type { Query, ResultOf } from './queries/query.ts';
 export type { RangeEntry, RangeGive, RangeQuery, RangeResult } from './queries/range.ts';
 export type { ReadPoint, Unreadable } from './queries/read-point.ts';
+export { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId, usedPercent } from './quota-table.ts';
+export type { Quota } from './quota-table.ts';
 export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
 export type { Retained, RetentionRule } from './retention.ts';
 export { AppliedResult, StateMachine } from './state-machine.ts';

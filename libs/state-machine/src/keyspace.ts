@@ -6,7 +6,8 @@
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
  *      state.revision.
- *   2. state.keys and state.bytes count exactly the keys whose newest version is a value.
+ *   2. state.keys and state.bytes count exactly the keys whose newest version is a value. The
+ *      usage of a quota changes with them.
  *   3. A live version with an expiry has exactly one entry in the expiry index, at that time.
  *   4. A live version with a lease is listed by that lease, and has no expiry of its own.
  *   5. All changes of one command share a revision. No key changes twice in a revision.
@@ -38,6 +39,7 @@ import type { OrderedStore } from './ordered-store.ts';
 import type { DeletedOutcome, PutOutcome } from './outcome.ts';
 import { KeyWalk } from './queries/key-walk.ts';
 import { Slice } from './queries/slice.ts';
+import { QuotaTable } from './quota-table.ts';
 import { Retention } from './retention.ts';
 import { Slab } from './slab.ts';
 import {
@@ -77,6 +79,7 @@ export interface NewValue extends Content {
 export class Keyspace {
   readonly access: AccessRules;
   readonly definitions: DefinitionTable;
+  readonly quotas: QuotaTable;
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly #store: OrderedStore;
@@ -94,8 +97,9 @@ export class Keyspace {
     this.leases = leases;
     this.access = new AccessRules(store, state);
     this.definitions = new DefinitionTable(store, state);
+    this.quotas = new QuotaTable(store, this.definitions);
     this.retention = new Retention(store, state);
-    this.uploads = new UploadTable(store, state, expiry);
+    this.uploads = new UploadTable(store, state, expiry, this.quotas);
   }
 
   /**
@@ -105,12 +109,10 @@ export class Keyspace {
   touch(namespace: string, key: Uint8Array): KeyAtHand {
     const probe = newestVersionKey(namespace, key);
     const newest = this.#newest(probe);
-    if (newest === undefined) return { probe, keyLength: key.length, live: undefined };
-    if (newest.expiresAt === undefined || newest.expiresAt > this.#state.logTime) {
-      return { probe, keyLength: key.length, live: newest };
-    }
-    this.#remove(probe, key.length, newest, 'expire');
-    return { probe: newestVersionKey(namespace, key), keyLength: key.length, live: undefined };
+    const at = { namespace, probe, keyLength: key.length, live: newest };
+    if (newest?.expiresAt === undefined || newest.expiresAt > this.#state.logTime) return at;
+    this.#remove(at, newest, 'expire');
+    return { ...at, probe: newestVersionKey(namespace, key), live: undefined };
   }
 
   get revision(): Revision {
@@ -198,9 +200,9 @@ export class Keyspace {
     );
     this.#write(probe, identity, revision, record);
     if (live?.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
-    if (live === undefined) this.#state.keys += 1;
-    this.#state.bytes += chunks === undefined ? content.value.length : chunks.bytes;
-    this.#state.bytes += live === undefined ? at.keyLength : -live.valueLength;
+    const valueLength = chunks === undefined ? content.value.length : chunks.bytes;
+    if (live === undefined) this.#count(at, 1, at.keyLength + valueLength);
+    else this.#count(at, 0, valueLength - live.valueLength);
     this.#moveEnd(identity, live?.expiresAt, expiresAt);
     this.leases.move(identity, live?.lease, lease);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
@@ -209,7 +211,7 @@ export class Keyspace {
   /** `at` cannot be used afterwards: its bytes are handed to the store. */
   delete(at: KeyAtHand): DeletedOutcome {
     const existed = at.live !== undefined;
-    if (at.live !== undefined) this.#remove(at.probe, at.keyLength, at.live, 'delete');
+    if (at.live !== undefined) this.#remove(at, at.live, 'delete');
     return { kind: 'deleted', revision: this.#state.revision, existed };
   }
 
@@ -238,7 +240,7 @@ export class Keyspace {
         // only.
         const isEverywhere =
           modRevision > this.#state.watermark || (record !== undefined && isValueRecord(record));
-        if (isEverywhere) yield { key: userKeyOf(versionKey, keyAt), modRevision, isLive };
+        if (isEverywhere) yield { key: userKeyOf(versionKey, keyAt), modRevision, isLive, record };
       }
     } finally {
       walk.close();
@@ -271,7 +273,8 @@ export class Keyspace {
     const probe = newestVersionKeyOf(identity);
     const newest = this.#newest(probe);
     assert(newest?.expiresAt === dueAt, 'the expiry index disagrees with the key');
-    this.#remove(probe, decodeIdentity(identity).key.length, newest, 'expire');
+    const { namespace, key } = decodeIdentity(identity);
+    this.#remove({ namespace, probe, keyLength: key.length }, newest, 'expire');
   }
 
   /** Removes a key whose lease was removed just before. */
@@ -279,8 +282,12 @@ export class Keyspace {
     const probe = newestVersionKeyOf(identity);
     const newest = this.#newest(probe);
     assert(newest?.lease === lease, 'a lease lists a key that is not its own');
-    const { length } = decodeIdentity(identity).key;
-    this.#remove(probe, length, { ...newest, lease: undefined }, cause);
+    const { namespace, key } = decodeIdentity(identity);
+    this.#remove(
+      { namespace, probe, keyLength: key.length },
+      { ...newest, lease: undefined },
+      cause,
+    );
   }
 
   /**
@@ -310,16 +317,22 @@ export class Keyspace {
     return record === undefined ? undefined : readVersion(record);
   }
 
-  #remove(probe: Uint8Array, keyLength: number, live: Version, cause: TombstoneCause): void {
+  #remove(at: Omit<KeyAtHand, 'live'>, live: Version, cause: TombstoneCause): void {
+    const { probe, keyLength } = at;
     const revision = this.#nextRevision();
     const identity = identityOf(probe);
     this.#write(probe, identity, revision, encodeTombstone(revision, cause, this.#state.logTime));
-    this.#state.keys -= 1;
-    this.#state.bytes -= keyLength + live.valueLength;
+    this.#count(at, -1, -(keyLength + live.valueLength));
     assert(this.#state.keys >= 0 && this.#state.bytes >= 0, 'live keys and bytes below zero');
     this.#moveEnd(identity, live.expiresAt, undefined);
     this.leases.move(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
+  }
+
+  #count({ namespace, probe }: Omit<KeyAtHand, 'live'>, keys: number, bytes: number): void {
+    this.#state.keys += keys;
+    this.#state.bytes += bytes;
+    this.quotas.changed(namespace, probe, keys, bytes);
   }
 
   #write(probe: Uint8Array, identity: Uint8Array, revision: Revision, record: Uint8Array): void {
@@ -349,10 +362,13 @@ export interface StoredKey {
   readonly key: Uint8Array;
   readonly modRevision: Revision;
   readonly isLive: boolean;
+  /** Of its newest version. A view. */
+  readonly record: Uint8Array | undefined;
 }
 
 /** A key that was looked up and may be written next. */
 export interface KeyAtHand {
+  readonly namespace: string;
   /**
    * The key that sorts before all versions of this key. It becomes the key of the written version.
    */

@@ -18,6 +18,7 @@
  *                0D                                          access rules
  *                0E                                          last version and number of definitions
  *                0E · text kind · text namespace · text name stored definition
+ *                0F · text namespace                         usage of a quota
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -47,6 +48,7 @@ export const System = {
   endedChunks: 12,
   accessRules: 13,
   definition: 14,
+  quotaUsage: 15,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -251,6 +253,13 @@ export function definitionBounds(parts: readonly string[]): { from: Uint8Array; 
   return { from: definitionKey(parts.length === 0 ? [''] : parts), to };
 }
 
+export function quotaUsageKey(namespace: string): Uint8Array {
+  const bytes = new Uint8Array(2 + asciiTextLength(namespace));
+  bytes[1] = System.quotaUsage;
+  writeAsciiText(bytes, 2, namespace);
+  return bytes;
+}
+
 export const LEASE_COUNT_KEY: Uint8Array = Uint8Array.of(Space.system, System.lease);
 
 export function leaseKey(lease: number): Uint8Array {
@@ -274,6 +283,9 @@ export const UPLOAD_TOTALS_KEY: Uint8Array = Uint8Array.of(Space.system, System.
 export function uploadKey(upload: number): Uint8Array {
   return systemKey(System.upload, upload);
 }
+
+/** The first key after those of all uploads. */
+export const UPLOADS_END: Uint8Array = Uint8Array.of(Space.system, System.upload + 1);
 
 export function chunkKey(upload: number, n: number): Uint8Array {
   const bytes = systemKey(System.chunk, upload, 4);

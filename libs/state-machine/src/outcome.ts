@@ -31,6 +31,8 @@ export const RejectCode = {
   accessChanged: 12,
   /** There are as many definitions of this kind as there may be. */
   definitionsFull: 13,
+  /** The namespace would grow beyond its quota. An idempotency key does not remember this. */
+  quotaExceeded: 14,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 

@@ -51,6 +51,8 @@ import {
 } from './outcome-codec.ts';
 import { accessChanged, type BatchOutcome, type Outcome, rejected, RejectCode } from './outcome.ts';
 import { type Query, runQuery } from './queries/query.ts';
+import type { Quota } from './quota-table.ts';
+import { countUsage } from './quotas.ts';
 import { type Retained, REVISIONS_AHEAD } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
@@ -160,16 +162,26 @@ export class StateMachine {
     return this.#keyspace.uploads.totals;
   }
 
+  /** With their usage, in no order. */
+  get quotas(): readonly Quota[] {
+    return this.#keyspace.quotas.all;
+  }
+
   get retained(): Retained {
     return this.#keyspace.retention.retained;
   }
 
   /** When something expires next: log time should reach this. Undefined if nothing expires. */
   get nextDue(): LogTimeMs | undefined {
+    if (this.#isCounting) return this.#state.logTime;
     const { earliest: other = Infinity } = this.#expiry;
     const { earliest: lease = Infinity } = this.#leaseExpiry;
     const earliest = Math.min(other, lease, this.#chunksDue ?? Infinity);
     return earliest === Infinity ? undefined : (earliest as LogTimeMs);
+  }
+
+  get #isCounting(): boolean {
+    return this.#keyspace.quotas.nextToCount !== undefined;
   }
 
   /** When the history ends that needs the first of the chunks that were replaced. */
@@ -181,7 +193,7 @@ export class StateMachine {
   }
 
   /**
-   * Whether the last entry has left something that is expired. Then another entry should
+   * Whether the last entry has left something that is expired, or not counted yet. Then another entry should
    * follow soon.
    */
   get isBehind(): boolean {
@@ -198,7 +210,7 @@ export class StateMachine {
    * the page early.
    */
   query(query: Query, isTimeUp: () => boolean): Uint8Array {
-    const { leases, retention, uploads, access } = this.#keyspace;
+    const { leases, retention, uploads, access, quotas } = this.#keyspace;
     const source = {
       store: this.#store,
       state: this.#state,
@@ -207,6 +219,7 @@ export class StateMachine {
       retention,
       uploads,
       access,
+      quotas,
     };
     return runQuery(source, query, isTimeUp);
   }
@@ -231,6 +244,7 @@ export class StateMachine {
     if (entry.opening) state.openedAt = state.logTime;
     this.#isBehind = this.#expirer.expireDue(entry.batches.length > 0);
     this.#keyspace.retention.timePassed(before);
+    countUsage(this.#keyspace, entry.batches.length > 0);
     const encoded: Uint8Array[] = [];
     let position = 0;
     for (const batch of entry.batches) {
@@ -238,7 +252,8 @@ export class StateMachine {
       position += batch.commands.length;
     }
     // Why here: the watermark may have risen in this entry.
-    this.#isBehind ||= this.#keyspace.uploads.ended.isDue;
+    this.#isBehind ||= this.#keyspace.uploads.ended.isDue || this.#isCounting;
+    this.#keyspace.quotas.flush();
     this.#sessions.flush();
     state.save(this.#store);
     return new AppliedResult(encoded, state.revision);
@@ -333,9 +348,12 @@ export class StateMachine {
     const remembered = this.#idempotency.find(tableKey);
     if (remembered === undefined) {
       const start = writer.length;
-      encodeOutcome(writer, type.apply(this.#keyspace, command));
-      const outcome = writer.view().subarray(start);
-      this.#idempotency.remember(tableKey, idempotencyKey, digest, outcome);
+      const outcome = type.apply(this.#keyspace, command);
+      encodeOutcome(writer, outcome);
+      // Why not remembered: the same request has to succeed once there is room, and the refusals of a
+      // full namespace must not take space themselves.
+      if (outcome.kind === 'rejected' && outcome.code === RejectCode.quotaExceeded) return;
+      this.#idempotency.remember(tableKey, idempotencyKey, digest, writer.view().subarray(start));
     } else if (remembered.digest === digest) {
       writer.raw(remembered.outcome);
     } else {

@@ -2,7 +2,7 @@
  * Values that are too large for one command arrive as chunks. The chunks of an upload are staged
  * here, until a last command makes them the value of a key. Apply never joins them.
  *
- *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at
+ *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at · [u64 bytes that it replaces]
  *   totals  u64 last id · u32 uploads · u64 bytes that are staged · u64 stored chunks
  *
  * Invariants
@@ -28,8 +28,9 @@ import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import { readU64, u64Bytes } from './fixed-fields.ts';
 import { after } from './log-time.ts';
-import { chunkKey, UPLOAD_TOTALS_KEY, uploadKey } from './ordered-keys.ts';
+import { chunkKey, UPLOAD_TOTALS_KEY, uploadKey, UPLOADS_END } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
+import type { QuotaTable } from './quota-table.ts';
 import type { Chunks } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 
@@ -53,6 +54,13 @@ export interface Upload {
   readonly chunks: number;
   readonly bytes: number;
   readonly dueAt: LogTimeMs;
+  /** Size of the value that its key had when it began. Absent if that is 0, or the namespace had no quota. */
+  readonly replaces?: number;
+}
+
+/** What an upload adds to the usage of a quota. So a full namespace can still replace a large value. */
+export function chargeOf({ bytes, replaces = 0 }: Pick<Upload, 'bytes' | 'replaces'>): number {
+  return Math.max(0, bytes - replaces);
 }
 
 /** Of all values that consist of chunks, and of those that are on their way. */
@@ -70,15 +78,17 @@ export class UploadTable {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   readonly #expiry: ExpiryIndex;
+  readonly #quotas: QuotaTable;
   /** The last id that was assigned. */
   #last = 0;
   #totals: StagedTotals = { uploads: 0, bytes: 0, chunks: 0 };
 
   /** Throws `DecodeError`. */
-  constructor(store: OrderedStore, state: SystemState, expiry: ExpiryIndex) {
+  constructor(store: OrderedStore, state: SystemState, expiry: ExpiryIndex, quotas: QuotaTable) {
     this.#store = store;
     this.#state = state;
     this.#expiry = expiry;
+    this.#quotas = quotas;
     this.ended = new EndedChunks(store, state);
     const stored = store.get(UPLOAD_TOTALS_KEY);
     if (stored === undefined) return;
@@ -98,10 +108,23 @@ export class UploadTable {
     return others + uploads <= UPLOADS_MAX && staged + bytes <= STAGED_BYTES_MAX;
   }
 
-  begin(namespace: string): Upload {
+  /** The sum of `chargeOf` over the staged uploads of a namespace. It reads all of them. */
+  chargeIn(namespace: string): number {
+    if (this.#totals.uploads === 0) return 0;
+    let bytes = 0;
+    for (const { value } of this.#store.scan({ from: uploadKey(0), to: UPLOADS_END })) {
+      const upload = decodeUpload(0, value);
+      if (upload.namespace === namespace) bytes += chargeOf(upload);
+    }
+    return bytes;
+  }
+
+  /** `replaces`: size of the value that the key has now. */
+  begin(namespace: string, replaces: number): Upload {
     const id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
     this.#last = id;
-    const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#dueAt };
+    const credit = replaces > 0 && this.#quotas.has(namespace) && { replaces };
+    const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#dueAt, ...credit };
     this.#write(upload);
     this.#count({ uploads: 1 });
     return upload;
@@ -124,6 +147,7 @@ export class UploadTable {
     const grown = { ...upload, chunks: chunks + 1, bytes: size, dueAt: this.#dueAt };
     this.#write(grown);
     this.#count({ bytes: chunk.length, chunks: 1 });
+    this.#quotas.uploaded(upload.namespace, chargeOf(grown) - chargeOf(upload));
     return grown;
   }
 
@@ -199,7 +223,9 @@ export class UploadTable {
     this.#expiry.insert(upload.dueAt, ExpiryKind.upload, u64Bytes(upload.id));
   }
 
-  #forget({ id, bytes, dueAt }: Upload): void {
+  #forget(upload: Upload): void {
+    const { id, bytes, dueAt } = upload;
+    this.#quotas.uploaded(upload.namespace, -chargeOf(upload));
     this.#store.delete(uploadKey(id));
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
     this.#count({ uploads: -1, bytes: -bytes });
@@ -222,9 +248,10 @@ export class UploadTable {
 /** No version ever referred to the chunks, so no watermark has to be awaited. */
 const NEVER_READ = 0 as Revision;
 
-export function encodeUpload({ namespace, chunks, bytes, dueAt }: Upload): Uint8Array {
+export function encodeUpload({ namespace, chunks, bytes, dueAt, replaces }: Upload): Uint8Array {
   const writer = new ByteWriter(84).bytes8(encodeUtf8(namespace)).u32(chunks);
-  return writer.u64(bytes).u64(dueAt).finish();
+  writer.u64(bytes).u64(dueAt);
+  return (replaces === undefined ? writer : writer.u64(replaces)).finish();
 }
 
 /** Throws `DecodeError`. */
@@ -236,6 +263,7 @@ export function decodeUpload(id: number, bytes: Uint8Array): Upload {
     chunks: reader.u32(),
     bytes: reader.u64(),
     dueAt: logTimeMs(reader.u64()),
+    ...(reader.remaining === 8 && { replaces: reader.u64() }),
   };
   reader.end();
   return upload;

@@ -46,6 +46,11 @@ export function rejection(outcome: Rejected): Failure {
       return failure('OVERLOADED', `Nothing was changed: ${outcome.detail}.`, {
         retryAfterMs: RETRY_AFTER_MS,
       });
+    case RejectCode.quotaExceeded:
+      return failure(
+        'QUOTA_EXCEEDED',
+        `Nothing was changed: ${outcome.detail}. Delete keys there, or have the quota raised with \`kvstore quota set\`.`,
+      );
     // The caller judges the request again, so clients hardly ever see it.
     case RejectCode.accessChanged:
     case RejectCode.featureLevel:

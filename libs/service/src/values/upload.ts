@@ -81,6 +81,8 @@ export async function upload(
       if (done?.kind === 'failure') throw new FailureException(done);
     }
   };
+  /** Of a chunk. Those after it can never be stored, and end with it too. */
+  let refusal: Failure | undefined;
   let checksum = 0;
   let [count, bytes] = [0, 0];
   try {
@@ -92,8 +94,11 @@ export async function upload(
       const n = count;
       const command = { kind: 'upload-chunk', ...write, upload: id, n, bytes: chunk } as const;
       const isThere = ({ chunks }: UploadOutcome): boolean => chunks > n;
-      const send = (leftMs: number): Promise<UploadOutcome | Failure> =>
-        steps.stage(command, leftMs);
+      const send = async (leftMs: number): Promise<UploadOutcome | Failure> => {
+        const done = refusal ?? (await steps.stage(command, leftMs));
+        if (done.kind === 'failure' && !PASSING.has(done.code)) refusal = done;
+        return done;
+      };
       sent.push(slots.run(() => insist(send, isThere, timeoutMs)));
       count += 1;
     }

@@ -25,6 +25,8 @@ import {
 } from '../definition-table.ts';
 import { utf8Length } from '../fixed-fields.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
+import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../quota-table.ts';
+import { setQuota } from '../quotas.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
@@ -71,7 +73,8 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
     change: readChange(reader),
   }),
   invalidReason: invalidDefinitionChange,
-  apply({ definitions, revision }, { id, ifVersion, change }) {
+  apply(keyspace, { id, ifVersion, change }) {
+    const { definitions, quotas, revision } = keyspace;
     const present = definitions.find(id);
     const version = present?.version ?? 0;
     const unmet = (detail: string): Outcome =>
@@ -91,10 +94,14 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
           const detail = `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;
           return rejected(RejectCode.definitionsFull, revision, detail);
         }
+        if (id.kind === QUOTA_KIND)
+          setQuota(keyspace, id.namespace, decodeQuotaLimits(change.body));
         return changed(definitions.set(id, change.body, present));
       }
       case 'delete':
-        if (present !== undefined) definitions.delete(present);
+        if (present === undefined) return changed(0);
+        definitions.delete(present);
+        if (id.kind === QUOTA_KIND) quotas.delete(id.namespace);
         return changed(0);
       case 'claim':
         if (present === undefined) return unmet('there is no such definition');
@@ -124,7 +131,7 @@ export function invalidDefinitionChange({
   if (change.body.length > DEFINITION_BYTES_MAX) {
     return `a definition has at most ${DEFINITION_BYTES_MAX} bytes`;
   }
-  return undefined;
+  return id.kind === QUOTA_KIND ? invalidQuota(id, change.body) : undefined;
 }
 
 function writeChange(writer: ByteWriter, change: DefinitionChange): void {

@@ -9,7 +9,9 @@ import { invalidContent, invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
 import { refusedByLease } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
+import { putRefusedByQuota } from '../quotas.ts';
 import type { Chunks } from '../stored-record.ts';
+import { chargeOf } from '../upload-table.ts';
 import { uploadNotFound } from '../uploads.ts';
 import type { Content } from './content.ts';
 import {
@@ -83,6 +85,8 @@ export const putUpload: WriteType<PutUploadCommand> = {
       const has = `${upload.chunks} chunks with ${upload.bytes} bytes`;
       return rejected(RejectCode.invalidArgument, keyspace.revision, `the upload has ${has}`);
     }
+    const excess = putRefusedByQuota(keyspace, at, upload.bytes, chargeOf(upload));
+    if (excess !== undefined) return excess;
     keyspace.uploads.take(upload);
     return keyspace.put(at, command);
   },

@@ -25,6 +25,7 @@ import {
   RejectCode,
 } from '../outcome.ts';
 import { refusedByLease } from '../leased-keys.ts';
+import { type Growth, growthOf, refusedByQuota } from '../quotas.ts';
 import type { ValueRecord } from '../stored-record.ts';
 import type { Write } from './write.ts';
 import type { Content } from './content.ts';
@@ -161,7 +162,7 @@ function carryOut(
   }));
   const refusal = refusedByLease(keyspace, namespace, leased);
   if (refusal !== undefined) return refusal;
-  const steps: (() => OperationResult)[] = [];
+  const steps: Step[] = [];
   for (const [place, operation] of operations.entries()) {
     const at = places[place] as KeyAtHand;
     const step = stepOf(keyspace, namespace, operation, at);
@@ -171,9 +172,24 @@ function carryOut(
     }
     steps.push(step);
   }
-  const results = withinBounds(keyspace.atOnce(() => steps.map((step) => step())));
+  if (keyspace.quotas.has(namespace)) {
+    const excess = refusedByQuota(keyspace, namespace, netGrowth(steps, places));
+    if (excess !== undefined) return excess;
+  }
+  const results = withinBounds(keyspace.atOnce(() => steps.map(({ run }) => run())));
   const succeeded = failed.length === 0;
   return { kind: 'transaction', revision: keyspace.revision, succeeded, failed, results };
+}
+
+function netGrowth(steps: readonly Step[], places: readonly KeyAtHand[]): Growth {
+  let [keys, bytes] = [0, 0];
+  for (const [place, { leaves }] of steps.entries()) {
+    if (leaves === 'unchanged') continue;
+    const growth = growthOf(places[place] as KeyAtHand, leaves === 'deleted' ? undefined : leaves);
+    keys += growth.keys;
+    bytes += growth.bytes;
+  }
+  return { keys, bytes };
 }
 
 /** Leaves out records for which the earlier ones have left no room. */
@@ -188,29 +204,29 @@ function withinBounds(results: readonly OperationResult[]): readonly OperationRe
   });
 }
 
-/** A function that carries out one operation, or the reason why that is impossible. */
+interface Step {
+  /** What becomes of the key: the size of its new value, if it gets one. */
+  readonly leaves: number | 'deleted' | 'unchanged';
+  readonly run: () => OperationResult;
+}
+
+/** What carries out one operation, or the reason why that is impossible. */
 function stepOf(
   keyspace: Keyspace,
   namespace: string,
   operation: Operation,
   at: KeyAtHand,
-): (() => OperationResult) | string {
+): Step | string {
   switch (operation.kind) {
     case 'put':
-      return () => keyspace.put(at, operation);
+      return { leaves: operation.value.length, run: () => keyspace.put(at, operation) };
     case 'delete':
-      return () => ({ kind: 'deleted', existed: keyspace.delete(at).existed });
-    case 'get':
-      return () => {
-        const now = keyspace.touch(namespace, operation.key);
-        const stored = keyspace.storedOf(now);
-        const modRevision = now.live?.modRevision ?? (0 as Revision);
-        if (stored === undefined || stored.length > RECORD_BYTES_MAX) {
-          return { kind: 'got', modRevision };
-        }
-        // Why a copy: later operations write to the store, which ends the view.
-        return { kind: 'got', modRevision, record: stored.slice() };
+      return {
+        leaves: 'deleted',
+        run: () => ({ kind: 'deleted', existed: keyspace.delete(at).existed }),
       };
+    case 'get':
+      return { leaves: 'unchanged', run: () => get(keyspace, namespace, operation.key) };
     case 'add': {
       const before = keyspace.recordOf(at);
       const sum = (before === undefined ? 0 : integerOf(before)) + operation.by;
@@ -219,15 +235,25 @@ function stepOf(
       }
       const { contentType, tags } = before ?? { contentType: 'text/plain', tags: [] };
       const value = encodeUtf8(String(sum));
-      return () => ({
+      const run = (): OperationResult => ({
         ...keyspace.put(at, { value, contentType, tags, ttlMs: 'keep' }),
         kind: 'added',
         value: sum,
       });
+      return { leaves: value.length, run };
     }
     default:
       return assertNever(operation);
   }
+}
+
+function get(keyspace: Keyspace, namespace: string, key: Uint8Array): OperationResult {
+  const now = keyspace.touch(namespace, key);
+  const stored = keyspace.storedOf(now);
+  const modRevision = now.live?.modRevision ?? (0 as Revision);
+  if (stored === undefined || stored.length > RECORD_BYTES_MAX) return { kind: 'got', modRevision };
+  // Why a copy: later operations write to the store, which ends the view.
+  return { kind: 'got', modRevision, record: stored.slice() };
 }
 
 const INTEGER = /^-?\d{1,16}$/;

@@ -1,7 +1,7 @@
 /**
  * Begins an upload of a value that is too large for one command, and assigns its id. If a condition
- * of the write to come does not hold, the command is refused, and the client need not send the
- * value. The last command of the upload decides again.
+ * of the write to come does not hold, or the quota has no room, the command is refused, and the client
+ * need not send the value. The last command of the upload decides again.
  *
  * Retrying it begins another upload. One that is not completed is removed after an hour.
  *
@@ -9,6 +9,7 @@
  */
 import { invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
+import { putRefusedByQuota } from '../quotas.ts';
 import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { onKeyBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
 import type { OnKey } from './write.ts';
@@ -39,9 +40,10 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     invalidKey(key) ??
     (bytes > UPLOAD_BYTES_MAX ? `a value has at most ${UPLOAD_BYTES_MAX} bytes` : undefined),
   apply(keyspace, { namespace, key, conditions, bytes }) {
-    const refusal = refusedBy(keyspace, conditions, keyspace.touch(namespace, key));
+    const at = keyspace.touch(namespace, key);
+    const refusal = refusedBy(keyspace, conditions, at) ?? putRefusedByQuota(keyspace, at, bytes);
     if (refusal !== undefined) return refusal;
     if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);
-    return uploadOutcome(keyspace.uploads.begin(namespace));
+    return uploadOutcome(keyspace.uploads.begin(namespace, at.live?.valueLength ?? 0));
   },
 };

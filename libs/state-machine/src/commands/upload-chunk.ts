@@ -5,7 +5,8 @@
  *
  *   u64 upload · u32 n · u32+bytes
  */
-import { CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
+import { refusedByQuota } from '../quotas.ts';
+import { chargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { Write } from './write.ts';
@@ -44,6 +45,9 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     const upload = uploads.find(namespace, id);
     if (upload === undefined) return uploadNotFound(keyspace);
     if (n !== upload.chunks) return uploadOutcome(upload);
+    const added = chargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - chargeOf(upload);
+    const refusal = refusedByQuota(keyspace, namespace, { keys: 0, bytes: added });
+    if (refusal !== undefined) return refusal;
     if (!uploads.hasRoom(0, bytes.length)) return uploadsFull(keyspace);
     return uploadOutcome(uploads.add(upload, bytes));
   },

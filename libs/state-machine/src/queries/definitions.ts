@@ -48,7 +48,7 @@ export function runDefinitions(source: Source, query: DefinitionsQuery, writer: 
   const { from: first, to } = definitionBounds(query.prefix);
   const { resumeAt = first } = query;
   const from = compareBytes(resumeAt, first) > 0 ? resumeAt : first;
-  const page: Definition[] = [];
+  const page: FoundDefinition[] = [];
   let next: Uint8Array = NOTHING;
   let bytes = 0;
   for (const pair of compareBytes(from, to) < 0 ? source.store.scan({ from, to }) : []) {
@@ -56,13 +56,15 @@ export function runDefinitions(source: Source, query: DefinitionsQuery, writer: 
       next = pair.key;
       break;
     }
-    page.push(decodeDefinition(pair.value));
-    bytes += pair.value.length;
+    const definition = decodeDefinition(pair.value);
+    const state = source.quotas.storedUsage(definition.id);
+    page.push({ ...definition, state });
+    bytes += pair.value.length + state.length;
   }
   writer.u16(page.length);
   for (const definition of page) {
     writeDefinition(writer, definition);
-    writer.bytes16(NOTHING);
+    writer.bytes16(definition.state);
   }
   writer.bytes16(next);
 }

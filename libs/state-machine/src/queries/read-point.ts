@@ -9,6 +9,7 @@ import type { AccessRules } from '../access-rules.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
 import type { LeaseTable } from '../lease-table.ts';
 import type { OrderedStore } from '../ordered-store.ts';
+import type { QuotaTable } from '../quota-table.ts';
 import type { Retention } from '../retention.ts';
 import type { SystemState } from '../system-state.ts';
 import type { UploadTable } from '../upload-table.ts';
@@ -22,6 +23,7 @@ export interface Source {
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly access: AccessRules;
+  readonly quotas: QuotaTable;
 }
 
 export interface ReadPoint {
