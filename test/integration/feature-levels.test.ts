@@ -26,8 +26,11 @@ import {
 import {
   type Compare,
   type Condition,
+  type DefinitionChange,
   type Encodable,
   encodeCommand as encode,
+  encodeQuotaLimits,
+  quotaId,
   StateMachine,
 } from '@kvstore/state-machine';
 import { MemoryOrderedStore } from '@kvstore/testing';
@@ -37,7 +40,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
   readonly hasLives: boolean;
 }
 
@@ -52,6 +55,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-6': { level: 6, hasLives: true },
   'level-7': { level: 7, hasLives: true },
   'level-8': { level: 8, hasLives: true },
+  'level-9': { level: 9, hasLives: true },
 };
 
 /** Applies every entry of a log and sums up all outcomes and all that is stored then. */
@@ -123,7 +127,19 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   let access = 0;
   const encodeCommand = (writer: ByteWriter, given: Encodable): void =>
     encode(writer, given, level < 7 ? undefined : { allowedBy: pick(1_000, 1_000, 1_000, 0) });
+  const changeDefinition = (): Encodable => {
+    const limits = { keys: pick(undefined, 2, 8), bytes: pick(undefined, 60, 200) };
+    const set = { kind: 'set', body: encodeQuotaLimits(limits) } as const;
+    const claim = { kind: 'claim', holder: pick('one', 'two'), ttlMs: 5 * HOUR_MS } as const;
+    return {
+      ...{ kind: 'change-definition', principal: 'alice', namespace: 'default', ...NOT_ONCE },
+      id: pick(quotaId('default'), quotaId('other'), { kind: 'sink', namespace: '', name: 'ä' }),
+      ifVersion: pick(undefined, undefined, 0, random.below(20)),
+      change: pick<DefinitionChange>(set, set, set, claim, { kind: 'delete' }),
+    };
+  };
   const command = (writer: ByteWriter): void => {
+    if (level >= 9 && random.below(12) === 0) return encodeCommand(writer, changeDefinition());
     if (level >= 7 && random.below(100) === 0) {
       const rules = { replaces: pick(access, access, 0), document: encodeUtf8(`{"n":${access}}`) };
       const write = { principal: 'alice', namespace: 'default', ...NOT_ONCE };

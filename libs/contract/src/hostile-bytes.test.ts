@@ -448,6 +448,16 @@ const commands: readonly Encodable[] = [
   { kind: 'upload-discard', ...write, idempotencyKey: undefined, upload: 9 },
   { kind: 'advance-revision', ...write, idempotencyKey: undefined, to: revision(9) },
   { kind: 'set-access', ...write, idempotencyKey: undefined, replaces: 3, document: bytes('{}') },
+  ...(
+    [
+      { kind: 'set', body: bytes('{}') },
+      { kind: 'delete' },
+      { kind: 'claim', holder: 'g', ttlMs: 9 },
+    ] as const
+  ).map((change): Encodable => ({
+    ...{ kind: 'change-definition', ...write, idempotencyKey: undefined },
+    ...{ id: { kind: 'sink', namespace: '', name: 'a' }, ifVersion: 3, change },
+  })),
 ];
 
 function encodedCommand(command: Encodable): Uint8Array {

@@ -92,6 +92,7 @@ const outcomes: readonly BatchOutcome[] = [
       },
       { kind: 'upload', upload: 9, chunks: 2, bytes: 12 },
       { kind: 'access-set', access: 3 },
+      { kind: 'definition-changed', version: 3, existed: true },
     ],
   },
   { kind: 'session-expired' },

@@ -2,6 +2,8 @@
 import { join } from 'node:path';
 import { encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { changes, history, hostileBytes, lease, range } from '@kvstore/testing';
+import { decodeQuota } from '../quota-table.ts';
+import { quota } from '../definitions.test-support.ts';
 import { del, put, TestMachine } from '../machine.test-support.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query } from './query.ts';
 
@@ -20,6 +22,7 @@ hostileBytes('query', {
     encodeQuery({ kind: 'chunk', upload: 9, n: 3 }),
     encodeQuery({ kind: 'namespaces', at: undefined, resumeAt: undefined }),
     encodeQuery(lease(9)),
+    encodeQuery({ kind: 'definitions', prefix: ['quota', 'a'], resumeAt: key }),
     encodeQuery({ kind: 'namespaces', at, resumeAt: { namespace: 'default', key } }),
   ],
   decode: decodeQuery,
@@ -83,5 +86,17 @@ leased.run([put('a', '', { lease: id }), put('b', '', { lease: id })]);
 hostileBytes('lease result', {
   samples: [lease(id), lease(1)].map((query) => leased.machine.query(query, () => false)),
   decode: (bytes) => decodeResult('lease', bytes),
+  corpus,
+});
+
+leased.run([quota({ keys: 5 })]);
+hostileBytes('definitions result', {
+  samples: [
+    leased.machine.query({ kind: 'definitions', prefix: [], resumeAt: undefined }, () => false),
+  ],
+  decode(bytes) {
+    const result = decodeResult('definitions', bytes);
+    return 'definitions' in result ? result.definitions.map(decodeQuota) : result;
+  },
   corpus,
 });

@@ -1,0 +1,33 @@
+/** For tests: commands that change definitions and quotas. */
+import { assert } from '@kvstore/std';
+import type { ChangeDefinitionCommand, DefinitionChange } from './commands/change-definition.ts';
+import type { DefinitionId } from './definition-table.ts';
+import { type TestMachine, write } from './machine.test-support.ts';
+import type { DefinitionsResult } from './queries/definitions.ts';
+import { decodeResult } from './queries/query.ts';
+import { encodeQuotaLimits, quotaId, type QuotaLimits } from './quota-table.ts';
+
+export function change(
+  id: DefinitionId,
+  what: DefinitionChange,
+  ifVersion?: number,
+): ChangeDefinitionCommand {
+  return { kind: 'change-definition', ...write, id, ifVersion, change: what };
+}
+
+/** Without limits it deletes the quota. */
+export function quota(limits?: Partial<QuotaLimits>, namespace = 'default') {
+  const body = limits && encodeQuotaLimits({ keys: undefined, bytes: undefined, ...limits });
+  return change(quotaId(namespace), body ? { kind: 'set', body } : { kind: 'delete' });
+}
+
+export function definitionsOf(
+  { machine }: TestMachine,
+  prefix: readonly string[],
+  resumeAt?: Uint8Array,
+): DefinitionsResult {
+  const bytes = machine.query({ kind: 'definitions', prefix, resumeAt }, () => false);
+  const result = decodeResult('definitions', bytes);
+  assert('definitions' in result, 'definitions have no revision');
+  return result;
+}
