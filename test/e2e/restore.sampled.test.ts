@@ -240,6 +240,7 @@ test('a protected store comes back protected, with its settings, and a lock stay
   let kv = new KvClient(old.rest, { timeout: '60s' });
   for (const namespace of ['one', 'two']) await kv.call('Put', { namespace, key: 'k', value: 'v' });
   await kv.call('SetRetention', month);
+  await kv.call('QuotaSet', { namespace: 'two', bytes: 1 });
   await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*', 'backup:*'] });
   await kv.call('UserSet', { username: 'ann', roles: ['admin'], password });
   expect(backup(old, 'now', ...asAnn).status).toBe(0);
@@ -249,7 +250,10 @@ test('a protected store comes back protected, with its settings, and a lock stay
   kv = new KvClient(node.rest, { timeout: '60s' });
   await kv.call('LimitSet', { namespace: 'batch', requests_per_second: 1_000 });
   const part = backup(node, 'restore', '--namespace', 'one');
-  expect(part).toMatchObject({ status: 0, rows: [{ keys: 1, settings: { users: 'skipped' } }] });
+  expect(part).toMatchObject({
+    status: 0,
+    rows: [{ keys: 1, settings: { users: 'skipped', quotas: 'skipped' } }],
+  });
   expect(part.stderr).toContain('warning: These keys were protected by users');
   const [{ id: own }] = backup(node, 'now').rows as [Restored & { readonly id: string }];
   expect(backup(node, 'restore', '--namespace', 'two').stderr).toContain('(SEVERAL_CLUSTERS)');
@@ -260,7 +264,7 @@ test('a protected store comes back protected, with its settings, and a lock stay
   const settings = { users: 'restored', roles: 'restored', limits: 'kept', retention: 'restored' };
   expect(backup(node, 'restore', ...from, '--replace')).toMatchObject({
     ...{ status: 0, stderr: '' },
-    rows: [{ phase: 'done', keys: 2, kept_keys: 1, settings }],
+    rows: [{ phase: 'done', keys: 2, kept_keys: 1, settings: { ...settings, quotas: 'restored' } }],
   });
   await expect(kv.call('Get', { namespace: 'two', key: 'k' })).rejects.toMatchObject({
     code: 'UNAUTHENTICATED',
@@ -269,6 +273,16 @@ test('a protected store comes back protected, with its settings, and a lock stay
   expect(await kv.call('LockGet', { name: 'job/lock' })).toMatchObject({ lease });
   expect(await kv.call('Retention', {})).toMatchObject(month);
   expect(await kv.call('LimitList', {})).toMatchObject({ limits: [{ namespace: 'batch' }] });
+  const above = { namespace: 'two', bytes: 1, used_keys: 1, used_bytes: 2, used_percent: 200 };
+  expect(await kv.call('Status', {})).toMatchObject({ quotas: [above] });
+  await expect(kv.namespace('two').put('more', '')).rejects.toMatchObject({
+    code: 'QUOTA_EXCEEDED',
+    retryable: false,
+  });
+  const again = ['--namespace', 'two', '--prefix', 'k', '--replace', ...from, ...asAnn];
+  expect(backup(node, 'restore', ...again).stderr).toMatch(
+    /Nothing was changed: the namespace two would have 2 bytes, and its quota allows 1/,
+  );
 
   // The restore has dropped the history that this backup could be compared with.
   expect(backup(node, 'verify', own, ...asAnn)).toMatchObject({

@@ -94,7 +94,10 @@ export type SettingOutcome =
   | 'none';
 
 export type RestoredSettings = Readonly<
-  Record<'users' | 'roles' | 'limits' | 'retention', SettingOutcome>
+  Record<'users' | 'roles' | 'limits' | 'retention', SettingOutcome> & {
+    /** Absent if the backup service is older than quotas. */
+    quotas?: SettingOutcome;
+  }
 >;
 
 export interface BackupEntry {

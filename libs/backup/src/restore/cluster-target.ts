@@ -1,12 +1,18 @@
 /** A `RestoreTarget` backed by a running cluster. */
-import type {
-  Condition,
-  NamespaceCount,
-  NamespacesResult,
-  PutOutcome,
-  RangeResult,
-  RetentionRule,
-  WriteRequest,
+import { Definitions } from '@kvstore/cluster-client';
+import {
+  type Condition,
+  decodeQuota,
+  DEFINITIONS_LEVEL,
+  type FoundDefinition,
+  type NamespaceCount,
+  type NamespacesResult,
+  type PutOutcome,
+  type Quota,
+  QUOTA_KIND,
+  type RangeResult,
+  type RetentionRule,
+  type WriteRequest,
 } from '@kvstore/state-machine';
 import { type Clock, revision, type Revision } from '@kvstore/std';
 import { presentReader } from '../scratch/cluster-reader.ts';
@@ -19,12 +25,14 @@ import {
   entryOf,
   ORIGIN,
   removeUnleased,
+  TIMEOUT_MS,
+  unavailable,
   uploadValue,
   write,
   writeIf,
 } from './cluster-writes.ts';
 import type { Retrier } from './retry.ts';
-import { END_MS_MAX, type RestoreTarget } from './restore-target.ts';
+import { END_MS_MAX, type RestoreTarget, type Size } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
 export interface ClusterTargetOptions {
@@ -39,11 +47,13 @@ const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
 const PUT_TRIES_MAX = 10;
 /** What one transaction can compare and delete. */
 const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
+const SIZE_PAGE = { give: 'entries', limit: 1_000, bytesMax: 256 * 1024 } as const;
 
 export class ClusterTarget implements RestoreTarget {
   readonly #client: ClusterCalls;
   readonly #clock: Pick<Clock, 'wallMs'>;
   readonly #retrier: Retrier;
+  readonly #definitions: Definitions;
   /** How far the cluster's clock is ahead of the local one, judging by outcomes. */
   #aheadMs = 0;
 
@@ -51,6 +61,7 @@ export class ClusterTarget implements RestoreTarget {
     this.#client = client;
     this.#clock = clock;
     this.#retrier = retrier;
+    this.#definitions = new Definitions(client, ORIGIN.principal);
   }
 
   async revision(): Promise<Revision> {
@@ -112,12 +123,51 @@ export class ClusterTarget implements RestoreTarget {
     await this.#retrier.until(() => write(this.#client, request, 'retained'));
   }
 
+  quotas(): Promise<readonly Quota[]> {
+    return this.#retrier.until(async () => {
+      const found = await this.#definitions.list(QUOTA_KIND, TIMEOUT_MS);
+      if (!('code' in found)) return found.map(decodeQuota);
+      if (this.#lacksDefinitions) return [];
+      throw unavailable(found);
+    });
+  }
+
+  async sizeOf(namespace: string, prefix: Uint8Array): Promise<Size> {
+    let [keys, bytes] = [0, 0];
+    let page: Partial<RangeResult> = {};
+    do {
+      const query = { ...countQuery(namespace, prefix, page), ...SIZE_PAGE };
+      page = await this.#retrier.until(() => ask(this.#client, query));
+      for (const { key, record } of page.entries ?? []) {
+        if (record === undefined || record.lease !== undefined) continue;
+        keys += 1;
+        bytes += key.length + (record.chunks?.bytes ?? record.value.length);
+      }
+    } while (page.resumeAt !== undefined);
+    return { keys, bytes };
+  }
+
+  addDefinition({ id, body }: FoundDefinition): Promise<string | undefined> {
+    return this.#retrier.until(async () => {
+      const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
+      if (done.kind !== 'failure' || done.code === 'CONDITION_FAILED') return undefined;
+      if (done.code === 'QUOTA_EXCEEDED' || this.#lacksDefinitions) return done.detail;
+      throw unavailable(done);
+    });
+  }
+
   put(key: LiveKey): Promise<boolean> {
     return this.#retrier.until(() => this.#put(key));
   }
 
   read(key: LiveKey): Promise<KeptValue | undefined> {
     return this.#retrier.until(() => presentReader(this.#client)(key));
+  }
+
+  /** Older processes keep the cluster below the feature level that has them. */
+  get #lacksDefinitions(): boolean {
+    const { featureLevel, upgradePending } = this.#client;
+    return featureLevel < DEFINITIONS_LEVEL && upgradePending.length > 0;
   }
 
   /** Each write names the version that it replaces, so that it never replaces a key of a lease. */

@@ -20,7 +20,10 @@ import {
 import { crc32c, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 
-export interface ClusterCalls extends Pick<KvClient, 'write' | 'query' | 'get'> {
+export interface ClusterCalls extends Pick<
+  KvClient,
+  'write' | 'query' | 'get' | 'featureLevel' | 'upgradePending'
+> {
   /** CONDITION_FAILED: the cluster has keys. */
   advanceRevision(to: Revision, timeoutMs: number): Promise<RetainedOutcome | Failure>;
 }
@@ -30,7 +33,7 @@ type Decided<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
 
 /** The principal of these writes, in histories. */
 const PRINCIPAL = 'restore';
-const TIMEOUT_MS = 10_000;
+export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
 /** A chunked value is uploaded again if its upload has expired meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
@@ -71,7 +74,9 @@ function expected<Kind extends OutcomeKind>(outcome: Outcome, kind: Kind): Decid
   throw new BackupError(
     'REFUSED',
     `the cluster refuses a write of the restore: ${why}`,
-    'Check that all its processes run the version of kvstore that restores.',
+    outcome.kind === 'rejected' && outcome.code === RejectCode.quotaExceeded
+      ? 'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.'
+      : 'Check that all its processes run the version of kvstore that restores.',
   );
 }
 
@@ -180,7 +185,7 @@ export async function uploadValue(
   return { upload, count: n, bytes, checksum };
 }
 
-function unavailable({ code, detail }: Failure): BackupError {
+export function unavailable({ code, detail }: Failure): BackupError {
   return new BackupError(
     'NO_SOURCE',
     `the cluster does not answer the restore: ${detail} (${code})`,

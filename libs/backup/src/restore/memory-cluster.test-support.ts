@@ -1,7 +1,12 @@
 /** For tests: a cluster in memory that is restored into, and a target with the backups of an old one. */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { DEFAULT_RETENTION, type RetentionRule } from '@kvstore/state-machine';
+import {
+  DEFAULT_RETENTION,
+  type FoundDefinition,
+  type Quota,
+  type RetentionRule,
+} from '@kvstore/state-machine';
 import { chain, logIndex, type Revision, SeededRandom, term } from '@kvstore/std';
 import type { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { partsOf } from '../objects/parts.test-support.ts';
@@ -16,7 +21,7 @@ import {
   wholeOf,
 } from '../scratch/history.test-support.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
-import type { RestoreTarget } from './restore-target.ts';
+import type { RestoreTarget, Size } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
 export class MemoryCluster implements RestoreTarget {
@@ -66,6 +71,19 @@ export class MemoryCluster implements RestoreTarget {
 
   async setRetention(rule: RetentionRule): Promise<void> {
     this.retention = rule;
+  }
+
+  /** Quotas and definitions are tested with a real cluster. */
+  async quotas(): Promise<readonly Quota[]> {
+    return [];
+  }
+
+  sizeOf(): Promise<Size> {
+    return Promise.reject(new Error('only a quota needs a size'));
+  }
+
+  addDefinition({ id }: FoundDefinition): Promise<undefined> {
+    return Promise.reject(new Error(`the history has no ${id.kind}`));
   }
 
   /** Writes that are on their way arrive in any order. */

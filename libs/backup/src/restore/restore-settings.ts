@@ -1,5 +1,5 @@
 /** Applies the plan for users, roles, limits and retention, before any key changes. */
-import type { RestoredSettings, RestoreRequest } from '@kvstore/contract';
+import type { RestoredSettings, RestoreRequest, SettingOutcome } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
@@ -8,11 +8,12 @@ import { planSettings, type Settings } from './settings-plan.ts';
 /** Rules are changed by hand. */
 const TRIES_MAX = 10;
 
-/** Throws `BackupError`. */
+/** `quotas` is only reported. Throws `BackupError`. */
 export async function restoreSettings(
   backup: Settings,
   cluster: Pick<RestoreTarget, 'settings' | 'setAccess' | 'setRetention'>,
   progress: RestoreProgress,
+  quotas: SettingOutcome,
 ): Promise<void> {
   // Why: after an interruption, what was restored before it looks like the cluster's own.
   const { request, state: before } = progress.note;
@@ -23,7 +24,7 @@ export async function restoreSettings(
       own,
       request.namespace === undefined,
     );
-    const settings = before.settings ?? outcome;
+    const settings = before.settings ?? { ...outcome, quotas };
     progress.update({ settings, warnings: warningsOf(settings, request) });
     if (document === undefined && retention === undefined) return;
     await progress.save({ isChanging: true });

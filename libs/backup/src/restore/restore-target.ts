@@ -1,8 +1,14 @@
 /** The cluster that a restore writes to. */
-import type { RetentionRule } from '@kvstore/state-machine';
+import type { FoundDefinition, Quota, RetentionRule } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
 import type { Settings } from './settings-plan.ts';
+
+/** Of keys and their values, as a quota counts them. */
+export interface Size {
+  readonly keys: number;
+  readonly bytes: number;
+}
 
 /** Each method waits while the cluster does not answer, with a limit. Then it rejects with `BackupError`. */
 export interface RestoreTarget {
@@ -21,6 +27,11 @@ export interface RestoreTarget {
   /** Replaces the access rules of revision `replaces`. False: the cluster has others by now. */
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
+  quotas(): Promise<readonly Quota[]>;
+  /** Of the keys with this prefix, except those of leases. */
+  sizeOf(namespace: string, prefix: Uint8Array): Promise<Size>;
+  /** One of the same id stays as it is. Returns why the cluster cannot take it, if so. */
+  addDefinition(definition: FoundDefinition): Promise<string | undefined>;
   /**
    * Writes the key with all that it has. It expires at its `expiresAt`, whenever it is written. False: a live
    * lease has a key of this name, which stays.

@@ -14,6 +14,7 @@ import { copyKeys } from './copy-keys.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
+import { copyDefinitions, planQuotas } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { restoreSettings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
@@ -45,6 +46,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isRollback) await sourceOf(options, false);
   };
   const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
+  let leftOut: string | undefined;
   try {
     // Why fixed after the first attempt: the log may go on, also with what is being restored.
     const point = state.source === undefined ? request : { revision: state.source.revision };
@@ -66,17 +68,20 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isEmptied !== true) await expectEmpty(options, range);
     // Why before the keys: those of a store that had users must not be open for a moment.
     if (isEmptied !== true || state.settings === undefined) {
-      await restoreSettings(settingsOf(scratch), options.cluster, progress);
+      const nowMs = scratchOptions.clock.wallMs();
+      const quotas = await planQuotas({ scratch, at, range, nowMs }, options.cluster);
+      await restoreSettings(settingsOf(scratch), options.cluster, progress, quotas);
     }
     if (isEmptied !== true) await makeRoom(options, range, at);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
+    if (range.namespace === undefined) leftOut = await copyDefinitions(scratch, options.cluster);
     await compare(options, scratch, at, range);
   } finally {
     await scratch.close();
   }
   const newRevision = await options.cluster.revision();
-  progress.update({ newRevision, warnings: warningsOf(progress.note) });
+  progress.update({ newRevision, warnings: warningsOf(progress.note).concat(leftOut ?? []) });
   progress.begin('done');
 }
 

@@ -67,7 +67,7 @@ export function planSettings(backup: Settings, cluster: Settings, isWhole: boole
  * The outcome for `old` items of the backup, restored or not, and `own` items that the cluster
  * keeps.
  */
-function outcomeOf(old: number, own: number, isTaken: boolean): SettingOutcome {
+export function outcomeOf(old: number, own: number, isTaken: boolean): SettingOutcome {
   if (old > 0 && isTaken) return own > 0 ? 'merged' : 'restored';
   if (own > 0) return 'kept';
   return old > 0 ? 'skipped' : 'none';
