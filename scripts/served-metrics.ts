@@ -42,6 +42,10 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   try {
     // The metrics of requests begin with the first one.
     await fetch(`${cluster.http[0]}/api/v1/keys/a`, { method: 'PUT', body: 'a' });
+    await fetch(`${cluster.http[0]}/api/v1/admin/quotas/default`, {
+      method: 'PUT',
+      body: '{"keys":9}',
+    });
     let metrics: readonly ServedMetric[] = [];
     // Some have series on the leader only.
     await eventually('every metric has a series', async () => {

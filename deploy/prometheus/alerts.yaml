@@ -49,6 +49,16 @@ groups:
           summary: '{{ $labels.instance }} has reached the warning threshold of {{ $labels.resource }}.'
           runbook: docs/runbook.md#kvstorecapacitywarning
 
+      - alert: KVStoreQuotaNearlyFull
+        expr: |
+          max by (job, cluster, kv_namespace, resource) (
+            kvstore_storage_quota_used / (kvstore_storage_quota_limit > 0)) >= 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The namespace {{ $labels.kv_namespace }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
+          runbook: docs/runbook.md#kvstorequotanearlyfull
+
       - alert: KVStoreHighLatency
         expr: |
           histogram_quantile(0.95, sum by (job, cluster, instance, le) (

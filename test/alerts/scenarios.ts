@@ -60,6 +60,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'kvstore_gateway_left_open',
       'kvstore_encryption_master_key_available',
       'kvstore_encryption_keys_differ',
+      'kvstore_storage_quota_used',
+      'kvstore_storage_quota_limit',
       'kvstore_backup_archive_failing',
       'kvstore_backup_fork_timestamp_seconds',
     ],
@@ -96,6 +98,14 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       fillDisk(join(disk, 'ballast'));
       const put = { method: 'PUT', body: Buffer.alloc(300_000, 1) };
       while ((await fetch(`${cluster.http[0]}/api/v1/keys/large`, put)).ok);
+    },
+  },
+  'full-quota': {
+    ...{ causes: ['QuotaNearlyFull'], args: ONE, minutes: 2.5 },
+    async strike(cluster) {
+      const api = `${cluster.http[0]}/api/v1`;
+      await fetch(`${api}/admin/quotas/default`, { method: 'PUT', body: '{"bytes":1000}' });
+      await fetch(`${api}/keys/large`, { method: 'PUT', body: 'x'.repeat(850) });
     },
   },
   'bad-machines': {

@@ -1,6 +1,7 @@
 /** Metrics of the replica. They are read at each scrape. */
-import type { MetricRegistry } from '@kvstore/metrics';
+import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
+import type { Quota } from '@kvstore/state-machine';
 import { observeEngine } from './engine-metrics.ts';
 
 export function observeStorage(metrics: MetricRegistry, replica: Replica, group: string): void {
@@ -43,6 +44,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     () => replica.staged.chunks,
   );
   gauge('live_bytes', 'Bytes of live keys and their values.', () => replica.status().bytes);
+  observeQuotas(metrics, replica, labels);
   gauge('segments', 'Segment files.', () => replica.status().segments);
   gauge('segment_bytes', 'Bytes of segment files.', () => replica.status().segmentBytes);
   gauge('memtable_bytes', 'Bytes in memtables.', () => replica.status().memtableBytes);
@@ -122,4 +124,24 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     );
   }
   counter('archive_reads', 'Reads of the archived log to close a gap.', () => replica.archiveReads);
+}
+
+/** Why `kv_namespace`: in Kubernetes, Prometheus gives every series a label `namespace`. */
+function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
+  const observe = (name: string, help: string, read: (quota: Quota) => Quota['limits']): void =>
+    metrics.observe('gauge', `kvstore_storage_quota_${name}`, help, () =>
+      replica.quotas.flatMap((quota) =>
+        Object.entries(read(quota)).flatMap(([resource, value]: [string, number | undefined]) =>
+          value === undefined
+            ? []
+            : { value, labels: { ...labels, kv_namespace: quota.namespace, resource } },
+        ),
+      ),
+    );
+  observe('limit', 'Keys or bytes that a namespace may hold.', ({ limits }) => limits);
+  observe(
+    'used',
+    'Keys or bytes of a namespace that has a quota, with large values that are arriving.',
+    ({ keys, bytes, uploadBytes }) => ({ keys, bytes: bytes + uploadBytes }),
+  );
 }

@@ -39,7 +39,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
-import { type StagedTotals, StateMachine } from '@kvstore/state-machine';
+import { type Quota, type StagedTotals, StateMachine } from '@kvstore/state-machine';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
 import { Beacons } from './beacons.ts';
@@ -284,6 +284,11 @@ export class Replica {
   /** That are alive. */
   get leases(): number {
     return this.#stateMachine.leases;
+  }
+
+  /** With their usage, in no order. */
+  get quotas(): readonly Quota[] {
+    return this.#stateMachine.quotas;
   }
 
   /** Of values that consist of chunks. */
