@@ -40,6 +40,15 @@ class Client(unittest.TestCase):
     def setUp(self):
         self.kv = KvClient([GONE, ADDRESS]).namespace(f'python-{uuid.uuid4().hex[:8]}')
 
+    def test_a_full_namespace_refuses_small_and_large_values(self):
+        name = f'python-{uuid.uuid4().hex[:8]}'
+        origin = ADDRESS if '://' in ADDRESS else f'http://{ADDRESS}'
+        urlopen(Request(f'{origin}/api/v1/admin/quotas/{name}', b'{"keys": 0}', method='PUT')).close()
+        for value in ['small', bytes(8 << 20)]:
+            with self.assertRaises(KvError) as raised:
+                self.kv.namespace(name).put('k', value)
+            self.assertEqual((raised.exception.code, raised.exception.retryable), ('QUOTA_EXCEEDED', False))
+
     def test_values_come_back(self):
         values = ['é', '', {'a': [1, None]}, 5, True, None, b'\x00\xff', b'text']
         keys = [f'k/{i}' for i in range(len(values))]

@@ -46,7 +46,10 @@ export async function send(
     expect(extensions).toMatchObject({
       type: `urn:kvstore:error:${extensions.code}`,
       // A transaction with a conflict has another status than a failed condition of a request.
-      status: message.startsWith('Nothing was changed') ? 409 : errorRow(extensions.code).http,
+      status:
+        extensions.code === 'CONDITION_FAILED' && message.startsWith('Nothing was changed')
+          ? 409
+          : errorRow(extensions.code).http,
       retryable: errorRow(extensions.code).retryable,
       detail: message,
       request_id: answer.headers['x-request-id'],

@@ -5,8 +5,12 @@ import type { Hello, HelloRequest, StatusRequest, StorageStatus } from '@kvstore
 import { controlPattern, type Self } from '@kvstore/nest-kit';
 import { DataEncryption } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
+import { usedPercent } from '@kvstore/state-machine';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { REPLICA, STORAGE_SELF } from './storage-tokens.ts';
+
+/** A status has the fullest ones, so that it stays small. */
+const QUOTAS_MAX = 20;
 
 @Controller()
 export class StorageController {
@@ -44,6 +48,9 @@ export class StorageController {
       ...replica.statusWithSessions(),
       usage: monitor.usage(),
       capacity: monitor.capacity(),
+      quotas: replica.quotas
+        .toSorted((a, b) => usedPercent(b) - usedPercent(a) || (a.namespace < b.namespace ? -1 : 1))
+        .slice(0, QUOTAS_MAX),
     };
   }
 }

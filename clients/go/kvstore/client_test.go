@@ -56,6 +56,20 @@ func TestValuesComeBack(t *testing.T) {
 	}
 }
 
+func TestQuotaExceeded(t *testing.T) {
+	client, ctx, none := connect(t), context.Background(), uint64(0)
+	stub := kvstorepb.NewKVStoreClient(client.gateways.connections[0])
+	_, err := stub.QuotaSet(ctx, &kvstorepb.QuotaSetRequest{Namespace: client.namespace, Keys: &none})
+	must(t, err)
+	for _, value := range [][]byte{{1}, make([]byte, 2<<20)} {
+		var refusal *Error
+		err = client.Put(ctx, "k", value)
+		if !errors.Is(err, ErrQuotaExceeded) || !errors.As(err, &refusal) || refusal.Retryable() {
+			t.Error(err)
+		}
+	}
+}
+
 func TestLargeValues(t *testing.T) {
 	client := connect(t)
 	ctx, end := context.WithTimeout(context.Background(), 2*time.Minute)

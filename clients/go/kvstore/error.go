@@ -21,6 +21,7 @@ type Error struct {
 var (
 	ErrNotFound        = &Error{Code: "KEY_NOT_FOUND"}
 	ErrConditionFailed = &Error{Code: "CONDITION_FAILED"}
+	ErrQuotaExceeded   = &Error{Code: "QUOTA_EXCEEDED"}
 	errCompacted       = &Error{Code: "REVISION_COMPACTED"}
 	errInvalid         = &Error{Code: "INVALID_ARGUMENT"}
 )

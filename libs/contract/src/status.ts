@@ -4,6 +4,7 @@
  */
 
 import type { EncryptionRequest, EncryptionState } from './encryption.ts';
+import type { Quota } from '@kvstore/state-machine';
 import type { ApplyTimes, Capacity, CommitTimes, ConsensusUsage, StorageUsage } from './usage.ts';
 
 /** What a process of this build says that it knows. */
@@ -124,6 +125,8 @@ export interface StorageStatus {
   readonly usage?: StorageUsage;
   readonly capacity?: readonly Capacity[];
   readonly encryption?: EncryptionState;
+  /** The fullest ones, the fullest first. */
+  readonly quotas?: readonly Quota[];
   /** Of the entries that were asked for. */
   readonly times?: readonly ApplyTimes[];
 }

@@ -9,6 +9,7 @@ import { keyCommands } from './commands/keys.ts';
 import { listingCommands } from './commands/listings.ts';
 import { overviewCommands } from './commands/overview.ts';
 import { programCommands } from './commands/programs.ts';
+import { quotaCommands } from './commands/quotas.ts';
 import { restore } from './commands/restore.ts';
 import { transferCommands } from './commands/transfers.ts';
 import { userCommands } from './commands/users.ts';
@@ -27,6 +28,7 @@ const written: readonly ClientCommand[] = [
   auditVerify,
   ...callCommands,
   ...userCommands,
+  ...quotaCommands,
 ];
 
 /** Built lazily: most invocations need none of them. */

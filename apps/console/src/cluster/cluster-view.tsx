@@ -1,4 +1,4 @@
-/** The cluster as it is now: what it needs, its nodes, its last hour, the requests of this gateway, and its capacity. */
+/** The cluster as it is now: what it needs, its nodes, its last hour, the requests of this gateway, its capacity and its quotas. */
 import type { ReplyOf } from '@kvstore/client';
 import { Badge, Problem, Table } from '../parts/controls.tsx';
 import { byNode, bytes, count, micros, percent } from '../parts/format.ts';
@@ -61,6 +61,7 @@ export function ClusterView({ session: { kv } }: { session: Session }) {
         <Hour metrics={metrics} />
         <Requests metrics={metrics} />
         <Capacities rows={byNode(status.capacity)} />
+        {status.quotas?.length ? <Quotas rows={status.quotas} /> : null}
       </div>
     </>
   );
@@ -210,6 +211,43 @@ function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
         ['#Projected', (row) => amount(row, row.projected)?.concat(` in ${row.horizon_days} days`)],
         ['Warning', (row) => due(row, row.warning_percent, row.warning_in_days)],
         ['Critical', (row) => due(row, row.critical_percent, row.critical_in_days)],
+      ]}
+    />
+  );
+}
+
+function Quotas({ rows }: { rows: NonNullable<Status['quotas']> }) {
+  const of = (used: string | undefined, limit: string | undefined) =>
+    limit === undefined ? used : `${used} of ${limit}`;
+  return (
+    <Table
+      title="Fullest quotas"
+      rows={rows}
+      idOf={({ namespace }) => namespace}
+      columns={[
+        ['Namespace', ({ namespace }) => namespace],
+        ['#Keys', (row) => of(count(row.used_keys ?? 0), count(row.keys))],
+        [
+          '#Bytes',
+          (row) => of(bytes((row.used_bytes ?? 0) + (row.upload_bytes ?? 0)), bytes(row.bytes)),
+        ],
+        [
+          'Share',
+          ({ namespace: node = '', used_percent = 0, counting }) =>
+            counting === true ? (
+              'counting'
+            ) : (
+              <Meter
+                of={{
+                  resource: 'quota',
+                  node,
+                  used_percent,
+                  warning_percent: 80,
+                  critical_percent: 99,
+                }}
+              />
+            ),
+        ],
       ]}
     />
   );

@@ -26,6 +26,7 @@ export function needsOf({
   capacity = [],
   upgrade_pending: pending = [],
   open_gateways: open = [],
+  quotas = [],
 }: Status): readonly Need[] {
   const { leader, members = [] } = groups?.[0] ?? {};
   const needs: Need[] = [];
@@ -47,6 +48,9 @@ export function needsOf({
       needs.push({ level: 'warning', text: `${member.node}: ${fault}. Look at its log.` });
   }
   needs.push(...capacity.flatMap((each) => needOf(each) ?? []));
+  for (const { warning: text, used_percent: used = 0 } of quotas) {
+    if (text) needs.push({ level: used >= 100 ? 'critical' : 'warning', text });
+  }
   if (pending.length > 0) {
     needs.push({ level: 'warning', text: `The upgrade is not finished: ${pending.join(', ')}.` });
   }

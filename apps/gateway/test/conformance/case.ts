@@ -38,6 +38,10 @@ export type Write =
   /** The first lease of an empty store is `FIRST_LEASE`. */
   | { readonly grantMs: number }
   | { readonly delete: string; readonly namespace?: string }
+  | {
+      readonly quota: { readonly keys?: number; readonly bytes?: number };
+      readonly namespace?: string;
+    }
   | { readonly passMs: number }
   /** Drops all history before the present, two minutes later. */
   | { readonly compact: true };

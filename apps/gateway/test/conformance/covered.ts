@@ -9,6 +9,7 @@ import { leaseGet, leaseGrant, leaseKeepAlive, leaseRevoke } from './cases/lease
 import { list } from './cases/list.ts';
 import { lockAcquire, lockGet, lockRelease } from './cases/locks.ts';
 import { namespaces } from './cases/namespaces.ts';
+import { quotaDelete, quotaGet, quotaList, quotaSet } from './cases/quotas.ts';
 import { compact, retention, setRetention } from './cases/retention.ts';
 import { setTtl } from './cases/set-ttl.ts';
 import { transaction } from './cases/transaction.ts';
@@ -50,6 +51,10 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   Retention: retention,
   SetRetention: setRetention,
   Compact: compact,
+  QuotaSet: quotaSet,
+  QuotaGet: quotaGet,
+  QuotaList: quotaList,
+  QuotaDelete: quotaDelete,
   BackupList: backupList,
   Backup: backup,
   BackupVerify: backupVerify,

@@ -1,5 +1,7 @@
 /** Plays a case through one protocol. */
+import { Definitions } from '@kvstore/cluster-client';
 import { KvApi } from '@kvstore/service';
+import { encodeQuotaLimits, quotaId } from '@kvstore/state-machine';
 import type { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import type { Fields, OperationCases, Step, Write } from './case.ts';
 import type { Driver, Result } from './drivers.ts';
@@ -50,6 +52,16 @@ async function write({ client }: GatewayHarness, step: Write): Promise<void> {
     principal: 'anonymous',
     idempotencyKey: undefined,
   };
+  if ('quota' in step) {
+    const limits = encodeQuotaLimits({ keys: undefined, bytes: undefined, ...step.quota });
+    await new Definitions(client, common.principal).set(
+      quotaId(common.namespace),
+      limits,
+      undefined,
+      1_000,
+    );
+    return;
+  }
   if ('delete' in step) {
     await client.write({ kind: 'delete', key: Buffer.from(step.delete), ...common }, 1_000);
     return;

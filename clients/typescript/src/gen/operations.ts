@@ -619,6 +619,25 @@ export interface BackupStatus {
   readonly standby?: readonly string[];
 }
 
+/** The limits of a namespace, and its usage. History does not count. */
+export interface Quota {
+  readonly namespace?: string;
+  /** Unset: unlimited. */
+  readonly keys?: number;
+  /** Of keys and values. Unset: unlimited. */
+  readonly bytes?: number;
+  readonly used_keys?: number;
+  readonly used_bytes?: number;
+  /** What large values that are still arriving will add. It counts against `bytes`, too. */
+  readonly upload_bytes?: number;
+  /** Of the tighter limit. Above 100 if the quota is below the usage. */
+  readonly used_percent?: number;
+  /** The keys that were there before the quota are still being counted. Until then nothing is refused. */
+  readonly counting?: boolean;
+  /** Set while it is counting, from 80 % on, and if the usage could not be read. */
+  readonly warning?: string;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id?: string;
@@ -647,6 +666,43 @@ export interface StatusResponse {
   readonly backups?: BackupStatus;
   /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
   readonly plain_traffic?: readonly string[];
+  /** The 20 quotas of which most is used, the fullest first. */
+  readonly quotas?: readonly Quota[];
+}
+
+export interface QuotaSetRequest {
+  readonly namespace: string;
+  /** The most keys that it may have. Unset: unlimited. 0 allows none. */
+  readonly keys?: number;
+  /** The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed. */
+  readonly bytes?: number;
+}
+
+export interface QuotaSetResponse {
+  readonly quota?: Quota;
+}
+
+export interface QuotaGetRequest {
+  readonly namespace: string;
+}
+
+export interface QuotaGetResponse {
+  readonly quota?: Quota;
+}
+
+export interface QuotaListRequest {}
+
+export interface QuotaListResponse {
+  /** By namespace. */
+  readonly quotas?: readonly Quota[];
+}
+
+export interface QuotaDeleteRequest {
+  readonly namespace: string;
+}
+
+export interface QuotaDeleteResponse {
+  readonly existed?: boolean;
 }
 
 export interface MetricsRequest {}
@@ -994,6 +1050,8 @@ export interface RestoredSettings {
   readonly limits?: string;
   /** How much history is kept. The default counts as none. */
   readonly retention?: string;
+  /** Of namespaces. Unset if the backup service is older than quotas. */
+  readonly quotas?: string;
 }
 
 export interface RestoreState {
@@ -1287,6 +1345,17 @@ export interface Operations {
   readonly Compact: { readonly request: CompactRequest; readonly reply: CompactResponse };
   /** Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store. */
   readonly AuditAnchors: { readonly request: AuditAnchorsRequest; readonly reply: AuditAnchorsResponse };
+  /**
+   * Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
+   * QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+   */
+  readonly QuotaSet: { readonly request: QuotaSetRequest; readonly reply: QuotaSetResponse };
+  /** Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none. */
+  readonly QuotaGet: { readonly request: QuotaGetRequest; readonly reply: QuotaGetResponse };
+  /** Lists all quotas, and their usage. */
+  readonly QuotaList: { readonly request: QuotaListRequest; readonly reply: QuotaListResponse };
+  /** Removes the quota of a namespace. It succeeds also when there is none. */
+  readonly QuotaDelete: { readonly request: QuotaDeleteRequest; readonly reply: QuotaDeleteResponse };
   /** Lists the members of the cluster. */
   readonly MemberList: { readonly request: MemberListRequest; readonly reply: MemberListResponse };
   /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
@@ -1379,6 +1448,10 @@ export const routes = {
   SetRetention: {"method":"PUT","path":"/api/v1/admin/retention","body":"*","answer":"","once":false,"namespaced":false},
   Compact: {"method":"POST","path":"/api/v1/admin/compact","body":"*","answer":"","once":false,"namespaced":false},
   AuditAnchors: {"method":"GET","path":"/api/v1/admin/audit/anchors","body":"","answer":"","once":false,"namespaced":false},
+  QuotaSet: {"method":"PUT","path":"/api/v1/admin/quotas/{namespace}","body":"*","answer":"quota","once":false,"namespaced":true},
+  QuotaGet: {"method":"GET","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"quota","once":false,"namespaced":true},
+  QuotaList: {"method":"GET","path":"/api/v1/admin/quotas","body":"","answer":"","once":false,"namespaced":false},
+  QuotaDelete: {"method":"DELETE","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"","once":false,"namespaced":true},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},
   Invite: {"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":"","once":false,"namespaced":false},

@@ -29,6 +29,10 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SetRetention": "Sets how much history is kept. The cluster drops by itself what the rule does not keep.",
     "Compact": "Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest` says what can still be read.",
     "AuditAnchors": "Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.",
+    "QuotaSet": "Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.",
+    "QuotaGet": "Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none.",
+    "QuotaList": "Lists all quotas, and their usage.",
+    "QuotaDelete": "Removes the quota of a namespace. It succeeds also when there is none.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
     "Invite": "Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds. CONDITION_FAILED: the cluster has nats-servers.",
@@ -169,6 +173,17 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.open_gateways": "Gateways that serve anyone while others of the cluster ask for credentials, by name.",
     "StatusResponse.backups": "Which node makes backups. Unset for a single node, and where the backup service is a process of its own.",
     "StatusResponse.plain_traffic": "What this gateway and the members send beyond their machine without encryption, one sentence each.",
+    "StatusResponse.quotas": "The 20 quotas of which most is used, the fullest first.",
+    "Quota": "The limits of a namespace, and its usage. History does not count.",
+    "Quota.keys": "Unset: unlimited.",
+    "Quota.bytes": "Of keys and values. Unset: unlimited.",
+    "Quota.upload_bytes": "What large values that are still arriving will add. It counts against `bytes`, too.",
+    "Quota.used_percent": "Of the tighter limit. Above 100 if the quota is below the usage.",
+    "Quota.counting": "The keys that were there before the quota are still being counted. Until then nothing is refused.",
+    "Quota.warning": "Set while it is counting, from 80 % on, and if the usage could not be read.",
+    "QuotaSetRequest.keys": "The most keys that it may have. Unset: unlimited. 0 allows none.",
+    "QuotaSetRequest.bytes": "The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed.",
+    "QuotaListResponse.quotas": "By namespace.",
     "BackupStatus.running": "Whether a backup service runs.",
     "BackupStatus.standby": "Nodes that take over when it is removed or lost.",
     "Capacity": "One resource of a node: how much of it is used, and how much will be.",
@@ -285,6 +300,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "RestoredSettings": "Each is \"restored\" (those of the backup), \"merged\" (of both), \"kept\" (the cluster's own), \"skipped\" (only the backup has any, and they were not restored) or \"none\" (neither has any).",
     "RestoredSettings.limits": "Of namespaces.",
     "RestoredSettings.retention": "How much history is kept. The default counts as none.",
+    "RestoredSettings.quotas": "Of namespaces. Unset if the backup service is older than quotas.",
     "RestoreSource.cluster_id": "Id of the old cluster.",
     "RestoreSource.backup": "Id of the backup that it begins with.",
     "RestoreSource.revision": "The revision of the old cluster that is restored.",
@@ -494,6 +510,26 @@ export const declarationTexts = (): DeclarationTexts => ({
     ],
     "AuditAnchors": [
       {}
+    ],
+    "QuotaSet": [
+      {
+        "namespace": "shop",
+        "keys": 100000,
+        "bytes": 1073741824
+      }
+    ],
+    "QuotaGet": [
+      {
+        "namespace": "shop"
+      }
+    ],
+    "QuotaList": [
+      {}
+    ],
+    "QuotaDelete": [
+      {
+        "namespace": "shop"
+      }
     ],
     "MemberList": [
       {}

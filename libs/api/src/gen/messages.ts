@@ -645,6 +645,25 @@ export interface BackupStatus {
   readonly standby: readonly string[];
 }
 
+/** The limits of a namespace, and its usage. History does not count. */
+export interface Quota {
+  readonly namespace: string;
+  /** Unset: unlimited. */
+  readonly keys: number | undefined;
+  /** Of keys and values. Unset: unlimited. */
+  readonly bytes: number | undefined;
+  readonly used_keys: number;
+  readonly used_bytes: number;
+  /** What large values that are still arriving will add. It counts against `bytes`, too. */
+  readonly upload_bytes: number;
+  /** Of the tighter limit. Above 100 if the quota is below the usage. */
+  readonly used_percent: number;
+  /** The keys that were there before the quota are still being counted. Until then nothing is refused. */
+  readonly counting: boolean;
+  /** Set while it is counting, from 80 % on, and if the usage could not be read. */
+  readonly warning: string | undefined;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id: string;
@@ -673,6 +692,43 @@ export interface StatusResponse {
   readonly backups: BackupStatus | undefined;
   /** What this gateway and the members send beyond their machine without encryption, one sentence each. */
   readonly plain_traffic: readonly string[];
+  /** The 20 quotas of which most is used, the fullest first. */
+  readonly quotas: readonly Quota[];
+}
+
+export interface QuotaSetRequest {
+  readonly namespace: string;
+  /** The most keys that it may have. Unset: unlimited. 0 allows none. */
+  readonly keys: number | undefined;
+  /** The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed. */
+  readonly bytes: number | undefined;
+}
+
+export interface QuotaSetResponse {
+  readonly quota: Quota | undefined;
+}
+
+export interface QuotaGetRequest {
+  readonly namespace: string;
+}
+
+export interface QuotaGetResponse {
+  readonly quota: Quota | undefined;
+}
+
+export type QuotaListRequest = Readonly<Record<never, never>>;
+
+export interface QuotaListResponse {
+  /** By namespace. */
+  readonly quotas: readonly Quota[];
+}
+
+export interface QuotaDeleteRequest {
+  readonly namespace: string;
+}
+
+export interface QuotaDeleteResponse {
+  readonly existed: boolean;
 }
 
 export type MetricsRequest = Readonly<Record<never, never>>;
@@ -1020,6 +1076,8 @@ export interface RestoredSettings {
   readonly limits: string;
   /** How much history is kept. The default counts as none. */
   readonly retention: string;
+  /** Of namespaces. Unset if the backup service is older than quotas. */
+  readonly quotas: string | undefined;
 }
 
 export interface RestoreState {

@@ -452,6 +452,17 @@ const BackupStatus = message('BackupStatus', [
   ['node', 2, 'text', 'optional'],
   ['standby', 3, 'text', 'list'],
 ]);
+const Quota = message('Quota', [
+  ['namespace', 1, 'text', 'one'],
+  ['keys', 2, 'uint64', 'optional'],
+  ['bytes', 3, 'uint64', 'optional'],
+  ['used_keys', 4, 'uint64', 'one'],
+  ['used_bytes', 5, 'uint64', 'one'],
+  ['upload_bytes', 6, 'uint64', 'one'],
+  ['used_percent', 7, 'uint32', 'one'],
+  ['counting', 8, 'bool', 'one'],
+  ['warning', 9, 'text', 'optional'],
+]);
 const StatusResponse = message('StatusResponse', [
   ['cluster_id', 1, 'text', 'one'],
   ['cluster', 2, 'text', 'one'],
@@ -468,6 +479,31 @@ const StatusResponse = message('StatusResponse', [
   ['open_gateways', 13, 'text', 'list'],
   ['backups', 14, BackupStatus, 'optional'],
   ['plain_traffic', 15, 'text', 'list'],
+  ['quotas', 16, Quota, 'list'],
+]);
+const QuotaSetRequest = message('QuotaSetRequest', [
+  ['namespace', 1, 'text', 'required'],
+  ['keys', 2, 'uint64', 'optional'],
+  ['bytes', 3, 'uint64', 'optional'],
+]);
+const QuotaSetResponse = message('QuotaSetResponse', [
+  ['quota', 1, Quota, 'optional'],
+]);
+const QuotaGetRequest = message('QuotaGetRequest', [
+  ['namespace', 1, 'text', 'required'],
+]);
+const QuotaGetResponse = message('QuotaGetResponse', [
+  ['quota', 1, Quota, 'optional'],
+]);
+const QuotaListRequest = message('QuotaListRequest', []);
+const QuotaListResponse = message('QuotaListResponse', [
+  ['quotas', 1, Quota, 'list'],
+]);
+const QuotaDeleteRequest = message('QuotaDeleteRequest', [
+  ['namespace', 1, 'text', 'required'],
+]);
+const QuotaDeleteResponse = message('QuotaDeleteResponse', [
+  ['existed', 1, 'bool', 'one'],
 ]);
 const MetricsRequest = message('MetricsRequest', []);
 const RequestFigures = message('RequestFigures', [
@@ -688,6 +724,7 @@ const RestoredSettings = message('RestoredSettings', [
   ['roles', 2, 'text', 'one'],
   ['limits', 3, 'text', 'one'],
   ['retention', 4, 'text', 'one'],
+  ['quotas', 5, 'text', 'optional'],
 ]);
 const RestoreState = message('RestoreState', [
   ['since', 1, 'time', 'optional'],
@@ -1049,6 +1086,41 @@ export const operations = {
     request: AuditAnchorsRequest,
     reply: AuditAnchorsResponse,
   } as Operation<messages.AuditAnchorsRequest, messages.AuditAnchorsResponse>,
+  /**
+   * Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
+   * QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+   */
+  QuotaSet: {
+    name: 'QuotaSet',
+    path: '/kvstore.v1.KVStore/QuotaSet',
+    routes: [{"method":"PUT","path":"/api/v1/admin/quotas/{namespace}","body":"*","answer":"quota"}],
+    request: QuotaSetRequest,
+    reply: QuotaSetResponse,
+  } as Operation<messages.QuotaSetRequest, messages.QuotaSetResponse>,
+  /** Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none. */
+  QuotaGet: {
+    name: 'QuotaGet',
+    path: '/kvstore.v1.KVStore/QuotaGet',
+    routes: [{"method":"GET","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"quota"}],
+    request: QuotaGetRequest,
+    reply: QuotaGetResponse,
+  } as Operation<messages.QuotaGetRequest, messages.QuotaGetResponse>,
+  /** Lists all quotas, and their usage. */
+  QuotaList: {
+    name: 'QuotaList',
+    path: '/kvstore.v1.KVStore/QuotaList',
+    routes: [{"method":"GET","path":"/api/v1/admin/quotas","body":"","answer":""}],
+    request: QuotaListRequest,
+    reply: QuotaListResponse,
+  } as Operation<messages.QuotaListRequest, messages.QuotaListResponse>,
+  /** Removes the quota of a namespace. It succeeds also when there is none. */
+  QuotaDelete: {
+    name: 'QuotaDelete',
+    path: '/kvstore.v1.KVStore/QuotaDelete',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":""}],
+    request: QuotaDeleteRequest,
+    reply: QuotaDeleteResponse,
+  } as Operation<messages.QuotaDeleteRequest, messages.QuotaDeleteResponse>,
   /** Lists the members of the cluster. */
   MemberList: {
     name: 'MemberList',

@@ -4,8 +4,9 @@
  *   kvstore:read      values: get, history, watch        kvstore:list:app:*   keys that begin with app:
  *   kvstore:write     put, delete, leases, locks         kvstore:read:config  this key alone
  *   kvstore:list      which keys there are               kvstore:*            all three, on all keys
- *   cluster:read      status, members                    backup:read          which backups there are
- *   cluster:write     members, leader, history, reseal   backup:write         back up, verify, restore
+ *   cluster:read      status, members, quotas            backup:read          which backups there are
+ *   cluster:write     members, leader, history, quotas,  backup:write         back up, verify, restore
+ *                     reseal
  *   cluster:access    roles and users
  *
  * A restore also needs kvstore:write for all keys of its range.

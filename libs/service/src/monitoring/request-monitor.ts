@@ -86,5 +86,6 @@ export function endTrace(
 
 /** Of the store, not of the caller. */
 function isFault(code: RequestCode): boolean {
-  return code !== 'OK' && (code === 'OVERLOADED' || errorRow(code).http >= 500);
+  if (code === 'OK' || code === 'QUOTA_EXCEEDED') return false;
+  return code === 'OVERLOADED' || errorRow(code).http >= 500;
 }

@@ -16,6 +16,7 @@ import { memberHandlers } from './members.ts';
 import { metrics } from './metrics.ts';
 import { namespaces } from './namespaces.ts';
 import type { Handlers } from './operation.ts';
+import { quotaHandlers } from './quotas.ts';
 import { compact, retention, setRetention } from './retention.ts';
 import { setTtl } from './set-ttl.ts';
 import { status } from './status.ts';
@@ -43,6 +44,7 @@ export const handlers: Handlers = {
   SetRetention: setRetention,
   Compact: compact,
   AuditAnchors: auditAnchors,
+  ...quotaHandlers,
   ...memberHandlers,
   Invite: invite,
   ...encryptionHandlers,

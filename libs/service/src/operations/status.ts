@@ -1,4 +1,5 @@
 import { clusterStatus } from '../status/cluster-status.ts';
+import { quotaStatus } from '../status/quota-status.ts';
 import type { Handler } from './operation.ts';
 
 export const status: Handler<'Status'> = async (_request, { kv, identity, timeoutMs }) => {
@@ -24,5 +25,6 @@ export const status: Handler<'Status'> = async (_request, { kv, identity, timeou
         (consensus?.plainTraffic ?? []).map((what) => `${node}: ${what}`),
       ),
     ],
+    quotas: quotaStatus(nodes),
   };
 };

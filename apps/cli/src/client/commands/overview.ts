@@ -4,6 +4,7 @@ import { faultsOf } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import { quotaRow } from './quotas.ts';
 
 type Status = ReplyOf<'Status'>;
 type Member = NonNullable<NonNullable<Status['groups']>[number]['members']>[number];
@@ -63,6 +64,7 @@ export function statusRow(reply: Status): Row {
         ...{ used_percent, warning_in_days },
       };
     }),
+    ...(reply.quotas?.length && { quotas: reply.quotas.map(quotaRow) }),
   };
 }
 

@@ -169,6 +169,7 @@ const SETTINGS = {
   users: 'Users',
   roles: 'Roles',
   limits: 'Limits',
+  quotas: 'Quotas',
   retention: 'Retention of history',
 } as const;
 const OUTCOMES: Readonly<Record<string, string>> = {
@@ -182,7 +183,9 @@ const OUTCOMES: Readonly<Record<string, string>> = {
 /** One line for all that had the same outcome. */
 function settingsOf({ settings }: State): readonly string[] {
   if (settings === undefined) return [];
-  const names = Object.keys(SETTINGS) as (keyof typeof SETTINGS)[];
+  const names = (Object.keys(SETTINGS) as (keyof typeof SETTINGS)[]).filter(
+    (name) => settings[name],
+  );
   return [...Map.groupBy(names, (name) => settings[name] ?? '')].map(([outcome, group]) => {
     const what = group.map((name, i) => (i === 0 ? SETTINGS[name] : SETTINGS[name].toLowerCase()));
     return `${what.join(', ')}: ${OUTCOMES[outcome] ?? outcome}.`;

@@ -4,6 +4,7 @@ import { DecodeError, decodeLine } from '@kvstore/std';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
+import { namespaceArgument } from './quotas.ts';
 
 const numbers = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
 
@@ -25,11 +26,9 @@ const setLimit: ClientCommand = {
       text: 'of values that are written through each gateway',
     },
   },
-  async run({ kv, output, namespace: own }, given) {
-    const [namespace = own] = given.words;
-    if (given.has('namespace') && namespace !== own) {
-      throw conflict(`the namespace ${namespace}`, `--namespace ${own}`);
-    }
+  async run(session, given) {
+    const { kv, output } = session;
+    const namespace = namespaceArgument(session, given);
     const reply = await kv.call('LimitSet', {
       namespace,
       requests_per_second: given.number('requests-per-second') ?? 0,

@@ -40,6 +40,19 @@ export const batchPut: OperationCases = {
         },
       },
     ],
+    'only the items that pass the quota are refused': [
+      { quota: { bytes: 4 } },
+      {
+        ask: {
+          entries: [
+            { key: 'a', value: '1' },
+            { key: 'b', value: '12' },
+            { key: 'c', value: '1' },
+          ],
+        },
+        reply: { results: [{ status: 'ok' }, { code: 'QUOTA_EXCEEDED' }, { status: 'ok' }] },
+      },
+    ],
     'a key may end with a lease': [
       { grantMs: 10_000 },
       {

@@ -55,6 +55,26 @@ export const transaction: OperationCases = {
         },
       },
     ],
+    'above the quota it may compare and delete, and is refused only for net growth': [
+      { put: 'a' },
+      { put: 'b' },
+      { quota: { keys: 1 } },
+      {
+        ask: {
+          operations: [{ type: 'DELETE', key: 'a' }, put('c'), { type: 'ADD', key: 'n', by: 1 }],
+        },
+        reply: 'QUOTA_EXCEEDED',
+        says: /default uses 2 of the 1 keys.*kvstore quota set/,
+      },
+      { ask: { operations: [{ type: 'DELETE', key: 'a' }, put('c')] }, reply: { revision: 3 } },
+      {
+        ask: {
+          compare: [{ key: 'b', target: 'VERSION', op: 'EQUAL', number: 1 }],
+          success: [{ type: 'DELETE', key: 'b' }],
+        },
+        reply: { succeeded: true, revision: 4 },
+      },
+    ],
     'a large value that it reads is left out, and has its size': [
       { put: 'a', value: LARGE },
       {

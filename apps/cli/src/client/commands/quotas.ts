@@ -1,0 +1,110 @@
+/** Quota commands. The namespace is a positional argument, with `--namespace` as its default. */
+import type { ReplyOf } from '@kvstore/client';
+import { type Arguments, conflict, UsageError } from '@kvstore/config';
+import { sizeText } from '@kvstore/std';
+import { notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+import type { Row } from '../output.ts';
+import type { Session } from '../session.ts';
+
+type Quota = NonNullable<ReplyOf<'QuotaGet'>['quota']>;
+
+const SIZE = /^(\d+(?:\.\d+)?) ?(?:([KMGT])(?:i?B)?|B)?$/i;
+const DEFAULT = 'Without NAMESPACE it is the one of --namespace.';
+
+const set: ClientCommand = {
+  name: 'quota set',
+  usage: '[NAMESPACE]',
+  operations: ['QuotaSet'],
+  summary: 'Limits how many keys and bytes a namespace may hold',
+  details: `It replaces both limits: one that is not named is lifted. A quota below the present usage deletes nothing. ${DEFAULT}`,
+  options: {
+    keys: { value: 'NUMBER', text: 'the most keys that it may have' },
+    bytes: { value: 'SIZE', text: 'of its keys and values together, such as 500MB or 1.5GB' },
+  },
+  async run(session, given) {
+    const [keys, size] = [given.number('keys'), given.text('bytes')];
+    if (keys === undefined && size === undefined) {
+      throw new UsageError('name --keys, --bytes or both; kvstore quota delete lifts a quota');
+    }
+    const { quota = {} } = await session.kv.call('QuotaSet', {
+      namespace: namespaceArgument(session, given),
+      ...(keys !== undefined && { keys }),
+      ...(size !== undefined && { bytes: bytesOf(size) }),
+    });
+    await show(session, [quota]);
+  },
+};
+
+const get: ClientCommand = {
+  name: 'quota get',
+  usage: '[NAMESPACE]',
+  operations: ['QuotaGet'],
+  details: DEFAULT,
+  async run(session, given) {
+    const namespace = namespaceArgument(session, given);
+    const { quota = {} } = await session.kv.call('QuotaGet', { namespace });
+    await show(session, [quota]);
+  },
+};
+
+const list: ClientCommand = {
+  name: 'quota list',
+  usage: '',
+  operations: ['QuotaList'],
+  async run(session) {
+    const { quotas = [] } = await session.kv.call('QuotaList', {});
+    await show(session, quotas);
+  },
+};
+
+const remove: ClientCommand = {
+  name: 'quota delete',
+  usage: '[NAMESPACE]',
+  operations: ['QuotaDelete'],
+  details: DEFAULT,
+  async run(session, given) {
+    const namespace = namespaceArgument(session, given);
+    const { existed = false } = await session.kv.call('QuotaDelete', { namespace });
+    await session.output.document({ existed });
+  },
+};
+
+export const quotaCommands: readonly ClientCommand[] = [set, get, list, remove];
+
+export function namespaceArgument({ namespace: own }: Session, given: Arguments): string {
+  const [namespace = own] = given.words;
+  if (given.has('namespace') && namespace !== own) {
+    throw conflict(`the namespace ${namespace}`, `--namespace ${own}`);
+  }
+  return namespace;
+}
+
+export function quotaRow(quota: Quota): Row {
+  const { namespace, keys, bytes, used_keys = 0, used_bytes = 0, upload_bytes = 0 } = quota;
+  const of = (used: number, limit: number | undefined, text: (amount: number) => string): string =>
+    typeof limit === 'number' ? `${text(used)} of ${text(limit)}` : text(used);
+  return {
+    namespace,
+    keys: of(used_keys, keys, String),
+    bytes: of(used_bytes + upload_bytes, bytes, sizeText),
+    used: quota.counting === true ? 'counting' : `${quota.used_percent ?? 0} %`,
+  };
+}
+
+async function show({ output }: Session, quotas: readonly Quota[]): Promise<void> {
+  await output.rows(quotas.map((quota) => (output.isJson ? { ...quota } : quotaRow(quota))));
+  for (const { warning } of quotas) if (warning) notice(`warning: ${warning}`);
+}
+
+/** Units are powers of 1024, as in the configuration. It also reads what `sizeText` prints. */
+function bytesOf(size: string): number {
+  const [, amount, unit] = SIZE.exec(size) ?? [];
+  const power = unit === undefined ? 0 : 1 + 'KMGT'.indexOf(unit.toUpperCase());
+  const exact = Number(amount) * 1024 ** power;
+  const bytes = power === 0 ? exact : Math.floor(exact);
+  if (Number.isSafeInteger(bytes)) return bytes;
+  throw new UsageError(
+    `--bytes is a size such as 4096, 500MB or 1.5GB, not ${JSON.stringify(size)}`,
+  );
+}

@@ -1,0 +1,46 @@
+/** Quotas as the API shows them. */
+import type { Draft, Quota as Shown } from '@kvstore/api';
+import type { NodeStatus } from '@kvstore/cluster-client';
+import { type Quota, usedPercent } from '@kvstore/state-machine';
+import { sizeText } from '@kvstore/std';
+
+/** The alert `KVStoreQuotaNearlyFull` has the same threshold. */
+const WARNING_PERCENT = 80;
+/** So that it fits its field, however small the quota is. */
+const PERCENT_MAX = 2 ** 31 - 1;
+
+/** Reported by the storage that has applied most. */
+export function quotaStatus(nodes: readonly NodeStatus[]): readonly Draft<Shown>[] {
+  const storages = nodes.flatMap(({ storage }) => storage ?? []);
+  const [newest] = storages.sort((a, b) => b.appliedIndex - a.appliedIndex);
+  return newest?.quotas?.map(quotaDocument) ?? [];
+}
+
+export function quotaDocument(quota: Quota): Draft<Shown> {
+  const { namespace, limits, keys, bytes, uploadBytes, isCounting } = quota;
+  return {
+    ...{ namespace, keys: limits.keys, bytes: limits.bytes },
+    ...{ used_keys: keys, used_bytes: bytes, upload_bytes: uploadBytes },
+    used_percent: Math.min(usedPercent(quota), PERCENT_MAX),
+    counting: isCounting,
+    warning: warningOf(quota),
+  };
+}
+
+function warningOf(quota: Quota): string | undefined {
+  const { namespace, limits, keys, bytes, isCounting } = quota;
+  if (isCounting) {
+    return `The keys of the namespace ${namespace} are still being counted. Its quota is enforced once that is done.`;
+  }
+  const { keys: keysMax = Infinity, bytes: bytesMax = Infinity } = limits;
+  const above = [
+    ...(keys > keysMax ? [`${keys} of ${keysMax} keys`] : []),
+    ...(bytes > bytesMax ? [`${sizeText(bytes)} of ${sizeText(bytesMax)}`] : []),
+  ];
+  if (above.length > 0) {
+    return `The namespace ${namespace} is above its quota, with ${above.join(' and ')}. Its data stays and deletes work, but writes that add to it are refused.`;
+  }
+  const percent = usedPercent(quota);
+  if (percent < WARNING_PERCENT) return undefined;
+  return `The namespace ${namespace} uses ${percent} % of its quota. Delete keys there, or raise the quota.`;
+}
