@@ -75,15 +75,17 @@ test('a large value of unknown size is refused at its first chunk too many, and 
   const parts = (async function* () {
     yield new Uint8Array(2_000_000);
   })();
-  // Longer than the test may take: later chunks must not be retried until then.
-  const timeoutMs = 300_000;
+  let chunks = 0;
+  clients[0]!.onDecided = ({ kind }) => void (chunks += Number(kind === 'upload-chunk'));
   const kv = new KvApi(clients[0]!);
   const done = await kv.putParts(
     put('k', '', { namespace }),
     { bytes: undefined, parts },
-    timeoutMs,
+    TIMEOUT_MS,
   );
   expect(done).toMatchObject({ code: 'QUOTA_EXCEEDED' });
+  // None is sent twice: those after the refused one can never be stored.
+  expect(chunks).toBeLessThanOrEqual(8);
   await eventually('it is discarded', async () => (await usageOf(namespace)).uploadBytes === 0);
 });
 
