@@ -119,6 +119,19 @@ type KVStoreClient interface {
 	// Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.
 	// Example: {}
 	AuditAnchors(ctx context.Context, in *AuditAnchorsRequest, opts ...grpc.CallOption) (*AuditAnchorsResponse, error)
+	// Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
+	// QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+	// Example: {"namespace": "shop", "keys": 100000, "bytes": 1073741824}
+	QuotaSet(ctx context.Context, in *QuotaSetRequest, opts ...grpc.CallOption) (*QuotaSetResponse, error)
+	// Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none.
+	// Example: {"namespace": "shop"}
+	QuotaGet(ctx context.Context, in *QuotaGetRequest, opts ...grpc.CallOption) (*QuotaGetResponse, error)
+	// Lists all quotas, and their usage.
+	// Example: {}
+	QuotaList(ctx context.Context, in *QuotaListRequest, opts ...grpc.CallOption) (*QuotaListResponse, error)
+	// Removes the quota of a namespace. It succeeds also when there is none.
+	// Example: {"namespace": "shop"}
+	QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error)
@@ -460,6 +473,42 @@ func (c *kVStoreClient) AuditAnchors(ctx context.Context, in *AuditAnchorsReques
 	return out, nil
 }
 
+func (c *kVStoreClient) QuotaSet(ctx context.Context, in *QuotaSetRequest, opts ...grpc.CallOption) (*QuotaSetResponse, error) {
+	out := new(QuotaSetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/QuotaSet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) QuotaGet(ctx context.Context, in *QuotaGetRequest, opts ...grpc.CallOption) (*QuotaGetResponse, error) {
+	out := new(QuotaGetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/QuotaGet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) QuotaList(ctx context.Context, in *QuotaListRequest, opts ...grpc.CallOption) (*QuotaListResponse, error) {
+	out := new(QuotaListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/QuotaList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error) {
+	out := new(QuotaDeleteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/QuotaDelete", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error) {
 	out := new(MemberListResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MemberList", in, out, opts...)
@@ -764,6 +813,19 @@ type KVStoreServer interface {
 	// Lists the anchors of the audit log. Each is the last record of a chain that a gateway has noted in the store.
 	// Example: {}
 	AuditAnchors(context.Context, *AuditAnchorsRequest) (*AuditAnchorsResponse, error)
+	// Limits how many keys and bytes a namespace may hold. A write that would add to it beyond a limit fails with
+	// QUOTA_EXCEEDED. It replaces both limits. A quota below the present usage is accepted, and deletes nothing.
+	// Example: {"namespace": "shop", "keys": 100000, "bytes": 1073741824}
+	QuotaSet(context.Context, *QuotaSetRequest) (*QuotaSetResponse, error)
+	// Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none.
+	// Example: {"namespace": "shop"}
+	QuotaGet(context.Context, *QuotaGetRequest) (*QuotaGetResponse, error)
+	// Lists all quotas, and their usage.
+	// Example: {}
+	QuotaList(context.Context, *QuotaListRequest) (*QuotaListResponse, error)
+	// Removes the quota of a namespace. It succeeds also when there is none.
+	// Example: {"namespace": "shop"}
+	QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error)
@@ -922,6 +984,18 @@ func (UnimplementedKVStoreServer) Compact(context.Context, *CompactRequest) (*Co
 }
 func (UnimplementedKVStoreServer) AuditAnchors(context.Context, *AuditAnchorsRequest) (*AuditAnchorsResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method AuditAnchors not implemented")
+}
+func (UnimplementedKVStoreServer) QuotaSet(context.Context, *QuotaSetRequest) (*QuotaSetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method QuotaSet not implemented")
+}
+func (UnimplementedKVStoreServer) QuotaGet(context.Context, *QuotaGetRequest) (*QuotaGetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method QuotaGet not implemented")
+}
+func (UnimplementedKVStoreServer) QuotaList(context.Context, *QuotaListRequest) (*QuotaListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method QuotaList not implemented")
+}
+func (UnimplementedKVStoreServer) QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method QuotaDelete not implemented")
 }
 func (UnimplementedKVStoreServer) MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberList not implemented")
@@ -1473,6 +1547,78 @@ func _KVStore_AuditAnchors_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_QuotaSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(QuotaSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).QuotaSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/QuotaSet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).QuotaSet(ctx, req.(*QuotaSetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_QuotaGet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(QuotaGetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).QuotaGet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/QuotaGet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).QuotaGet(ctx, req.(*QuotaGetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_QuotaList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(QuotaListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).QuotaList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/QuotaList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).QuotaList(ctx, req.(*QuotaListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_QuotaDelete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(QuotaDeleteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).QuotaDelete(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/QuotaDelete",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).QuotaDelete(ctx, req.(*QuotaDeleteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_MemberList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(MemberListRequest)
 	if err := dec(in); err != nil {
@@ -1972,6 +2118,22 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AuditAnchors",
 			Handler:    _KVStore_AuditAnchors_Handler,
+		},
+		{
+			MethodName: "QuotaSet",
+			Handler:    _KVStore_QuotaSet_Handler,
+		},
+		{
+			MethodName: "QuotaGet",
+			Handler:    _KVStore_QuotaGet_Handler,
+		},
+		{
+			MethodName: "QuotaList",
+			Handler:    _KVStore_QuotaList_Handler,
+		},
+		{
+			MethodName: "QuotaDelete",
+			Handler:    _KVStore_QuotaDelete_Handler,
 		},
 		{
 			MethodName: "MemberList",
