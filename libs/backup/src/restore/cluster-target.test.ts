@@ -1,4 +1,6 @@
 import type { ClusterClient } from '@kvstore/cluster-client';
+import { failure } from '@kvstore/contract';
+import { encodeQuotaLimits, type FoundDefinition, quotaId } from '@kvstore/state-machine';
 import { crc32c, encodeUtf8, logTimeMs, type NodeId, revision } from '@kvstore/std';
 import {
   eventually,
@@ -149,4 +151,23 @@ async function withoutEnd(key: LiveKey): Promise<KeptValue | undefined> {
 test('what a stopped service waits for ends', async () => {
   stopping.abort(new Error('stopped'));
   await expect(target.count({})).rejects.toThrow('stopped');
+});
+
+test('a definition of the cluster stays, and a cluster that is held at an older level takes none', async () => {
+  const definition = (keys: number): FoundDefinition => ({
+    ...{ id: quotaId('limited'), version: 7, changedAt: logTimeMs(0), claim: undefined },
+    ...{ body: encodeQuotaLimits({ keys, bytes: undefined }), state: new Uint8Array(0) },
+  });
+  for (const keys of [1, 2]) expect(await target.addDefinition(definition(keys))).toBeUndefined();
+  expect(await target.quotas()).toMatchObject([{ namespace: 'limited', limits: { keys: 1 } }]);
+
+  const held = async () => failure('UNAVAILABLE', 'Upgrade node-2.');
+  const calls = { write: held, query: held, get: held, advanceRevision: held };
+  const older = new ClusterTarget({
+    client: { ...calls, featureLevel: 7, upgradePending: ['node-2'] },
+    clock: realClock,
+    retrier: new Retrier({ clock: realClock, timers: realTimers, signal: stopping.signal }),
+  });
+  expect(await older.quotas()).toEqual([]);
+  expect(await older.addDefinition(definition(1))).toBe('Upgrade node-2.');
 });
