@@ -68,7 +68,8 @@ function isComplete(state: EncryptionState | undefined): boolean {
 }
 
 function processStatus({ node, part, state }: Process) {
-  if (state === undefined) return { node, part };
+  if (state === undefined)
+    return { node, part, encrypted: [], resealing: false, plain_leftovers: [] };
   return {
     node,
     part,
