@@ -37,6 +37,15 @@ test.each([
   expect(options).toMatchObject(expected);
 });
 
+test('a master key that no process could use is refused at once', async () => {
+  const flag = '--encryption-key-file /dev/null';
+  await expect(outcomeOf('', flag)).rejects.toThrow('/dev/null, which is empty');
+  await expect(outcomeOf('', flag, { KVSTORE_BACKUP_FOLDER: '/backups' })).rejects.toThrow(
+    'without backup_key',
+  );
+  await expect(outcomeOf('encryption: { vault: { key: a } }')).rejects.toThrow('address of Vault');
+});
+
 test('a data_dir of the file is not taken silently for that of the cluster', async () => {
   const { options, notice } = await outcomeOf('data_dir: ~/data', '', { HOME: '/home/ada' });
   expect(options.dataDir).toBe(resolve('data'));

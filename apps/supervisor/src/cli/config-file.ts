@@ -1,10 +1,16 @@
 /**
  * What `kvstore.yaml` says to every process, and the command must know too: the address that they listen
- * on, the token and the certificate of the gateways, and whether there are backups. Its `data_dir` is that of one
+ * on, the token and the certificate of the gateways, whether there are backups, and the master key. Its `data_dir` is that of one
  * node alone; a cluster's has always been the flag's or the variable's.
  */
 import { resolve } from 'node:path';
-import { type Config, type ConfigSources, loadConfig, processSources } from '@kvstore/config';
+import {
+  type Config,
+  type ConfigSources,
+  hasEncryption,
+  loadConfig,
+  processSources,
+} from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { programLine } from '@kvstore/std';
 import type { ClusterOptions, Environment } from './arguments.ts';
@@ -24,6 +30,7 @@ const READ = [
   ...['HOME', 'USERPROFILE', 'KVSTORE_CONFIG', TOKEN],
   ...TLS.map((name) => `KVSTORE_TLS_${name}`),
 ];
+const KEYS = /^KVSTORE_(ENCRYPTION_|BACKUP_KEY(_FILE)?$)/;
 const BACKUPS = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
 /** Rejects with `CommandError` when a process could not read the file either. */
@@ -32,7 +39,10 @@ export async function withConfigFile(
   environment: Environment,
   sources: ConfigSources = processSources(),
 ): Promise<FileOutcome> {
-  const env = Object.fromEntries(READ.map((name) => [name, environment[name]]));
+  const names = [...READ, ...Object.keys(environment).filter((name) => KEYS.test(name))];
+  const env = Object.fromEntries(names.map((name) => [name, environment[name]]));
+  env['KVSTORE_ENCRYPTION_KEY_FILE'] =
+    options.encryptionKeyFile ?? env['KVSTORE_ENCRYPTION_KEY_FILE'];
   try {
     const outcome = await loadConfig({ ...sources, argv: [], env });
     if (outcome.kind !== 'config') return { options, notice: undefined };
@@ -41,6 +51,10 @@ export async function withConfigFile(
     const backups =
       [backupType, backupFolder, backupBucket].some((each) => each !== undefined) ||
       BACKUPS.some((name) => environment[name]);
+    if (hasEncryption(outcome.config)) {
+      const { checkEncryption } = await import('./check-encryption.ts');
+      await checkEncryption(outcome.config, backups);
+    }
     return {
       options: {
         ...options,

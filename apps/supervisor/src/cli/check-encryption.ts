@@ -1,0 +1,20 @@
+/** Tries the master key once before any process starts: each of them would fail on it, and be restarted for ever. */
+import type { Config } from '@kvstore/config';
+import { asStartError, StartError } from '@kvstore/lifecycle';
+import { openKeyring } from '@kvstore/process';
+
+/** Throws `StartError`. */
+export async function checkEncryption(config: Config, hasBackups: boolean): Promise<void> {
+  if (hasBackups && config.backupKey === undefined) {
+    throw new StartError(
+      'CONFIGURATION',
+      'the data is encrypted, and without backup_key its backups would be plain text',
+      'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
+    );
+  }
+  try {
+    (await openKeyring(config, { event: () => undefined }))?.close();
+  } catch (error) {
+    throw asStartError(error) ?? error;
+  }
+}
