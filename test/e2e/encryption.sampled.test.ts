@@ -1,8 +1,8 @@
 /** Encryption at rest of one node, with a key file. */
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createHash, randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { filesBelow, longTest } from '@kvstore/testing';
+import { eventually, filesBelow, longTest } from '@kvstore/testing';
 import {
   encryptionOf,
   expectMarkers,
@@ -160,4 +160,73 @@ longTest()(
     await expectMarkers(node.rest, 'first');
   },
   120_000,
+);
+
+longTest()(
+  'a reseal that is killed loses nothing, and can be repeated',
+  async () => {
+    const rounds = ['a', 'b', 'c', 'd'];
+    let node = await start('--memtable-size', '1MB');
+    for (const round of rounds) await writeMarkers(node.rest, round);
+    await node.stop();
+    node = await start('--encryption-key-file', key);
+    const begun = await fetch(`${node.rest}/api/v1/admin/encryption/reseal`, { method: 'POST' });
+    expect(await begun.text()).toContain('"resealing":true');
+    await eventually('the storage has begun', async () => {
+      const { processes = [] } = await encryptionOf(node.rest);
+      return processes.some(({ part, encrypted }) => part === 'storage' && encrypted?.length);
+    });
+    await node.kill();
+    node = await start('--encryption-key-file', key);
+    await reseal(node.rest);
+    await expectMarkers(node.rest, ...rounds);
+    expect(filesWithMarker(data)).toEqual([]);
+  },
+  120_000,
+);
+
+longTest()(
+  'a restore needs no old master key, and leaves no plain text when it is killed',
+  async () => {
+    const backups = join(directory.path, 'backups');
+    mkdirSync(backups);
+    const env = {
+      KVSTORE_BACKUP_FOLDER: backups,
+      KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
+    };
+    const startWith = (file: string): Promise<NodeProcess> =>
+      NodeProcess.start({ dataDir: directory.path, env, args: ['--encryption-key-file', file] });
+    const rounds = Array.from({ length: 12 }, (_, round) => String(round));
+    let node = await startWith(key);
+    for (const round of rounds) await writeMarkers(node.rest, round);
+    expect(await kvstore(node.rest, 'backup', 'now')).toMatchObject({ code: 0 });
+    await node.stop();
+    rmSync(data, { recursive: true });
+
+    const other = newKeyFile(directory.path, 'other.key');
+    node = await startWith(other);
+    const restoreState = async () => (await fetch(`${node.rest}/api/v1/admin/backups`)).text();
+    const begun = await fetch(`${node.rest}/api/v1/admin/restore`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: '{}',
+    });
+    expect(begun.status).toBe(200);
+    // Why without a pause: the phase must not pass unseen.
+    let state = '';
+    while (!/"phase":"(copying|comparing|done|failed)"/.test(state)) state = await restoreState();
+    await node.kill();
+    expect(
+      readdirSync(join(data, 'standalone/backup/restore'), { recursive: true }),
+    ).toContainEqual(expect.stringContaining('manifest.db'));
+    expect(filesWithMarker(directory.path)).toEqual([]);
+    node = await startWith(other);
+    await eventually(
+      'the restore ends',
+      async () => (await restoreState()).includes('"phase":"done"'),
+      60_000,
+    );
+    await expectMarkers(node.rest, ...rounds);
+  },
+  180_000,
 );
