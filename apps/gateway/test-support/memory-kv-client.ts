@@ -169,8 +169,14 @@ export class MemoryKvClient implements KvClient {
     return this.nodes;
   }
 
-  encryption(_request: unknown, timeoutMs: number): Promise<readonly NodeStatus[]> {
-    return this.status(timeoutMs);
+  /** Every storage has a master key. */
+  async encryption(request: string, timeoutMs: number): Promise<readonly NodeStatus[]> {
+    const encryption = {
+      ...{ masterKey: 'file:a', opens: ['file:a'], isResealing: request === 'reseal' },
+      ...{ plaintextBytes: 1, bytesByMasterKey: { 'file:a': 2 }, plainLeftovers: [] },
+    };
+    const storage = { encryption } as unknown as NodeStatus['storage'];
+    return (await this.status(timeoutMs)).map((node) => ({ ...node, storage }));
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
