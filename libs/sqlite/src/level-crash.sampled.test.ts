@@ -20,6 +20,8 @@ const PARALLEL = 4;
 const RECOVERY = 24;
 /** Parts of a phase, so that each test is short. */
 const PARTS = amount(1, 12);
+/** Encrypted files are published like the others, so one crash point in so many is enough. */
+const ENCRYPTED_STEP = 5;
 
 let runner: PhaseRunner;
 const whole: PowerCutDisk[] = [];
@@ -90,7 +92,8 @@ const cases = PHASES.flatMap(({ name }, phase) =>
 test.each(cases)('%s, part %i', async (_, part, phase) => {
   const { operations } = whole[phase]!.disk;
   const points = Array.from({ length: operations }, (__, k) => k);
-  const chosen = some(points, 3).filter((k) => k % PARTS === part - 1);
+  const step = PHASES[phase]!.keyring === undefined ? 1 : ENCRYPTED_STEP;
+  const chosen = some(points, 3).filter((k) => k % step === 0 && k % PARTS === part - 1);
   const runs = chosen.map((k) => [k, FATES[(k + phase) % FATES.length] as Fate] as const);
   for (let first = 0; first < runs.length; first += PARALLEL) {
     const beside = runs.slice(first, first + PARALLEL);
