@@ -13,8 +13,11 @@ import { KEY_RULES } from '@kvstore/state-machine';
 import { chain, type NodeId, nodeId } from '@kvstore/std';
 import {
   eventually,
+  filesMatching,
   LocalCluster,
+  longTest,
   MemoryHardState,
+  MemoryKeyring,
   MemoryLogStore,
   MemoryOrderedStore,
   MemoryReplicaStore,
@@ -278,9 +281,11 @@ describe('on stores in memory', () => {
 describe('on real files', () => {
   const directories: ReturnType<typeof temporaryDirectory>[] = [];
   let stores: Map<NodeId, ReplicaStore>;
+  const keyrings = new Map<NodeId, MemoryKeyring>();
 
   beforeEach(() => {
     directories.push(temporaryDirectory());
+    keyrings.clear();
     stores = new Map();
   });
   // Why not after each: the cluster is stopped later.
@@ -301,6 +306,7 @@ describe('on real files', () => {
       clock: realClock,
       setsAside: true,
       keys: KEY_RULES,
+      keyring: keyrings.get(node),
       config: { memtableBytes: 128 * 1024 },
       onFatal: failed,
     });
@@ -338,6 +344,36 @@ describe('on real files', () => {
     await expectAllReadable(n3);
     expect(asides(n3)).toEqual([]);
   });
+
+  longTest()(
+    'a storage without the key of a snapshot keeps its data, and takes it once it has the key',
+    async () => {
+      for (const node of [n1, n2, n3])
+        keyrings.set(node, new MemoryKeyring(node === n3 ? 'b' : 'a'));
+      await start(open);
+      await write(3);
+      await untilEqual();
+      await cluster.stop(n3);
+      await write(20);
+      await cutLogs(stores, [n1, n2]);
+      await cluster.start(n3);
+      await eventually(
+        'it has asked both others',
+        () => (outcomes(n3)['no-key'] ?? 0) >= 2,
+        20_000,
+      );
+      expect(outcomes(n3)['damaged']).toBeUndefined();
+      expect([status(n3).keys, cluster.member(n3).replica.counters.fences]).toEqual([3, 0]);
+      await cluster.stop(n3);
+      keyrings.set(n3, new MemoryKeyring('b', ['a']));
+      await cluster.start(n3);
+      await untilEqual();
+      await expectAllReadable(n3);
+      expect(asides(n3)).toEqual([]);
+      await cluster.stopAll();
+      expect(filesMatching(directories.at(-1)!.path, /v{40}|default/)).toEqual([]);
+    },
+  );
 
   test('a flipped byte in a segment sets the data aside, once, and the storage is rebuilt', async () => {
     await start(open);

@@ -1,0 +1,17 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { leftoversOf } from './leftovers.ts';
+
+const dataDir = mkdtempSync(join(tmpdir(), 'kvstore-leftovers-'));
+afterAll(() => rmSync(dataDir, { recursive: true }));
+
+test('folders that a rebuild or a recovery has set aside are leftovers, and live data is not', () => {
+  const leftovers = ['node-1/storage/g0.aside-20260102T030405Z', 'before-recovery-2'];
+  for (const folder of [...leftovers, 'node-1/storage/g0', 'node-2/storage/g0.aside-1']) {
+    mkdirSync(join(dataDir, folder), { recursive: true });
+  }
+  expect(leftoversOf({ dataPath: join(dataDir, 'node-1'), group: 'g0' })).toEqual(
+    leftovers.map((folder) => join(dataDir, folder)),
+  );
+});
