@@ -148,11 +148,6 @@ async function withoutEnd(key: LiveKey): Promise<KeptValue | undefined> {
   return found && { ...found, expiresAt: undefined };
 }
 
-test('what a stopped service waits for ends', async () => {
-  stopping.abort(new Error('stopped'));
-  await expect(target.count({})).rejects.toThrow('stopped');
-});
-
 test('a definition of the cluster stays, and a cluster that is held at an older level takes none', async () => {
   const definition = (keys: number): FoundDefinition => ({
     ...{ id: quotaId('limited'), version: 7, changedAt: logTimeMs(0), claim: undefined },
@@ -170,4 +165,9 @@ test('a definition of the cluster stays, and a cluster that is held at an older 
   });
   expect(await older.quotas()).toEqual([]);
   expect(await older.addDefinition(definition(1))).toBe('Upgrade node-2.');
+});
+
+test('what a stopped service waits for ends', async () => {
+  stopping.abort(new Error('stopped'));
+  await expect(target.count({})).rejects.toThrow('stopped');
 });
