@@ -53,7 +53,9 @@ export class KmsMasterKey implements MasterKey {
       const headers = await this.#signedHeaders(action, request);
       const { status, body } = await postJson(this.#settings, '/', headers, request);
       if (status !== 200) {
-        const said = ['__type', 'message', 'Message'].flatMap((name) => fieldOf(body, name) ?? []);
+        const said = ['__type', 'message', 'Message']
+          .map((name) => fieldOf(body, name))
+          .filter((text) => typeof text === 'string');
         throw new Error([`status ${status}`, ...said].join(', ').slice(0, 400));
       }
       const [arn, blob] = [String(fieldOf(body, 'KeyId')), fieldOf(body, field)];

@@ -32,6 +32,6 @@ test.each([
 ])('it is incomplete with %s', (_, changed, warnings) => {
   expect(statusWith(changed)).toMatchObject({
     complete: false,
-    warnings: warnings.map((text): unknown => expect.stringContaining(text)),
+    warnings: warnings.map((text) => expect.stringContaining(text) as unknown),
   });
 });
