@@ -4,7 +4,7 @@
  *
  * Invariant: a line fits a syslog message of 8,096 bytes, the default limit of rsyslog.
  */
-import { createHmac, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
+import { createHmac, hash, randomBytes } from 'node:crypto';
 import type { Config } from '@kvstore/config';
 
 export type AuditEvent = Config['auditEvents'][number];
@@ -38,20 +38,36 @@ const MAC_LENGTH = 32;
 const ENTRY_BYTES_MAX = 7_400;
 const NOT_ASCII = /[\u007f-\uffff]/;
 
+const BLOCK_BYTES = 64;
+const DIGEST_BYTES = 32;
+
 export class AuditKey {
   readonly id: string;
-  readonly #key: KeyObject;
+  /** The padded keys of RFC 2104, each with room for what is hashed after it. */
+  #inner = Buffer.alloc(BLOCK_BYTES);
+  readonly #outer = Buffer.alloc(BLOCK_BYTES + DIGEST_BYTES);
 
   /** The key is derived, so `secret` may have other uses. */
   constructor(secret: string) {
-    this.#key = createSecretKey(createHmac('sha256', secret).update('kvstore audit').digest());
+    const key = createHmac('sha256', secret).update('kvstore audit').digest();
+    for (let i = 0; i < BLOCK_BYTES; i++) {
+      this.#inner[i] = (key[i] ?? 0) ^ 0x36;
+      this.#outer[i] = (key[i] ?? 0) ^ 0x5c;
+    }
     this.id = this.mac('id').slice(0, KEY_ID_LENGTH);
   }
 
-  /** `text` has one byte in each character. */
+  /** `text` has one byte in each character. Why not `createHmac`: its object costs more than the hashing. */
   mac(text: string): string {
-    const hmac = createHmac('sha256', this.#key).update(text, 'latin1');
-    return hmac.digest('hex').slice(0, MAC_LENGTH);
+    const end = BLOCK_BYTES + text.length;
+    if (end > this.#inner.length) this.#inner = Buffer.concat([this.#inner], 2 * end);
+    this.#inner.write(text, BLOCK_BYTES, 'latin1');
+    this.#outer.write(
+      hash('sha256', this.#inner.subarray(0, end), 'binary'),
+      BLOCK_BYTES,
+      'latin1',
+    );
+    return hash('sha256', this.#outer, 'hex').slice(0, MAC_LENGTH);
   }
 
   newChainId(): string {
