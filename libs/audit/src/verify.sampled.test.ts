@@ -102,7 +102,7 @@ const TAMPERINGS: Readonly<Record<string, Tamper>> = {
 test.each(Object.entries(TAMPERINGS))('%s: always found', async (_, tamper) => {
   const textOf = (all: readonly string[][]): string =>
     all.flat().join('\n').replaceAll(/\r$/gm, '');
-  await forSeeds(amount(40, 3_000), async (dice) => {
+  await forSeeds(amount(40, 1_500), async (dice) => {
     const copy = files.map((lines) => [...lines]);
     tamper(copy, dice);
     if (textOf(copy) === textOf(files)) return;

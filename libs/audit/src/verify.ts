@@ -200,6 +200,8 @@ class Verifier {
         const twice = `${place}: record ${first.seq} is there twice`;
         if (isOfFile(first)) this.#fault(twice);
         else this.#note(twice);
+      } else if (isOfFile(first) && first.offset === undefined) {
+        this.#fault(`${place}: record ${first.seq} was moved here`);
       } else if (first.prev !== end.mac) {
         this.#fault(`${place}: the record does not continue its chain`);
       }
