@@ -130,7 +130,7 @@ longTest()(
     const key = 'k'.repeat(1_000);
     for (let n = 0; n < 50; n++) {
       await kv.put(key, `${n}`);
-      expect((await kv.get(key))?.text).toBe(`${n}`);
+      expect((await kv.get(key))?.text()).toBe(`${n}`);
     }
     const change = () => kv.call('SetRetention', { age_seconds: 600, revisions: 0 });
     await expect(change()).rejects.toMatchObject({ code: 'UNAVAILABLE' });

@@ -1,5 +1,6 @@
 /** rsyslog for tests: one process on free ports of 127.0.0.1. Tests that need it skip themselves without `rsyslogd` in `PATH`. */
 import { spawn, spawnSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -17,7 +18,8 @@ export async function startRsyslog(folder: string) {
     name: 'syslog',
     names: 'IP:127.0.0.1',
   });
-  const [udp, tcp, tls] = (await anyFreePorts(3)) as [number, number, number];
+  const [tcp, tls] = (await anyFreePorts(2)) as [number, number];
+  const udp = await freeUdpPort();
   const fileOf = (transport: string): string => join(folder, `${transport}.syslog`);
   const input = (transport: string, type: string, port: number, more = ''): string => `
     ruleset(name="${transport}") { action(type="omfile" file="${fileOf(transport)}" template="line") }
@@ -56,4 +58,13 @@ export async function startRsyslog(folder: string) {
     received: (transport: string): string =>
       existsSync(fileOf(transport)) ? readFileSync(fileOf(transport), 'utf8') : '',
   };
+}
+
+/** Why not `anyFreePorts`: it reserves its ports by binding them for UDP. */
+async function freeUdpPort(): Promise<number> {
+  const socket = createSocket('udp4');
+  await once(socket.bind(0, '127.0.0.1'), 'listening');
+  const { port } = socket.address();
+  await once(socket.close(), 'close');
+  return port;
 }
