@@ -20,7 +20,7 @@ export interface ServedMetric {
   readonly apps: Set<string>;
 }
 
-/** Starts a cluster of three nodes with backups and encryption, and stops it. */
+/** Starts a cluster of three nodes with backups, encryption and an audit log, and stops it. */
 export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   const directory = temporaryDirectory();
   const backups = join(directory.path, 'backups');

@@ -237,3 +237,20 @@ groups:
         annotations:
           summary: 'Anyone may read and change everything through {{ $labels.gateway }} at {{ $labels.instance }}.'
           runbook: docs/runbook.md#kvstoregatewayopen
+
+      - alert: KVStoreAuditFails
+        expr: |
+          kvstore_audit_failing == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Audit records of {{ $labels.gateway }} do not reach the destination {{ $labels.destination }}.'
+          runbook: docs/runbook.md#kvstoreauditfails
+
+      - alert: KVStoreAuditDropped
+        expr: |
+          increase(kvstore_audit_dropped_total[15m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.gateway }} has dropped audit records for the destination {{ $labels.destination }}.'
+          runbook: docs/runbook.md#kvstoreauditdropped

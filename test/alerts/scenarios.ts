@@ -64,6 +64,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'kvstore_storage_quota_limit',
       'kvstore_backup_archive_failing',
       'kvstore_backup_fork_timestamp_seconds',
+      'kvstore_audit_failing',
+      'kvstore_audit_dropped_total',
     ],
   },
   'slow-disk': {
@@ -203,6 +205,19 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       await pause(30_000);
       await cluster.command('stop', 'backup-1');
     },
+  },
+  'full-audit-disk': {
+    ...{ causes: ['AuditFails', 'AuditDropped'], args: ONE, minutes: 2.5 },
+    prepare(folder, later) {
+      mkdirSync(join(folder, 'audit'));
+      later(mountTmpfs(join(folder, 'audit'), 'size=1m').unmount);
+      const file = { type: 'file', path: join(folder, 'audit/audit.log'), queue_size: '64KB' };
+      return {
+        KVSTORE_AUDIT_EVENTS: 'data_access',
+        KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([file]),
+      };
+    },
+    strike: (_, folder) => fillDisk(join(folder, 'audit/ballast')),
   },
   'old-certificate': {
     ...{ causes: ['CertificateEnds'], args: ONE, minutes: 2 },
