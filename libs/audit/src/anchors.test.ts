@@ -12,7 +12,7 @@ test('nothing is written while no record is added', async () => {
   expect([store.writes, store.all]).toEqual([2, [anchor(1, 5)]]);
 });
 
-test('anchors that a restore has set back or removed are raised again', async () => {
+test('anchors are raised again if the store has gone back to an older state', async () => {
   const store = new MemoryAnchors();
   const before = new Anchors('gateway-1', store);
   await before.store([anchor(1, 3)]);

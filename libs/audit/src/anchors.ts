@@ -2,7 +2,7 @@
  * Anchors: the heads of chains, kept in the store. Whoever cuts the end off an audit file cannot change them.
  *
  * The store has one document for each gateway, with its latest chains. A gateway merges what it knows into
- * what is stored, so an anchor that a restore has set back is raised again.
+ * what is stored, so its anchors survive even if the store goes back to an older state.
  *
  * Invariant: the store keeps the anchors of at most `GATEWAYS_MAX` gateways, and `CHAINS_MAX` of each.
  */
