@@ -51,7 +51,8 @@ test('links are plain beside a node of the release, and never again after its up
   await untilWritten(last, 'upgraded');
   expect((await statusOf(upgraded)).plain_traffic).toEqual([]);
   const recorded = join(directory.path, 'a/node-1/consensus/encrypted-links');
-  await eventually('plain links are ruled out', () => existsSync(recorded));
+  // The level rises when the sessions of the former gateways have expired.
+  await eventually('plain links are ruled out', () => existsSync(recorded), 240_000);
 
   // The release again, with the secret and the addresses of node-2, beside a node-1 that has just started.
   await Promise.all([upgraded.stop(), last.stop()]);
