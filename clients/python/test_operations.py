@@ -88,6 +88,17 @@ class Operations(unittest.TestCase):
         self.assertIsNone(self.kv.update('a', lambda _: None))
         self.assertEqual(self.kv.get('a').version, 12)
 
+    def test_a_counter_is_a_number(self):
+        self.kv.put('json', 1)
+        self.assertEqual((self.kv.counter('text').get(), self.kv.counter('text').increment()), (0, 1))
+        for key, stored in (('text', '10'), ('json', 10)):
+            self.assertEqual(self.kv.counter(key).update(lambda count: count * 10), 10)
+            self.assertEqual((self.kv.get(key).value, self.kv.increment(key)), (stored, 11))
+        self.kv.put('word', 'ten')
+        for refused in (self.kv.counter('word').get, lambda: self.kv.counter('text').update(lambda count: count / 2)):
+            with self.assertRaisesRegex(KvError, 'counter'):
+                refused()
+
     def test_update_keeps_what_it_does_not_change(self):
         self.kv.put('a', 'x', ttl=600, tags={'a': 'b'}, content_type='text/csv')
         before = self.kv.get('a')

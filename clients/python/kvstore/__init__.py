@@ -12,6 +12,7 @@ its own connections.
 """
 
 from ._client import KvClient
+from ._counter import Counter
 from ._entry import Entry
 from ._errors import KvError
 from ._lease import Lease, Lock
@@ -19,4 +20,4 @@ from ._listing import Listing
 from ._transaction import Transaction
 from ._watch import Event, Watch
 
-__all__ = ['Entry', 'Event', 'KvClient', 'KvError', 'Lease', 'Listing', 'Lock', 'Transaction', 'Watch']
+__all__ = ['Counter', 'Entry', 'Event', 'KvClient', 'KvError', 'Lease', 'Listing', 'Lock', 'Transaction', 'Watch']

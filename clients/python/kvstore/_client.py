@@ -13,6 +13,7 @@ from typing import Any, Callable, Iterable, Iterator, List, Literal, Mapping, Op
 
 from ._api import Api, escape
 from ._checks import check_count, check_keys, check_range, check_text
+from ._counter import Counter
 from ._entry import SMALL_MAX, Entry, encode_value, kept_format, put_fields, value_fields
 from ._errors import KvError, invalid
 from ._gateways import Gateways, basic_credentials
@@ -200,10 +201,14 @@ class KvClient:
         return int(self._api.call('DELETE', '/keys', check_range(prefix, start, end))['deleted'])
 
     def increment(self, key: str, by: int = 1) -> int:
-        """Adds to an integer, which a missing key has as 0, and returns the sum."""
+        """Adds to an integer, which a missing key has as 0, and returns the sum. A new key is text: see `counter`."""
         change = self.transaction().increment(key, by)
         change.commit()
         return int(change.results[0])
+
+    def counter(self, key: str) -> Counter:
+        """The key as an integer, whether it is stored as text or as JSON."""
+        return Counter(self, key)
 
     def expire(self, key: str, ttl: Optional[int]) -> bool:
         """Sets the time to live, from now on; None: the key does not expire. False when there is no such key."""

@@ -1,0 +1,52 @@
+"""An integer as a number. The store keeps one that `increment` has created as text, which `get` and `update` return as a `str`."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Any, Callable
+
+from ._checks import check_text
+from ._errors import invalid
+
+if TYPE_CHECKING:
+    from ._client import KvClient
+
+# What the store accepts for an addition.
+_INTEGER_MAX = 2**53 - 1
+
+
+class Counter:
+    """A missing key counts as 0."""
+
+    def __init__(self, client: KvClient, key: str) -> None:
+        self.key = check_text('a key', key)
+        self._client = client
+
+    def get(self) -> int:
+        entry = self._client.get(self.key)
+        return 0 if entry is None else self._integer_of(entry.value)
+
+    def increment(self, by: int = 1) -> int:
+        """Returns the sum."""
+        return self._client.increment(self.key, by)
+
+    def update(self, change: Callable[[int], int]) -> int:
+        """An atomic read-modify-write, as `KvClient.update`. Returns the new value."""
+        result = 0
+
+        def write(value: Any) -> Any:
+            nonlocal result
+            result = change(self._integer_of(value))
+            if type(result) is not int or abs(result) > _INTEGER_MAX:
+                raise invalid(f'the new value of a counter must be an integer below 2**53, not {result!r}')
+            # The content type stays, for programs that read the key with `get`.
+            return result if isinstance(value, int) else str(result)
+
+        self._client.update(self.key, write, default='0')
+        return result
+
+    def _integer_of(self, value: Any) -> int:
+        text = value.decode(errors='replace') if isinstance(value, bytes) else str(value)
+        if re.fullmatch('-?[0-9]{1,16}', text) and abs(int(text)) <= _INTEGER_MAX:
+            return int(text)
+        raise invalid(f'{self.key!r} is not a counter: its value is {text[:40]!r}')
