@@ -109,7 +109,7 @@ export class Connection {
       const remedy = "use Node.js from 22 on, or give the client the WebSocket of the package 'ws'";
       throw new KvError('UNIMPLEMENTED', `a watch needs WebSocket, which is not here: ${remedy}`);
     }
-    this.#socket = new WatchSocket(this.transport.endpoints, found, this.#token);
+    this.#socket = new WatchSocket(this.transport, found, this.#token);
     return this.#socket;
   }
 

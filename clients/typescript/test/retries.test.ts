@@ -38,6 +38,25 @@ test('a write is the same request in every try', async () => {
   expect(store.asked.map(({ headers }) => headers['if-match'])).toEqual(Array(4).fill('"3"'));
 });
 
+test('a watch waits for a store that is not ready, and fails if a ready one refuses its socket', async () => {
+  let probes = 0;
+  const store = await storeThat(({ path }) =>
+    path === '/readyz' && ++probes <= 3 ? NO_LEADER : {},
+  );
+  await using kv = new KvClient(store.address);
+  const error = await errorOf(kv.watch('a').ready);
+  expect(error.message).toContain('not the WebSocket of watches');
+  expect(probes).toBeGreaterThanOrEqual(6);
+});
+
+test('a watch fails if the certificate of the store is not trusted', async () => {
+  const store = await storeThat(() => ({}));
+  const cause = { code: 'SELF_SIGNED_CERT_IN_CHAIN' };
+  const fetch = () => Promise.reject(new TypeError('fetch failed', { cause }));
+  await using kv = new KvClient(store.address, { fetch });
+  expect((await errorOf(kv.watch('a').ready)).message).toContain(cause.code);
+});
+
 test('two writes have different keys', async () => {
   const store = await storeThat(() => WRITTEN);
   const kv = new KvClient(store.address);

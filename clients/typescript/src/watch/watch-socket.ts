@@ -1,14 +1,17 @@
 /**
  * The WebSocket that all watches of a client share. It is opened with the first one, opened again when it breaks, and closed
  * when the last one has ended. A watch resumes after the last revision that it received: nothing is lost or comes twice.
+ * Watches fail only if no socket has ever opened, for a cause that does not pass by itself.
  */
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from '../http/endpoints.ts';
 import { unref } from '../http/timer.ts';
 import { currentToken, protocolsWith, type Token } from '../http/token.ts';
+import type { Transport } from '../http/transport.ts';
 import type { Range } from '../range.ts';
 import type { JsonEvent } from './events.ts';
+import { socketRefusal } from './socket-refusal.ts';
 
 export interface Subscription {
   readonly range: Range;
@@ -42,8 +45,11 @@ const PAUSE_MIN_MS = 50;
 const PAUSE_MAX_MS = 5_000;
 /** The store closes with it what it will not take back, such as a page of another origin. */
 const POLICY_VIOLATION = 1_008;
+/** In a row, for each gateway. One that starts just then refuses a socket and answers the next request. */
+const REFUSALS_MAX = 3;
 
 export class WatchSocket {
+  readonly #transport: Transport;
   readonly #endpoints: Endpoints;
   readonly #WebSocket: typeof WebSocket;
   readonly #token: Token | undefined;
@@ -53,12 +59,15 @@ export class WatchSocket {
   /** The token that the socket was opened with. */
   #sent: string | undefined;
   #isOpening = false;
+  #hasOpened = false;
+  #refusals = 0;
   #lastId = 0;
   #pauseMs = PAUSE_MIN_MS;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(endpoints: Endpoints, webSocket: typeof WebSocket, token?: Token) {
-    this.#endpoints = endpoints;
+  constructor(transport: Transport, webSocket: typeof WebSocket, token?: Token) {
+    this.#transport = transport;
+    this.#endpoints = transport.endpoints;
     this.#token = token;
     this.#WebSocket = webSocket;
   }
@@ -110,6 +119,7 @@ export class WatchSocket {
     this.#expect(socket);
     socket.addEventListener('open', () => {
       if (socket !== this.#socket) return;
+      this.#hasOpened = true;
       this.#endpoints.answered(endpoint, nowMs() - startedAt);
       this.#expect(socket);
       for (const [id, subscription] of this.#subscriptions) this.#subscribe(id, subscription);
@@ -122,8 +132,16 @@ export class WatchSocket {
     });
     // Why nothing for `error`: `close` follows it.
     socket.addEventListener('close', ({ code }) => {
-      if (socket === this.#socket) this.#lost(endpoint, code === POLICY_VIOLATION);
+      if (socket !== this.#socket) return;
+      this.#lost(endpoint, code === POLICY_VIOLATION);
+      if (!this.#hasOpened) void this.#explain();
     });
+  }
+
+  async #explain(): Promise<void> {
+    const refusal = await socketRefusal(this.#transport);
+    this.#refusals = refusal === undefined || this.#hasOpened ? 0 : this.#refusals + 1;
+    if (this.#refusals >= REFUSALS_MAX * this.#endpoints.all.length) this.#endAll(refusal);
   }
 
   /** Begins to wait for the next message. */

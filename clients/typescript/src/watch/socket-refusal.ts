@@ -1,0 +1,21 @@
+/** Finds out why a WebSocket does not open. Its own error has no cause, so an HTTP request has to show it. */
+import { KvError } from '../errors.ts';
+import type { Transport } from '../http/transport.ts';
+
+const READY = { method: 'GET', path: '/readyz', writes: false, needsKey: false };
+/** The codes of Node.js for a certificate that is not trusted. */
+const UNTRUSTED = /\(\w*(CERT|LEAF_SIGNATURE)\w*\)$/;
+
+/** Undefined: the store is down or not ready, which may pass. */
+export async function socketRefusal(transport: Transport): Promise<KvError | undefined> {
+  try {
+    await transport.run(READY, { retry: false }, () => undefined);
+  } catch (error) {
+    return error instanceof KvError && UNTRUSTED.test(error.message) ? error : undefined;
+  }
+  return new KvError(
+    'UNAVAILABLE',
+    'the store answers requests, but not the WebSocket of watches: add the origin of this page to cors_origins, ' +
+      'let a proxy pass WebSockets, or give the client a WebSocket with the TLS settings of its fetch',
+  );
+}
