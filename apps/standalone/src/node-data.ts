@@ -23,13 +23,22 @@ export interface NodeData {
 
 /** `dataDir` is absolute. */
 export async function nodeDataIn(dataDir: string): Promise<NodeData | undefined> {
-  if (existsSync(join(dataDir, 'cluster')) || !existsSync(dataDir)) return undefined;
+  if (existsSync(join(dataDir, 'cluster'))) return undefined;
   if (existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;
-  const node = readdirSync(dataDir).find((name) => existsSync(join(dataDir, name, 'peers.json')));
+  const node = namesIn(dataDir).find((name) => existsSync(join(dataDir, name, 'peers.json')));
   if (node === undefined) return undefined;
   const { cluster, endpoints } = await readPeers(new NodeDisk(join(dataDir, node)));
   const peers = [...endpoints].map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`);
   return { node, cluster, founders: foundersIn(join(dataDir, node, 'consensus')), peers };
+}
+
+/** A directory that cannot be read is reported when the node opens it. */
+function namesIn(dataDir: string): readonly string[] {
+  try {
+    return readdirSync(dataDir);
+  } catch {
+    return [];
+  }
 }
 
 /** Empty before the node has taken part. A damaged file is reported when the node opens it. */
