@@ -66,6 +66,20 @@ longTest()('stores run side by side, and one with a dataDir keeps its data', asy
   await again.close();
 });
 
+longTest()('under jsdom, the origin of the page may use the store', async () => {
+  const origin = 'http://localhost:3000';
+  Object.assign(globalThis, { location: { origin } });
+  await using store = await startStore().finally(() =>
+    Reflect.deleteProperty(globalThis, 'location'),
+  );
+  const answer = await fetch(`${store.url}/api/v1/keys`, { headers: { origin } });
+  expect(answer.headers.get('access-control-allow-origin')).toBe(origin);
+});
+
+longTest()('a dataDir that is a file is refused with a remedy', async () => {
+  await expect(startStore({ dataDir: import.meta.filename })).rejects.toThrow('Remove the file');
+});
+
 test('a misspelled option is refused', async () => {
   await expect(startStore({ datadir: 'data' } as object)).rejects.toThrow('no member datadir');
 });

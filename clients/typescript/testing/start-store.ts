@@ -64,7 +64,8 @@ export async function startStore(options: StoreOptions = {}): Promise<Store> {
   const { dataDir } = options;
   const temporary = dataDir === undefined ? mkdtempSync(join(tmpdir(), 'kvstore-')) : '';
   const command = ['/bin/sh', LAUNCHER, 'start', '--data-dir', resolve(dataDir ?? temporary)];
-  const child = spawn('/bin/sh', ['-c', SUPERVISE, 'kvstore', temporary, ...command, ...FLAGS], {
+  const args = [...command, ...FLAGS, ...pageOrigin()];
+  const child = spawn('/bin/sh', ['-c', SUPERVISE, 'kvstore', temporary, ...args], {
     env: environment(),
     // Why: Ctrl-C would otherwise kill the shell before it has cleaned up.
     detached: true,
@@ -102,6 +103,12 @@ export async function startStore(options: StoreOptions = {}): Promise<Store> {
   let stopped: Promise<void> | undefined;
   const close = () => (stopped ??= stop());
   return { url, client, close, [Symbol.asyncDispose]: close };
+}
+
+/** Under jsdom, the WebSocket of watches names the origin of the simulated page. */
+function pageOrigin(): readonly string[] {
+  const { origin = '' } = (globalThis as { location?: { origin?: string } }).location ?? {};
+  return origin.startsWith('http') ? ['--cors-origins', origin] : [];
 }
 
 function environment(): NodeJS.ProcessEnv {
