@@ -216,7 +216,9 @@ withMoto(
     moto.kill('SIGCONT');
     await untilAvailable(2);
 
-    await kms('UpdateAlias', { AliasName: 'alias/kvstore', TargetKeyId: second });
+    // Why not UpdateAlias: older versions of moto lack it.
+    await kms('DeleteAlias', { AliasName: 'alias/kvstore' });
+    await kms('CreateAlias', { AliasName: 'alias/kvstore', TargetKeyId: second });
     await reseal(rest);
     expect(await keysInUse(rest)).toEqual([`kms:${second}`]);
     expect((await writers.stop()).writes).toBeGreaterThan(0);
