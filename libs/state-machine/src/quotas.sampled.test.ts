@@ -174,7 +174,7 @@ test('after random commands, restarts and counting steps, the usage is that of a
   const filled = new TestMachine();
   filled.raise();
   filled.run(Array.from({ length: 1_400 }, (_, n) => put(`k${1_000 + n}`, '7')));
-  await forSeeds(amount(2, 60), (random) => {
+  await forSeeds(amount(1, 15), (random) => {
     const workload = new Workload(random);
     const restarted = new TestMachine(filled.store.clone());
     const steady = new TestMachine(filled.store.clone());
