@@ -2,12 +2,14 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { eventually } from '@kvstore/testing';
+import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
 import { openAuditLog } from './open-audit-log.ts';
@@ -76,6 +78,30 @@ test('a webhook gets its headers, and the same lines again after an error or a r
   expect([...seen]).toEqual(['/events Bearer t0ken application/x-ndjson']);
   expect(await verify([bodies.join('').split('\n')])).toMatchObject({ records: 3, faults: [] });
 });
+
+withOpenssl(
+  'a webhook with TLS needs a known authority, and gets the client certificate',
+  async () => {
+    const authority = new Authority(folder, 'ca');
+    const { cert, key } = authority.issue('server', { name: 'siem', names: 'IP:127.0.0.1' });
+    const client = authority.issue('client', { name: 'gateway', use: 'clientAuth' });
+    const server = createHttpsServer(
+      { cert, key, ca: authority.ca, requestCert: true },
+      (_, response) => response.end(),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    ends.push(() => server.close().closeAllConnections());
+    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const hook = { type: 'webhook', url, cert_file: client.certFile, key_file: client.keyFile };
+    const { audit, metric } = startAuditLog([{ ...hook, ca_file: authority.caFile }, hook], {
+      waitMs: 20,
+    });
+    ends.push(() => audit.close());
+    await eventually('one has accepted it', () => metric('records_total', 'webhook') === 1);
+    await eventually('the other is refused', () => /certificate/.test(audit.failing ?? ''));
+    expect(metric('records_total', 'webhook-2')).toBe(0);
+  },
+);
 
 test('a record that is waited for fails in time if no destination accepts it', async () => {
   const url = await webhook((_, response) => response.writeHead(503).end());

@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { text } from 'node:stream/consumers';
 import { credentials } from '@grpc/grpc-js';
+import type { AuditLog } from '@kvstore/audit';
 import { Shutdown } from '@kvstore/lifecycle';
+import { RequestAudit } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { WebSocket } from 'ws';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
@@ -32,12 +34,16 @@ const config = {
 let gateway: GatewayHarness;
 const stops: (() => Promise<void>)[] = [];
 
-async function start(more: Partial<Parameters<typeof GatewayTls.open>[0]> = {}): Promise<void> {
+async function start(
+  more: Partial<Parameters<typeof GatewayTls.open>[0]> = {},
+  auditLog?: AuditLog,
+): Promise<void> {
   gateway = new GatewayHarness();
   const { metrics, health, log } = gateway;
   const shutdown = new Shutdown({ log });
   jest.spyOn(shutdown, 'add').mockImplementation((_name, close) => void stops.push(close));
-  const parts = { metrics, health, log, shutdown, lookMs: 5 };
+  const audit = auditLog && new RequestAudit(auditLog, gateway.access);
+  const parts = { metrics, health, log, shutdown, audit, lookMs: 5 };
   gateway.tls = await GatewayTls.open({ ...config, ...more }, parts);
   await gateway.start();
   stops.push(() => gateway.close());
@@ -109,7 +115,12 @@ withOpenssl('REST, gRPC and WebSockets speak TLS 1.3, and nothing else', async (
 });
 
 withOpenssl('clients need a certificate of the authority, where it is asked for', async () => {
-  await start({ tlsClientAuth: 'require_and_verify_client_cert' });
+  const audited: object[] = [];
+  const auditLog = {
+    events: new Set(['authentication_failure']),
+    record: (entry: object) => audited.push(entry),
+  };
+  await start({ tlsClientAuth: 'require_and_verify_client_cert' }, auditLog as unknown as AuditLog);
   const { ca } = authority;
   const { httpPort, grpcPort } = gateway.gateway;
   const good = authority.issue('client', { name: 'admin', use: 'clientAuth' });
@@ -126,6 +137,9 @@ withOpenssl('clients need a certificate of the authority, where it is asked for'
     expect(`${what}: ${await handshake(grpcPort, options)}`).not.toMatch('TLSv1.3');
   }
   expect(gateway.client.lastGet).toBeUndefined();
+  const entry = { event: 'authentication_failure', protocol: 'tls', address: '127.0.0.1' };
+  expect(audited).toContainEqual(expect.objectContaining({ ...entry, auth_method: 'none' }));
+  expect(audited).toContainEqual(expect.objectContaining({ ...entry, auth_method: 'certificate' }));
   const grpc = new GrpcTestClient(grpcPort, credentials.createSsl(ca, good.key, good.cert));
   await grpc.call('List', {});
   grpc.close();

@@ -23,13 +23,15 @@ type Entry = Readonly<Record<string, unknown>>;
 /** In every value, tag, password and token. */
 const SECRET = 'hidden';
 const folder = temporaryDirectory();
-const path = join(folder.path, 'audit.log');
+let path: string;
 let gateway: GatewayHarness;
 let grpc: GrpcTestClient;
-let seen = 0;
+/** Lines of the file. */
+let seen: number;
 
 async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
   gateway = new GatewayHarness();
+  [path, seen] = [join(folder.path, `${auditEvents.length}.log`), 0];
   const { client, metrics, log, access } = gateway;
   const auditDestinations = [{ type: 'file', path }];
   const audit = await openAuditLog(
