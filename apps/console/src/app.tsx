@@ -5,7 +5,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { BackupsView } from './backups/backups-view.tsx';
 import { ClusterView } from './cluster/cluster-view.tsx';
 import { linkTo } from './keys/address.ts';
-import { useDrafts } from './keys/drafts.ts';
+import { othersWithDrafts, useDrafts } from './keys/drafts.ts';
 import { KeysView } from './keys/keys-view.tsx';
 import { LocksView } from './locks-view.tsx';
 import { MembersView } from './members-view.tsx';
@@ -122,7 +122,8 @@ function LogOut({ session, onLogOut }: { session: Session; onLogOut: () => void 
 
 function Unsaved({ session }: { session: Session }) {
   const { all } = useDrafts(session);
-  if (all.length === 0) return null;
+  const others = othersWithDrafts(session);
+  if (all.length + others.length === 0) return null;
   return (
     <p class="unsaved">
       <Badge level="warning">Not saved:</Badge>
@@ -130,6 +131,9 @@ function Unsaved({ session }: { session: Session }) {
         <a class="key" href={linkTo({ namespace, key })}>
           {key}
         </a>
+      ))}
+      {others.map((user) => (
+        <span>changes of {user}, who can log in again to save them</span>
       ))}
     </p>
   );

@@ -2,7 +2,7 @@
  * Edits that are not saved. They are kept in memory, apart from the views.
  *
  * Invariant: a draft is dropped only when it is saved, or after a question. It outlasts navigation and an expired login, and
- * the browser asks before it leaves the page.
+ * the browser asks before it leaves the page. Only its author sees it. What was typed before any login goes to the first one.
  */
 import type { Entry } from '@kvstore/client';
 import { useLayoutEffect, useState } from 'preact/hooks';
@@ -39,6 +39,9 @@ class Drafts {
 }
 
 const idOf = ({ namespace, key }: Place): string => JSON.stringify([namespace, key]);
+/** Undefined: nobody has logged in. */
+const userOf = ({ credentials, standing }: Session): string | undefined =>
+  credentials && (credentials.username || standing.principal);
 const byUser = new Map<string | undefined, Drafts>();
 const listeners = new Set<(state: object) => void>();
 
@@ -46,14 +49,22 @@ export function hasDrafts(): boolean {
   return [...byUser.values()].some(({ all }) => all.length > 0);
 }
 
+export function othersWithDrafts(session: Session): readonly string[] {
+  return [...byUser].flatMap(([user, { all }]) =>
+    user !== undefined && user !== userOf(session) && all.length > 0 ? user : [],
+  );
+}
+
 /** Those of the session's user. The component is rendered again when one changes. */
-export function useDrafts({ standing: { principal } }: Session): Drafts {
+export function useDrafts(session: Session): Drafts {
   const [, render] = useState({});
   useLayoutEffect(() => {
     listeners.add(render);
     return () => void listeners.delete(render);
   }, []);
-  const drafts = byUser.get(principal) ?? new Drafts();
-  byUser.set(principal, drafts);
+  const user = userOf(session);
+  const drafts = byUser.get(user) ?? byUser.get(undefined) ?? new Drafts();
+  byUser.delete(undefined);
+  byUser.set(user, drafts);
   return drafts;
 }
