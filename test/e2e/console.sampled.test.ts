@@ -236,6 +236,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.click('Log in');
     };
     await kv.put('app:a', 'mine');
+    await page.openKey('early');
+    await page.fill('Value', 'typed before the first user');
     await page.click('Roles');
     await saveRole('admin', 'kvstore:* cluster:* backup:*');
     await saveRole('reader', 'kvstore:read kvstore:list');
@@ -248,10 +250,15 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await logIn('ann', 'wörd for ann');
     await page.shows('ann admin password');
     await page.look('roles');
+    await page.click('early');
+    expect(await page.valueOf('Value')).toBe('typed before the first user');
+    await page.click('Save');
+    await page.shows('Saved as version 1');
 
     const admin = new KvClient(gateway, { user: { username: 'ann', password: 'wörd for ann' } });
     const shop = { username: 'shop', password: 'word for shop', namespace_prefix: 'app:' };
     await admin.call('UserSet', { ...shop, roles: ['reader'] });
+    await page.click('Keys');
     await page.click('Log out');
     await logIn(shop.username, shop.password);
     await page.shows('Keys Watch Locks shop Log out');
@@ -262,5 +269,14 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await eventually('the page follows the role', () => page.has('Save'));
     await page.openKey('config');
     await page.shows('PERMISSION_DENIED');
+    await browser.evaluate(`location.hash = '#keys?key=app:a'`);
+    await page.shows('TTL app:a 4 B');
+
+    await admin.call('RoleSet', {
+      role: 'reader',
+      permissions: ['kvstore:*:app:a*', 'kvstore:*:app:b/*'],
+    });
+    await page.click('Keys');
+    await page.shows('app:a 1 key folder app:b/ 0 keys folder');
   });
 });

@@ -1,4 +1,4 @@
-import { firstRange, may, permissionsIn } from './permissions.ts';
+import { firstRange, listablePrefixes, may, permissionsIn } from './permissions.ts';
 
 const shop = { permissions: ['kvstore:*:app:*', 'kvstore:read:conf', 'cluster:read'] };
 
@@ -25,6 +25,11 @@ test('a listing begins where the user may list', () => {
     prefix: 'b',
   });
   expect(firstRange({ ...shop, namespace_prefix: 'a' }).prefix).toBe('app:');
+});
+
+test('each prefix that may be listed is named once, without those inside it', () => {
+  const permissions = ['b/*', 'a/b/*', 'a/*', 'b/*', 'c'].map((keys) => `kvstore:list:${keys}`);
+  expect(listablePrefixes({ permissions })).toEqual(['a/', 'b/']);
 });
 
 test('roles hold within the prefix of their user', () => {

@@ -22,13 +22,21 @@ export function firstRange(standing: Standing): {
   readonly namespace: string;
   readonly prefix: string;
 } {
+  const shortestFirst = listablePrefixes(standing).toSorted((a, b) => a.length - b.length);
+  const [prefix = standing.namespace_prefix ?? ''] = shortestFirst;
+  return { namespace: standing.namespaces?.[0] ?? 'default', prefix };
+}
+
+/** The prefixes that the user's roles allow it to list, sorted. None begins with another. */
+export function listablePrefixes(standing: Standing): readonly string[] {
   const own = standing.namespace_prefix ?? '';
   const prefixes = keysOf(standing, 'kvstore:list')
     .flatMap((keys) => (keys.endsWith('*') ? keys.slice(0, -1) : []))
     .map((prefix) => (own.startsWith(prefix) ? own : prefix))
     .filter((prefix) => prefix.startsWith(own));
-  const [prefix = own] = prefixes.toSorted((a, b) => a.length - b.length);
-  return { namespace: standing.namespaces?.[0] ?? 'default', prefix };
+  return [...new Set(prefixes)]
+    .filter((prefix) => !prefixes.some((other) => other !== prefix && prefix.startsWith(other)))
+    .toSorted();
 }
 
 function keysOf({ permissions = [] }: Standing, needed: string): readonly string[] {

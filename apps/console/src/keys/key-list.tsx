@@ -10,6 +10,8 @@ import { pageOf } from './listing.ts';
 interface KeyListProps {
   readonly kv: KvClient;
   readonly address: Address;
+  /** If there are any, the user may list only these prefixes here. They are shown as folders. */
+  readonly parts: readonly string[];
   /** The list is read again when it changes. */
   readonly changes: number;
 }
@@ -19,10 +21,16 @@ const ICONS = {
   file: 'M3.5 1.5h6l3 3v10h-9zM9.5 1.5v3h3',
 };
 
-export function KeyList({ kv, address, changes }: KeyListProps) {
+export function KeyList({ kv, address, parts, changes }: KeyListProps) {
   /** The first name of each page after the first. */
   const [starts, setStarts] = useState<readonly string[]>([]);
-  const listing = useLoaded(() => pageOf(kv, address, starts.at(-1) ?? ''), [kv, starts, changes]);
+  const listing = useLoaded(
+    async () =>
+      parts.length > 0
+        ? { folders: parts, entries: [], hasDetails: false, next: undefined }
+        : pageOf(kv, address, starts.at(-1) ?? ''),
+    [kv, starts, changes, JSON.stringify(parts)],
+  );
   const counts = useCounts(kv.namespace(address.namespace), listing.value?.folders);
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => scrollToOpenKey(list.current), [address.key, listing.value === undefined]);

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { Field, Form, Select } from '../parts/controls.tsx';
 import { useLoaded } from '../parts/hooks.ts';
-import { firstRange, may } from '../permissions.ts';
+import { firstRange, listablePrefixes, may } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { type Address, addressOf, foldersOf, linkTo } from './address.ts';
 import { FolderActions } from './folder-actions.tsx';
@@ -11,7 +11,13 @@ import { KeyList } from './key-list.tsx';
 
 export function KeysView({ session, query }: { session: Session; query: string }) {
   const { kv, standing } = session;
-  const address = addressOf(query, firstRange(standing));
+  const listable = listablePrefixes(standing);
+  const home = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };
+  const asked = addressOf(query, home);
+  /** Of a folder that the user may list only in part, the list shows the part with the open key, or else all parts. */
+  const partsOf = (whole: string) => listable.filter((it) => it !== whole && it.startsWith(whole));
+  const openPart = partsOf(asked.prefix).find((it) => asked.key?.startsWith(it));
+  const address = { ...asked, prefix: openPart ?? asked.prefix };
   const { namespace, prefix, separator, key } = address;
   const [changes, setChanges] = useState(0);
   const onChanged = (): void => setChanges((it) => it + 1);
@@ -43,7 +49,9 @@ export function KeysView({ session, query }: { session: Session; query: string }
           <button>List</button>
         </Form>
         <FolderActions session={session} address={address} onChanged={onChanged} />
-        {may(standing, 'kvstore:list') && <KeyList kv={kv} address={address} changes={changes} />}
+        {may(standing, 'kvstore:list') && (
+          <KeyList kv={kv} address={address} parts={partsOf(prefix)} changes={changes} />
+        )}
       </section>
       {key !== undefined && (
         <KeyEditor
