@@ -41,9 +41,10 @@ subscription Watch {
 const STYLE = `
   body { display: flex; flex-direction: column; height: 100dvh; }
   #graphiql { flex: 1; min-height: 0; }
-  #login:not([hidden]) { display: flex; flex-wrap: wrap; align-items: end; gap: .5rem 1rem; padding: .5rem 1rem; border-bottom: 1px solid var(--line); }
+  :is(#login, #account):not([hidden]) { display: flex; flex-wrap: wrap; align-items: last baseline; gap: .5rem 1rem; padding: .5rem 1rem; border-bottom: 1px solid var(--line); }
   #login label { display: grid; color: var(--faint); }
-  #login :is(input, button) { padding: .25rem .6rem; font: inherit; color: var(--text); background: var(--panel); border: 1px solid var(--line); border-radius: 6px; }
+  #problem { color: var(--critical); }
+  :is(#login, #account) :is(input, button) { padding: .25rem .6rem; font: inherit; color: var(--text); background: var(--panel); border: 1px solid var(--line); border-radius: 6px; }
   .graphiql-logo { display: none; }
   :root body * {
     --font-family: system-ui, sans-serif !important;
@@ -72,20 +73,60 @@ const SCRIPT = `
   const login = document.getElementById('login');
   const link = new URLSearchParams(location.search);
   const root = ReactDOM.createRoot(document.getElementById('graphiql'));
+  const account = document.getElementById('account');
+  const problem = document.getElementById('problem');
+  const LOST = 'The connection to the gateway was lost. Run the subscription again.';
 
-  async function send(...request) {
-    const answer = await fetch(...request);
-    if (answer.status === 401) login.hidden = false;
-    return answer;
+  function askForLogin(isAsked) {
+    login.hidden = !isAsked;
+    account.hidden = isAsked;
+  }
+
+  /** Not by the HTTP status: it is 200 if the request is refused while it runs. */
+  function noticed(result) {
+    const problems = result?.errors?.map((it) => it.extensions) ?? [result];
+    if (problems.some((it) => it?.code === 'UNAUTHENTICATED')) askForLogin(true);
+    return result;
+  }
+
+  /** \`error\` is a list of GraphQL errors, an event of the socket, or an Error with its close code and reason. */
+  function explained(error) {
+    if (Array.isArray(error)) return noticed({ errors: error }).errors;
+    if (!error.message?.includes('UNAUTHENTICATED')) return { message: LOST, cause: error.message };
+    askForLogin(true);
+    return { message: 'Log in, and run the subscription again.' };
+  }
+
+  function fetcherWith(headers) {
+    const fetcher = GraphiQL.createFetcher({
+      url, headers, fetch: (...request) => fetch(...request), enableIncrementalDelivery: false,
+      subscriptionUrl: url.replace(/^http/, 'ws'), wsConnectionParams: headers,
+    });
+    return async (...request) => {
+      const answer = await fetcher(...request);
+      if (!answer[Symbol.asyncIterator]) return noticed(answer);
+      // A refused socket would be retried for half a minute before it says why.
+      const probe = await fetcher({ query: '{ __typename }' }).catch(() => undefined);
+      if (probe?.code === 'UNAUTHENTICATED') {
+        answer.return();
+        return noticed(probe);
+      }
+      // Not a generator: Stop would wait for the next event.
+      const events = {
+        next: () => answer.next().then(
+          (step) => ({ ...step, value: noticed(step.value) }),
+          (error) => Promise.reject(explained(error)),
+        ),
+        return: () => answer.return(),
+      };
+      return { [Symbol.asyncIterator]: () => events };
+    };
   }
 
   /** With a new fetcher, GraphiQL loads the schema again. */
   function show(headers) {
     root.render(React.createElement(GraphiQL, {
-      fetcher: GraphiQL.createFetcher({
-        url, headers, fetch: send, enableIncrementalDelivery: false,
-        subscriptionUrl: url.replace(/^http/, 'ws'), wsConnectionParams: headers,
-      }),
+      fetcher: fetcherWith(headers),
       defaultQuery: ${JSON.stringify(EXAMPLES)},
       query: link.get('query') ?? undefined,
       variables: link.get('variables') ?? undefined,
@@ -94,10 +135,20 @@ const SCRIPT = `
       showPersistHeadersSettings: false,
       forcedTheme: 'system',
       onSchemaChange() {
-        login.hidden = true;
         document.body.dataset.ready = 'yes';
       },
     }));
+  }
+
+  async function logIn(user, headers) {
+    const answer = await fetch('api/v1/whoami', { headers });
+    const { principal, detail } = await answer.json();
+    if (!answer.ok) throw new Error(detail);
+    account.firstChild.textContent = 'Logged in as ' + (user || principal);
+    login.reset();
+    askForLogin(false);
+    document.querySelector('.result-window .CodeMirror')?.CodeMirror.setValue('');
+    show(headers);
   }
 
   login.addEventListener('submit', (event) => {
@@ -105,8 +156,12 @@ const SCRIPT = `
     const user = login.elements.user.value.trim();
     const secret = login.elements.token.value;
     const pair = String.fromCharCode(...new TextEncoder().encode(user + ':' + secret));
-    show({ authorization: user === '' ? 'Bearer ' + secret.trim() : 'Basic ' + btoa(pair) });
+    const authorization = user === '' ? 'Bearer ' + secret.trim() : 'Basic ' + btoa(pair);
+    problem.textContent = '';
+    logIn(user, { authorization }).catch((error) => (problem.textContent = error.message));
   });
+  // Credentials, results and subscriptions go with the page. The tabs stay.
+  account.lastChild.addEventListener('click', () => location.reload());
   show({});
 `;
 
@@ -119,6 +174,8 @@ export const GRAPHIQL_PAGE: FramedPage = {
 <label>User, unless you have a token <input id="user" autocomplete="username" spellcheck="false"></label>
 <label>Password or token <input id="token" type="password" autocomplete="current-password" required></label>
 <button>Log in</button>
+<span id="problem" role="alert"></span>
 </form>
+<div id="account" hidden><span></span><button>Log out</button></div>
 <div id="graphiql"></div>`,
 };

@@ -46,13 +46,13 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     // Not with the mouse: the menu moves to its place after it appears.
     await browser.evaluate(`${item}.click()`);
   }
+  const says = (text: string) => until(`document.body.innerText.includes('${text}')`);
   async function logIn(user: string, secret: string): Promise<void> {
     await until(`!${element('#login')}.hidden`);
     await browser.evaluate(
       `${element('#user')}.value = '${user}'; ${element('#token')}.value = '${secret}'`,
     );
     await browser.click(element('#login button'));
-    await hasSchema();
   }
 
   test('the examples write, read and subscribe, with no fault and no request to another server', async () => {
@@ -94,18 +94,31 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     try {
       await browser.open(`${originOf(locked)}/graphql`);
       await logIn('', token);
+      await says('Logged in as token');
+      await hasSchema();
       await choose('Watch');
       await shows('"events": []');
       const stored = await browser.evaluate('JSON.stringify([localStorage, sessionStorage])');
       expect(stored).toContain('subscription Watch');
       expect(stored).not.toContain(token);
+      await browser.click(element('#account button'));
+      const isLoggedOut = `${element('#login')}?.hidden === false`;
+      // It fails while the page loads again.
+      await eventually(
+        isLoggedOut,
+        async () => (await browser.evaluate(isLoggedOut).catch(() => false)) === true,
+      );
+      await shows('UNAUTHENTICATED');
+      await browser.evaluate(`${editor('.result-window')}.setValue('')`);
+      await choose('Watch');
+      await shows('UNAUTHENTICATED');
     } finally {
       await browser.open('about:blank');
       await locked.close();
     }
   });
 
-  test('a user logs in with a password', async () => {
+  test('a page that was open before the first user asks for a password, and tells of a lost connection', async () => {
     const password = 'wörd for ann';
     const store = new GatewayHarness();
     const authenticator = userAuthenticator(store, {
@@ -113,16 +126,39 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     });
     await store.start({}, [], authenticator);
     try {
+      await browser.open(`${originOf(store)}/graphql`);
+      await hasSchema();
       const kv = new KvClient(originOf(store));
       await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
       await kv.call('UserSet', { username: 'ann', roles: ['admin'], password });
-      await browser.open(`${originOf(store)}/graphql`);
+      // With status 200, as from a gateway that has not yet learned of the user.
+      await browser.evaluate(`{
+        const real = fetch;
+        fetch = async (...request) => {
+          const extensions = await (await (fetch = real)(...request)).json();
+          return Response.json({ errors: [{ message: extensions.detail, extensions }], data: null });
+        };
+      }`);
+      await choose('Read');
+      await shows('UNAUTHENTICATED');
+      await logIn('ann', 'a wrong password');
+      await says('password is wrong');
       await logIn('ann', password);
+      await says('Logged in as ann');
+      expect(await browser.evaluate(`${editor('.result-window')}.getValue()`)).toBe('');
       await choose('Read');
       await shows('"nodes": []');
+      await choose('Watch');
+      await shows('"events": []');
+      await run();
+      await choose('Read');
+      await shows('"nodes": []');
+      await choose('Watch');
+      await shows('"events": []');
     } finally {
       await store.close();
     }
+    await shows('The connection to the gateway was lost. Run the subscription again.');
   });
 
   test('a client in a page of another origin asks when that origin is named', async () => {
