@@ -53,7 +53,7 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
     throw new BackupError(
       'SEVERAL_CLUSTERS',
       `${target.name} has backups of ${wanted.length} clusters: ${shown(wanted, clusterId)}`,
-      'Name the id of the one to restore: `from` in a request, `--from` on the command line.',
+      'Name the id of the one to restore: "From cluster" in the console, `--from` on the command line, or `from` in a request.',
     );
   }
   const others = found.length === 0 ? '' : `. It has those of ${shown(found, clusterId)}`;

@@ -125,7 +125,7 @@ test('a prefix is made equal, and nothing else is touched', async () => {
   const isInside = (line: string): boolean => line.startsWith('a/k/0');
   await expect(restore({ namespace: 'a', prefix: 'k/0', from: OLD.id })).rejects.toMatchObject({
     code: 'NOT_EMPTY',
-    message: expect.stringMatching(/namespace a has \d+ keys? that begin with "k\/0"/) as string,
+    message: expect.stringMatching(/namespace a has \d+ keys? that begins? with "k\/0"/) as string,
     remedy: expect.stringContaining('--replace') as string,
   });
   expect(await cluster.lines()).toEqual(before);

@@ -128,11 +128,12 @@ async function expectEmpty({ cluster, progress }: RestoreOptions, range: KeyChoi
   const keys = await cluster.count(range);
   if (keys === 0) return;
   const where = namespace === undefined ? 'the cluster' : `the namespace ${namespace}`;
-  const which = prefix === undefined ? '' : ` that begin with ${JSON.stringify(prefix)}`;
+  const [noun, begin, them] = keys === 1 ? ['key', 'begins', 'it'] : ['keys', 'begin', 'them'];
+  const which = prefix === undefined ? '' : ` that ${begin} with ${JSON.stringify(prefix)}`;
   throw new BackupError(
     'NOT_EMPTY',
-    `${where} has ${keys} ${keys === 1 ? 'key' : 'keys'}${which}, and a restore would mix with them`,
-    'To remove them first, restore with `replace`: `--replace` on the command line.',
+    `${where} has ${keys} ${noun}${which}, and a restore would mix with ${them}`,
+    `To remove ${them} first, choose "replace them" in the console, \`--replace\` on the command line, or \`replace\` in a request.`,
   );
 }
 
