@@ -308,7 +308,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.fill('Prefix', 'app/');
     await page.click('Restore');
     await page.click('Yes, restore');
-    await page.shows('CONDITION_FAILED');
+    await page.shows(/1 key that begins with .* choose "replace them" .* CONDITION_FAILED/);
     await page.choose('If keys exist', 'replace');
     await page.click('Restore');
     await page.shows('The keys that are there now are deleted.');
@@ -317,5 +317,15 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('restore');
     const entries = await client.getMany(['app/a', 'beside']);
     expect(entries.map((entry) => entry?.value)).toEqual(['old', 'new']);
+
+    await client.put('app/a', 'newer');
+    await page.open(other, '#keys?key=app/a');
+    await page.shows('From revision');
+    await page.look('history');
+    await browser.resize(375, 667);
+    await holds(`{
+      const { scrollWidth, clientWidth } = document.querySelector('[aria-label=History] .scrolls');
+      innerWidth === 375 && scrollWidth === clientWidth;
+    }`);
   });
 });
