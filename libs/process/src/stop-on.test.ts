@@ -1,5 +1,4 @@
 import { DiskError } from '@kvstore/std';
-import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { StartError } from '@kvstore/lifecycle';
 import { stopOn } from './stop-on.ts';
 
@@ -10,7 +9,7 @@ test.each([
 ])('%s is told in one line, with a remedy where there is one', (error, line, isKnown) => {
   const exit = jest.spyOn(process, 'exit').mockReturnValue(undefined as never);
   const event = jest.fn();
-  stopOn({ event } as unknown as KvLogger)(error);
+  stopOn({ event })(error);
   const fields = isKnown
     ? { code: expect.any(String), remedy: expect.any(String) }
     : { err: error };
