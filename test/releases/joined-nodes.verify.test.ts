@@ -50,14 +50,14 @@ test('links are plain beside a node of the release, and never again after its up
   const last = await start('b', false);
   await untilWritten(last, 'upgraded');
   expect((await statusOf(upgraded)).plain_traffic).toEqual([]);
-  const recorded = join(directory.path, 'a/node-1/consensus/encrypted-links');
+  const recorded = join(directory.path, 'a/data/node-1/consensus/encrypted-links');
   // The level rises when the sessions of the former gateways have expired.
   await eventually('plain links are ruled out', () => existsSync(recorded), 240_000);
 
   // The release again, with the secret and the addresses of node-2, beside a node-1 that has just started.
   await Promise.all([upgraded.stop(), last.stop()]);
   for (const part of ['consensus', 'storage']) {
-    rmSync(join(directory.path, 'b/node-2', part), { recursive: true });
+    rmSync(join(directory.path, 'b/data/node-2', part), { recursive: true });
   }
   const restarted = await start('a', false);
   await start('b', true);
