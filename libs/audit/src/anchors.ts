@@ -1,5 +1,5 @@
 /**
- * Anchors: the heads of chains, kept in the store. Whoever cuts the end off an audit file cannot change them.
+ * Anchors: the heads of chains, kept in the store. Write access to an audit file is not enough to change them.
  *
  * The store has one document for each gateway, with its latest chains. A gateway merges what it knows into
  * what is stored, so its anchors survive even if the store goes back to an older state.

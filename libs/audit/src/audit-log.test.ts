@@ -155,7 +155,7 @@ test('syslog over TCP counts octets, and connects again', async () => {
   expect(frames.map(([, length, message]) => Number(length) - message!.length)).toEqual([0, 0]);
 });
 
-test('files are rotated by size, private, and begun anew when one is deleted', async () => {
+test('files are rotated by size, private, and recreated when one is deleted', async () => {
   const { audit } = startAuditLog([{ type: 'file', path, max_size: '64KB', max_files: 2 }]);
   for (let round = 0; round < 4; round++) {
     for (let n = 0; n < 70; n++) audit.record(put('k'.repeat(1_000)));

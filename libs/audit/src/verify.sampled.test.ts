@@ -31,7 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => folder.remove());
 
-test('files that nobody has touched are intact, in any order and with Windows line ends', async () => {
+test('unmodified files are intact, in any order and with Windows line ends', async () => {
   expect(files.length).toBeGreaterThan(3);
   const windows = files.map((lines) => lines.map((line) => `${line}\r`));
   for (const given of [files, files.toReversed(), [files.flat()], windows]) {

@@ -39,7 +39,7 @@ class Drafts {
 }
 
 const idOf = ({ namespace, key }: Place): string => JSON.stringify([namespace, key]);
-/** Undefined: nobody has logged in. */
+/** Undefined: no user has logged in. */
 const userOf = ({ credentials, standing }: Session): string | undefined =>
   credentials && (credentials.username || standing.principal);
 const byUser = new Map<string | undefined, Drafts>();

@@ -118,7 +118,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     }
   });
 
-  test('a page that was open before the first user asks for a password, and tells of a lost connection', async () => {
+  test('a page that was open before the first user asks for a password, and reports a lost connection', async () => {
     const password = 'wörd for ann';
     const store = new GatewayHarness();
     const authenticator = userAuthenticator(store, {
