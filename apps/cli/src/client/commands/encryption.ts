@@ -67,8 +67,12 @@ async function show({ output }: Session, state: Encryption): Promise<void> {
   for (const warning of state.warnings) notice(warning);
 }
 
-function verdictOf({ enabled, complete }: Encryption): string {
+function verdictOf({ enabled, complete, processes }: Encryption): string {
   if (enabled !== true) return 'Encryption at rest is off.';
+  const answered = processes.filter(({ plaintext_bytes }) => plaintext_bytes !== undefined);
+  if (answered.some(({ master_key }) => master_key === undefined)) {
+    return 'A member has no master key, and stores data in plain text: restart it with the key, then run `kvstore encryption reseal`.';
+  }
   return complete === true
     ? 'All data is encrypted with the current master key.'
     : 'Some data may be plain text or need a previous key: run `kvstore encryption reseal`.';
