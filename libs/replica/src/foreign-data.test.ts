@@ -68,7 +68,7 @@ describe('a storage', () => {
     await bus.close();
   });
 
-  function mark(clusterTag: number): void {
+  function mark(clusterTag: number, members = [node]): void {
     const { index, chain } = LOG_START;
     const body = encodeMark({
       clusterTag,
@@ -79,7 +79,7 @@ describe('a storage', () => {
       epoch: 0,
       archiveFrom: index,
       restMs: 0,
-      members: [],
+      members,
     });
     bus.publish(subjects.mark, codec('consensus').seal(FrameKind.mark, term(1), body));
   }
@@ -107,6 +107,14 @@ describe('a storage', () => {
     expect(notices).toEqual([{ kind: 'cluster-learned', clusterTag: OURS }]);
     expect(tags).toEqual(new Set([OURS]));
     expect(await read()).toBe(ReadStatus.served);
+  });
+
+  test('that is new follows no cluster of which its node is not a member', async () => {
+    start(undefined);
+    mark(THEIRS, []);
+    mark(OURS);
+    await eventually('it serves', () => healthy === true);
+    expect(notices).toEqual([{ kind: 'cluster-learned', clusterTag: OURS }]);
   });
 
   test('that hears its own cluster goes on beside another one of the same name', async () => {

@@ -352,6 +352,8 @@ export class Replica {
     const received = this.#frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
     const mark = received.body;
+    // Why: a node that is refused, as one without the master key is, must not have fetched the data.
+    if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
     if (!this.#isOurs(mark.clusterTag, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
     this.#mark = mark;
