@@ -140,6 +140,8 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
       `kvstore ${command} --help shows how it is used`,
     error instanceof KvError &&
       exitCode === ExitCode.noServer &&
+      // With an id, a gateway has answered, and its message names the cause.
+      error.requestId === undefined &&
       `--endpoints or KVSTORE_ENDPOINTS name the gateways${RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
     KvError.is(error, 'UNAUTHENTICATED') &&
       (error.message.startsWith('TLS: ')
