@@ -129,6 +129,8 @@ test(
   async () => {
     const other = newKeyFile(directory.path, 'other.key');
     const script = `if(process.env.KVSTORE_NODE_ID==='node-3')process.env.KVSTORE_ENCRYPTION_KEY_FILE=${JSON.stringify(other)}`;
+    // Why first without keys: new members with different keys would refuse each other.
+    await (await started(['--layout', 'nodes'], {})).stop();
     const cluster = await started(['--layout', 'nodes'], {
       KVSTORE_ENCRYPTION_KEY_FILE: key,
       NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script).replaceAll("'", '%27')}`,
@@ -139,7 +141,9 @@ test(
       /different master keys: file:\w+ on .*node-2; file:\w+ on consensus node-3, storage node-3/;
     await eventually('it is logged', () => line.test(cluster.log('node-1')), STEP_MS);
     expect(await cluster.metric('node-1', 'kvstore_encryption_keys_differ')).toBe(1);
-    expect((await kvstore(restOf(cluster), 'encryption', 'status')).output).toMatch(line);
+    const { output } = await kvstore(restOf(cluster), 'encryption', 'status');
+    expect(output).toMatch(line);
+    expect(output).toContain('restart them with the same one');
     const refused = await kvstore(restOf(cluster), 'encryption', 'reseal');
     expect(refused.output).toMatch(line);
     expect(refused.code).not.toBe(0);

@@ -230,3 +230,30 @@ longTest()(
   },
   180_000,
 );
+
+longTest()(
+  'a node joins an encrypted store only with its key, and stores nothing before',
+  async () => {
+    const first = await start('--encryption-key-file', key);
+    await writeMarkers(first.rest, 'first');
+    const dataDir = join(directory.path, 'second');
+    mkdirSync(dataDir);
+    const joining = (...args: readonly string[]) => ({
+      dataDir,
+      args: ['--join', first.rest, ...args],
+    });
+    const other = newKeyFile(directory.path, 'other.key');
+    for (const args of [[], ['--encryption-key-file', other]]) {
+      const { code, output } = await NodeProcess.startFails(joining(...args));
+      expect([code, output]).toEqual([1, expect.stringContaining('node-2 cannot join')]);
+      expect((await kvstore(first.rest, 'member', 'list')).output).not.toContain('node-2');
+      expect(filesWithMarker(dataDir)).toEqual([]);
+    }
+    const second = await NodeProcess.start(joining('--encryption-key-file', key));
+    await eventually('it votes', () => second.output.includes('and votes'), 60_000);
+    await expectMarkers(second.rest, 'first');
+    expect(await second.stop()).toBe(0);
+    expect(filesWithMarker(dataDir)).toEqual([]);
+  },
+  180_000,
+);

@@ -226,6 +226,12 @@ test('what cannot be is refused with the reason, and changes nothing', async () 
   expect(rolesOf(await members({ kind: 'list' }))).toEqual(rolesOf(before));
 });
 
+test('a node is not added before it has checked the master key', async () => {
+  cluster.answerHello(n4, { isStarting: true });
+  expect(await ask({ kind: 'add', node: n4 }, 300)).toMatchObject({ kind: 'failure' });
+  expect(rolesOf(await members({ kind: 'list' }))).toHaveLength(3);
+});
+
 test('a change that would leave a majority to a dead voter is refused', async () => {
   const { leader } = await members({ kind: 'list' });
   const [dead, alive] = cluster.nodes.filter((node) => node !== leader) as [NodeId, NodeId];

@@ -6,7 +6,7 @@ import { type DynamicModule, Module } from '@nestjs/common';
 import type { Config } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { Self } from '@kvstore/nest-kit';
-import type { MemoryBudget, NodeContext } from '@kvstore/process';
+import { dataKeyText, type MemoryBudget, type NodeContext } from '@kvstore/process';
 import type { SequencerConfig } from '@kvstore/sequencer';
 import { Consensus } from './consensus.ts';
 import { ConsensusController } from './consensus.controller.ts';
@@ -52,7 +52,7 @@ export class ConsensusModule {
 }
 
 function selfOf(
-  { node, directory }: NodeContext,
+  { node, directory, keyring }: NodeContext,
   consensus: Consensus,
   link: string | undefined,
 ): Self {
@@ -65,6 +65,8 @@ function selfOf(
     return {
       ...{ disk, clusterId, founders, admitted, removed, term, start },
       ...(link !== undefined && { link }),
+      ...(clusterId === undefined && consensus.isAskingMembers && { isStarting: true }),
+      ...(keyring !== undefined && { dataKey: dataKeyText(keyring) }),
     };
   });
 }

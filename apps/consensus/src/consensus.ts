@@ -41,6 +41,8 @@ export class Consensus {
   /** These two are set if it has connections to other processes. */
   onFeatureLevel: ((level: number) => void) | undefined;
   plainTraffic: (() => readonly string[]) | undefined;
+  /** No member has answered it yet, so its master key is not checked. */
+  isAskingMembers = true;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;

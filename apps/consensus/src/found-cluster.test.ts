@@ -13,9 +13,10 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
+import { FileMasterKey, RotatingKeyring } from '@kvstore/encryption';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { Self } from '@kvstore/nest-kit';
-import { DataDirectory, type NodeContext } from '@kvstore/process';
+import { DataDirectory, dataKeyText, type NodeContext } from '@kvstore/process';
 import { nodeId, SeededRandom, term } from '@kvstore/std';
 import { realClock, realTimers } from '@kvstore/testing';
 import { Consensus } from './consensus.ts';
@@ -45,13 +46,14 @@ afterEach(async () => {
 async function open(
   node: NodeContext['node'],
   nodes: NodeContext['nodes'],
+  keyring?: RotatingKeyring,
 ): Promise<{ readonly consensus: Consensus; readonly context: NodeContext }> {
   const disk = new NodeDisk(path);
   const directory = await DataDirectory.open(disk, path, { cluster: identity.cluster, node });
   const { incarnation, established } = directory.identity;
   const context: NodeContext = {
     ...identity,
-    ...{ node, nodes, directory, incarnation, established, disk, dataPath: path },
+    ...{ node, nodes, directory, incarnation, established, disk, dataPath: path, keyring },
     lanes: { data: bus, control: bus },
     clock: realClock,
     timers: realTimers,
@@ -63,9 +65,10 @@ async function open(
   return { context, consensus: await Consensus.open(context, {}, log) };
 }
 
-const found = (context: NodeContext): Promise<string> =>
+const found = ({ context, consensus }: Awaited<ReturnType<typeof open>>): Promise<string> =>
   foundCluster({
     context,
+    consensus,
     bus,
     subjects,
     log,
@@ -98,13 +101,13 @@ test.each([
   answer(n1!, begun('disk-1', { admitted: { [n4!]: disk } }));
   expect(consensus.sequencer).toBeUndefined();
   expect(consensus.status()).toMatchObject({ clusterId: undefined, lastIndex: 0, progress: [] });
-  expect(await found(context)).toBe(clusterIdOf(founders));
+  expect(await found({ context, consensus })).toBe(clusterIdOf(founders));
   const sequencer = consensus.begin();
   expect(sequencer.configuration.voters).toEqual([]);
   await sequencer.stop();
 
   const again = await open(n4!, nodes);
-  await found(again.context);
+  await found(again);
   expect(again.consensus.begin().configuration.voters).toEqual([]);
   await again.consensus.sequencer?.stop();
 });
@@ -113,7 +116,7 @@ test('a founder that comes late, after members changed, votes among the founders
   const { consensus, context } = await open(n3!, [n1!, n2!, n3!, n4!]);
   const told = { ...founders, [n3!]: context.directory.identity.disk };
   answer(n1!, begun('disk-1', { clusterId: clusterIdOf(told), founders: told }));
-  expect(await found(context)).toBe(clusterIdOf(told));
+  expect(await found({ context, consensus })).toBe(clusterIdOf(told));
   const sequencer = consensus.begin();
   expect(sequencer.configuration.voters).toEqual([n1, n2, n3]);
   await sequencer.stop();
@@ -124,8 +127,31 @@ test('the founders of a cluster vote among themselves, and no other member votes
   expect(() => consensus.begin()).toThrow('a member begins when its founders are known');
   answer(n2!, { disk: 'disk-2', clusterId: undefined, founders: undefined });
   const { disk } = context.directory.identity;
-  expect(await found(context)).toBe(clusterIdOf({ [n1!]: disk, [n2!]: 'disk-2' }));
+  expect(await found({ context, consensus })).toBe(clusterIdOf({ [n1!]: disk, [n2!]: 'disk-2' }));
   const sequencer = consensus.begin();
   expect(sequencer.configuration.voters).toEqual([n1, n2]);
   await sequencer.stop();
+});
+
+test('a new node without the master key of a member is refused, and joins with it', async () => {
+  const keyringOf = async (byte: number): Promise<RotatingKeyring> => {
+    const keyring = await RotatingKeyring.open({
+      master: new FileMasterKey(new Uint8Array(32).fill(byte)),
+      ...{ previous: [], rotationMs: 1_000, clock: realClock, timers: realTimers },
+      ...{ onFailure: () => undefined, onFatal: () => undefined },
+    });
+    keyring.close();
+    return keyring;
+  };
+  const [right, wrong] = await Promise.all([keyringOf(1), keyringOf(2)]);
+  const keyless = await open(n4!, [n1!]);
+  const admitted = { [n4!]: keyless.context.directory.identity.disk };
+  answer(n1!, begun('disk-1', { admitted, dataKey: dataKeyText(right) }));
+  await expect(found(keyless)).rejects.toThrow(/node-1 encrypts .* file:\w+, .* no encryption key/);
+  expect(keyless.consensus.isAskingMembers).toBe(true);
+  await expect(found(await open(n4!, [n1!], wrong))).rejects.toThrow(/this process has file:/);
+
+  const joining = await open(n4!, [n1!], right);
+  expect(await found(joining)).toBe(clusterIdOf(founders));
+  expect(joining.consensus.stores.log.isEncrypting).toBe(true);
 });

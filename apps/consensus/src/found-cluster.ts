@@ -17,9 +17,10 @@ import {
 } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Self } from '@kvstore/nest-kit';
-import type { NodeContext } from '@kvstore/process';
+import { type NodeContext, requireKeysOf } from '@kvstore/process';
 import { decideFounding, decideReturn, type Founding, type Return } from '@kvstore/sequencer';
 import { assert, assertNever, isStarted, type NodeId } from '@kvstore/std';
+import type { Consensus } from './consensus.ts';
 
 export interface FoundingOptions {
   readonly context: NodeContext;
@@ -28,6 +29,7 @@ export interface FoundingOptions {
   readonly subjects: Subjects;
   readonly self: Self;
   readonly log: EventLog;
+  readonly consensus: Pick<Consensus, 'isAskingMembers' | 'sealedData'>;
 }
 
 const ANSWER_MS = 500;
@@ -35,7 +37,7 @@ const PAUSE_MS = 100;
 /** How often a member that has to wait reports that. */
 const NOTICE_MS = 10_000;
 
-/** Resolves with the cluster's id when this member durably belongs to it. */
+/** Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if it lacks the master key. */
 export async function foundCluster(options: FoundingOptions): Promise<string> {
   const { directory, node, clock } = options.context;
   const { identity } = directory;
@@ -43,10 +45,12 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   let logged: string | undefined;
   for (;;) {
     const decision = await decide(options);
-    if ('founders' in decision) {
-      await directory.found(clusterIdOf(decision.founders), decision.founders);
-    }
+    if (decision.kind !== 'wait') options.consensus.isAskingMembers = false;
     if ('founders' in decision || decision.kind === 'ours') {
+      await options.consensus.sealedData.encryptIfNew();
+      if ('founders' in decision) {
+        await directory.found(clusterIdOf(decision.founders), decision.founders);
+      }
       await directory.establish();
       assert(directory.identity.clusterId !== undefined, 'who belongs to a cluster knows its id');
       return directory.identity.clusterId;
@@ -65,7 +69,9 @@ async function decide(options: FoundingOptions): Promise<Founding | Return> {
   const { directory, node, nodes } = options.context;
   const { identity } = directory;
   if (identity.clusterId === undefined) {
-    return decideFounding(node, identity.disk, nodes, await askOthers(options));
+    const answers = await askOthers(options);
+    await requireKeysOf(answers, options.context);
+    return decideFounding(node, identity.disk, nodes, answers);
   }
   const alone = decideReturn(node, identity, nodes, new Map());
   if (alone.kind === 'ours') return alone;

@@ -61,8 +61,15 @@ export class LogEncryption implements SealedData {
 
   /** Called before the first append. */
   async open(): Promise<void> {
-    const { keyring, directory, established } = this.#context;
-    if (keyring !== undefined && (directory.isEncrypted || !established)) await this.#encrypt();
+    const { keyring, directory, node, nodes } = this.#context;
+    if (keyring !== undefined && directory.isEncrypted) await this.#encrypt();
+    else if (nodes.every((other) => other === node)) await this.encryptIfNew();
+  }
+
+  /** Called when the key is known to be that of the cluster: files under a wrong one would refuse the right one. */
+  async encryptIfNew(): Promise<void> {
+    const { keyring, established } = this.#context;
+    if (keyring !== undefined && !established) await this.#encrypt();
   }
 
   start(sequencer: Sequencer): void {

@@ -124,7 +124,7 @@ export async function serveConsensus(
   await opened?.();
 
   await claimName(connection.lanes.control, frames, subjects, self);
-  const clusterId = await foundCluster({ context, bus, frames, subjects, self, log });
+  const clusterId = await foundCluster({ context, bus, frames, subjects, self, log, consensus });
   const { log: files, hardStates, starts } = consensus.stores;
   const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
   await takePart({

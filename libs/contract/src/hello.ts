@@ -50,6 +50,10 @@ export interface MemberHello {
   readonly forgotten?: StartMark;
   /** Where it listens for direct links, as `host:port`. Absent: it takes none. */
   readonly link?: string;
+  /** Its present data key, wrapped by its master key, in base64. Absent: it has no master key. */
+  readonly dataKey?: string;
+  /** A new disk that has not checked the members' master key yet. It must not be added. */
+  readonly isStarting?: true;
 }
 
 /** Undefined when no valid answer comes in time. `process` is the name of the asking process. */
@@ -97,6 +101,8 @@ function memberOf(value: unknown): MemberHello {
     ...(fields.start === undefined ? {} : { start: decodeOwnStart(fields.start) }),
     ...(fields.forgotten === undefined ? {} : { forgotten: decodeStartMark(fields.forgotten) }),
     ...(typeof fields.link === 'string' ? { link: fields.link } : {}),
+    ...(typeof fields.dataKey === 'string' ? { dataKey: fields.dataKey } : {}),
+    ...(fields.isStarting === true ? { isStarting: true } : {}),
   };
 }
 

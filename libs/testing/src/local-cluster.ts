@@ -10,6 +10,7 @@ import {
   clusterTagOf,
   type ControlOperation,
   type Hello,
+  type MemberHello,
   type Lanes,
   LeaseBoard,
   type MemberQuestion,
@@ -193,8 +194,8 @@ export class LocalCluster {
   }
 
   /** Answers for a node with an empty disk. Nothing else of the node needs to run. */
-  answerHello(node: NodeId): BusSubscription {
-    const member = { disk: `disk of ${node}`, clusterId: undefined, founders: undefined };
+  answerHello(node: NodeId, more: Partial<MemberHello> = {}): BusSubscription {
+    const member = { disk: `disk of ${node}`, clusterId: undefined, founders: undefined, ...more };
     const role = SenderRole.consensus;
     const hello: Hello = { role, name: node, process: node, running: true, member };
     return this.#serve(node, 'hello', () => hello);

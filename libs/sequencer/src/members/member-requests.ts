@@ -10,7 +10,8 @@
  *      after the request came.
  *   2. A change is answered with success only when the configuration in force is committed, simple and as requested.
  *   3. After a change was proposed the answer is never a refusal: it is success or "unsettled".
- *   4. A member is added only with the name of the disk that answers under its id and was never used.
+ *   4. A member is added only with the name of the disk that answers under its id and was never used, and
+ *      only after that node has checked the master key.
  *   5. No change leaves a configuration whose majority does not answer (`member-steps.ts`).
  */
 import {
@@ -57,6 +58,7 @@ const WAIT_MS_MAX = 60_000;
 /** Maximum number of waiting requests. */
 const WAITING_MAX = 64;
 const RETRY_AFTER_MS = 1_000;
+const STARTING_PAUSE_MS = 100;
 
 export class MemberRequests {
   readonly #of: MemberSequencer;
@@ -125,8 +127,12 @@ export class MemberRequests {
       }
       if (step.kind === 'greet') {
         const met = await this.#meet(request.node);
-        if (typeof met !== 'string') return met;
+        if (typeof met === 'object') return met;
         disk = met;
+        if (met === undefined) {
+          inTheWay = busy(`${request.node} has reached no member yet: check its initial_cluster.`);
+          await new Promise<void>((resolve) => this.#of.timers.after(STARTING_PAUSE_MS, resolve));
+        }
         continue;
       }
       if (step.kind === 'change' && !begun) {
@@ -169,8 +175,8 @@ export class MemberRequests {
     return refusalOf(proposed.reason, change.node, this.#of.raft.status());
   }
 
-  /** The name of the disk behind the id, or why the node cannot be added. */
-  async #meet(node: NodeId): Promise<string | Failure> {
+  /** The name of the disk behind the id, or why the node cannot be added. Undefined: it is still starting. */
+  async #meet(node: NodeId): Promise<string | Failure | undefined> {
     const hello = await this.#of.hello(node);
     if (hello === undefined) {
       return failure(
@@ -178,6 +184,7 @@ export class MemberRequests {
         `No consensus process answers as ${node}: start it, then add it.`,
       );
     }
+    if (hello.isStarting === true) return undefined;
     if (hello.clusterId === undefined) return hello.disk;
     return failure(
       'INVALID_ARGUMENT',
