@@ -7,9 +7,11 @@
  *      `reflect-metadata` imports it; `adaptModules` adds the import that packages leave to their users.
  *   2. A module keeps its path (`import.meta.url`, `__dirname`), so it finds its files in the package as it does in the sources.
  *   3. `import()` of a CommonJS module has its named exports, as it has in Node.js.
+ *   4. Classes and functions may be renamed (`Foo2`, `_Foo`), except in the modules that match `NEEDS_NAMES`.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { transform } from 'esbuild';
 
 /** What `node_modules` is called in the package: npm packs no folder of that name. */
 export const MODULES = 'modules';
@@ -83,8 +85,6 @@ const FOR_NODE = {
   format: 'esm',
   platform: 'node',
   target: 'node24',
-  // Why: Nest uses the names of classes, and esbuild would rename some.
-  keepNames: true,
   // Why not identifiers: stack traces would be useless.
   minifyWhitespace: true,
   minifySyntax: true,
@@ -97,6 +97,12 @@ const kvPath = (path) => require('url').fileURLToPath(kvUrl(path));`,
   },
 };
 
+/**
+ * Modules of packages whose classes are recognized by `constructor.name`: errors, and the `Sequence` of ASN.1. Why not
+ * `keepNames` for all: it calls `Object.defineProperty` each time a closure is created.
+ */
+const NEEDS_NAMES = /\bclass (\w+ extends [\w.]*(Error|Exception)|Sequence)\b/;
+
 const USES_METADATA = /\bReflect\.((define|get|has|delete)(Own)?Metadata|metadata\b)/;
 
 /** @type {(root: string) => import('esbuild').Plugin} */
@@ -104,7 +110,7 @@ const adaptModules = (root) => ({
   name: 'adapt-modules',
   setup(bundler) {
     const polyfill = join(root, 'node_modules/reflect-metadata/Reflect.js');
-    bundler.onLoad({ filter: /\.[cm]?[jt]s$/ }, ({ path }) => {
+    bundler.onLoad({ filter: /\.[cm]?[jt]s$/ }, async ({ path }) => {
       // An entry point is a file of the package, and has a true path.
       if (/apps\/[^/]+\/src\/main\.ts$/.test(path) || path === polyfill) return undefined;
       const source = readFileSync(path, 'utf8');
@@ -120,6 +126,9 @@ const adaptModules = (root) => ({
         const name = JSON.stringify(polyfill);
         const isEsModule = /^(import|export) /m.test(source);
         contents = `${isEsModule ? `import ${name}` : `require(${name})`};${contents}`;
+      }
+      if (path.includes('node_modules') && NEEDS_NAMES.test(source)) {
+        contents = (await transform(contents, { keepNames: true })).code;
       }
       if (contents === source) return undefined;
       // A directive counts only at the beginning.
