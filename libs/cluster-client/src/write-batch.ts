@@ -29,7 +29,7 @@ export function encodeBatch(
 ): Uint8Array {
   let capacity = 64;
   for (const request of requests) capacity += 4 + Math.min(request.bytesMax, 512);
-  const writer = new ByteWriter(capacity);
+  const writer = ByteWriter.pooled(capacity);
   beginBatch(writer, {
     session: session.id,
     batchNo,

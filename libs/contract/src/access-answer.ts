@@ -29,7 +29,10 @@ export function sealAnswer(
   body: Uint8Array,
 ): Uint8Array {
   if (access === 0) return frames.seal(kind, term(0), body);
-  const whole = new ByteWriter(8 + body.length).u64(access).raw(body).finish();
+  const whole = ByteWriter.pooled(8 + body.length)
+    .u64(access)
+    .raw(body)
+    .finish();
   return frames.seal(UNDER_RULES[kind], term(0), whole);
 }
 

@@ -54,7 +54,7 @@ export interface Live {
 }
 
 export function encodeLive(live: Live): Uint8Array {
-  const writer = new ByteWriter(
+  const writer = ByteWriter.pooled(
     8 + ENTRY_OVERHEAD_BYTES + live.entry.body.length + 2 + live.routes.length * 98,
   ).u64(live.clusterTag);
   encodeEntry(writer, live.entry);

@@ -34,7 +34,7 @@ export interface Outcomes {
 export function encodeOutcomesFrame(outcomes: Outcomes): Uint8Array {
   let bytes = 10;
   for (const each of outcomes.batches) bytes += 13 + each.bytes.length;
-  const writer = new ByteWriter(bytes).u64(outcomes.session).u16(outcomes.batches.length);
+  const writer = ByteWriter.pooled(bytes).u64(outcomes.session).u16(outcomes.batches.length);
   for (const each of outcomes.batches) {
     writer.u64(each.batchNo).u8(each.status).bytes32(each.bytes);
   }
@@ -52,8 +52,10 @@ export function decodeOutcomesFrame(body: Uint8Array): Outcomes {
   return { session, batches };
 }
 
+const STATUSES = Object.values(OutcomeStatus);
+
 function outcomeStatus(value: number): OutcomeStatus {
-  for (const status of Object.values(OutcomeStatus)) if (status === value) return status;
+  for (const status of STATUSES) if (status === value) return status;
   throw new DecodeError('unknown outcome status');
 }
 
@@ -64,7 +66,7 @@ export interface OutcomesQuery {
 }
 
 export function encodeOutcomesQuery(query: OutcomesQuery): Uint8Array {
-  const writer = new ByteWriter(18 + 8 * query.batches.length)
+  const writer = ByteWriter.pooled(18 + 8 * query.batches.length)
     .u64(query.session)
     .u64(query.minIndex)
     .u16(query.batches.length);

@@ -10,7 +10,6 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
-  decodeUtf8,
   encodeUtf8,
   isNodeId,
   logIndex,
@@ -35,14 +34,14 @@ export function encodeRoute(writer: ByteWriter, route: OutcomeRoute): void {
 }
 
 export function decodeRoute(reader: ByteReader): OutcomeRoute {
-  const home = decodeUtf8(reader.bytes8());
-  const gateway = decodeUtf8(reader.bytes8());
+  const home = reader.name8();
+  const gateway = reader.name8();
   if (!isNodeId(home) || !isSubjectToken(gateway)) throw new DecodeError('bad route');
   return { home, gateway };
 }
 
 export function encodePropose(propose: Propose): Uint8Array {
-  const writer = new ByteWriter(128 + propose.batch.length);
+  const writer = ByteWriter.pooled(128 + propose.batch.length);
   encodeRoute(writer, propose.route);
   return writer.bytes32(propose.batch).finish();
 }
@@ -74,7 +73,7 @@ export type ProposeReply =
   | { readonly kind: 'unknown' };
 
 export function encodeProposeReply(reply: ProposeReply): Uint8Array {
-  const writer = new ByteWriter(48);
+  const writer = ByteWriter.pooled(48);
   switch (reply.kind) {
     case 'committed':
       return writer.u8(1).u64(reply.index).finish();
@@ -115,7 +114,7 @@ function refusalReason(value: number): RefusalReason {
 
 /** A node id in a u8-length field; empty means none. */
 export function optionalNode(reader: ByteReader): NodeId | undefined {
-  const name = decodeUtf8(reader.bytes8());
+  const name = reader.name8();
   if (name === '') return undefined;
   if (!isNodeId(name)) throw new DecodeError('bad node id');
   return name;

@@ -17,7 +17,7 @@ export type ReadIndexReply =
   | { readonly kind: 'overloaded' };
 
 export function encodeReadIndexReply(reply: ReadIndexReply): Uint8Array {
-  const writer = new ByteWriter(48);
+  const writer = ByteWriter.pooled(48);
   if (reply.kind === 'granted') return writer.u8(1).u64(reply.index).finish();
   if (reply.kind === 'not-leader') {
     return writer

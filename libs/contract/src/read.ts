@@ -12,7 +12,6 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
-  decodeUtf8,
   encodeUtf8,
   logIndex,
   type LogIndex,
@@ -34,7 +33,7 @@ export interface ReadBatch {
 }
 
 export function encodeRead(batch: ReadBatch): Uint8Array {
-  const writer = new ByteWriter(22 + batch.reads.length * 64)
+  const writer = ByteWriter.pooled(22 + batch.reads.length * 64)
     .u64(batch.minIndex)
     .u64(batch.minRevision)
     .u32(batch.waitMs)
@@ -54,7 +53,7 @@ export function decodeRead(body: Uint8Array): ReadBatch {
   const minRevision = revision(reader.u64());
   const waitMs = reader.u32();
   const reads = reader.list(reader.u16(), () => {
-    const namespace = decodeUtf8(reader.bytes8());
+    const namespace = reader.name8();
     const key = reader.bytes16();
     const at = reader.u64();
     return { namespace, key, atRevision: at === 0 ? undefined : revision(at) };
@@ -98,7 +97,7 @@ export interface ReadReply {
 export function encodeReadReply(reply: ReadReply): Uint8Array {
   let bytes = 11;
   for (const answer of reply.answers) bytes += 5 + answer.bytes.length;
-  const writer = new ByteWriter(bytes)
+  const writer = ByteWriter.pooled(bytes)
     .u8(reply.status)
     .u64(reply.revision)
     .u16(reply.answers.length);
@@ -106,12 +105,15 @@ export function encodeReadReply(reply: ReadReply): Uint8Array {
   return writer.finish();
 }
 
+const ANSWER_KINDS = Object.values(AnswerKind);
+const READ_STATUSES = Object.values(ReadStatus);
+
 export function decodeReadReply(body: Uint8Array): ReadReply {
   const reader = new ByteReader(body);
   const status = decodeReadStatus(reader.u8());
   const at = revision(reader.u64());
   const answers = reader.list(reader.u16(), () => ({
-    kind: member(AnswerKind, reader.u8(), 'unknown answer kind'),
+    kind: member(ANSWER_KINDS, reader.u8(), 'unknown answer kind'),
     bytes: reader.bytes32(),
   }));
   reader.end();
@@ -119,14 +121,14 @@ export function decodeReadReply(body: Uint8Array): ReadReply {
 }
 
 export function decodeReadStatus(value: number): ReadStatus {
-  return member(ReadStatus, value, 'unknown read status');
+  return member(READ_STATUSES, value, 'unknown read status');
 }
 
 function member<Value extends number>(
-  set: Readonly<Record<string, Value>>,
+  values: readonly Value[],
   value: number,
   message: string,
 ): Value {
-  for (const each of Object.values(set)) if (each === value) return each;
+  for (const each of values) if (each === value) return each;
   throw new DecodeError(message);
 }

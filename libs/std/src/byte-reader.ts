@@ -9,14 +9,12 @@ const TWO_32 = 0x1_0000_0000;
 /** Reads a layout from front to back. `raw` and `bytesN` return views, not copies. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   #offset = 0;
   #end: number;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = plainBytes(bytes);
     this.#end = bytes.length;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   get offset(): number {
@@ -32,18 +30,18 @@ export class ByteReader {
   }
 
   u16(): number {
-    return this.#view.getUint16(this.#take(2));
+    return u16At(this.#bytes, this.#take(2));
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4));
+    return u32At(this.#bytes, this.#take(4));
   }
 
   u64(): number {
     const at = this.#take(8);
-    const high = this.#view.getUint32(at);
+    const high = u32At(this.#bytes, at);
     if (high > 0x1f_ffff) throw new DecodeError('integer above 2^53-1');
-    return high * TWO_32 + this.#view.getUint32(at + 4);
+    return high * TWO_32 + u32At(this.#bytes, at + 4);
   }
 
   /** One byte, 0 or 1. */
@@ -111,4 +109,12 @@ export class ByteReader {
     this.#offset = at + count;
     return at;
   }
+}
+
+function u16At(bytes: Uint8Array, at: number): number {
+  return ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
+}
+
+function u32At(bytes: Uint8Array, at: number): number {
+  return ((u16At(bytes, at) << 16) | u16At(bytes, at + 2)) >>> 0;
 }

@@ -6,6 +6,7 @@
  * numbers; above 2^53-1 they are refused when writing and when reading.
  */
 import { assert, InvariantError } from './assert.ts';
+import { pooledBytes } from './byte-pool.ts';
 import { isCount } from './identity.ts';
 
 /** The only error that a decoder may throw. */
@@ -41,17 +42,22 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 
 const TWO_32 = 0x1_0000_0000;
 const CAPACITY_MIN = 64;
-const EMPTY = new Uint8Array(0);
+const EMPTY: Uint8Array = new Uint8Array(0);
 
 /** Appends to a growing buffer. `finish()` returns the bytes and leaves the writer empty. */
 export class ByteWriter {
   #bytes: Uint8Array;
-  #view: DataView;
   #length = 0;
 
   constructor(capacity = 256) {
-    this.#bytes = new Uint8Array(capacity);
-    this.#view = new DataView(this.#bytes.buffer);
+    this.#bytes = capacity === 0 ? EMPTY : new Uint8Array(capacity);
+  }
+
+  /** For a short-lived message: see `pooledBytes`. */
+  static pooled(capacity: number): ByteWriter {
+    const writer = new ByteWriter(0);
+    writer.#bytes = pooledBytes(capacity);
+    return writer;
   }
 
   get length(): number {
@@ -66,14 +72,14 @@ export class ByteWriter {
 
   u16(value: number): this {
     this.#reserve(2);
-    this.#view.setUint16(this.#length, value);
-    this.#length += 2;
+    this.#bytes[this.#length++] = value >>> 8;
+    this.#bytes[this.#length++] = value;
     return this;
   }
 
   u32(value: number): this {
     this.#reserve(4);
-    this.#view.setUint32(this.#length, value);
+    putU32(this.#bytes, this.#length, value);
     this.#length += 4;
     return this;
   }
@@ -82,8 +88,8 @@ export class ByteWriter {
   u64(value: number): this {
     assert(isCount(value), 'u64 out of range');
     this.#reserve(8);
-    this.#view.setUint32(this.#length, Math.floor(value / TWO_32));
-    this.#view.setUint32(this.#length + 4, value >>> 0);
+    putU32(this.#bytes, this.#length, Math.floor(value / TWO_32));
+    putU32(this.#bytes, this.#length + 4, value >>> 0);
     this.#length += 8;
     return this;
   }
@@ -118,7 +124,7 @@ export class ByteWriter {
    */
   patchU32(offset: number, value: number): void {
     assert(offset + 4 <= this.#length, 'patch outside the written bytes');
-    this.#view.setUint32(offset, value);
+    putU32(this.#bytes, offset, value);
   }
 
   /** The bytes written so far, valid until the next call on this writer. */
@@ -128,7 +134,8 @@ export class ByteWriter {
 
   /** Returns the bytes, which the caller owns. The writer is empty afterwards. */
   finish(): Uint8Array {
-    const bytes = this.#bytes.subarray(0, this.#length);
+    const isFull = this.#length > 0 && this.#length === this.#bytes.length;
+    const bytes = isFull ? this.#bytes : this.view();
     this.#bytes = EMPTY;
     this.#length = 0;
     return bytes;
@@ -148,6 +155,13 @@ export class ByteWriter {
     const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2, CAPACITY_MIN));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
-    this.#view = new DataView(grown.buffer);
   }
+}
+
+/** Why no `DataView`: creating one costs more than the few fields of a message. */
+function putU32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >>> 24;
+  bytes[at + 1] = value >>> 16;
+  bytes[at + 2] = value >>> 8;
+  bytes[at + 3] = value;
 }

@@ -6,10 +6,19 @@ import { DecodeError } from './bytes.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+/** V8 allocates arrays up to this size on its heap. Those of `TextEncoder` are always native allocations. */
+const ON_HEAP_BYTES_MAX = 64;
 
 /** Lone surrogates become U+FFFD. Text from users must be checked for them before. */
 export function encodeUtf8(text: string): Uint8Array {
-  return encoder.encode(text);
+  if (text.length > ON_HEAP_BYTES_MAX) return encoder.encode(text);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code > 0x7f) return encoder.encode(text);
+    bytes[i] = code;
+  }
+  return bytes;
 }
 
 /** Throws `DecodeError` if the bytes are not valid UTF-8. */
@@ -26,7 +35,7 @@ interface KnownName {
   readonly text: string;
 }
 
-const KNOWN_NAMES = 64;
+const KNOWN_NAMES = 256;
 const KNOWN_BYTES_MAX = 64;
 const knownNames: (KnownName | undefined)[] = Array.from({ length: KNOWN_NAMES });
 
@@ -36,7 +45,8 @@ const knownNames: (KnownName | undefined)[] = Array.from({ length: KNOWN_NAMES }
  */
 export function decodeName(bytes: Uint8Array, at: number, length: number): string {
   if (length === 0) return '';
-  const place = (length + 31 * (bytes[at + length - 1] as number)) % KNOWN_NAMES;
+  const ends = 7 * (bytes[at] as number) + 31 * (bytes[at + length - 1] as number);
+  const place = (length + ends) % KNOWN_NAMES;
   const known = knownNames[place];
   if (known !== undefined && isPart(bytes, at, length, known.bytes)) return known.text;
   const name = bytes.slice(at, at + length);

@@ -15,7 +15,6 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
-  decodeUtf8,
   encodeUtf8,
   isNodeId,
   type NodeId,
@@ -54,7 +53,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
     })),
     disks: reader.list(format === 1 ? 0 : reader.u16(), () => ({
       node: decodeNode(reader),
-      disk: decodeUtf8(reader.bytes8()),
+      disk: reader.name8(),
     })),
   };
   reader.end();
@@ -90,7 +89,7 @@ export function configurationsOf(entries: readonly Entry[]): ConfigurationAt[] {
 }
 
 export function decodeNode(reader: ByteReader): NodeId {
-  const name = decodeUtf8(reader.bytes8());
+  const name = reader.name8();
   if (!isNodeId(name)) throw new DecodeError('bad node id');
   return name;
 }

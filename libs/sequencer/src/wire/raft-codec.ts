@@ -58,7 +58,7 @@ export function encodeMessage(
   { clusterTag, wallMs, restMs }: Envelope,
   message: Message,
 ): Uint8Array {
-  const writer = new ByteWriter(capacityOf(message)).u64(clusterTag).u64(wallMs);
+  const writer = ByteWriter.pooled(capacityOf(message)).u64(clusterTag).u64(wallMs);
   const head = (kind: number): ByteWriter =>
     writer
       .u8(FORMAT)

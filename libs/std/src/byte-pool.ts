@@ -1,0 +1,23 @@
+/**
+ * Small buffers for messages, cut from a shared slab. An `ArrayBuffer` of its own costs a native allocation and work for
+ * the garbage collector, which is more than encoding a small message.
+ *
+ * A slab is never reused: it is freed with its last view. So a view keeps the whole slab alive, and its `buffer` must not be
+ * transferred to another thread. Data that is kept for long gets a buffer of its own.
+ */
+const SLAB_BYTES = 32 * 1024;
+const POOLED_BYTES_MAX = 4 * 1024;
+
+let slab = new ArrayBuffer(0);
+let freeBytes = 0;
+
+/** Filled with zeros. */
+export function pooledBytes(length: number): Uint8Array {
+  if (length > POOLED_BYTES_MAX) return new Uint8Array(length);
+  if (length > freeBytes) {
+    slab = new ArrayBuffer(SLAB_BYTES);
+    freeBytes = SLAB_BYTES;
+  }
+  freeBytes -= length;
+  return new Uint8Array(slab, freeBytes, length);
+}
