@@ -1,4 +1,8 @@
-/** The requests of one bus that wait for an answer. Each is settled once; late answers are ignored. */
+/**
+ * The requests of one bus that wait for an answer. Each is settled once; late answers are ignored.
+ *
+ * All share one timer, which an answer leaves running: setting and clearing one costs more than a local request.
+ */
 import { randomInt } from 'node:crypto';
 import { BusError, type BusErrorCode } from '@kvstore/contract';
 
@@ -6,7 +10,8 @@ interface Pending {
   readonly subject: string;
   readonly resolve: (answer: Uint8Array) => void;
   readonly reject: (error: BusError) => void;
-  readonly timer: NodeJS.Timeout;
+  readonly timeoutMs: number;
+  readonly deadlineMs: number;
 }
 
 /** Ids wrap around at 32 bits, long after a request with the same id has ended. */
@@ -16,6 +21,9 @@ export class PendingRequests {
   readonly #pending = new Map<number, Pending>();
   /** Why not 0: an answer to an earlier process of this name may still come. */
   #last = randomInt(ID_MAX);
+  /** Keeps the process alive only while a request waits. */
+  #timer: NodeJS.Timeout | undefined;
+  #dueMs = Number.POSITIVE_INFINITY;
 
   /** Sends a request by calling `send` with its number, and waits for the answer. */
   open(subject: string, timeoutMs: number, send: (id: number) => boolean): Promise<Uint8Array> {
@@ -26,11 +34,11 @@ export class PendingRequests {
         reject(new BusError('NOT_SENT', `${subject}: the bus took no message`));
         return;
       }
-      const timer = setTimeout(
-        () => this.failed(id, 'TIMEOUT', `no answer in ${timeoutMs} ms`),
-        timeoutMs,
-      );
-      this.#pending.set(id, { subject, resolve, reject, timer });
+      const nowMs = performance.now();
+      const deadlineMs = nowMs + timeoutMs;
+      this.#pending.set(id, { subject, resolve, reject, timeoutMs, deadlineMs });
+      if (deadlineMs < this.#dueMs) this.#checkAt(deadlineMs, nowMs);
+      else this.#timer?.ref();
     });
   }
 
@@ -53,8 +61,26 @@ export class PendingRequests {
   #take(id: number): Pending | undefined {
     const pending = this.#pending.get(id);
     if (pending === undefined) return undefined;
-    clearTimeout(pending.timer);
     this.#pending.delete(id);
+    if (this.#pending.size === 0) this.#timer?.unref();
     return pending;
+  }
+
+  #checkAt(dueMs: number, nowMs: number): void {
+    clearTimeout(this.#timer);
+    this.#dueMs = dueMs;
+    this.#timer = setTimeout(() => this.#expire(), Math.ceil(dueMs - nowMs));
+  }
+
+  #expire(): void {
+    this.#timer = undefined;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    const nowMs = performance.now();
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const [id, { deadlineMs, timeoutMs }] of this.#pending) {
+      if (deadlineMs <= nowMs) this.failed(id, 'TIMEOUT', `no answer in ${timeoutMs} ms`);
+      else nextMs = Math.min(nextMs, deadlineMs);
+    }
+    if (this.#pending.size > 0) this.#checkAt(nextMs, nowMs);
   }
 }

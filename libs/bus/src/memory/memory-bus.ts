@@ -1,7 +1,7 @@
 /**
  * The bus within one thread. It needs no server, and promises the same as NATS core.
  *
- * Payloads are copied when they are published, so that two services never share a mutable buffer.
+ * Payloads are not copied: by the port, they never change once they are handed over.
  */
 import {
   type Bus,
@@ -100,7 +100,7 @@ export class MemoryBus implements Bus {
     if (this.#isClosed || this.#exchange.isFull) return false;
     const posted = {
       subject,
-      payload: copyOf(payload),
+      payload,
       isRequest: answered !== undefined,
       respond: (answer: Uint8Array) => this.#respond(subject, answer, answered),
       from: this,
@@ -118,15 +118,9 @@ export class MemoryBus implements Bus {
   ): void {
     assert(answer.length <= Limits.frameBytesMax, 'a payload fits one frame');
     if (answered === undefined) return;
-    const copy = copyOf(answer);
-    if (this.#delivery === undefined) answered(copy);
-    else this.#delivery(`${subject} (answer)`, () => answered(copy));
+    if (this.#delivery === undefined) answered(answer);
+    else this.#delivery(`${subject} (answer)`, () => answered(answer));
   }
-}
-
-/** Why not `slice`: for a Node `Buffer` it returns a view. */
-function copyOf(payload: Uint8Array): Uint8Array {
-  return new Uint8Array(payload);
 }
 
 function ignore(): void {}
