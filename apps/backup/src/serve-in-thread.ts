@@ -20,7 +20,7 @@ export async function serveInThread(): Promise<void> {
   const main = parentPort;
   const post = (message: FromBackupThread | ThreadAnswer): void => main.postMessage(message, []);
   const data = workerData as BackupThreadData;
-  const { ports, secret, nodes, clusterId, dataPath } = data;
+  const { ports, secret, localTag, nodes, clusterId, dataPath } = data;
   const start = await threadStart(data);
   const { cluster, backupName: name } = start.config;
   const metrics = new MetricRegistry();
@@ -33,11 +33,18 @@ export async function serveInThread(): Promise<void> {
   });
   const frames = (incarnation: number): FrameCodec => {
     const sender = { role: SenderRole.backup, name, incarnation };
-    return new FrameCodec({ cluster, group: GROUP, secret, sender });
+    return new FrameCodec({ cluster, group: GROUP, secret, localTag, sender });
   };
   const lanes = { data: new PortBus(ports.data), control: new PortBus(ports.control) };
   await serveBackup(start, {
-    connection: { secret, lanes, metrics, subjects: new Subjects(cluster, GROUP), frames },
+    connection: {
+      secret,
+      localTag,
+      lanes,
+      metrics,
+      subjects: new Subjects(cluster, GROUP),
+      frames,
+    },
     outside: new PortBus(ports.outside),
     nodes,
     clusterId,

@@ -94,7 +94,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   }
   logPlainTraffic(log, plainToBackups(config));
   const name = config.backupName;
-  const { secret, lanes, metrics, subjects } = connection;
+  const { secret, localTag, lanes, metrics, subjects } = connection;
   // Why the time: it stores nothing of its own, so it cannot count its starts.
   const incarnation = Date.now();
   const frames = connection.frames(incarnation);
@@ -104,7 +104,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   const shared = { clock: systemClock, timers: systemTimers, random: systemRandom(), onFatal };
   const client = new ClusterClient({
     ...{ ...shared, gateway: name, cluster: config.cluster, group: GROUP, incarnation, secret },
-    ...{ nodes, home, lanes },
+    ...{ localTag, nodes, home, lanes },
   });
   const archive = options.archive?.(frames);
   const open = async (): Promise<OpenedService> =>

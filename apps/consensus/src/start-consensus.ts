@@ -77,6 +77,7 @@ export async function serveConsensus(
     part: ROLE,
     nodes,
     secret: () => Promise.resolve(secret),
+    localTag: connection.localTag,
     lanes,
     keyring: start.keyring,
     log,

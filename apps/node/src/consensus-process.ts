@@ -3,7 +3,7 @@
  * stops it last.
  */
 import { JoinedBus, type LinkEndpoint, MemoryBus, openPort, PortBus } from '@kvstore/bus';
-import { type Lanes, LeaseBoard, type LogEntry } from '@kvstore/contract';
+import { type Lanes, LeaseBoard, type LogEntry, newLocalTag } from '@kvstore/contract';
 import { sharedClock } from '@kvstore/lifecycle';
 import type { MetricFamily } from '@kvstore/metrics';
 import { type ServiceStart, ServiceThread } from '@kvstore/process';
@@ -32,6 +32,8 @@ export class ConsensusProcess {
     read: (epoch, from, maxBytes) => this.#archived({ epoch, from, maxBytes }),
   };
   readonly leases = new LeaseBoard(sharedClock);
+  /** See `FrameIdentity`. The consensus thread signs what leaves the process. */
+  readonly localTag = newLocalTag();
   readonly #thread: ServiceThread<ToThread, FromThread>;
   readonly #joined = Promise.withResolvers<void>();
   /** Null: the nodes are connected without nats-servers. */
@@ -49,7 +51,13 @@ export class ConsensusProcess {
     const [data, dataThere] = openPort();
     const [control, controlThere] = openPort();
     const ports = { data: dataThere, control: controlThere };
-    const given: ConsensusThreadData = { config, memory, ports, leases: this.leases.memory };
+    const given: ConsensusThreadData = {
+      config,
+      memory,
+      ports,
+      leases: this.leases.memory,
+      localTag: this.localTag,
+    };
     this.#thread = new ServiceThread('consensus', program, given, (message) => this.#hear(message));
     const near = new MemoryBus();
     this.outside = { data: new PortBus(data), control: new PortBus(control) };

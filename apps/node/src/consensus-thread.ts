@@ -5,9 +5,9 @@
  */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
-import { JoinedBus, MemoryBus, PortServer } from '@kvstore/bus';
+import { JoinedBus, MemoryBus, PortServer, SigningBus } from '@kvstore/bus';
 import { serveConsensus } from '@kvstore/consensus';
-import { type Lanes, LeaseBoard } from '@kvstore/contract';
+import { frameSigner, type Lanes, LeaseBoard } from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
 import { runMain, sharedClock, systemTimers } from '@kvstore/lifecycle';
 import { observeThread } from '@kvstore/metrics';
@@ -32,7 +32,7 @@ const post = (message: FromThread | ThreadAnswer): void => main.postMessage(mess
 
 await runMain(async () => {
   const given = workerData as ConsensusThreadData;
-  const { ports, leases } = given;
+  const { ports, leases, localTag } = given;
   const start = await threadStart(given);
   const { config, log, shutdown } = start;
   const servers: PortServer[] = [];
@@ -43,7 +43,12 @@ await runMain(async () => {
     group: GROUP,
     onStatus,
   });
-  const { lanes, subjects, metrics } = connection;
+  const { subjects, metrics } = connection;
+  const sign = frameSigner(connection.secret, localTag);
+  const lanes = {
+    data: new SigningBus(connection.lanes.data, sign),
+    control: new SigningBus(connection.lanes.control, sign),
+  };
   observeThread(metrics, { thread: THREAD });
   const near = new MemoryBus();
   const isShared = (subject: string): boolean => subjects.isShared(subject);
@@ -102,7 +107,13 @@ await runMain(async () => {
   post({ kind: 'joined', nats: nats === undefined ? null : natsState(nats) });
   const leaseBoard = new LeaseBoard(sharedClock, leases);
   const storageLanes = { near, far: lanes.data, gateway: config.gatewayName };
-  const options = { connection, nats, lanes: beside(near), leaseBoard, storageLanes };
+  const options = {
+    connection: { ...connection, localTag },
+    nats,
+    lanes: beside(near),
+    leaseBoard,
+    storageLanes,
+  };
   follow(await serveConsensus(start, options));
   // Why here, too: each thread has a cache of its own, and a process that is killed would compile this one again.
   flushCompileCache();

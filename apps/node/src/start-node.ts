@@ -59,6 +59,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     // Why with itself: a consensus that is added asks the others, and is not on its own list.
     nodes: [...new Set([...initialNodes(config), node])],
     secret: () => Promise.resolve(secret),
+    localTag: consensus.localTag,
     lanes,
     keyring: start.keyring,
     log,

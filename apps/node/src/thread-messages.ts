@@ -9,6 +9,7 @@ export interface ConsensusThreadData extends ThreadData {
   readonly ports: Readonly<Record<keyof Lanes, PortEnd>>;
   /** The memory of the `LeaseBoard`. */
   readonly leases: SharedArrayBuffer;
+  readonly localTag: Uint8Array;
 }
 
 export interface NatsState {

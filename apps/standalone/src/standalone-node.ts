@@ -5,7 +5,14 @@
  */
 import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
-import { clusterIdOf, type Failure, failure, FrameCodec, SenderRole } from '@kvstore/contract';
+import {
+  clusterIdOf,
+  type Failure,
+  failure,
+  FrameCodec,
+  newLocalTag,
+  SenderRole,
+} from '@kvstore/contract';
 import {
   CONSENSUS,
   type Consensus,
@@ -119,6 +126,7 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
     part: '',
     nodes: [node],
     secret: (root) => clusterSecret(root, config.clusterSecret),
+    localTag: newLocalTag(),
     lanes: { data: bus, control: bus },
     keyring,
     log,

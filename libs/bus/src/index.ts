@@ -25,3 +25,4 @@ export { openPort } from './port/port-channel.ts';
 export type { PortEnd } from './port/port-channel.ts';
 export { PortServer } from './port/port-server.ts';
 export type { NatsTls, ReadTls, TlsFaultCode } from './nats/nats-tls.ts';
+export { SigningBus } from './signing-bus.ts';

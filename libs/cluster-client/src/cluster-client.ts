@@ -61,6 +61,8 @@ export interface ClusterClientOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. */
+  readonly localTag?: Uint8Array | undefined;
   /** The members to begin with. Marks name them later. */
   readonly nodes: readonly NodeId[];
   readonly home: PreferredHome;
@@ -130,6 +132,7 @@ export class ClusterClient implements KvClient {
       cluster: options.cluster,
       group: options.group,
       secret: options.secret,
+      localTag: options.localTag,
       sender: { role: SenderRole.gateway, name: gateway, incarnation: options.incarnation },
     });
     this.#subjects = new Subjects(options.cluster, options.group);

@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import { ByteReader, InvariantError, term } from '@kvstore/std';
-import { FrameCodec, FrameKind, FrameRefusal, type SenderRole } from './frame.ts';
+import {
+  FrameCodec,
+  FrameKind,
+  FrameRefusal,
+  frameSigner,
+  newLocalTag,
+  type SenderRole,
+} from './frame.ts';
 
 const secret = Buffer.alloc(32, 7);
 
@@ -100,6 +107,35 @@ describe('frames', () => {
     ).toBeUndefined();
     expect(receiver.refused.get(FrameRefusal.malformed)).toBe(1);
     expect(receiver.receive(bytes, FrameKind.mark, (body) => body.length)?.body).toBe(3);
+  });
+
+  test('with a local tag are accepted in their process only, until they are signed', () => {
+    const localTag = newLocalTag();
+    const body = Buffer.from('body');
+    const local = codec('gateway', { localTag }).seal(FrameKind.read, term(1), body);
+    expect(codec('storage', { localTag }).open(local, FrameKind.read)).toBeDefined();
+    for (const other of [codec('storage'), codec('storage', { localTag: newLocalTag() })]) {
+      expect(other.open(local, FrameKind.read)).toBeUndefined();
+      expect([...other.refused]).toEqual([[FrameRefusal.mac, 1]]);
+    }
+    const signed = frameSigner([secret, Buffer.alloc(32)], localTag)(local);
+    expect(signed).toEqual(codec('gateway').seal(FrameKind.read, term(1), body));
+    expect(local.subarray(-localTag.length)).toEqual(localTag);
+    expect(codec('storage', { localTag }).open(signed, FrameKind.read)).toBeDefined();
+  });
+
+  test('without the local tag are not signed on their way out, and still checked on their way in', () => {
+    const localTag = newLocalTag();
+    const stranger = codec('gateway', { secret: Buffer.alloc(32, 8) });
+    const foreign = stranger.seal(FrameKind.read, term(1), secret);
+    expect(frameSigner(secret, localTag)(foreign)).toBe(foreign);
+    expect(codec('storage', { localTag }).open(foreign, FrameKind.read)).toBeUndefined();
+  });
+
+  test('of the archived log are signed at once: they pass no bus', () => {
+    const sender = codec('consensus', { localTag: newLocalTag() });
+    const archived = sender.seal(FrameKind.archive, term(1), secret);
+    expect(codec('storage').open(archived, FrameKind.archive)).toBeDefined();
   });
 
   test('a short secret is a bug', () => {

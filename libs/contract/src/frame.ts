@@ -8,21 +8,27 @@
  * changed, frames under another one are accepted too; none is sealed under it.
  * A receiver refuses another version, cluster or group, a sender whose role may not send this kind,
  * and a wrong MAC; a refused frame is counted by reason and otherwise ignored.
+ *
+ * Between the services of one process a frame ends with the process's local tag in place of a MAC. The tag is random and never
+ * leaves the process: `frameSigner` replaces it at the boundary. So a frame from outside needs a valid MAC.
  */
-import { createHmac, createSecretKey, type KeyObject, timingSafeEqual } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import {
   assert,
   ByteReader,
   ByteWriter,
   DecodeError,
-  decodeUtf8,
   encodeUtf8,
+  pooledBytes,
   type Term,
   term,
 } from '@kvstore/std';
+import { endsWith, FrameMac, MAC_BYTES } from './frame-mac.ts';
 
 const VERSION = 1;
-const MAC_BYTES = 16;
+/** Version, kind, incarnation, term and the length of the body. */
+const FIXED_BYTES = 1 + 1 + 8 + 8 + 4;
+const NO_MAC = new Uint8Array(MAC_BYTES);
 
 export const SenderRole = {
   consensus: 'consensus',
@@ -95,6 +101,19 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.encryptedArchive]: ['consensus'],
 };
 
+/** Never sent with a local tag: they always leave the process, or their receivers have none. */
+const ALWAYS_SIGNED: ReadonlySet<FrameKind> = new Set([
+  FrameKind.raft,
+  FrameKind.mark,
+  FrameKind.beacon,
+  FrameKind.controlRequest,
+  FrameKind.controlReply,
+  FrameKind.archive,
+  FrameKind.encryptedArchive,
+  FrameKind.compareRequest,
+  FrameKind.compareReply,
+]);
+
 export interface Sender {
   readonly role: SenderRole;
   /** Node id of a consensus or storage, name of a gateway. */
@@ -136,6 +155,27 @@ export interface FrameIdentity {
   readonly group: string;
   readonly sender: Sender;
   readonly secret: FrameSecret;
+  /** Shared by all services of a process that has several. Its buses to other processes must apply `frameSigner`. */
+  readonly localTag?: Uint8Array | undefined;
+}
+
+export function newLocalTag(): Uint8Array {
+  return new Uint8Array(randomBytes(MAC_BYTES));
+}
+
+/** For frames that leave the process: returns a signed copy of one with the local tag, and any other as it is. */
+export function frameSigner(
+  secret: FrameSecret,
+  localTag: Uint8Array,
+): (frame: Uint8Array) => Uint8Array {
+  const mac = new FrameMac(secret instanceof Uint8Array ? secret : secret[0]);
+  return (frame) => {
+    if (!endsWith(frame, localTag)) return frame;
+    const signed = pooledBytes(frame.length);
+    signed.set(frame);
+    mac.sign(signed);
+    return signed;
+  };
 }
 
 /** What a frame says that it is, unverified: for a subject that takes frames of several kinds. */
@@ -145,15 +185,10 @@ export function claimedKind(bytes: Uint8Array): number | undefined {
 
 /** Seals and opens the frames of one sender in one group. */
 export class FrameCodec {
-  /**
-   * Why a key object: from bytes, every MAC would first make one, at several times its cost. Two one-shot hashes in place
-   * of the MAC were no faster.
-   */
-  readonly #secret: KeyObject;
-  readonly #secondSecret: KeyObject | undefined;
-  readonly #cluster: Uint8Array;
-  readonly #group: Uint8Array;
-  readonly #sender: Uint8Array;
+  readonly #mac: FrameMac;
+  readonly #secondMac: FrameMac | undefined;
+  /** Cluster, group and sender, encoded. */
+  readonly #names: Uint8Array;
   readonly #identity: FrameIdentity;
   readonly #refused = new Map<FrameRefusal, number>();
   readonly #underSecondSecret = new Map<string, number>();
@@ -164,11 +199,13 @@ export class FrameCodec {
     const { secret } = identity;
     const [signs, also] = secret instanceof Uint8Array ? [secret] : secret;
     this.#identity = identity;
-    this.#secret = keyOf(signs);
-    this.#secondSecret = also && keyOf(also);
-    this.#cluster = encodeUtf8(identity.cluster);
-    this.#group = encodeUtf8(identity.group);
-    this.#sender = encodeUtf8(`${identity.sender.role}/${identity.sender.name}`);
+    this.#mac = new FrameMac(signs);
+    this.#secondMac = also && new FrameMac(also);
+    this.#names = new ByteWriter()
+      .bytes8(encodeUtf8(identity.cluster))
+      .bytes8(encodeUtf8(identity.group))
+      .bytes8(encodeUtf8(`${identity.sender.role}/${identity.sender.name}`))
+      .finish();
   }
 
   /** Frames refused so far, by reason. */
@@ -177,7 +214,7 @@ export class FrameCodec {
   }
 
   get hasSecondSecret(): boolean {
-    return this.#secondSecret !== undefined;
+    return this.#secondMac !== undefined;
   }
 
   /** Frames accepted so far under the second secret, by their sender (`storage/node-1`), without the archived log. */
@@ -186,22 +223,20 @@ export class FrameCodec {
   }
 
   seal(kind: FrameKind, atTerm: Term, body: Uint8Array): Uint8Array {
-    assert(
-      sendersOf[kind].includes(this.#identity.sender.role),
-      'this role may not send this kind',
-    );
-    const names = this.#cluster.length + this.#group.length + this.#sender.length;
-    const writer = new ByteWriter(1 + 1 + 8 + 8 + 3 + names + 4 + body.length + MAC_BYTES)
+    const { sender, localTag } = this.#identity;
+    assert(sendersOf[kind].includes(sender.role), 'this role may not send this kind');
+    const tag = ALWAYS_SIGNED.has(kind) ? undefined : localTag;
+    const frame = ByteWriter.pooled(FIXED_BYTES + this.#names.length + body.length + MAC_BYTES)
       .u8(VERSION)
       .u8(kind)
-      .u64(this.#identity.sender.incarnation)
+      .u64(sender.incarnation)
       .u64(atTerm)
-      .bytes8(this.#cluster)
-      .bytes8(this.#group)
-      .bytes8(this.#sender)
-      .bytes32(body);
-    writer.raw(macOf(this.#secret, writer.view()));
-    return writer.finish();
+      .raw(this.#names)
+      .bytes32(body)
+      .raw(tag ?? NO_MAC)
+      .finish();
+    if (tag === undefined) this.#mac.sign(frame);
+    return frame;
   }
 
   /** The frame, or undefined when it is refused. `kinds`: what this receiver takes here. */
@@ -250,46 +285,29 @@ export class FrameCodec {
       if (!kinds.includes(kind)) return FrameRefusal.kind;
       const incarnation = reader.u64();
       const atTerm = term(reader.u64());
-      if (!sameBytes(reader.bytes8(), this.#cluster)) return FrameRefusal.cluster;
-      if (!sameBytes(reader.bytes8(), this.#group)) return FrameRefusal.cluster;
-      const [role, name] = decodeUtf8(reader.bytes8()).split('/', 2);
+      const { cluster, group, localTag } = this.#identity;
+      if (reader.name8() !== cluster || reader.name8() !== group) return FrameRefusal.cluster;
+      const from = reader.name8();
       const body = reader.bytes32();
-      const signed = bytes.subarray(0, reader.offset);
-      const mac = reader.raw(MAC_BYTES);
-      reader.end();
-      const isUnderFirst = timingSafeEqual(macOf(this.#secret, signed), mac);
+      if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
+      const isLocal = localTag !== undefined && endsWith(bytes, localTag);
+      const isUnderFirst = isLocal || this.#mac.verifies(bytes);
       const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
-      if (!isUnderFirst && !this.#isUnderSecond(signed, mac)) {
+      if (!isUnderFirst && this.#secondMac?.verifies(bytes) !== true) {
         return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
-      const sender = sendersOf[kind].find((allowed) => allowed === role);
-      if (sender === undefined || name === undefined) return FrameRefusal.role;
+      const role = sendersOf[kind].find(
+        (each) => from[each.length] === '/' && from.startsWith(each),
+      );
+      if (role === undefined) return FrameRefusal.role;
+      const name = from.slice(role.length + 1);
       if (!isUnderFirst && !isArchived) {
-        const from = `${sender}/${name}`;
         this.#underSecondSecret.set(from, (this.#underSecondSecret.get(from) ?? 0) + 1);
       }
-      return { kind, sender: { role: sender, name, incarnation }, term: atTerm, body };
+      return { kind, sender: { role, name, incarnation }, term: atTerm, body };
     } catch (error) {
       if (error instanceof DecodeError) return FrameRefusal.malformed;
       throw error;
     }
   }
-
-  #isUnderSecond(signed: Uint8Array, mac: Uint8Array): boolean {
-    const secret = this.#secondSecret;
-    return secret !== undefined && timingSafeEqual(macOf(secret, signed), mac);
-  }
-}
-
-function keyOf(secret: Uint8Array): KeyObject {
-  assert(secret.length >= 16, 'cluster secret under 16 bytes');
-  return createSecretKey(secret);
-}
-
-function macOf(secret: KeyObject, bytes: Uint8Array): Uint8Array {
-  return createHmac('sha256', secret).update(bytes).digest().subarray(0, MAC_BYTES);
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return Buffer.compare(a, b) === 0;
 }

@@ -96,7 +96,15 @@ export {
 export type { Archived, Live, LogEntry, Pull, PullReply } from './entries.ts';
 export { ErrorCodes, errorRow, failure, FailureException, GrpcStatus, refuse } from './errors.ts';
 export type { ErrorCode, Failure, JsonValue } from './errors.ts';
-export { claimedKind, FrameCodec, FrameKind, FrameRefusal, SenderRole } from './frame.ts';
+export {
+  claimedKind,
+  FrameCodec,
+  FrameKind,
+  FrameRefusal,
+  frameSigner,
+  newLocalTag,
+  SenderRole,
+} from './frame.ts';
 export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';
 export type { GivenLease, Moment } from './lease-board.ts';

@@ -18,6 +18,8 @@ import { ServiceThread, type ThreadData } from './service-thread.ts';
 export interface BackupThreadData extends ThreadData {
   readonly ports: Readonly<Record<'data' | 'control' | 'outside', PortEnd>>;
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. */
+  readonly localTag?: Uint8Array | undefined;
   readonly nodes: readonly NodeId[];
   /** Undefined: the members are asked for it. */
   readonly clusterId: string | undefined;
@@ -27,7 +29,10 @@ export interface BackupThreadData extends ThreadData {
 export type ToBackupThread = { readonly kind: 'begin' };
 export type FromBackupThread = { readonly kind: 'opened' | 'serves' };
 
-export interface BackupHost extends Pick<NodeContext, 'secret' | 'nodes' | 'lanes' | 'dataPath'> {
+export interface BackupHost extends Pick<
+  NodeContext,
+  'secret' | 'localTag' | 'nodes' | 'lanes' | 'dataPath'
+> {
   readonly clusterId: string | undefined;
   /** Reaches only other processes, to detect one with the service's name. */
   readonly outside: Bus;
@@ -50,14 +55,23 @@ export class BackupThread {
   /** An invalid setting ends the thread, which logs the reason. */
   constructor(start: ServiceStart, host: BackupHost) {
     const { config, memory } = start;
-    const { secret, nodes, clusterId, lanes, outside } = host;
+    const { secret, localTag, nodes, clusterId, lanes, outside } = host;
     const ports = {
       data: served(lanes.data),
       control: served(lanes.control),
       outside: served(outside),
     };
     const dataPath = join(host.dataPath, 'backup');
-    const data: BackupThreadData = { config, memory, ports, secret, nodes, clusterId, dataPath };
+    const data: BackupThreadData = {
+      config,
+      memory,
+      ports,
+      secret,
+      localTag,
+      nodes,
+      clusterId,
+      dataPath,
+    };
     const program = new URL('../../../dist/backup/main.js', import.meta.url);
     this.#thread = new ServiceThread('backup', program, data, ({ kind }) =>
       this.#steps[kind].resolve(),

@@ -46,6 +46,8 @@ type ConnectionOptions = ProcessName & Pick<LaneOptions, 'hearsItself' | 'inbox'
 /** A connection to the cluster, over NATS or the mesh. */
 export interface ClusterConnection {
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. */
+  readonly localTag?: Uint8Array | undefined;
   /** `tls`: this process's certificate and trusted CAs; undefined without TLS. */
   readonly lanes: Lanes & { readonly tls: ReadTls | undefined };
   readonly metrics: MetricRegistry;

@@ -17,6 +17,8 @@ export interface NodeContext {
   readonly established: boolean;
   readonly directory: DataDirectory;
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. */
+  readonly localTag?: Uint8Array | undefined;
   /** The members that found the group; or, when this node is not among them, whom it asks. */
   readonly nodes: readonly NodeId[];
   readonly lanes: Lanes;

@@ -26,6 +26,7 @@ export interface MemberOptions {
   readonly nodes: readonly NodeId[];
   /** Read, or made, once the directory is locked; given the disk of `data_dir`. */
   readonly secret: (root: Disk) => Promise<FrameSecret>;
+  readonly localTag?: NodeContext['localTag'];
   readonly lanes: Lanes;
   readonly keyring: NodeContext['keyring'];
   readonly log: KvLogger;
@@ -57,6 +58,7 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
     established,
     directory,
     secret: await options.secret(new NodeDisk(resolve(config.dataDir))),
+    localTag: options.localTag,
     nodes: options.nodes,
     lanes: options.lanes,
     keyring: options.keyring,

@@ -10,6 +10,8 @@ export interface ReplicaOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. */
+  readonly localTag?: Uint8Array | undefined;
   /** Tag of the founded cluster to which the data belongs. Undefined: not known yet. */
   readonly clusterTag: number | undefined;
   /** Nodes from which entries can be pulled before the first mark, the own one first. */

@@ -128,6 +128,7 @@ export class Replica {
       cluster: options.cluster,
       group: options.group,
       secret: options.secret,
+      localTag: options.localTag,
       sender: { role: SenderRole.storage, name: options.node, incarnation },
     });
     this.#subjects = new Subjects(options.cluster, options.group);

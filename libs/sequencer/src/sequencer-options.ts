@@ -16,6 +16,8 @@ export interface SequencerOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
+  /** See `FrameIdentity`. */
+  readonly localTag?: Uint8Array | undefined;
   /** The founders. Empty if this node is not one of them: its configuration then comes with the log. */
   readonly voters: readonly NodeId[];
   readonly lanes: Lanes;

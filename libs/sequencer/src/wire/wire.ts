@@ -76,6 +76,7 @@ type WireOptions = Pick<
   | 'group'
   | 'incarnation'
   | 'secret'
+  | 'localTag'
   | 'lanes'
   | 'storageLanes'
   | 'clock'
@@ -99,6 +100,7 @@ export class Wire {
       cluster: options.cluster,
       group: options.group,
       secret: options.secret,
+      localTag: options.localTag,
       sender: { role: SenderRole.consensus, name: options.node, incarnation: options.incarnation },
     });
     this.#subjects = new Subjects(options.cluster, options.group);

@@ -1,0 +1,159 @@
+/**
+ * The MAC of frames: HMAC-SHA-256 (RFC 2104, FIPS 180-4), cut to 128 bits.
+ *
+ * Why small frames are hashed here: `createHmac` makes a stream, a native context and a buffer for each, which costs several
+ * times as much as the hash. Here the key's two blocks are hashed once, and a frame allocates nothing. No branch and no
+ * address depends on the key or the MAC.
+ */
+import { createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
+import { assert } from '@kvstore/std';
+
+export const MAC_BYTES = 16;
+/** Above this size, OpenSSL's faster hash makes up for its setup. */
+const NATIVE_BYTES_MIN = 2_048;
+const BLOCK_BYTES = 64;
+
+const PRIMES: number[] = [];
+for (let n = 2; PRIMES.length < 64; n++) if (PRIMES.every((prime) => n % prime > 0)) PRIMES.push(n);
+const fractionBits = (root: number): number => (root % 1) * 2 ** 32;
+const INITIAL = Int32Array.from(PRIMES.slice(0, 8), (prime) => fractionBits(Math.sqrt(prime)));
+const ROUNDS = Int32Array.from(PRIMES, (prime) => fractionBits(Math.cbrt(prime)));
+
+const state = new Int32Array(8);
+/** The block, then the rest of its message schedule. */
+const words = new Int32Array(64);
+const result = new Uint8Array(MAC_BYTES);
+
+export class FrameMac {
+  readonly #key: KeyObject;
+  readonly #inner: Int32Array;
+  readonly #outer: Int32Array;
+
+  constructor(secret: Uint8Array) {
+    assert(secret.length >= 16, 'cluster secret under 16 bytes');
+    this.#key = createSecretKey(secret);
+    const block = new Uint8Array(BLOCK_BYTES);
+    block.set(secret.length > BLOCK_BYTES ? createHash('sha256').update(secret).digest() : secret);
+    this.#inner = stateAfter(block.map((byte) => byte ^ 0x36));
+    this.#outer = stateAfter(block.map((byte) => byte ^ 0x5c));
+  }
+
+  /** Overwrites the last `MAC_BYTES` of the frame with the MAC of the rest. */
+  sign(frame: Uint8Array): void {
+    const length = frame.length - MAC_BYTES;
+    frame.set(this.#of(frame, length), length);
+  }
+
+  verifies(frame: Uint8Array): boolean {
+    return endsWith(frame, this.#of(frame, frame.length - MAC_BYTES));
+  }
+
+  /** Valid until the next call. */
+  #of(bytes: Uint8Array, length: number): Uint8Array {
+    if (length >= NATIVE_BYTES_MIN) {
+      const hmac = createHmac('sha256', this.#key).update(bytes.subarray(0, length));
+      return hmac.digest().subarray(0, MAC_BYTES);
+    }
+    for (let i = 0; i < 8; i++) state[i] = this.#inner[i] as number;
+    let at = 0;
+    for (; at + BLOCK_BYTES <= length; at += BLOCK_BYTES) {
+      load(bytes, at, BLOCK_BYTES);
+      compress();
+    }
+    load(bytes, at, length - at);
+    finish(length - at, BLOCK_BYTES + length);
+    for (let i = 0; i < 8; i++) {
+      words[i] = state[i] as number;
+      words[i + 8] = 0;
+      state[i] = this.#outer[i] as number;
+    }
+    finish(32, BLOCK_BYTES + 32);
+    for (let i = 0; i < MAC_BYTES; i++) result[i] = (state[i >> 2] as number) >>> shiftOf(i);
+    return result;
+  }
+}
+
+/** Compares the last `MAC_BYTES` of the frame in constant time. */
+export function endsWith(frame: Uint8Array, mac: Uint8Array): boolean {
+  const at = frame.length - MAC_BYTES;
+  let difference = 0;
+  for (let i = 0; i < MAC_BYTES; i++) difference |= (frame[at + i] as number) ^ (mac[i] as number);
+  return at >= 0 && difference === 0;
+}
+
+function stateAfter(block: Uint8Array): Int32Array {
+  state.set(INITIAL);
+  load(block, 0, BLOCK_BYTES);
+  compress();
+  return state.slice();
+}
+
+/** Position of a block's byte in its big-endian word. */
+function shiftOf(byte: number): number {
+  return 24 - 8 * (byte & 3);
+}
+
+/** Fills the block with `count` bytes, then zeros. */
+function load(bytes: Uint8Array, at: number, count: number): void {
+  for (let i = 0; i < 16; i++) words[i] = 0;
+  for (let i = 0; i < count; i++) {
+    words[i >> 2] = (words[i >> 2] as number) | ((bytes[at + i] as number) << shiftOf(i));
+  }
+}
+
+/** Pads and hashes the last block, which has `count` bytes. */
+function finish(count: number, totalBytes: number): void {
+  words[count >> 2] = (words[count >> 2] as number) | (0x80 << shiftOf(count));
+  if (count >= BLOCK_BYTES - 8) {
+    compress();
+    for (let i = 0; i < 16; i++) words[i] = 0;
+  }
+  words[15] = 8 * totalBytes;
+  compress();
+}
+
+/** FIPS 180-4, 6.2.2. The rotations are written out, because V8 inlines too few of them. */
+function compress(): void {
+  for (let i = 16; i < 64; i++) {
+    const x = words[i - 15] as number;
+    const y = words[i - 2] as number;
+    const s0 = ((x >>> 7) | (x << 25)) ^ ((x >>> 18) | (x << 14)) ^ (x >>> 3);
+    const s1 = ((y >>> 17) | (y << 15)) ^ ((y >>> 19) | (y << 13)) ^ (y >>> 10);
+    words[i] = ((((words[i - 16] as number) + s0) | 0) + (((words[i - 7] as number) + s1) | 0)) | 0;
+  }
+  let a = state[0] as number;
+  let b = state[1] as number;
+  let c = state[2] as number;
+  let d = state[3] as number;
+  let e = state[4] as number;
+  let f = state[5] as number;
+  let g = state[6] as number;
+  let h = state[7] as number;
+  for (let i = 0; i < 64; i++) {
+    const s1 = ((e >>> 6) | (e << 26)) ^ ((e >>> 11) | (e << 21)) ^ ((e >>> 25) | (e << 7));
+    const input = ((ROUNDS[i] as number) + (words[i] as number)) | 0;
+    const t1 = (((h + s1) | 0) + ((((e & f) ^ (~e & g)) + input) | 0)) | 0;
+    const s0 = ((a >>> 2) | (a << 30)) ^ ((a >>> 13) | (a << 19)) ^ ((a >>> 22) | (a << 10));
+    const t2 = (s0 + ((a & b) ^ (a & c) ^ (b & c))) | 0;
+    h = g;
+    g = f;
+    f = e;
+    e = (d + t1) | 0;
+    d = c;
+    c = b;
+    b = a;
+    a = (t1 + t2) | 0;
+  }
+  add(0, a);
+  add(1, b);
+  add(2, c);
+  add(3, d);
+  add(4, e);
+  add(5, f);
+  add(6, g);
+  add(7, h);
+}
+
+function add(place: number, word: number): void {
+  state[place] = ((state[place] as number) + word) | 0;
+}
