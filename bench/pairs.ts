@@ -3,32 +3,55 @@
  * compares two neighbouring moments of the machine. The order within a pair changes with the round.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Load } from './load/load.ts';
 import { checkSample, prefill } from './load/prefill.ts';
 import { type Work, workLoad, type WorkLoad } from './load/works.ts';
-import { measure, type Measurement, type Surroundings, useOver } from './measure/measurement.ts';
+import {
+  count,
+  type Counts,
+  measure,
+  type Measurement,
+  untilRest,
+  useOver,
+} from './measure/measurement.ts';
+import { type ProcessMemory, proportionalMemory } from './measure/process-usage.ts';
 import { round } from './measure/statistics.ts';
 import { progress } from './report/table.ts';
 import type { System } from './systems/system.ts';
 import type { Teardown } from './teardown.ts';
 
-/** Of one client alone, and of the run of a generator that is only for latencies. */
-const LATENCY_SECONDS_MAX = { 'one-client': 4, throughput: 2 } as const;
-const IDLE_MS = 2_000;
+const ONE_CLIENT_SECONDS_MAX = 4;
+/** Of the runs after the rounds: for latencies, and for counts. */
+const EXTRA_SECONDS = 1;
+const IDLE_MS = 1_000;
 
 export interface PairsOptions {
   readonly seconds: number;
   readonly rounds: number;
-  /** Of every work, on every system, before the rounds. */
+  /** Of every work, on all systems at once, before the rounds. */
   readonly warmUpSeconds: number;
   readonly works: readonly Work[];
+  /** Also counts system calls and allocated bytes. */
+  readonly counts: boolean;
 }
 
 export interface SystemRun {
   readonly system: System;
-  /** CPU with every key in it and no load, in percent of one core. */
+  /** CPU before the first request, in percent of one core. */
   readonly idlePercent: number;
-  /** By name of the work, one per round. */
-  readonly measurements: ReadonlyMap<string, readonly Measurement[]>;
+  /** Before the first request. */
+  readonly idleMemory: readonly ProcessMemory[];
+  /** After the last round. */
+  readonly memory: readonly ProcessMemory[];
+  /** By name of the work. */
+  readonly results: ReadonlyMap<string, WorkResult>;
+}
+
+export interface WorkResult {
+  readonly rounds: Measurement[];
+  /** Where the generator cannot measure latencies at full speed. */
+  latencyRun?: Measurement;
+  counts?: Counts;
 }
 
 /** The teardown ends what it starts. Rejects when a system fails; single failed requests are counted. */
@@ -38,72 +61,76 @@ export async function runPairs(
   directory: string,
   teardown: Teardown,
 ): Promise<readonly SystemRun[]> {
-  const sides: Side[] = [];
-  for (const system of systems) sides.push(await prepare(system, options, directory, teardown));
+  const { works } = options;
+  const operations = [...new Set(works.map(({ operation }) => operation))];
+  const sides = await Promise.all(
+    systems.map((system) => idleSide(system, works, directory, teardown)),
+  );
+  const together = (step: (side: Side) => Promise<unknown>) => Promise.all(sides.map(step));
   const known = () => systems.flatMap((system) => prefixed(system));
-  const run = async (side: Side, work: Work, seconds: number): Promise<Measurement> => {
-    const measurement = await measureWork(side, work, seconds, known);
-    const { perSecond, errors } = measurement;
-    progress(`${side.system.name} ${work.name}: ${round(perSecond, 0)}/s, ${errors} errors`);
-    return measurement;
-  };
-  progress('warming up');
-  for (const work of options.works) {
-    for (const side of sides) await run(side, work, options.warmUpSeconds);
-  }
+  const run = ({ system, idlePercent }: Side, load: Load, seconds: number) =>
+    measure(system, load, seconds, { known, idlePercent });
+
+  progress('putting the keys, warming up');
+  await together(({ system }) => prefill(system, operations));
+  for (const work of works) await together((side) => of(side, work).load(options.warmUpSeconds));
+  await together(({ system, idlePercent }) => untilRest(system, idlePercent));
+
   for (let number = 0; number < options.rounds; number++) {
     progress(`round ${number + 1} of ${options.rounds}`);
     const order = number % 2 === 0 ? sides : sides.toReversed();
-    for (const work of options.works) {
+    for (const work of works) {
       for (const side of order) {
-        side.measurements.get(work.name)?.push(await run(side, work, secondsOf(work, options)));
+        const measured = await run(side, of(side, work).load, secondsOf(work, options));
+        of(side, work).rounds.push(measured);
+        const { perSecond, errors } = measured;
+        progress(`${side.system.name} ${work.name}: ${round(perSecond, 0)}/s, ${errors} errors`);
       }
     }
   }
-  for (const { system } of sides) await checkSample(system);
-  return sides;
+  const runs = sides.map((side) => ({
+    ...side,
+    memory: proportionalMemory(side.system.processes()),
+  }));
+
+  progress('latencies and counts');
+  for (const work of works) {
+    for (const side of sides) {
+      const result = of(side, work);
+      if (result.latencies) result.latencyRun = await run(side, result.latencies, EXTRA_SECONDS);
+      if (options.counts) result.counts = await count(side.system, result.load, EXTRA_SECONDS);
+    }
+  }
+  await together(({ system }) => checkSample(system, operations));
+  return runs;
 }
 
-interface Side extends SystemRun {
-  readonly loads: ReadonlyMap<string, WorkLoad>;
-  readonly measurements: ReadonlyMap<string, Measurement[]>;
+interface Side extends Omit<SystemRun, 'memory'> {
+  readonly results: ReadonlyMap<string, WorkLoad & WorkResult>;
 }
 
-async function prepare(
+async function idleSide(
   system: System,
-  options: PairsOptions,
+  works: readonly Work[],
   directory: string,
   teardown: Teardown,
 ): Promise<Side> {
-  progress(`${system.title}: putting the keys, checking a sample`);
-  await prefill(system);
-  await checkSample(system);
+  const results = works.map((work): [string, WorkLoad & WorkResult] => [
+    work.name,
+    { ...workLoad(work, system, directory, teardown), rounds: [] },
+  ]);
   await sleep(IDLE_MS);
   const { percent } = await useOver(system, IDLE_MS);
-  const loads = options.works.map((work) => {
-    return [work.name, workLoad(work, system, directory, teardown)] as const;
-  });
   return {
     system,
     idlePercent: percent,
-    loads: new Map(loads),
-    measurements: new Map(options.works.map(({ name }) => [name, []])),
+    idleMemory: proportionalMemory(system.processes()),
+    results: new Map(results),
   };
 }
 
-async function measureWork(
-  { system, idlePercent, loads }: Side,
-  work: Work,
-  seconds: number,
-  known: Surroundings['known'],
-): Promise<Measurement> {
-  const { load, latencies } = loads.get(work.name) as WorkLoad;
-  const surroundings = { known, idlePercent };
-  const measured = await measure(system, load, seconds, surroundings);
-  if (latencies === undefined) return measured;
-  const shorter = Math.min(seconds, LATENCY_SECONDS_MAX.throughput);
-  const { latencyMs, errors } = await measure(system, latencies, shorter, surroundings);
-  return { ...measured, latencyMs, errors: measured.errors + errors };
+function of({ results }: Side, { name }: Work): WorkLoad & WorkResult {
+  return results.get(name) as WorkLoad & WorkResult;
 }
 
 /** Names of different systems must not be taken for one another. */
@@ -112,5 +139,5 @@ function prefixed(system: System) {
 }
 
 function secondsOf({ kind }: Work, { seconds }: PairsOptions): number {
-  return kind === 'throughput' ? seconds : Math.min(seconds, LATENCY_SECONDS_MAX[kind]);
+  return kind === 'throughput' ? seconds : Math.min(seconds, ONE_CLIENT_SECONDS_MAX);
 }

@@ -10,6 +10,7 @@ import { restLoad } from './load/works.ts';
 import { measure, type Measurement, useOver } from './measure/measurement.ts';
 import { memory } from './measure/process-usage.ts';
 import { median, round, sum } from './measure/statistics.ts';
+import { totalOf } from './measure/threads.ts';
 import { parseOptions, profileDirectory } from './options.ts';
 import { machine } from './report/machine.ts';
 import { cell, printTable } from './report/table.ts';
@@ -33,7 +34,7 @@ export async function benchRest(args: readonly string[]): Promise<unknown> {
     const directory = teardown.temporaryDirectory();
     const profiles = profileDirectory(options['cpu-prof']);
     const node = await startKvstoreNode(directory, profiles, teardown);
-    await prefill(node);
+    await prefill(node, Operations);
     return report(await runRounds(node, directory, teardown), node, directory);
   } finally {
     await teardown.run();
@@ -69,7 +70,7 @@ function report(samples: Samples, node: System, directory: string): unknown {
       perSecond: Math.round(middle(({ perSecond }) => perSecond)),
       p50Ms: middle(({ latencyMs }) => latencyMs?.p50 ?? Number.NaN),
       p99Ms: middle(({ latencyMs }) => latencyMs?.p99 ?? Number.NaN),
-      cpuMicrosPerRequest: middle(({ cpuMicros }) => sum(cpuMicros.map(({ micros }) => micros))),
+      cpuMicrosPerRequest: middle(({ cpuMicros }) => totalOf(cpuMicros)),
       errors: sum(all.map(({ errors }) => errors)),
     };
   });

@@ -2,6 +2,7 @@
 import { benchBackup } from './backup.ts';
 import { benchClient } from './client.ts';
 import { benchCold } from './cold.ts';
+import { benchCompare } from './compare.ts';
 import { benchEngine } from './engine.ts';
 import { benchIdle } from './idle.ts';
 import { benchLog } from './log.ts';
@@ -20,6 +21,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   rest: benchRest,
   spec: benchSpec,
   peers: benchPeers,
+  compare: benchCompare,
   watch: benchWatch,
   client: benchClient,
   idle: benchIdle,

@@ -45,7 +45,7 @@ export async function benchSpec(args: readonly string[]): Promise<unknown> {
   try {
     const directory = teardown.temporaryDirectory();
     const system = await startKvstoreCluster(directory, teardown, { layout });
-    await prefill(system);
+    await prefill(system, ['put', 'transaction']);
     const rows: Row[] = [];
     for (const [protocol, send] of await protocolsOf(system, teardown)) {
       for (const work of specWorks) {

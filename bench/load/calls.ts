@@ -88,6 +88,7 @@ const VALUES_IN: Readonly<Record<Operation, number>> = {
   put: 0,
   get: 1,
   range: RANGE_KEYS,
+  'rewritten-range': RANGE_KEYS,
   transaction: 2,
 };
 

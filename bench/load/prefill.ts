@@ -1,39 +1,60 @@
 /** Every key is put before anything is measured, and a sample of both protocols is checked. */
-import { keyName, KEYS, Operations, randomKey } from '../systems/dialect.ts';
+import {
+  keyName,
+  KEYS,
+  type Operation,
+  randomKey,
+  REWRITTEN,
+  rewrittenKey,
+} from '../systems/dialect.ts';
 import type { System } from '../systems/system.ts';
-import { type Caller, grpcCaller, restCaller } from './calls.ts';
+import { grpcCaller, restCaller, restSender } from './calls.ts';
 
-const IN_FLIGHT = 32;
-const SAMPLE = 100;
+const IN_FLIGHT = 8;
+const KEYS_PER_REQUEST = 100;
+const SAMPLE = 20;
 
-export async function prefill(system: System): Promise<void> {
-  const caller = await restCaller(system, IN_FLIGHT);
+/** The keys that these operations need. Throws when they do not answer what was put. */
+export async function prefill(system: System, operations: readonly Operation[]): Promise<void> {
+  await putKeys(system, KEYS, keyName);
+  if (operations.includes('rewritten-range')) {
+    const { keys, versions } = REWRITTEN;
+    await putKeys(system, keys * versions, (at) => rewrittenKey(at % keys));
+  }
+  await checkSample(system, operations);
+}
+
+export async function putKeys(
+  system: System,
+  count: number,
+  keyAt: (index: number) => string,
+): Promise<void> {
+  const { send, close } = await restSender(system, IN_FLIGHT);
   let next = 0;
   const worker = async (): Promise<void> => {
-    while (next < KEYS) await caller.call('put', keyName(next++));
+    while (next < count) {
+      const length = Math.min(KEYS_PER_REQUEST, count - next);
+      await send(system.dialect.putAll(Array.from({ length }, () => keyAt(next++))));
+    }
   };
   try {
     await Promise.all(Array.from({ length: IN_FLIGHT }, worker));
   } finally {
-    caller.close();
+    close();
   }
 }
 
 /** Throws at the first call that fails or answers anything but the value. */
-export async function checkSample(system: System): Promise<void> {
+export async function checkSample(system: System, operations: readonly Operation[]): Promise<void> {
   for (const caller of [await restCaller(system, 1), await grpcCaller(system)]) {
     try {
-      await checkCalls(caller);
+      for (let call = 0; call < SAMPLE; call++) {
+        for (const operation of new Set<Operation>([...operations, 'get'])) {
+          caller.check(operation, await caller.call(operation, randomKey()));
+        }
+      }
     } finally {
       caller.close();
-    }
-  }
-}
-
-async function checkCalls(caller: Caller): Promise<void> {
-  for (let call = 0; call < SAMPLE; call++) {
-    for (const operation of Operations) {
-      caller.check(operation, await caller.call(operation, randomKey()));
     }
   }
 }

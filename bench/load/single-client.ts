@@ -7,15 +7,13 @@ import { type Operation, randomKey } from '../systems/dialect.ts';
 import type { Caller } from './calls.ts';
 import type { LoadResult } from './load.ts';
 
-/** Before the clock starts: the connection, and the code of client and server. */
-const UNMEASURED_CALLS = 50;
-
 export async function runSingleClient(
   caller: Caller,
   operation: Operation,
   seconds: number,
 ): Promise<LoadResult> {
-  for (let call = 0; call < UNMEASURED_CALLS; call++) await caller.call(operation, randomKey());
+  // The connection is made before the clock starts.
+  await caller.call(operation, randomKey());
   const latencies: number[] = [];
   const end = performance.now() + seconds * 1000;
   while (performance.now() < end) {
@@ -26,7 +24,7 @@ export async function runSingleClient(
     caller.check(operation, reply);
   }
   return {
-    succeeded: latencies.length,
+    succeeded: latencies.length + 1,
     errors: 0,
     perSecond: latencies.length / seconds,
     latencyMs: percentiles(latencies),

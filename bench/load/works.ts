@@ -33,12 +33,14 @@ export const REST_CONNECTIONS = 64;
 
 const combined: readonly Work[] = (['throughput', 'one-client'] as const).flatMap((kind) =>
   (['rest', 'grpc'] as const).flatMap((protocol) =>
-    Operations.map((operation): Work => {
-      const name = `${protocol}-${operation}` as const;
-      return kind === 'throughput'
-        ? { name, group: name, kind, protocol, operation }
-        : { name: `${name}-1`, group: 'latency', kind, protocol, operation };
-    }),
+    Operations.filter((one) => kind === 'throughput' || one !== 'rewritten-range').map(
+      (operation): Work => {
+        const name = `${protocol}-${operation}` as const;
+        return kind === 'throughput'
+          ? { name, group: name, kind, protocol, operation }
+          : { name: `${name}-1`, group: 'latency', kind, protocol, operation };
+      },
+    ),
   ),
 );
 

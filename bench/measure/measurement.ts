@@ -1,24 +1,25 @@
 /**
  * One measured load on one system: throughput and latency as the generator saw them, failures as the
- * servers saw them too, CPU of every process over the window divided by requests, and the CPU that the
- * system spends afterwards until it rests again, which belongs to the requests as well.
+ * servers saw them too, CPU and wake-ups of every thread over the window divided by requests, and the CPU
+ * that the system spends afterwards until it rests again, which belongs to the requests as well.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Load, LoadResult } from '../load/load.ts';
 import type { System } from '../systems/system.ts';
 import { fetchAnswers, hiddenFailures } from './answers.ts';
 import {
-  type CpuUse,
   loaderCpuMicros,
   machineCpuMicros,
-  type NamedProcess,
   monitorCpu,
+  type NamedProcess,
 } from './process-usage.ts';
 import { sum } from './statistics.ts';
+import { countSystemCalls } from './system-calls.ts';
+import { type Breakdown, breakDown, type ByThread, growth, threadsOf } from './threads.ts';
 
 export interface Measurement extends Omit<LoadResult, 'succeeded'> {
-  /** Per request, by process. */
-  readonly cpuMicros: readonly CpuUse[];
+  readonly cpuMicros: Breakdown;
+  readonly wakeUps: Breakdown;
   /** Of the load generator, per request. */
   readonly loaderCpuMicros: number;
   /** Of the system, per request, between the end of the load and rest. */
@@ -45,16 +46,20 @@ export async function measure(
   { known, idlePercent }: Surroundings,
 ): Promise<Measurement> {
   const before = await fetchAnswers(system.metricsUrls(), system.dialect.answers);
-  const window = openWindow(system, known);
+  const window = openWindow(known);
+  const threadsBefore = threadsOf(system);
   const { succeeded, errors, ...result } = await load(seconds);
-  const { cpu, loader, otherPercent } = window.read();
+  const threads = threadsOf(system);
+  const { loader, otherPercent } = window.read();
   const rest = await untilRest(system, idlePercent);
   const after = await fetchAnswers(system.metricsUrls(), system.dialect.answers);
   if (succeeded === 0) throw new Error(`${system.name} answered no request`);
+  const roles = await system.roles?.();
   return {
     ...result,
     errors: errors + hiddenFailures(succeeded, before, after),
-    cpuMicros: cpu.map(({ name, micros }) => ({ name, micros: micros / succeeded })),
+    cpuMicros: breakDown(growth(threadsBefore, threads, 'cpuMicros'), threads, roles, succeeded),
+    wakeUps: breakDown(growth(threadsBefore, threads, 'wakeUps'), threads, roles, succeeded),
     loaderCpuMicros: loader / succeeded,
     afterwardsCpuMicros: rest.micros / succeeded,
     restAfterMs: rest.afterMs,
@@ -62,38 +67,55 @@ export async function measure(
   };
 }
 
-function openWindow(system: System, known: () => readonly NamedProcess[]) {
+/** undefined: it cannot be counted on this machine, or for this system. */
+export interface Counts {
+  readonly systemCalls: Breakdown | undefined;
+  readonly allocatedBytes: Breakdown | undefined;
+}
+
+/** A run of its own, because counting these costs time and memory. */
+export async function count(system: System, load: Load, seconds: number): Promise<Counts> {
+  const tids = new Set(threadsOf(system).map(({ tid }) => tid));
+  const stopCalls = await countSystemCalls(system.processes().map(({ pid }) => pid));
+  const stopAllocations = await system.probes?.countAllocations(tids);
+  const { succeeded } = await load(seconds);
+  const [calls, bytes] = await Promise.all([stopCalls?.(), stopAllocations?.()]);
+  const threads = threadsOf(system);
+  const roles = await system.roles?.();
+  const perRequest = (counts: ByThread | undefined) =>
+    counts && breakDown(counts, threads, roles, succeeded);
+  return { systemCalls: perRequest(calls), allocatedBytes: perRequest(bytes) };
+}
+
+function openWindow(known: () => readonly NamedProcess[]) {
   const start = performance.now();
   const machine = machineCpuMicros();
   const loader = loaderCpuMicros();
   const everything = monitorCpu(known);
-  const own = monitorCpu(() => system.processes());
   return {
     read() {
-      const cpu = own.read();
       const loaderUsed = loaderCpuMicros() - loader;
-      const explained = loaderUsed + total(everything.read());
+      const explained = loaderUsed + sum(everything.read().map(({ micros }) => micros));
       const other = Math.max(0, machineCpuMicros() - machine - explained);
-      return { cpu, loader: loaderUsed, otherPercent: percentOfCore(other, start) };
+      return { loader: loaderUsed, otherPercent: percentOfCore(other, start) };
     },
   };
 }
 
-const REST_WINDOW_MS = 500;
+const REST_WINDOW_MS = 100;
 const REST_WAIT_MS_MAX = 15_000;
-const REST_MARGIN_PERCENT = 5;
+const REST_MARGIN_PERCENT = 10;
 
 /** Waits until the system uses about as little as before any load. */
-async function untilRest(system: System, idlePercent: number) {
+export async function untilRest(system: System, idlePercent: number) {
   const start = performance.now();
   let micros = 0;
   for (;;) {
+    const afterMs = performance.now() - start;
+    if (afterMs > REST_WAIT_MS_MAX) return { micros, afterMs: undefined };
     const used = await useOver(system, REST_WINDOW_MS);
-    if (used.percent <= 1.5 * idlePercent + REST_MARGIN_PERCENT) {
-      return { micros, afterMs: performance.now() - start - REST_WINDOW_MS };
-    }
+    if (used.percent <= 1.5 * idlePercent + REST_MARGIN_PERCENT) return { micros, afterMs };
     micros += used.micros;
-    if (performance.now() - start > REST_WAIT_MS_MAX) return { micros, afterMs: undefined };
   }
 }
 
@@ -103,14 +125,10 @@ export async function useOver(
   ms: number,
 ): Promise<{ readonly micros: number; readonly percent: number }> {
   const start = performance.now();
-  const watch = monitorCpu(() => system.processes());
+  const before = threadsOf(system);
   await sleep(ms);
-  const micros = total(watch.read());
+  const micros = sum(growth(before, threadsOf(system), 'cpuMicros').values());
   return { micros, percent: percentOfCore(micros, start) };
-}
-
-function total(cpu: readonly CpuUse[]): number {
-  return sum(cpu.map(({ micros }) => micros));
 }
 
 function percentOfCore(micros: number, start: number): number {

@@ -50,6 +50,19 @@ export function memory(pid: number): Memory {
   return { residentMB: megabytes('VmRSS'), peakMB: megabytes('VmHWM') };
 }
 
+export interface ProcessMemory {
+  readonly name: string;
+  readonly megabytes: number;
+}
+
+/** Proportional set size: a page that several processes share is divided among them, so sizes add up. */
+export function proportionalMemory(processes: readonly NamedProcess[]): readonly ProcessMemory[] {
+  return processes.map(({ name, pid }) => {
+    const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
+    return { name, megabytes: Math.round(Number(/^Pss:\s+(\d+) kB/m.exec(rollup)?.[1]) / 1024) };
+  });
+}
+
 export interface CpuUse {
   readonly name: string;
   readonly micros: number;

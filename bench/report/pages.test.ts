@@ -14,7 +14,7 @@ function side(perSecond: number): Side {
     perSecondOfRounds: [perSecond],
     latencyMs: { p50: 1000 / perSecond, p95: 8, p99: 9 },
     cpuMicrosPerRequest: 50,
-    cpuMicrosByProcess: {},
+    byThread: { cpuMicros: [], wakeUps: [], systemCalls: undefined, allocatedBytes: undefined },
     afterwardsCpuMicros: 0,
     restAfterMs: [0],
     loaderCpuMicros: 0,
@@ -25,19 +25,19 @@ function side(perSecond: number): Side {
 
 function row(name: string, ours: number, etcd: number): Row {
   const work = works.find((one) => one.name === name) as Work;
-  const of = work.kind === 'one-client' ? 'p50Ms' : 'perSecond';
-  const ratio = of === 'p50Ms' ? etcd / ours : ours / etcd;
+  const ratio = ours / etcd;
   return {
     work,
     sides: new Map(Object.entries({ kvstore: side(ours), etcd: side(etcd) })),
-    ratio: { of, median: ratio, min: ratio, max: ratio, pairs: [ratio] },
+    ratio: { median: ratio, min: ratio, max: ratio, pairs: [ratio] },
+    cpuRatio: undefined,
   };
 }
 
 const run: Run = {
   rows: [row('rest-put', 2000, 1000), row('grpc-put', 3000, 4000), row('rest-get-1', 250, 500)],
   machine: { cpus: 2, model: 'Some CPU', memoryGB: 8, node: 'v24.0.0', fileSystem: 'ext4' },
-  systems: [{ title: 'etcd 3.5.0, 3 members', residentMB: 300 }],
+  systems: [{ title: 'etcd 3.5.0, 3 members', idleMB: 50, memoryMB: 300 }],
   warnings: [],
 };
 
@@ -59,7 +59,7 @@ test('both pages get every workload of the run, the lost ones too', () => {
   const page = squeezed('docs/benchmarks.md');
   expect(page).toContain('| `rest-put` | 2,000 | 1,000 | 2.00 (2.00–2.00) | 0.5 / 1.0 |');
   expect(page).toContain('| `grpc-put` | 3,000 | 4,000 | 0.75 (0.75–0.75) |');
-  expect(page).toContain('| `rest-get-1` | 250 | 500 | 2.00 (2.00–2.00) of p50 | 4.0 / 2.0 |');
+  expect(page).toContain('| `rest-get-1` | 250 | 500 | 0.50 (0.50–0.50) | 4.0 / 2.0 |');
   expect(squeezed('README.md')).toContain(
     '| put | 2,000 / 1,000 | 3,000 / 4,000 |\n| get, one client | 250 / 500 | - |\n\n<!-- /figures',
   );

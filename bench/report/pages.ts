@@ -16,7 +16,11 @@ export interface Run {
   /** Each has two sides: ours, then etcd's. */
   readonly rows: readonly Row[];
   readonly machine: Machine;
-  readonly systems: readonly { readonly title: string; readonly residentMB: number }[];
+  readonly systems: readonly {
+    readonly title: string;
+    readonly idleMB: number;
+    readonly memoryMB: number;
+  }[];
   readonly warnings: readonly string[];
 }
 
@@ -49,7 +53,7 @@ function fullTable({ rows, machine, systems, warnings }: Run, { commit, args }: 
     return [
       `\`${work.name}\``,
       ...[...sides.values()].map(({ perSecond }) => perSecond.toLocaleString('en-US')),
-      `${ratioCell(ratio)}${ratio?.of === 'p50Ms' ? ' of p50' : ''}`,
+      ratioCell(ratio),
       both(({ latencyMs }) => latencyMs?.p50, 1),
       both(({ latencyMs }) => latencyMs?.p99, 1),
       both(({ cpuMicrosPerRequest }) => cpuMicrosPerRequest, 0),
@@ -63,7 +67,10 @@ function fullTable({ rows, machine, systems, warnings }: Run, { commit, args }: 
     `- Command: \`npm run bench -- peers ${args.join(' ')}\``,
     `- Commit: \`${commit}\`, on Node.js ${machine.node}`,
     `- Machine: ${machine.cpus} cores of ${machine.model ?? 'an unknown CPU'}, ${machine.memoryGB} GB, ${machine.fileSystem}`,
-    ...systems.map(({ title, residentMB }) => `- ${title}: ${residentMB} MB of memory at the end`),
+    ...systems.map(
+      ({ title, idleMB, memoryMB }) =>
+        `- ${title}: ${idleMB} MB of memory when idle, ${memoryMB} MB after the run`,
+    ),
     ...warnings.map((warning) => `- Warning: ${warning}`),
   ].join('\n');
 }

@@ -2,14 +2,17 @@
 import type { Work } from '../load/works.ts';
 import type { Measurement } from '../measure/measurement.ts';
 import { median, medianPercentiles, type Percentiles, round, sum } from '../measure/statistics.ts';
-import type { SystemRun } from '../pairs.ts';
+import { type Breakdown, medianBreakdown, totalOf } from '../measure/threads.ts';
+import type { SystemRun, WorkResult } from '../pairs.ts';
 
 export interface Row {
   readonly work: Work;
   /** By name of the system, ours first. */
   readonly sides: ReadonlyMap<string, Side>;
-  /** undefined: there is no peer. */
+  /** Of requests a second. undefined: there is no peer. */
   readonly ratio: Ratio | undefined;
+  /** Of requests for a second of CPU. */
+  readonly cpuRatio: Ratio | undefined;
 }
 
 export interface Side {
@@ -17,7 +20,7 @@ export interface Side {
   readonly perSecondOfRounds: readonly number[];
   readonly latencyMs: Percentiles | undefined;
   readonly cpuMicrosPerRequest: number;
-  readonly cpuMicrosByProcess: Readonly<Record<string, number>>;
+  readonly byThread: ThreadFigures;
   /** Between the end of the load and rest; not in `cpuMicrosPerRequest`. */
   readonly afterwardsCpuMicros: number;
   readonly restAfterMs: readonly (number | 'never')[];
@@ -27,10 +30,16 @@ export interface Side {
   readonly errors: number;
 }
 
-/** Ours / peer. */
+/** undefined: not counted. */
+export interface ThreadFigures {
+  readonly cpuMicros: Breakdown;
+  readonly wakeUps: Breakdown;
+  readonly systemCalls: Breakdown | undefined;
+  readonly allocatedBytes: Breakdown | undefined;
+}
+
+/** Ours / peer; higher is better. */
 export interface Ratio {
-  /** Of one client the median latency, where less is better. */
-  readonly of: 'perSecond' | 'p50Ms';
   readonly median: number;
   readonly min: number;
   readonly max: number;
@@ -38,63 +47,48 @@ export interface Ratio {
 }
 
 export function summarize(work: Work, runs: readonly SystemRun[]): Row {
-  const sides = runs.map(({ system, measurements }) => {
-    return [system.name, sideOf(measurements.get(work.name) ?? [])] as const;
-  });
-  return { work, sides: new Map(sides), ratio: ratioOf(work.kind, runs, work.name, work.name) };
-}
-
-/** A work of ours beside a work of the peer; undefined: one of them was not measured. */
-export function ratioOf(
-  kind: Work['kind'],
-  [ours, peer]: readonly SystemRun[],
-  ourWork: string,
-  peerWork: string,
-): Ratio | undefined {
-  const above = ours?.measurements.get(ourWork);
-  const below = peer?.measurements.get(peerWork);
-  if (above === undefined || below === undefined) return undefined;
-  const of = kind === 'one-client' ? 'p50Ms' : 'perSecond';
-  const figure = (one: Measurement | undefined): number =>
-    (of === 'p50Ms' ? one?.latencyMs?.p50 : one?.perSecond) ?? Number.NaN;
-  const pairs = above.map((one, at) => round(figure(one) / figure(below[at])));
+  const results = runs.map((run) => run.results.get(work.name) as WorkResult);
+  const [ours, peer] = results;
+  const ratio = (figure: (one: Measurement) => number): Ratio | undefined =>
+    ours && peer && ratioOf(ours.rounds.map(figure), peer.rounds.map(figure));
   return {
-    of,
-    median: round(median(pairs)),
-    min: Math.min(...pairs),
-    max: Math.max(...pairs),
-    pairs,
+    work,
+    sides: new Map(runs.map(({ system }, at) => [system.name, sideOf(results[at] as WorkResult)])),
+    ratio: ratio(({ perSecond }) => perSecond),
+    cpuRatio: ratio(({ cpuMicros }) => 1 / totalOf(cpuMicros)),
   };
 }
 
-function sideOf(rounds: readonly Measurement[]): Side {
+/** Pair by pair. */
+export function ratioOf(above: readonly number[], below: readonly number[]): Ratio {
+  const pairs = above.map((one, at) => round(one / (below[at] ?? Number.NaN)));
+  return { median: round(median(pairs)), min: Math.min(...pairs), max: Math.max(...pairs), pairs };
+}
+
+function sideOf({ rounds, latencyRun, counts }: WorkResult): Side {
   const middle = (of: (one: Measurement) => number, decimals?: number): number =>
     round(median(rounds.map(of)), decimals);
-  const latencies = rounds.flatMap(({ latencyMs }) => (latencyMs === undefined ? [] : [latencyMs]));
+  const all = latencyRun === undefined ? rounds : [...rounds, latencyRun];
+  const latencies = all.flatMap(({ latencyMs }) => latencyMs ?? []);
   return {
     perSecond: middle(({ perSecond }) => perSecond, 0),
     perSecondOfRounds: rounds.map(({ perSecond }) => round(perSecond, 0)),
     latencyMs: latencies.length === 0 ? undefined : rounded(medianPercentiles(latencies)),
-    cpuMicrosPerRequest: middle(({ cpuMicros }) => sum(cpuMicros.map(({ micros }) => micros))),
-    cpuMicrosByProcess: byProcess(rounds),
+    cpuMicrosPerRequest: middle(({ cpuMicros }) => totalOf(cpuMicros)),
+    byThread: {
+      cpuMicros: medianBreakdown(rounds.map(({ cpuMicros }) => cpuMicros)),
+      wakeUps: medianBreakdown(rounds.map(({ wakeUps }) => wakeUps)),
+      systemCalls: counts?.systemCalls,
+      allocatedBytes: counts?.allocatedBytes,
+    },
     afterwardsCpuMicros: middle(({ afterwardsCpuMicros }) => afterwardsCpuMicros),
     restAfterMs: rounds.map(({ restAfterMs }) =>
       restAfterMs === undefined ? 'never' : round(restAfterMs, 0),
     ),
     loaderCpuMicros: middle(({ loaderCpuMicros }) => loaderCpuMicros),
     otherCpuPercent: round(Math.max(...rounds.map(({ otherCpuPercent }) => otherCpuPercent)), 0),
-    errors: sum(rounds.map(({ errors }) => errors)),
+    errors: sum(all.map(({ errors }) => errors)),
   };
-}
-
-function byProcess(rounds: readonly Measurement[]): Readonly<Record<string, number>> {
-  const names = rounds[0]?.cpuMicros.map(({ name }) => name) ?? [];
-  return Object.fromEntries(
-    names.map((name) => {
-      const all = rounds.flatMap(({ cpuMicros }) => cpuMicros.filter((one) => one.name === name));
-      return [name, round(median(all.map(({ micros }) => micros)))];
-    }),
-  );
 }
 
 function rounded({ p50, p95, p99 }: Percentiles): Percentiles {

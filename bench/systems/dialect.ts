@@ -9,14 +9,22 @@ export const VALUE_BYTES = 128;
 export const KEYS = 10_000;
 export const VALUE = Buffer.alloc(VALUE_BYTES, 'v');
 
-export const Operations = ['put', 'get', 'range', 'transaction'] as const;
+export const Operations = ['put', 'get', 'range', 'rewritten-range', 'transaction'] as const;
 export type Operation = (typeof Operations)[number];
 
 export const RANGE_KEYS = 100;
 
+/** `rewritten-range` reads keys of its own, each of which has so many versions. */
+export const REWRITTEN = { keys: 2 * RANGE_KEYS, versions: 100 } as const;
+
 /** Where a range about `key` begins: so that it is whole, also at the last keys. */
-export function rangeStart(key: string): string {
-  return keyName(Math.min(indexOf(key), KEYS - RANGE_KEYS));
+export function rangeStart(operation: Operation, key: string): string {
+  if (operation === 'range') return keyName(Math.min(indexOf(key), KEYS - RANGE_KEYS));
+  return rewrittenKey(indexOf(key) % (REWRITTEN.keys - RANGE_KEYS));
+}
+
+export function rewrittenKey(index: number): string {
+  return `rewritten-${keyName(index)}`;
 }
 
 /** Keys of a transaction that begins at `key`: all are written but the last two, which are read. */
@@ -41,6 +49,8 @@ export interface GrpcMethod {
 export interface Dialect {
   readonly answers: AnswerSeries;
   rest(operation: Operation, key: string): RestRequest;
+  /** Puts the value under at most a hundred keys. */
+  putAll(keys: readonly string[]): RestRequest;
   /** A get under the lease of the leader. A system without one gets its usual request. */
   leaseGet?(key: string): RestRequest;
   /** The values in the body of an answer. */

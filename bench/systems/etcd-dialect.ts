@@ -38,7 +38,8 @@ function requestOf<Bytes>(
     case 'get':
       return get(key);
     case 'range':
-      return { ...get(rangeStart(key)), range_end: bytes(END), limit: RANGE_KEYS };
+    case 'rewritten-range':
+      return { ...get(rangeStart(operation, key)), range_end: bytes(END), limit: RANGE_KEYS };
     case 'transaction': {
       const keys = transactionKeys(key);
       return {
@@ -66,14 +67,18 @@ const methods: Readonly<Record<Operation, GrpcMethod>> = {
   put: grpc('Put', 'put'),
   get: grpc('Range', 'get'),
   range: grpc('Range', 'range'),
+  'rewritten-range': grpc('Range', 'rewritten-range'),
   transaction: grpc('Txn', 'transaction'),
 };
 const PATHS: Readonly<Record<Operation, string>> = {
   put: '/v3/kv/put',
   get: '/v3/kv/range',
   range: '/v3/kv/range',
+  'rewritten-range': '/v3/kv/range',
   transaction: '/v3/kv/txn',
 };
+
+const base64 = (value: Buffer): string => value.toString('base64');
 
 export const etcdDialect: Dialect = {
   answers: {
@@ -82,8 +87,12 @@ export const etcdDialect: Dialect = {
     outcomeLabel: 'grpc_code',
   },
   rest(operation, key): RestRequest {
-    const body = requestOf(operation, key, (value) => value.toString('base64'));
+    const body = requestOf(operation, key, base64);
     return { method: 'POST', path: PATHS[operation], body: JSON.stringify(body) };
+  },
+  putAll(keys) {
+    const success = keys.map((key) => ({ request_put: requestOf('put', key, base64) }));
+    return { method: 'POST', path: PATHS.transaction, body: JSON.stringify({ success }) };
   },
   restValues(_operation, body) {
     const reply = JSON.parse(body.toString()) as Range<string> & Transaction<string>;

@@ -65,6 +65,10 @@ export async function startEtcd(
     title: `etcd ${version}, ${MEMBERS} members`,
     dialect: etcdDialect,
     processes: () => members.map(({ child }) => child.process),
+    roles: async () => {
+      const leader = await leaderOf(members, url, shown);
+      return new Map(members.map((one) => [one.name, one === leader ? 'leader' : 'follower']));
+    },
     endpoints: async () => {
       const leader = await leaderOf(members, url, shown);
       return { http: url(leader.client), grpc: `127.0.0.1:${leader.client}` };

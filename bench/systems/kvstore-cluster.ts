@@ -13,17 +13,21 @@ import {
 } from '../../apps/supervisor/src/files/cluster-file.ts';
 import type { ClusterStatus } from '../../libs/contract/src/index.ts';
 import type { CertificateFiles } from '../../libs/tls/src/authority/index.ts';
+import { Probes } from '../measure/probes.ts';
 import type { NamedProcess } from '../measure/process-usage.ts';
 import type { Teardown } from '../teardown.ts';
 import { answers, Child } from './child.ts';
+import { THIS_CHECKOUT } from './checkout.ts';
 import { kvstoreDialect } from './kvstore-dialect.ts';
 import { type Shown, USER } from './security.ts';
 import type { System } from './system.ts';
 
-const COMMAND = join(import.meta.dirname, '../../apps/supervisor/src/main.ts');
+const COMMAND = 'apps/supervisor/src/main.ts';
 const LOG_CHARACTERS_MAX = 2_000;
 
 export interface ClusterOptions {
+  /** The checkout that runs; by default this one. */
+  readonly checkout?: string;
   /** A directory that takes one CPU profile per process when they end. */
   readonly cpuProfiles?: string | undefined;
   readonly pollMs?: number;
@@ -48,6 +52,7 @@ export async function startKvstoreCluster(
   directory: string,
   teardown: Teardown,
   {
+    checkout = THIS_CHECKOUT,
     cpuProfiles,
     pollMs = 20,
     readyOnly = false,
@@ -58,15 +63,16 @@ export async function startKvstoreCluster(
   }: ClusterOptions = {},
 ): Promise<KvstoreCluster> {
   const dataDir = join(directory, 'data');
+  const probes = new Probes(join(directory, 'probes'));
   const supervisor = new Child(
     {
       name: 'npm run cluster',
       command: process.execPath,
       args: [
-        ...['--conditions=kvstore-source', COMMAND, '--data-dir', dataDir],
+        ...['--conditions=kvstore-source', join(checkout, COMMAND), '--data-dir', dataDir],
         ...[...FLAGS, '--layout', layout],
       ],
-      env: { ...environment(cpuProfiles), ...tlsOf(certificate), ...variables },
+      env: { ...tlsOf(certificate), ...environment(probes, cpuProfiles, variables) },
     },
     teardown,
   );
@@ -89,8 +95,12 @@ export async function startKvstoreCluster(
     title: `KVStore, 3 nodes in the layout ${layout}`,
     dialect: kvstoreDialect,
     processes: () => runningProcesses(dataDir),
+    roles: async () => rolesOf(dataDir, await leaderOf(dataDir, shown), atFollower),
+    probes,
     endpoints: async () =>
-      layout === 'services' ? gateway : ((await besideLeader(dataDir, atFollower)) ?? own).gateway,
+      layout === 'services'
+        ? gateway
+        : ((await besideLeader(dataDir, atFollower, shown)) ?? own).gateway,
     metricsUrls: () => [metrics],
     stop: () => supervisor.stop(),
   };
@@ -101,13 +111,20 @@ const FLAGS = [
   '--no-restart',
 ];
 
-function environment(cpuProfiles: string | undefined): Readonly<Record<string, string>> {
+function environment(
+  probes: Probes,
+  cpuProfiles: string | undefined,
+  variables: Readonly<Record<string, string>> = {},
+): Readonly<Record<string, string>> {
   const nats = process.env['KVSTORE_NATS_BIN'];
+  const nodeOptions = [
+    ...(cpuProfiles === undefined ? [] : [`--cpu-prof --cpu-prof-dir=${cpuProfiles}`]),
+    variables['NODE_OPTIONS'] ?? '',
+  ];
   return {
     ...(nats === undefined ? {} : { KVSTORE_NATS_BIN: nats }),
-    ...(cpuProfiles === undefined
-      ? {}
-      : { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir=${cpuProfiles}` }),
+    ...variables,
+    ...probes.environment(nodeOptions),
   };
 }
 
@@ -133,14 +150,30 @@ async function makeUser(http: string): Promise<Shown> {
   return { rest: fields, grpc: fields };
 }
 
-/** The gateway beside the leader, or beside another member. */
-async function besideLeader(dataDir: string, atFollower: boolean) {
+async function leaderOf(dataDir: string, shown: Shown | undefined): Promise<string | undefined> {
   const [gateway] = readClusterFile(dataDir)?.gateways ?? [];
-  const answer = await fetch(`${gateway?.http}/api/v1/admin/status`);
+  const answer = await fetch(`${gateway?.http}/api/v1/admin/status`, {
+    headers: { ...shown?.rest },
+  });
   const { groups } = (await answer.json()) as ClusterStatus;
-  const leader = groups[0]?.leader;
-  if (typeof leader !== 'string') return undefined;
+  return groups[0]?.leader ?? undefined;
+}
+
+/** The gateway beside the leader, or beside another member. */
+async function besideLeader(dataDir: string, atFollower: boolean, shown?: Shown) {
+  const leader = await leaderOf(dataDir, shown);
+  if (leader === undefined) return undefined;
   return listed(dataDir, ({ node }) => (node === leader) !== atFollower);
+}
+
+function rolesOf(dataDir: string, leader: string | undefined, atFollower: boolean) {
+  const asked = atFollower ? listed(dataDir, ({ node }) => node !== leader)?.gateway.node : leader;
+  const roleOf = ({ app, node }: ProcessEntry): string => {
+    if (node === null) return app;
+    const role = node === leader ? 'leader' : node === asked ? 'asked follower' : 'follower';
+    return app === 'node' ? role : `${role} ${app}`;
+  };
+  return new Map(readClusterFile(dataDir)?.processes.map((entry) => [entry.name, roleOf(entry)]));
 }
 
 function listed(dataDir: string, isWanted: (gateway: GatewayEntry) => boolean) {

@@ -21,6 +21,12 @@ const method = loadService(
   join(import.meta.dirname, '../../proto'),
   'kvstore.v1.KVStore',
 );
+const list = (operation: Operation): GrpcMethod =>
+  method<{ readonly entries: readonly Entry[] }>({
+    method: 'List',
+    request: (key) => ({ start: rangeStart(operation, key), limit: RANGE_KEYS }),
+    values: ({ entries }) => entries.map(({ value }) => value),
+  });
 const methods: Readonly<Record<Operation, GrpcMethod>> = {
   put: method({
     method: 'Put',
@@ -32,11 +38,8 @@ const methods: Readonly<Record<Operation, GrpcMethod>> = {
     request: (key) => ({ key }),
     values: ({ value }) => [value],
   }),
-  range: method<{ readonly entries: readonly Entry[] }>({
-    method: 'List',
-    request: (key) => ({ start: rangeStart(key), limit: RANGE_KEYS }),
-    values: ({ entries }) => entries.map(({ value }) => value),
-  }),
+  range: list('range'),
+  'rewritten-range': list('rewritten-range'),
   transaction: method<{ readonly results: readonly { readonly entry?: Entry }[] }>({
     method: 'Transaction',
     request: (key) => ({ operations: operationsOf(key, VALUE) }),
@@ -58,8 +61,9 @@ function rest(operation: Operation, key: string): RestRequest {
       return { method: 'PUT', path: `/api/v1/keys/${key}`, body: VALUE.toString() };
     case 'get':
       return { method: 'GET', path: `/api/v1/keys/${key}`, body: '' };
-    case 'range': {
-      const path = `/api/v1/keys?start=${rangeStart(key)}&limit=${RANGE_KEYS}`;
+    case 'range':
+    case 'rewritten-range': {
+      const path = `/api/v1/keys?start=${rangeStart(operation, key)}&limit=${RANGE_KEYS}`;
       return { method: 'GET', path, body: '' };
     }
     case 'transaction': {
@@ -91,6 +95,10 @@ export const kvstoreDialect: Dialect = {
     outcomeLabel: 'code',
   },
   rest,
+  putAll(keys) {
+    const entries = keys.map((key) => ({ key, value: VALUE.toString() }));
+    return { method: 'POST', path: '/api/v1/batch/put', body: JSON.stringify({ entries }) };
+  },
   leaseGet: (key) => ({ method: 'GET', path: `/api/v1/keys/${key}?consistency=lease`, body: '' }),
   restValues,
   grpc: (operation) => methods[operation],

@@ -1,4 +1,5 @@
 /** A system under load, whatever it is made of: how to ask it, where, and what its processes are. */
+import type { Probes } from '../measure/probes.ts';
 import type { NamedProcess } from '../measure/process-usage.ts';
 import type { Dialect } from './dialect.ts';
 import type { Shown } from './security.ts';
@@ -19,6 +20,10 @@ export interface System {
   readonly shown?: Shown | undefined;
   /** Everything that runs for it now. */
   processes(): readonly NamedProcess[];
+  /** What each process is now, by its name: `leader`, `follower`, `follower storage`. */
+  roles?(): Promise<ReadonlyMap<string, string>>;
+  /** In its JavaScript threads. */
+  readonly probes?: Probes;
   /** Where load goes now. */
   endpoints(): Promise<Endpoints>;
   /** Its Prometheus pages that count requests. */

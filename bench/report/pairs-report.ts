@@ -1,53 +1,55 @@
 /**
- * What a comparison found: a row per work, CPU per request of every process, memory, and what a reader
+ * What a comparison found: a row per work, what a request costs each thread, memory, and what a reader
  * has to know before believing it.
  */
-import { REST_CONNECTIONS, type Work } from '../load/works.ts';
-import { memory } from '../measure/process-usage.ts';
-import { round } from '../measure/statistics.ts';
+import { REST_CONNECTIONS } from '../load/works.ts';
+import type { ProcessMemory } from '../measure/process-usage.ts';
+import { round, sum } from '../measure/statistics.ts';
 import type { PairsOptions, SystemRun } from '../pairs.ts';
 import { KEYS, VALUE_BYTES } from '../systems/dialect.ts';
 import { type Machine, machine } from './machine.ts';
 import { type Origin, writePages } from './pages.ts';
-import { type Ratio, ratioOf, type Row, type Side, summarize } from './pair-summary.ts';
+import { type Row, type Side, summarize } from './pair-summary.ts';
 import { cell, printTable, ratioCell, warn } from './table.ts';
+import { printThreads } from './thread-table.ts';
 
 const OTHER_CPU_PERCENT_MAX = 10;
 
-export interface PeersReportInput {
+export interface PairsReportInput {
+  readonly benchmark: string;
   /** Ours first. */
   readonly runs: readonly SystemRun[];
   readonly options: PairsOptions;
   /** Where the data was. */
   readonly directory: string;
   /** Peers that were not measured, and why. */
-  readonly skipped: readonly string[];
+  readonly skipped?: readonly string[];
   /** Given when the figures go into the docs. */
-  readonly origin: Origin | undefined;
+  readonly origin?: Origin | undefined;
 }
 
 /** Prints the tables; the result is for JSON. */
-export function peersReport({
+export function pairsReport({
+  benchmark,
   runs,
   options,
   directory,
-  skipped,
+  skipped = [],
   origin,
-}: PeersReportInput): unknown {
+}: PairsReportInput): unknown {
   const rows = options.works.map((work) => summarize(work, runs));
   const on = machine(directory);
   const names = runs.map(({ system }) => system.name);
   process.stderr.write(`\n${runs.map(({ system }) => system.title).join(' beside ')}\n\n`);
+  for (const row of rows) printThreads(row);
   printWorks(rows, names);
-  const across = acrossProtocols(options.works, runs);
-  printAcross(across, names);
-  printCpu(rows, names);
+  printMemory(runs);
   const warnings = [...skipped, ...machineWarnings(on), ...rows.flatMap(rowWarnings)];
   for (const warning of warnings) warn(warning);
   const systems = runs.map(describe);
   if (origin !== undefined) writePages({ rows, machine: on, systems, warnings }, origin);
   return {
-    benchmark: 'peers',
+    benchmark,
     machine: on,
     valueBytes: VALUE_BYTES,
     keys: KEYS,
@@ -57,48 +59,41 @@ export function peersReport({
     restConnections: REST_CONNECTIONS,
     warnings,
     systems,
-    results: rows.map(({ work, sides, ratio }) => ({
+    results: rows.map(({ work, sides, ratio, cpuRatio }) => ({
       work: work.name,
       ratio,
+      cpuRatio,
       ...Object.fromEntries(sides),
     })),
-    acrossProtocols: across,
   };
 }
 
-interface Across {
-  readonly ours: string;
-  readonly peer: string;
-  readonly ratio: Ratio;
-}
-
-/** One client of our REST API beside one of the peer's gRPC, its fastest way in. */
-function acrossProtocols(works: readonly Work[], runs: readonly SystemRun[]): readonly Across[] {
-  return works.flatMap(({ name, kind, protocol }) => {
-    if (kind !== 'one-client' || protocol !== 'rest') return [];
-    const peer = name.replace('rest', 'grpc');
-    const ratio = ratioOf(kind, runs, name, peer);
-    return ratio === undefined ? [] : [{ ours: name, peer, ratio }];
-  });
-}
-
-function printAcross(across: readonly Across[], [ours, peer]: readonly string[]): void {
-  if (ours === undefined || peer === undefined || across.length === 0) return;
-  printTable(
-    ['one client, across protocols', 'p50 ratio (min–max)'],
-    across.map((row) => [`${ours} ${row.ours} / ${peer} ${row.peer}`, ratioCell(row.ratio)]),
-  );
-}
-
-function describe({ system, idlePercent }: SystemRun) {
-  const processes = system.processes().map(({ name, pid }) => ({ name, pid, ...memory(pid) }));
+function describe({ system, idlePercent, idleMemory, memory }: SystemRun) {
   return {
     name: system.name,
     title: system.title,
     idleCpuPercent: round(idlePercent, 1),
-    residentMB: processes.reduce((total, { residentMB }) => total + residentMB, 0),
-    processes,
+    idleMB: totalMB(idleMemory),
+    memoryMB: totalMB(memory),
+    idleMemory,
+    memory,
   };
+}
+
+function totalMB(memory: readonly ProcessMemory[]): number {
+  return sum(memory.map(({ megabytes }) => megabytes));
+}
+
+function printMemory(runs: readonly SystemRun[]): void {
+  const lines = runs.flatMap(({ system, idleMemory, memory }) => [
+    ...memory.map(({ name, megabytes }, at) => [
+      `${system.name}: ${name}`,
+      cell(idleMemory[at]?.megabytes),
+      cell(megabytes),
+    ]),
+    [`${system.name}: all`, cell(totalMB(idleMemory)), cell(totalMB(memory))],
+  ]);
+  printTable(['proportional set size', 'idle MB', 'MB after the run'], lines);
 }
 
 function printWorks(rows: readonly Row[], names: readonly string[]): void {
@@ -106,9 +101,10 @@ function printWorks(rows: readonly Row[], names: readonly string[]): void {
     'work',
     ...names.map((name) => `${name} /s`),
     'ratio (min–max)',
+    'ratio by CPU',
     ...['p50 ms', 'p95 ms', 'p99 ms', 'CPU µs/request', 'afterwards', 'loader', 'errors'],
   ];
-  const lines = rows.map(({ work, sides, ratio }) => {
+  const lines = rows.map(({ work, sides, ratio, cpuRatio }) => {
     const all = [...sides.values()];
     const beside = (of: (side: Side) => number | undefined, decimals: number): string =>
       all.map((side) => cell(of(side), decimals)).join(' / ');
@@ -116,6 +112,7 @@ function printWorks(rows: readonly Row[], names: readonly string[]): void {
       work.name,
       ...all.map(({ perSecond }) => cell(perSecond)),
       ratioCell(ratio),
+      ratioCell(cpuRatio),
       beside(({ latencyMs }) => latencyMs?.p50, 2),
       beside(({ latencyMs }) => latencyMs?.p95, 2),
       beside(({ latencyMs }) => latencyMs?.p99, 2),
@@ -127,24 +124,8 @@ function printWorks(rows: readonly Row[], names: readonly string[]): void {
   });
   printTable(header, lines);
   process.stderr.write(
-    `cells with a slash: ${names.join(' / ')}; ratios of works with -1, one client alone, are of p50\n\n`,
+    `cells with a slash: ${names.join(' / ')}; above 1, a ratio is in favour of ${names[0]}\n\n`,
   );
-}
-
-function printCpu(rows: readonly Row[], names: readonly string[]): void {
-  for (const name of names) {
-    const sides = rows.map(({ sides }) => sides.get(name));
-    const processes = Object.keys(sides[0]?.cpuMicrosByProcess ?? {});
-    const lines = processes.map((process) => [
-      process,
-      ...sides.map((side) => cell(side?.cpuMicrosByProcess[process], 1)),
-    ]);
-    const total = ['all', ...sides.map((side) => cell(side?.cpuMicrosPerRequest, 1))];
-    printTable(
-      [`${name}: CPU µs/request`, ...rows.map(({ work }) => work.name)],
-      [...lines, total],
-    );
-  }
 }
 
 function machineWarnings({ fileSystem }: Machine): readonly string[] {

@@ -1,0 +1,50 @@
+/** What the probe in each JavaScript thread of a system tells (`probe.cjs`): its name, and what it allocates. */
+import { once } from 'node:events';
+import { mkdirSync, readdirSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import type { ByThread, StopCounting } from './threads.ts';
+
+const ANSWER_TIMEOUT_MS = 10_000;
+
+export class Probes {
+  readonly #directory: string;
+
+  constructor(directory: string) {
+    mkdirSync(directory, { recursive: true });
+    this.#directory = directory;
+  }
+
+  /** The variables of a process that gets probes. */
+  environment(nodeOptions: readonly string[] = []): Readonly<Record<string, string>> {
+    const preload = `--require ${JSON.stringify(join(import.meta.dirname, 'probe.cjs'))}`;
+    return { NODE_OPTIONS: [preload, ...nodeOptions].join(' '), BENCH_PROBE_DIR: this.#directory };
+  }
+
+  /** The program that each thread runs, by thread id. */
+  programs(): ReadonlyMap<number, string> {
+    const names = readdirSync(this.#directory);
+    return new Map(names.map((name) => [parseInt(name), name.slice(name.indexOf('.') + 1)]));
+  }
+
+  /** Bytes on the JavaScript heaps of these threads; the contents of buffers are outside. */
+  async countAllocations(tids: ReadonlySet<number>): Promise<StopCounting> {
+    const probed = [...this.programs()].filter(([tid]) => tids.has(tid));
+    const stops = await Promise.all(probed.map(([tid, program]) => this.#count(tid, program)));
+    return async (): Promise<ByThread> => new Map(await Promise.all(stops.map((stop) => stop())));
+  }
+
+  async #count(tid: number, program: string): Promise<() => Promise<[number, number]>> {
+    const socket = connect(join(this.#directory, `${tid}.${program}`));
+    const next = (event: string) =>
+      once(socket, event, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
+    let answer = '';
+    socket.on('data', (chunk: Buffer) => (answer += chunk.toString()));
+    await next('data');
+    return async () => {
+      socket.end();
+      await next('close');
+      return [tid, Number(answer)];
+    };
+  }
+}

@@ -1,0 +1,37 @@
+/** What one request of a work costs each thread, for all systems side by side. */
+import { labelOf, type Share, totalOf } from '../measure/threads.ts';
+import type { Row, ThreadFigures } from './pair-summary.ts';
+import { cell, printTable } from './table.ts';
+
+const COLUMNS = [
+  { title: 'CPU µs', field: 'cpuMicros', decimals: 1 },
+  { title: 'wake-ups', field: 'wakeUps', decimals: 2 },
+  { title: 'system calls', field: 'systemCalls', decimals: 2 },
+  { title: 'bytes allocated', field: 'allocatedBytes', decimals: 0 },
+] as const satisfies readonly { field: keyof ThreadFigures; [other: string]: unknown }[];
+
+/** A thread with less of its system's CPU gets no line; `all` includes it. */
+const SHARE_MIN = 0.002;
+
+export function printThreads({ work, sides }: Row): void {
+  const systems = [...sides.values()].map(({ byThread }) => byThread);
+  const line = (label: string, of: (shares: readonly Share[]) => number | undefined) => [
+    label,
+    ...COLUMNS.map(({ field, decimals }) =>
+      systems.map((figures) => cell(figures[field] && of(figures[field]), decimals)).join(' / '),
+    ),
+  ];
+  const labels = systems.flatMap(({ cpuMicros }) =>
+    cpuMicros.filter(({ perRequest }) => perRequest >= SHARE_MIN * totalOf(cpuMicros)).map(labelOf),
+  );
+  const lines = [...new Set(labels)]
+    .toSorted()
+    .map((label) => line(label, (all) => all.find((one) => labelOf(one) === label)?.perRequest));
+  printTable(
+    [
+      `${work.name}, per request: ${[...sides.keys()].join(' / ')}`,
+      ...COLUMNS.map(({ title }) => title),
+    ],
+    [...lines, line('all processes', totalOf)],
+  );
+}

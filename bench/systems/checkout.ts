@@ -1,0 +1,43 @@
+/** A version of KVStore that can run: a checkout that exists, or a commit that is exported into one. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { UsageError } from '../options.ts';
+import { progress } from '../report/table.ts';
+
+export const THIS_CHECKOUT = join(import.meta.dirname, '../..');
+
+/** `version`: a built checkout, which is used as it is, or a commit, which is built in `scratch`. */
+export function builtCheckout(version: string, scratch: string): string {
+  return existsSync(join(version, 'dist/package')) ? resolve(version) : exported(version, scratch);
+}
+
+function exported(commit: string, directory: string): string {
+  if (!git('rev-parse', '--verify', '--end-of-options', `${commit}^{commit}`)) {
+    throw new UsageError(
+      `"${commit}" is neither a built checkout (npm run bundle) nor a commit of this one`,
+    );
+  }
+  progress(`building ${commit}`);
+  mkdirSync(directory, { recursive: true });
+  const archive = `${directory}.tar`;
+  run(THIS_CHECKOUT, 'git', 'archive', '--output', archive, commit);
+  run(directory, 'tar', '-xf', archive);
+  // Hard links, where the packages and the file system are the same. Links to workspaces are relative.
+  const isLinked =
+    git('diff', '--quiet', commit, '--', 'package-lock.json') &&
+    spawnSync('cp', ['-al', join(THIS_CHECKOUT, 'node_modules'), directory]).status === 0;
+  if (!isLinked) run(directory, 'npm', 'ci');
+  run(directory, process.execPath, 'scripts/bundle.mjs');
+  return directory;
+}
+
+/** Whether it succeeds. */
+function git(...args: readonly string[]): boolean {
+  return spawnSync('git', args, { cwd: THIS_CHECKOUT }).status === 0;
+}
+
+/** Standard output is kept for the report. */
+function run(cwd: string, command: string, ...args: readonly string[]): void {
+  execFileSync(command, args, { cwd, stdio: ['ignore', process.stderr, process.stderr] });
+}
