@@ -175,6 +175,12 @@ export class LsmEngine {
     };
   }
 
+  /** How many blocks and indexes were not in a cache. */
+  get fileReads(): number {
+    const { blocks, indexes } = this.#caches;
+    return blocks.statistics.misses + indexes.statistics.misses;
+  }
+
   /**
    * Everything that is durable: the live segments, and the position up to which they are complete.
    */

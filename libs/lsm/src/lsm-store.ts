@@ -107,6 +107,10 @@ export class LsmStore {
     return { ...this.#engine.statistics, snapshots: this.#snapshots.size };
   }
 
+  get fileReads(): number {
+    return this.#engine.fileReads;
+  }
+
   get files(): readonly SegmentMetadata[] {
     return this.#engine.files;
   }

@@ -237,3 +237,25 @@ test('when the keys of an entry come from the disk, those of the next one are re
   });
   expect(replica.status()).toMatchObject({ revision: 150, keys: 150 });
 });
+
+test('an entry that was slow without a read from the disk has nothing read ahead', async () => {
+  const session = 1_024;
+  committed = logOf([
+    [batchOf(0, 1, [{ kind: 'register-session', ttlMs: 10_000 }])],
+    ...[1, 2, 3].map((n) => [batchOf(session, n, [putOf('key')])]),
+  ]);
+  store.entryMs = 10;
+  store.cache = new Set();
+  jest.spyOn(store.cache, 'has').mockReturnValue(true);
+  const newest = jest.spyOn(store, 'newest');
+  publish(committed);
+  for (let turns = 0; turns < 20; turns++) {
+    time.after(1, () => undefined);
+    time.goTo(time.nowMs + 1);
+    await new Promise(setImmediate);
+  }
+  expect({ applied: store.applied.index, reads: newest.mock.calls.length }).toEqual({
+    applied: 4,
+    reads: 3,
+  });
+});

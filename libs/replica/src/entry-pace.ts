@@ -5,14 +5,17 @@
  * Applying reads the newest version of each key that the entry names, up to a thousand. When they come from the disk, they
  * are read ahead, in as many turns as that takes: then applying finds them in a cache. A few keys of a long entry show where
  * the others come from. What is read ahead decides nothing.
+ *
+ * Time alone is no sign of the disk: on a busy machine any entry may take long, and reading ahead would add to the load.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Chain, Clock, Timers } from '@kvstore/std';
 import type { StateMachine } from '@kvstore/state-machine';
 import { type Applied, contentOf, type EntryContent } from './applier.ts';
+import type { ReplicaStore } from './replica-store.ts';
 import { SLICE_MS, TurnTime } from './turn-time.ts';
 
-/** An entry was slow if it took so long, and so long for each of its commands. With its keys in caches, none takes both. */
+/** An entry was slow if it took so long, and so long for each of its commands. */
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /** So many entries after a slow one are read ahead. Reading what is in a cache costs them a tenth more. */
@@ -33,6 +36,7 @@ interface UserKey {
 
 export class EntryPace {
   readonly #clock: Clock;
+  readonly #store: Pick<ReplicaStore, 'fileReads'>;
   readonly #turn: TurnTime;
   /** How many entries more are read ahead. */
   #toReadAhead = 0;
@@ -43,7 +47,13 @@ export class EntryPace {
   #decoded: { readonly entry: LogEntry; readonly content: EntryContent } | undefined;
 
   /** `onRenewed`: there is time for entries again. */
-  constructor(clock: Clock, timers: Timers, onRenewed: () => void) {
+  constructor(
+    store: Pick<ReplicaStore, 'fileReads'>,
+    clock: Clock,
+    timers: Timers,
+    onRenewed: () => void,
+  ) {
+    this.#store = store;
     this.#clock = clock;
     this.#turn = new TurnTime({ clock, timers, restingTurns: 1, onRenewed });
   }
@@ -61,9 +71,11 @@ export class EntryPace {
     this.#reading = undefined;
     this.#decoded = undefined;
     return this.#turn.spend((startMs) => {
+      const { fileReads } = this.#store;
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;
-      if (isSlow(tookMs, applied)) this.#toReadAhead = READ_AHEAD_ENTRIES;
+      if (isSlow(tookMs, applied) && this.#hasReadFiles(fileReads))
+        this.#toReadAhead = READ_AHEAD_ENTRIES;
       else if (this.#toReadAhead > 0) this.#toReadAhead -= 1;
       return applied;
     });
@@ -82,10 +94,11 @@ export class EntryPace {
         this.#reading = { chain, keys: isWanted ? keys : [] };
       }
       const { keys } = this.#reading;
+      const { fileReads } = this.#store;
       for (let next = keys.pop(); next !== undefined; next = keys.pop()) {
         machine.get(next.namespace, next.key);
         if (this.#clock.monotonicMs() - startMs < SLICE_MS) continue;
-        this.#toReadAhead = READ_AHEAD_ENTRIES;
+        if (this.#hasReadFiles(fileReads)) this.#toReadAhead = READ_AHEAD_ENTRIES;
         return keys.length === 0;
       }
       return true;
@@ -98,13 +111,19 @@ export class EntryPace {
   /** Reads a few of the keys, as far apart as they are, until one is slow. */
   #isSlowToRead(keys: readonly UserKey[], machine: StateMachine): boolean {
     if (keys.length < MANY_KEYS) return false;
+    const { fileReads } = this.#store;
     const startMs = this.#clock.monotonicMs();
     for (let probe = 0; probe < PROBED_KEYS; probe++) {
       const { namespace, key } = keys[Math.floor((probe * keys.length) / PROBED_KEYS)] as UserKey;
       machine.get(namespace, key);
-      if (this.#clock.monotonicMs() - startMs >= SLOW_PROBE_MS) return true;
+      if (this.#clock.monotonicMs() - startMs >= SLOW_PROBE_MS)
+        return this.#hasReadFiles(fileReads);
     }
     return false;
+  }
+
+  #hasReadFiles(before: number): boolean {
+    return this.#store.fileReads !== before;
   }
 }
 

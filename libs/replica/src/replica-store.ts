@@ -86,6 +86,8 @@ export interface ReplicaStore extends OrderedStore {
   /** Called whenever a flush has made `durable` grow. */
   onDurable: () => void;
   readonly statistics: ReplicaStoreStatistics;
+  /** Changes whenever a read had to go to a file. Cheap to ask. */
+  readonly fileReads: number;
   /**
    * Ends the entry at `position` and makes its writes one unit. `logBytes` is the size of its body. May seal the memtable,
    * which is flushed in the background.

@@ -122,7 +122,7 @@ export class Replica {
     const { lanes, store, clock, timers, incarnation } = options;
     this.#options = options;
     this.#ahead = new EntryBuffer(options.aheadBytesMax);
-    this.#pace = new EntryPace(clock, timers, () => this.#applyHeld());
+    this.#pace = new EntryPace(options.store, clock, timers, () => this.#applyHeld());
     this.#clusterTag = options.clusterTag;
     this.#frames = new FrameCodec({
       cluster: options.cluster,

@@ -29,6 +29,7 @@ const NO_CACHE = { bytes: 0, hits: 0, misses: 0 };
 export class MemoryReplicaStore implements ReplicaStore {
   damage: Error | undefined;
   onDurable: () => void = () => undefined;
+  fileReads = 0;
   #live: MemoryOrderedStore;
   #survives: MemoryOrderedStore;
   #applied: LogPosition;

@@ -31,6 +31,7 @@ export class SlowReplicaStore extends MemoryReplicaStore {
     if (this.cache?.has(key) !== true) {
       this.cache?.add(key);
       this.slowReads += 1;
+      this.fileReads += 1;
       this.#time.nowMs += this.readMs;
     }
     return super.newest(from, prefixLength);
