@@ -33,12 +33,11 @@ function round(lane: number, input: number): number {
   return imul(rotate((lane + imul(input, P2)) | 0, 13), P1);
 }
 
-/** Unsigned hash of `bytes` with a 32-bit seed. */
-export function xxh32(bytes: Uint8Array, seed = 0): number {
-  const length = bytes.length;
+/** Unsigned hash of the first `length` bytes, with a 32-bit seed. */
+export function xxh32(bytes: Uint8Array, seed = 0, length = bytes.length): number {
   let at = 0;
   let hash: number;
-  if (length >= MODULE_BYTES_MIN && length <= DATA_BYTES) {
+  if (length >= MODULE_BYTES_MIN && bytes.length <= DATA_BYTES) {
     data.set(bytes);
     at = length - (length % STRIPE_BYTES);
     hash = run(0, at, seed);

@@ -18,8 +18,8 @@
  * Ascending keys (counters, change records) are inserted in constant time: for each of 16 leading
  * key bytes, a "finger" remembers the path of the last insertion, like RocksDB's hints. A hash
  * index finds the first key of every filter prefix. The next version of a user key comes right
- * before that key, and is inserted there. Three of four such nodes have one level and need no
- * search. Each of them knows the oldest one, so a scan passes them all at once.
+ * before that key, and is inserted there. 15 of 16 such nodes have one or two levels and need
+ * no search. Each of them knows the oldest one, so a scan passes them all at once.
  */
 import { assert, SeededRandom } from '@kvstore/std';
 import type { Cursor, Layer } from '../cursor.ts';
@@ -261,14 +261,26 @@ export class Memtable implements Layer {
     const node = this.#create(key, filterPrefix, height);
     this.#setWord(node, OLDEST, this.#word(after, OLDEST) || after);
     this.#olderBytes += Math.max(0, this.#word(after, VALUE_LENGTH));
-    if (height === 1) {
+    if (height <= 2) {
       this.#linkIn(node, before, after);
+      if (height === 2) this.#linkAbove(node, before);
     } else {
       const finger = fingerOf(key);
       this.#descendTo(this.#fingers, finger);
       this.#join(node, height, finger);
     }
     return node;
+  }
+
+  /** Links `node` on level 1. Its predecessor there is `before`, or a few nodes further back. */
+  #linkAbove(node: number, before: number): void {
+    let taller = before;
+    while (taller !== HEAD && (this.#word(taller, SHAPE) & 0xf) === 1) {
+      taller = this.#word(taller, PREVIOUS);
+    }
+    this.#setWord(node, LINKS + 1, this.#link(taller, 1));
+    this.#setWord(taller, LINKS + 1, node);
+    this.#height = Math.max(this.#height, 2);
   }
 
   #create(key: Uint8Array, filterPrefix: number, height: number): number {

@@ -44,6 +44,12 @@ export class Block {
     return this.#value();
   }
 
+  /** The first entry at or after `from`, if it shares the first `prefixLength` bytes. */
+  first(from: Uint8Array, prefixLength: number): BlockEntry | undefined {
+    if (this.#seek(from) === this.#restartsAt) return undefined;
+    return this.#begins(from, prefixLength) ? this.#entryAfter(from) : undefined;
+  }
+
   ascend(from: Uint8Array): Cursor<Placed> {
     return new BlockCursor(this, this.#entryFrom(from));
   }

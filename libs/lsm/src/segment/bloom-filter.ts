@@ -19,8 +19,7 @@ export interface PrefixHash {
 }
 
 export function hashPrefix(key: Uint8Array, prefixLength: number): PrefixHash {
-  const prefix = prefixLength === key.length ? key : key.subarray(0, prefixLength);
-  return { start: xxh32(prefix, SEED), step: xxh32(prefix, STEP_SEED) | 1 };
+  return { start: xxh32(key, SEED, prefixLength), step: xxh32(key, STEP_SEED, prefixLength) | 1 };
 }
 
 export class BloomFilterBuilder {

@@ -96,6 +96,21 @@ export class SegmentReader implements Layer {
     }
   }
 
+  /** The value of the first key at or after `from`, if it shares the first `prefixLength` bytes. */
+  first(from: Uint8Array, prefixLength: number): Stored | undefined {
+    const { index } = this.#index();
+    const block = index.blockAtOrAfter(from);
+    if (block === index.blocks) return undefined;
+    try {
+      const entry = this.block(block).first(from, prefixLength);
+      if (entry === undefined) return undefined;
+      const { key, value } = entry;
+      return value instanceof SeparatedValue ? this.valueOf(key, value) : value;
+    } catch (error) {
+      throw this.corruption(error, `block ${block}`);
+    }
+  }
+
   ascend(from: Uint8Array): Cursor {
     const { index } = this.#index();
     return new SegmentCursor(this, index.blockAtOrAfter(from), index.blocks, 1, (block) =>

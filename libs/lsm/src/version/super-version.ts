@@ -6,12 +6,11 @@
  * Invariant: of two layers that have the same key, the earlier one in this order has the later
  * write.
  */
-import { assert, prefixEnd, sharesPrefix } from '@kvstore/std';
+import { assert, compareBytes, sharesPrefix } from '@kvstore/std';
 import type { Cursor } from '../cursor.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { MergeCursor } from '../merge-cursor.ts';
 import { hashPrefix, type PrefixHash } from '../segment/bloom-filter.ts';
-import { storedOf } from '../segment/distant-value.ts';
 import type { SegmentReader } from '../segment/segment-reader.ts';
 import type { FilterPrefixLength, Stored } from '../stored.ts';
 import { type CursorBounds, type Levels, placeAtOrAfter, RunCursor } from './levels.ts';
@@ -82,22 +81,14 @@ export class SuperVersion {
     }
     if (this.levels.isEmpty) return undefined;
     const prefix = within > 0 ? hashPrefix(from, within) : undefined;
-    const to = prefixEnd(from, prefixLength);
-    const firstIn = (segment: SegmentReader): Stored | undefined => {
-      if (!segment.overlaps(from, to)) return undefined;
-      if (prefix !== undefined && !segment.mayContain(prefix)) return undefined;
-      const cursor = segment.ascend(from);
-      const isFound = !cursor.done && sharesPrefix(cursor.key, from, prefixLength);
-      return isFound ? storedOf(cursor.value) : undefined;
-    };
     for (const segment of this.levels.zero) {
-      const stored = firstIn(segment);
+      const stored = firstIn(segment, from, prefixLength, prefix);
       if (stored !== undefined) return stored;
     }
     for (const run of this.levels.runs) {
       // The last key of this segment is at or after `from`, so no later one can have an earlier key.
       const segment = run[placeAtOrAfter(run, from)];
-      const stored = segment && firstIn(segment);
+      const stored = segment && firstIn(segment, from, prefixLength, prefix);
       if (stored !== undefined) return stored;
     }
     return undefined;
@@ -127,4 +118,19 @@ function findIn(
 ): Stored | undefined {
   if (!segment.covers(key)) return undefined;
   return prefix === undefined || segment.mayContain(prefix) ? segment.find(key) : undefined;
+}
+
+function firstIn(
+  segment: SegmentReader,
+  from: Uint8Array,
+  prefixLength: number,
+  prefix: PrefixHash | undefined,
+): Stored | undefined {
+  const { firstKey, lastKey } = segment.metadata;
+  if (compareBytes(lastKey, from) < 0) return undefined;
+  if (compareBytes(firstKey, from) > 0 && !sharesPrefix(firstKey, from, prefixLength)) {
+    return undefined;
+  }
+  if (prefix !== undefined && !segment.mayContain(prefix)) return undefined;
+  return segment.first(from, prefixLength);
 }
