@@ -39,6 +39,8 @@ export type { KeepAliveCommand, RegisterSessionCommand } from './commands/sessio
 export type { SetAccessCommand } from './commands/set-access.ts';
 export type { SetRetentionCommand } from './commands/set-retention.ts';
 export type { SetTtlCommand } from './commands/set-ttl.ts';
+export { earlierWrites } from './commands/earlier-writes.ts';
+export { putOperation } from './commands/transaction.ts';
 export type { Operation, TransactionCommand } from './commands/transaction.ts';
 export type { UploadBeginCommand } from './commands/upload-begin.ts';
 export type { UploadChunkCommand } from './commands/upload-chunk.ts';

@@ -108,11 +108,23 @@ export class Keyspace {
    */
   touch(namespace: string, key: Uint8Array): KeyAtHand {
     const probe = newestVersionKey(namespace, key);
-    const newest = this.#newest(probe);
-    const at = { namespace, probe, keyLength: key.length, live: newest };
+    const stored = this.#store.newest(probe, versionPrefixLength(probe));
+    const newest = stored && readVersion(stored);
+    const at = { namespace, probe, keyLength: key.length, live: newest, stored };
     if (newest?.expiresAt === undefined || newest.expiresAt > this.#state.logTime) return at;
     this.#remove(at, newest, 'expire');
-    return { ...at, probe: newestVersionKey(namespace, key), live: undefined };
+    return { ...at, probe: newestVersionKey(namespace, key), live: undefined, stored: undefined };
+  }
+
+  /**
+   * A copy of the live version as it is stored, if it has at most `bytesMax` bytes. Must be called
+   * right after `touch`, before any write.
+   */
+  copyOf({ live, stored }: KeyAtHand, bytesMax: number): Uint8Array | undefined {
+    if (live === undefined || stored === undefined || stored.length > bytesMax) return undefined;
+    const copy = this.#slab.take(stored.length);
+    copy.set(stored);
+    return copy;
   }
 
   get revision(): Revision {
@@ -144,14 +156,14 @@ export class Keyspace {
    * is written.
    */
   recordOf(at: KeyAtHand): ValueRecord | undefined {
-    const bytes = this.storedOf(at);
+    const bytes = this.#storedOf(at);
     const record = bytes && decodeRecord(bytes);
     assert(record?.kind !== 'tombstone', 'a live key without a value');
     return record;
   }
 
   /** The same version as it is stored: a view, valid until the next write. */
-  storedOf({ probe, live }: KeyAtHand): Uint8Array | undefined {
+  #storedOf({ probe, live }: KeyAtHand): Uint8Array | undefined {
     if (live === undefined) return undefined;
     const bytes = this.#store.newest(probe, versionPrefixLength(probe));
     assert(bytes !== undefined, 'a live key without a value');
@@ -191,10 +203,10 @@ export class Keyspace {
         contentType: content.contentType,
         tags: content.tags,
         value: content.value,
-        ...(content.contentEncoding !== undefined && { contentEncoding: content.contentEncoding }),
-        ...(lease !== undefined && { lease }),
-        ...(checksum !== undefined && { checksum }),
-        ...(chunks !== undefined && { chunks }),
+        contentEncoding: content.contentEncoding,
+        lease,
+        checksum,
+        chunks,
       },
       this.#slab,
     );
@@ -253,7 +265,7 @@ export class Keyspace {
    */
   setEnd(at: KeyAtHand, ttlMs: number | undefined): PutOutcome | undefined {
     const { probe, live } = at;
-    const record = this.storedOf(at);
+    const record = this.#storedOf(at);
     if (live === undefined || record === undefined) return undefined;
     const now = this.#state.logTime;
     const { createRevision, createdAt } = live;
@@ -317,7 +329,7 @@ export class Keyspace {
     return record === undefined ? undefined : readVersion(record);
   }
 
-  #remove(at: Omit<KeyAtHand, 'live'>, live: Version, cause: TombstoneCause): void {
+  #remove(at: KeyName, live: Version, cause: TombstoneCause): void {
     const { probe, keyLength } = at;
     const revision = this.#nextRevision();
     const identity = identityOf(probe);
@@ -329,7 +341,7 @@ export class Keyspace {
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
   }
 
-  #count({ namespace, probe }: Omit<KeyAtHand, 'live'>, keys: number, bytes: number): void {
+  #count({ namespace, probe }: KeyName, keys: number, bytes: number): void {
     this.#state.keys += keys;
     this.#state.bytes += bytes;
     this.quotas.changed(namespace, probe, keys, bytes);
@@ -366,14 +378,19 @@ export interface StoredKey {
   readonly record: Uint8Array | undefined;
 }
 
-/** A key that was looked up and may be written next. */
-export interface KeyAtHand {
+interface KeyName {
   readonly namespace: string;
   /**
    * The key that sorts before all versions of this key. It becomes the key of the written version.
    */
   readonly probe: Uint8Array;
   readonly keyLength: number;
+}
+
+/** A key that was looked up and may be written next. */
+export interface KeyAtHand extends KeyName {
   /** The newest version. Undefined if there is none or it is a tombstone. */
   readonly live: Version | undefined;
+  /** The record of `live`: a view, valid until the next write of any key. */
+  readonly stored: Uint8Array | undefined;
 }

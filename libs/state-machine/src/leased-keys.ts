@@ -25,11 +25,12 @@ export function refusedByLease(
   namespace: string,
   writes: readonly LeasedWrite[],
 ): Rejected | undefined {
-  const keys = new Map<number, number>();
+  let keys: Map<number, number> | undefined;
   for (const { at, lease: id } of writes) {
     if (id === undefined || id === at.live?.lease) continue;
     const lease = leaseIn(keyspace, namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
+    keys ??= new Map();
     const before = keys.get(id) ?? lease.keys;
     if (before >= LEASE_KEYS_MAX) {
       const detail = `the lease has ${LEASE_KEYS_MAX} keys, which is the most`;

@@ -149,21 +149,19 @@ function writeTransaction(writer: ByteWriter, outcome: TransactionOutcome): void
 }
 
 function writeResult(writer: ByteWriter, result: OperationResult): void {
-  const hasRecord = result.kind === 'got' && result.record !== undefined;
-  writer.u8(hasRecord ? ResultKind.gotRecord : ResultKind[result.kind]);
   switch (result.kind) {
     case 'put':
-      writeWritten(writer, result);
+      writeWritten(writer.u8(ResultKind.put), result);
       return;
     case 'deleted':
-      writer.u8(result.existed ? 1 : 0);
+      writer.u8(ResultKind.deleted).u8(result.existed ? 1 : 0);
       return;
     case 'got':
-      writer.u64(result.modRevision);
-      if (result.record !== undefined) writer.bytes32(result.record);
+      if (result.record === undefined) writer.u8(ResultKind.got).u64(result.modRevision);
+      else writer.u8(ResultKind.gotRecord).u64(result.modRevision).bytes32(result.record);
       return;
     case 'added':
-      writeWritten(writeInteger(writer, result.value), result);
+      writeWritten(writeInteger(writer.u8(ResultKind.added), result.value), result);
       return;
     default:
       assertNever(result);
@@ -217,7 +215,7 @@ function decodeOutcome(reader: ByteReader): Outcome {
   const kind = reader.u8();
   switch (kind) {
     case OutcomeKind.put:
-      return { kind: 'put', revision: revision(reader.u64()), ...readWritten(reader) };
+      return readPut(reader);
     case OutcomeKind.deleted:
       return { kind: 'deleted', revision: revision(reader.u64()), existed: reader.flag() };
     case OutcomeKind.sessionRegistered:
@@ -261,13 +259,20 @@ function decodeOutcome(reader: ByteReader): Outcome {
   }
 }
 
-function readWritten(reader: ByteReader): Written {
+function readPut(reader: ByteReader): Outcome {
+  const at = revision(reader.u64());
+  const { kind, version, createRevision, createdAt, updatedAt, expiresAt } = readWritten(reader);
+  return { kind, revision: at, version, createRevision, createdAt, updatedAt, expiresAt };
+}
+
+function readWritten(reader: ByteReader): Extract<OperationResult, { kind: 'put' }> {
   const version = reader.u64();
   const createRevision = revision(reader.u64());
   const createdAt = logTimeMs(reader.u64());
   const updatedAt = logTimeMs(reader.u64());
   const expiresAt = reader.u64();
   return {
+    kind: 'put',
     version,
     createRevision,
     createdAt,
@@ -306,7 +311,7 @@ function readResult(reader: ByteReader): OperationResult {
   const kind = reader.u8();
   switch (kind) {
     case ResultKind.put:
-      return { kind: 'put', ...readWritten(reader) };
+      return readWritten(reader);
     case ResultKind.deleted:
       return { kind: 'deleted', existed: reader.flag() };
     case ResultKind.got:
@@ -314,7 +319,7 @@ function readResult(reader: ByteReader): OperationResult {
     case ResultKind.gotRecord:
       return { kind: 'got', modRevision: revision(reader.u64()), record: reader.bytes32() };
     case ResultKind.added:
-      return { kind: 'added', value: readInteger(reader), ...readWritten(reader) };
+      return { value: readInteger(reader), ...readWritten(reader), kind: 'added' };
     default:
       throw new DecodeError(`unknown result ${kind}`);
   }

@@ -97,7 +97,7 @@ export type OperationResult =
       readonly kind: 'got';
       readonly modRevision: Revision;
       /** The stored record if it is small (`decodeRecord`). */
-      readonly record?: Uint8Array;
+      readonly record?: Uint8Array | undefined;
     };
 
 /** A lease that was granted or extended. */

@@ -295,7 +295,7 @@ export class StateMachine {
       }
       position += 1;
     }
-    return writer.finish();
+    return writer.finishCopy();
   }
 
   /** Appends one outcome. */

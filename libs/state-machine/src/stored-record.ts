@@ -26,6 +26,7 @@ import {
   revision,
   type Revision,
 } from '@kvstore/std';
+import { readTag } from './commands/wire-fields.ts';
 import type { Tag } from './commands/write.ts';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
 import type { Slab } from './slab.ts';
@@ -60,6 +61,13 @@ export interface ValueRecord {
   /** The value consists of these chunks, and `value` is empty. */
   readonly chunks?: Chunks;
 }
+
+type Rare = 'contentEncoding' | 'lease' | 'checksum' | 'chunks';
+
+/** What a record is made from. Rare attributes may be undefined, so that all have one shape. */
+type RecordFields = Omit<ValueRecord, 'kind' | Rare> & {
+  readonly [Name in Rare]?: ValueRecord[Name] | undefined;
+};
 
 export interface Chunks {
   readonly upload: number;
@@ -146,7 +154,7 @@ function readRest(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
  * The content type has at most 255 bytes. There are at most 255 tags, with names of at most 255
  * bytes. The caller owns the record, which is cut from `slab` if that is given.
  */
-export function encodeValueRecord(record: Omit<ValueRecord, 'kind'>, slab?: Slab): Uint8Array {
+export function encodeValueRecord(record: RecordFields, slab?: Slab): Uint8Array {
   const { value, contentType, tags } = record;
   const more = saysMore(record) ? encodeMore(record) : NOTHING;
   const valueOffset = VALUE_OFFSET + more.length;
@@ -162,7 +170,7 @@ export function encodeValueRecord(record: Omit<ValueRecord, 'kind'>, slab?: Slab
   writeU64(bytes, 33, record.updatedAt);
   writeU64(bytes, 41, record.expiresAt ?? 0);
   writeU32(bytes, 49, record.chunks === undefined ? value.length : record.chunks.bytes);
-  bytes.set(more, VALUE_OFFSET);
+  if (more.length > 0) bytes.set(more, VALUE_OFFSET);
   bytes.set(value, valueOffset);
   let at = valueOffset + value.length;
   bytes[at] = contentTypeLength;
@@ -172,17 +180,12 @@ export function encodeValueRecord(record: Omit<ValueRecord, 'kind'>, slab?: Slab
   return bytes;
 }
 
-function saysMore({
-  contentEncoding,
-  lease,
-  checksum,
-  chunks,
-}: Omit<ValueRecord, 'kind'>): boolean {
+function saysMore({ contentEncoding, lease, checksum, chunks }: RecordFields): boolean {
   return (contentEncoding ?? lease ?? checksum ?? chunks) !== undefined;
 }
 
 /** The fields from the flags up to the length of the stored value. */
-function encodeMore(record: Omit<ValueRecord, 'kind'>): Uint8Array {
+function encodeMore(record: RecordFields): Uint8Array {
   const { contentEncoding, lease, checksum, chunks, value } = record;
   const flags =
     (contentEncoding === undefined ? 0 : MoreFlag.contentEncoding) |
@@ -312,8 +315,4 @@ function decodeValueRecord(
     value,
   };
   return more === undefined ? record : { ...record, ...more };
-}
-
-function readTag(reader: ByteReader): Tag {
-  return { name: reader.name8(), value: decodeUtf8(reader.bytes16()) };
 }

@@ -205,8 +205,8 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/state-machine/src/commands/transaction.ts',
-        find: 'keyspace.atOnce(() => steps.map(({ run }) => run()))',
-        replace: 'steps.map(({ run }) => run())',
+        find: 'keyspace.atOnce(() => runSteps(keyspace, steps, earlierWrites(operations)))',
+        replace: 'runSteps(keyspace, steps, earlierWrites(operations))',
       },
     ],
   },

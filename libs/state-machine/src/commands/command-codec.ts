@@ -19,7 +19,7 @@ import { FEATURE_LEVEL, FeatureLevelError } from '../feature-level.ts';
 import type { Command, Encodable } from './command.ts';
 import { decodeRaise, encodeRaise } from './raise-level.ts';
 import { decodeRegistration, encodeRegistration } from './session.ts';
-import { shared, text } from './wire-fields.ts';
+import { text } from './wire-fields.ts';
 import { writeTypeByNumber, writeTypeOf } from './writes.ts';
 
 const REGISTER_SESSION = 3;
@@ -145,11 +145,11 @@ function decodeFields(reader: ByteReader, level: number): Command {
   if (kind === RAISE_LEVEL && isKnown) return decodeRaise(reader, level);
   const type = isKnown ? writeTypeByNumber(kind) : undefined;
   if (type === undefined) throw new DecodeError(`unknown command kind ${kind}`);
-  const principal = shared(reader.bytes8());
-  const namespace = shared(reader.bytes8());
+  const principal = reader.name8();
+  const namespace = reader.name8();
   const command = type.decode(reader, { principal, namespace }, level);
   // Why not as a field of all commands: most stores have no access rules.
-  return allowedBy === undefined ? command : { ...command, allowedBy };
+  return allowedBy === undefined ? command : Object.assign(command, { allowedBy });
 }
 
 /** Returns the revision of the access rules, if there is one. */

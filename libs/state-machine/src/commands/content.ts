@@ -11,7 +11,7 @@ export interface Content {
    */
   readonly ttlMs: number | 'keep' | undefined;
   /** Coding of the stored value, as in HTTP's Content-Encoding. */
-  readonly contentEncoding?: string;
+  readonly contentEncoding?: string | undefined;
   /** The key expires with this lease. Then it has no time to live. */
-  readonly lease?: number;
+  readonly lease?: number | undefined;
 }

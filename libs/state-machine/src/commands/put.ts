@@ -64,7 +64,12 @@ export const put: WriteType<PutCommand> = {
       principal,
       idempotencyKey,
       digest,
-      ...content,
+      value: content.value,
+      contentType: content.contentType,
+      tags: content.tags,
+      ttlMs: content.ttlMs,
+      contentEncoding: content.contentEncoding,
+      lease: content.lease,
     };
   },
   invalidReason: (command) => invalidKey(command.key) ?? invalidContent(command),

@@ -7,7 +7,6 @@
  *   operation: u8 kind · u16+key · put: content · more · add: integer
  */
 import {
-  assertNever,
   type ByteReader,
   type ByteWriter,
   DecodeError,
@@ -21,6 +20,7 @@ import {
   type FailedCompare,
   type OperationResult,
   type Outcome,
+  type Rejected,
   rejected,
   RejectCode,
 } from '../outcome.ts';
@@ -29,6 +29,7 @@ import { type Growth, growthOf, refusedByQuota } from '../quotas.ts';
 import type { ValueRecord } from '../stored-record.ts';
 import type { Write } from './write.ts';
 import type { Content } from './content.ts';
+import { earlierWrites } from './earlier-writes.ts';
 import {
   contentBytesMax,
   contentLevel,
@@ -60,6 +61,7 @@ const RECORDS_BYTES_MAX = 16 * 1024;
  * A larger record is not stored with the outcome on every replica. The gateway reads it instead.
  */
 const RECORD_BYTES_MAX = 1024;
+const NO_KEY = new Uint8Array(0);
 const OperationKind = { put: 1, delete: 2, get: 3, add: 4 } as const;
 
 export type Operation =
@@ -73,6 +75,12 @@ export type Operation =
    */
   | { readonly kind: 'add'; readonly key: Uint8Array; readonly by: number };
 
+/** All puts have one shape, and are made without a spread: both matter to their speed. */
+export function putOperation(key: Uint8Array, content: Content): Operation {
+  const { value, contentType, tags, ttlMs, contentEncoding, lease } = content;
+  return { kind: 'put', key, value, contentType, tags, ttlMs, contentEncoding, lease };
+}
+
 export interface TransactionCommand extends Write {
   readonly kind: 'transaction';
   /** If all of them hold, `success` is carried out, otherwise `failure`. */
@@ -84,20 +92,19 @@ export interface TransactionCommand extends Write {
 
 export const transaction: WriteType<TransactionCommand> = {
   number: NUMBER,
-  level: ({ compares, success, failure }) => {
-    const levels = [...success, ...failure].map((each) =>
-      each.kind === 'put' ? contentLevel(each) : 2,
-    );
-    return Math.max(2, ...levels, ...compares.map(compareLevel));
+  level({ compares, success, failure }) {
+    let level = Math.max(levelOfOperations(success), levelOfOperations(failure));
+    for (const each of compares) level = Math.max(level, compareLevel(each));
+    return level;
   },
   bytesMax({ compares, success, failure }) {
-    let bytes = onKeyBytesMax(new Uint8Array(0), []);
+    let bytes = onKeyBytesMax(NO_KEY, []);
     for (const { key, operand } of compares) {
       const operandBytes = typeof operand === 'number' ? 0 : operand.length;
       bytes += Math.max(12 + key.length + operandBytes, FAILED_BYTES);
     }
     let recordsBytes = 0;
-    for (const operation of [...success, ...failure]) {
+    for (const operation of failure.length === 0 ? success : [...success, ...failure]) {
       const contentBytes = operation.kind === 'put' ? contentBytesMax(operation) : 0;
       bytes += Math.max(12 + operation.key.length + contentBytes, RESULT_BYTES);
       if (operation.kind === 'get') recordsBytes += RECORD_BYTES_MAX;
@@ -108,20 +115,19 @@ export const transaction: WriteType<TransactionCommand> = {
     writeOnce(writer, idempotencyKey);
     writer.u16(compares.length);
     for (const each of compares) writeCompare(writer, each);
-    for (const operations of [success, failure]) {
-      writer.u16(operations.length);
-      for (const each of operations) writeOperation(writer, each);
-    }
+    writeOperations(writer, success);
+    writeOperations(writer, failure);
   },
   decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readOnce(reader);
     const start = reader.offset;
     const compares = reader.list(reader.u16(), () => readCompare(reader, level));
-    const success = reader.list(reader.u16(), () => readOperation(reader, level));
-    const failure = reader.list(reader.u16(), () => readOperation(reader, level));
+    const read = (): Operation => readOperation(reader, level);
+    const success = reader.list(reader.u16(), read);
+    const failure = reader.list(reader.u16(), read);
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
-    const write = { namespace, principal, idempotencyKey, digest };
-    return { kind: 'transaction', ...write, compares, success, failure };
+    const kind = 'transaction';
+    return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
   },
   invalidReason({ compares, success, failure }) {
     const operations = success.length + failure.length;
@@ -155,105 +161,90 @@ function carryOut(
 ): Outcome {
   // Why first: an expired key is removed here, with its own revision before that of the
   // transaction.
-  const places = operations.map(({ key }) => keyspace.touch(namespace, key));
-  const leased = operations.map((each, place) => ({
-    at: places[place] as KeyAtHand,
-    lease: each.kind === 'put' ? each.lease : undefined,
-  }));
-  const refusal = refusedByLease(keyspace, namespace, leased);
+  const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
+  const refusal =
+    refusedByLease(keyspace, namespace, steps) ??
+    addUp(keyspace, steps) ??
+    (keyspace.quotas.has(namespace)
+      ? refusedByQuota(keyspace, namespace, netGrowth(steps))
+      : undefined);
   if (refusal !== undefined) return refusal;
-  const steps: Step[] = [];
-  for (const [place, operation] of operations.entries()) {
-    const at = places[place] as KeyAtHand;
-    const step = stepOf(keyspace, namespace, operation, at);
-    if (typeof step === 'string') {
-      const detail = `operation ${place}: ${step}`;
-      return rejected(RejectCode.notAnInteger, keyspace.revision, detail, at.live);
-    }
-    steps.push(step);
-  }
-  if (keyspace.quotas.has(namespace)) {
-    const excess = refusedByQuota(keyspace, namespace, netGrowth(steps, places));
-    if (excess !== undefined) return excess;
-  }
-  const results = withinBounds(keyspace.atOnce(() => steps.map(({ run }) => run())));
+  const results = keyspace.atOnce(() => runSteps(keyspace, steps, earlierWrites(operations)));
   const succeeded = failed.length === 0;
   return { kind: 'transaction', revision: keyspace.revision, succeeded, failed, results };
 }
 
-function netGrowth(steps: readonly Step[], places: readonly KeyAtHand[]): Growth {
+/** An operation whose key was looked up. */
+interface Step {
+  readonly operation: Operation;
+  readonly at: KeyAtHand;
+  readonly lease: number | undefined;
+  /** Of a get: the small record that the key had before the transaction. */
+  readonly record: Uint8Array | undefined;
+  /** What a put or an addition stores. */
+  content: Content | undefined;
+  /** Of an addition. */
+  sum: number;
+}
+
+function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): Step {
+  const at = keyspace.touch(namespace, operation.key);
+  const content = operation.kind === 'put' ? operation : undefined;
+  const record = operation.kind === 'get' ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
+  return { operation, at, lease: content?.lease, record, content, sum: 0 };
+}
+
+/** Computes what the additions store. Returns the rejection if one of them is impossible. */
+function addUp(keyspace: Keyspace, steps: readonly Step[]): Rejected | undefined {
+  for (let place = 0; place < steps.length; place++) {
+    const step = steps[place] as Step;
+    const { operation, at } = step;
+    if (operation.kind !== 'add') continue;
+    const before = keyspace.recordOf(at);
+    step.sum = (before === undefined ? 0 : integerOf(before)) + operation.by;
+    if (!Number.isSafeInteger(step.sum)) {
+      const detail = `operation ${place}: the value, or the sum, is no integer between -(2^53-1) and 2^53-1`;
+      return rejected(RejectCode.notAnInteger, keyspace.revision, detail, at.live);
+    }
+    const { contentType, tags } = before ?? { contentType: 'text/plain', tags: [] };
+    step.content = { value: encodeUtf8(String(step.sum)), contentType, tags, ttlMs: 'keep' };
+  }
+  return undefined;
+}
+
+function netGrowth(steps: readonly Step[]): Growth {
   let [keys, bytes] = [0, 0];
-  for (const [place, { leaves }] of steps.entries()) {
-    if (leaves === 'unchanged') continue;
-    const growth = growthOf(places[place] as KeyAtHand, leaves === 'deleted' ? undefined : leaves);
+  for (const { operation, at, content } of steps) {
+    if (operation.kind === 'get') continue;
+    const growth = growthOf(at, content?.value.length);
     keys += growth.keys;
     bytes += growth.bytes;
   }
   return { keys, bytes };
 }
 
-/** Leaves out records for which the earlier ones have left no room. */
-function withinBounds(results: readonly OperationResult[]): readonly OperationResult[] {
-  let room = RECORDS_BYTES_MAX;
-  return results.map((result) => {
-    if (result.kind !== 'got' || result.record === undefined) return result;
-    const { length } = result.record;
-    if (length > room) return { kind: 'got', modRevision: result.modRevision };
-    room -= length;
-    return result;
-  });
-}
-
-interface Step {
-  /** What becomes of the key: the size of its new value, if it gets one. */
-  readonly leaves: number | 'deleted' | 'unchanged';
-  readonly run: () => OperationResult;
-}
-
-/** What carries out one operation, or the reason why that is impossible. */
-function stepOf(
+/** A result leaves out its record if the earlier ones have left no room for it. */
+function runSteps(
   keyspace: Keyspace,
-  namespace: string,
-  operation: Operation,
-  at: KeyAtHand,
-): Step | string {
-  switch (operation.kind) {
-    case 'put':
-      return { leaves: operation.value.length, run: () => keyspace.put(at, operation) };
-    case 'delete':
-      return {
-        leaves: 'deleted',
-        run: () => ({ kind: 'deleted', existed: keyspace.delete(at).existed }),
-      };
-    case 'get':
-      return { leaves: 'unchanged', run: () => get(keyspace, namespace, operation.key) };
-    case 'add': {
-      const before = keyspace.recordOf(at);
-      const sum = (before === undefined ? 0 : integerOf(before)) + operation.by;
-      if (!Number.isSafeInteger(sum)) {
-        return 'the value, or the sum, is no integer between -(2^53-1) and 2^53-1';
-      }
-      const { contentType, tags } = before ?? { contentType: 'text/plain', tags: [] };
-      const value = encodeUtf8(String(sum));
-      const run = (): OperationResult => ({
-        ...keyspace.put(at, { value, contentType, tags, ttlMs: 'keep' }),
-        kind: 'added',
-        value: sum,
-      });
-      return { leaves: value.length, run };
+  steps: readonly Step[],
+  earlier: readonly number[],
+): readonly OperationResult[] {
+  let room = RECORDS_BYTES_MAX;
+  return steps.map((step, place): OperationResult => {
+    const { operation, content } = step;
+    if (content !== undefined) {
+      const written = keyspace.put(step.at, content);
+      return operation.kind === 'put' ? written : { ...written, kind: 'added', value: step.sum };
     }
-    default:
-      return assertNever(operation);
-  }
-}
-
-function get(keyspace: Keyspace, namespace: string, key: Uint8Array): OperationResult {
-  const now = keyspace.touch(namespace, key);
-  const stored = keyspace.storedOf(now);
-  const modRevision = now.live?.modRevision ?? (0 as Revision);
-  if (stored === undefined || stored.length > RECORD_BYTES_MAX) return { kind: 'got', modRevision };
-  // Why a copy: later operations write to the store, which ends the view.
-  return { kind: 'got', modRevision, record: stored.slice() };
+    if (operation.kind === 'delete') return keyspace.delete(step.at);
+    // A get looks its key up again only if the transaction has written it.
+    const { at, record } =
+      earlier[place] === -1 ? step : stepOf(keyspace, step.at.namespace, operation);
+    const fits = record !== undefined && record.length <= room;
+    if (fits) room -= record.length;
+    const modRevision = at.live?.modRevision ?? (0 as Revision);
+    return { kind: 'got', modRevision, record: fits ? record : undefined };
+  });
 }
 
 const INTEGER = /^-?\d{1,16}$/;
@@ -269,17 +260,30 @@ function integerOf({ value, contentEncoding }: ValueRecord): number {
 }
 
 function invalidOperations(operations: readonly Operation[]): string | undefined {
-  const written = new Set<string>();
-  for (const [place, operation] of operations.entries()) {
+  const earlier = earlierWrites(operations);
+  for (let place = 0; place < operations.length; place++) {
+    const operation = operations[place] as Operation;
     const reason = operation.kind === 'put' ? invalidContent(operation) : undefined;
     const invalid = reason ?? invalidKey(operation.key);
     if (invalid !== undefined) return `operation ${place}: ${invalid}`;
-    if (operation.kind === 'get') continue;
-    const key = operation.key.join();
-    if (written.has(key)) return `operation ${place} writes a key that another one writes`;
-    written.add(key);
+    if (operation.kind !== 'get' && earlier[place] !== -1) {
+      return `operation ${place} writes a key that another one writes`;
+    }
   }
   return undefined;
+}
+
+function levelOfOperations(operations: readonly Operation[]): number {
+  let level = 2;
+  for (const each of operations) {
+    if (each.kind === 'put') level = Math.max(level, contentLevel(each));
+  }
+  return level;
+}
+
+function writeOperations(writer: ByteWriter, operations: readonly Operation[]): void {
+  writer.u16(operations.length);
+  for (const each of operations) writeOperation(writer, each);
 }
 
 function writeOperation(writer: ByteWriter, operation: Operation): void {
@@ -297,7 +301,7 @@ function readOperation(reader: ByteReader, level: number): Operation {
   const key = readKey(reader);
   switch (kind) {
     case OperationKind.put:
-      return { kind: 'put', key, ...readMore(reader, readContent(reader), level) };
+      return putOperation(key, readMore(reader, readContent(reader), level));
     case OperationKind.delete:
       return { kind: 'delete', key };
     case OperationKind.get:

@@ -17,7 +17,6 @@ import {
   DecodeError,
   decodeUtf8,
   encodeUtf8,
-  equalBytes,
   revision,
   type Revision,
   xxh32,
@@ -46,8 +45,8 @@ export function writeOnce(writer: ByteWriter, idempotencyKey: string | undefined
 }
 
 export function readOnce(reader: ByteReader): string | undefined {
-  const bytes = reader.bytes8();
-  return bytes.length === 0 ? undefined : decodeUtf8(bytes);
+  const length = reader.u8();
+  return length === 0 ? undefined : decodeUtf8(reader.raw(length));
 }
 
 export function readKey(reader: ByteReader): Uint8Array {
@@ -140,15 +139,19 @@ export function writeContent(writer: ByteWriter, content: Content): void {
 }
 
 export function readContent(reader: ByteReader): Content {
-  const ttlMs = reader.u64();
-  const contentType = shared(reader.bytes8());
+  const ttlMs = reader.u64() || undefined;
+  const contentType = reader.name8();
   const count = reader.u8();
   if (count > TAGS_MAX) throw new DecodeError('too many tags');
-  const tags: Tag[] = [];
-  for (let i = 0; i < count; i++) {
-    tags.push({ name: shared(reader.bytes8()), value: decodeUtf8(reader.bytes16()) });
-  }
-  return { ttlMs: ttlMs === 0 ? undefined : ttlMs, contentType, tags, value: reader.bytes32() };
+  const tags = count === 0 ? NO_TAGS : reader.list(count, readTag);
+  const value = reader.bytes32();
+  return { value, contentType, tags, ttlMs, contentEncoding: undefined, lease: undefined };
+}
+
+const NO_TAGS: readonly Tag[] = [];
+
+export function readTag(reader: ByteReader): Tag {
+  return { name: reader.name8(), value: decodeUtf8(reader.bytes16()) };
 }
 
 export function contentBytesMax(content: Content): number {
@@ -179,17 +182,16 @@ export function writeMore(writer: ByteWriter, content: Content): void {
 /** Reads the fields of `more`, and adds them to `content`. */
 export function readMore(reader: ByteReader, content: Content, level: number): Content {
   const flags = reader.u8();
+  if (flags === 0) return content;
   if (flags > (level < 3 ? 3 : 7)) throw new DecodeError('unknown flags of a content');
   const keeps = (flags & MoreFlag.keepsTtl) !== 0;
   if (keeps && content.ttlMs !== undefined)
     throw new DecodeError('a time to live that stays and one that does not');
   const ttlMs = keeps ? 'keep' : content.ttlMs;
-  return {
-    ...content,
-    ttlMs,
-    ...((flags & MoreFlag.contentEncoding) !== 0 && { contentEncoding: shared(reader.bytes8()) }),
-    ...((flags & MoreFlag.lease) !== 0 && { lease: reader.u64() }),
-  };
+  const contentEncoding = (flags & MoreFlag.contentEncoding) === 0 ? undefined : reader.name8();
+  const lease = (flags & MoreFlag.lease) === 0 ? undefined : reader.u64();
+  const { value, contentType, tags } = content;
+  return { value, contentType, tags, ttlMs, contentEncoding, lease };
 }
 
 /** u8 is negative · u64 amount. */
@@ -227,12 +229,11 @@ export function digestOf(
 }
 
 /**
- * Principals, namespaces, content types and tag names are few, and repeat in every command. Small
- * bounded caches spare the text codec in both directions.
+ * Principals, namespaces, content types and tag names are few, and repeat in every command. A small
+ * bounded cache spares the text encoder.
  */
 const CACHE_ENTRIES_MAX = 256;
 const encoded = new Map<string, Uint8Array>();
-const decoded = new Map<number, { readonly bytes: Uint8Array; readonly text: string }>();
 
 /** Encodes a text that repeats. */
 export function text(value: string): Uint8Array {
@@ -242,16 +243,4 @@ export function text(value: string): Uint8Array {
   if (encoded.size >= CACHE_ENTRIES_MAX) encoded.clear();
   encoded.set(value, bytes);
   return bytes;
-}
-
-/** Decodes a text that repeats. */
-export function shared(bytes: Uint8Array): string {
-  if (bytes.length === 0) return '';
-  const slot = xxh32(bytes);
-  const cached = decoded.get(slot);
-  if (cached !== undefined && equalBytes(cached.bytes, bytes)) return cached.text;
-  const value = decodeUtf8(bytes);
-  if (decoded.size >= CACHE_ENTRIES_MAX) decoded.clear();
-  decoded.set(slot, { bytes: new Uint8Array(bytes), text: value });
-  return value;
 }

@@ -1,0 +1,41 @@
+/** Finds the operations of a transaction that have the key of an earlier write. */
+import { compareBytes } from '@kvstore/std';
+
+interface OnKey {
+  readonly kind: string;
+  readonly key: Uint8Array;
+}
+
+/** Up to here, to compare all pairs is faster than to sort. */
+const PAIRWISE_MAX = 16;
+
+/** For each operation, the place of the first one before it that writes its key, or -1. */
+export function earlierWrites(operations: readonly OnKey[]): readonly number[] {
+  if (operations.length > PAIRWISE_MAX) return bySorting(operations);
+  return operations.map(({ key }, place) => {
+    for (let before = 0; before < place; before++) {
+      const other = operations[before] as OnKey;
+      if (other.kind !== 'get' && isSame(other.key, key)) return before;
+    }
+    return -1;
+  });
+}
+
+/** The sort is stable, so the operations of one key stay in their order. */
+function bySorting(operations: readonly OnKey[]): readonly number[] {
+  const earlier = operations.map(() => -1);
+  const sorted = [...operations.entries()].sort((a, b) => compareBytes(a[1].key, b[1].key));
+  let written: { readonly place: number; readonly key: Uint8Array } | undefined;
+  for (const [place, { kind, key }] of sorted) {
+    if (written !== undefined && isSame(written.key, key)) earlier[place] = written.place;
+    else if (kind !== 'get') written = { place, key };
+  }
+  return earlier;
+}
+
+/** Why backwards: the keys of a transaction often have the same beginning. */
+function isSame(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
+  return true;
+}
