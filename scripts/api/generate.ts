@@ -166,14 +166,20 @@ function operationsFile(
   messages: readonly protobuf.Type[],
   methods: readonly protobuf.Method[],
 ): string {
+  const frequent = new Set(
+    methods.flatMap(({ parent, requestType }) =>
+      withItems(parent?.parent?.get(requestType) as protobuf.Type),
+    ),
+  );
   return [
     HEADER,
+    `import { NO_BYTES, NO_TEXTS } from '../defaults.ts';\n`,
     `import { enumeration, message, type Operation } from '../schema.ts';\n`,
     `import type * as messages from './messages.ts';\n\n`,
     ...enums.map(
       ({ name, values }) => `const ${name} = enumeration('${name}', ${json(values)});\n`,
     ),
-    ...messages.map(schemaOf),
+    ...messages.map((each) => schemaOf(each, frequent.has(each.name))),
     `\n/** By the name of the method. */\nexport const operations = {\n`,
     ...methods.filter((each) => !each.responseStream).map(operationOf),
     `} as const;\n\n/** Methods that answer a stream. */\nexport const streams = {\n`,
@@ -182,7 +188,33 @@ function operationsFile(
   ].join('');
 }
 
-function schemaOf({ name, fieldsArray }: protobuf.Type): string {
+/** The names of a message that has lists of messages, and of their items. */
+function withItems({ name, fieldsArray, parent }: protobuf.Type): readonly string[] {
+  const lists = fieldsArray.filter((field) => field.repeated && isMessageName(field));
+  return lists.flatMap(({ type }) => [
+    name,
+    type,
+    ...withItems(parent?.get(type) as protobuf.Type),
+  ]);
+}
+
+const DEFAULTS: Readonly<Record<string, string>> = {
+  string: `''`,
+  bytes: 'NO_BYTES',
+  bool: 'false',
+};
+
+function defaultOf(field: protobuf.Field): string {
+  const rule = ruleOf(field);
+  if (rule === 'optional') return 'undefined';
+  if (rule === 'list') return '[]';
+  if (rule === 'map') return 'NO_TEXTS';
+  const type = field.parent?.parent?.get(field.type);
+  if (type instanceof protobuf.Enum) return `'${type.valuesById[0]}'`;
+  return DEFAULTS[field.type] ?? '0';
+}
+
+function schemaOf({ name, fieldsArray }: protobuf.Type, isFrequent: boolean): string {
   const fields = fieldsArray.map((field) => {
     const kind = KINDS[field.type]?.kind;
     const known = kind !== undefined || field.parent?.parent?.get(field.type);
@@ -191,7 +223,9 @@ function schemaOf({ name, fieldsArray }: protobuf.Type): string {
     return `  ['${field.name}', ${field.id}, ${type}, '${ruleOf(field)}'],\n`;
   });
   const list = fields.length === 0 ? '[]' : `[\n${fields.join('')}]`;
-  return `const ${name} = message('${name}', ${list});\n`;
+  const defaults = fieldsArray.map((field) => `${field.name}: ${defaultOf(field)}`).join(', ');
+  const create = isFrequent ? `, (): messages.${name} => ({ ${defaults} })` : '';
+  return `const ${name} = message('${name}', ${list}${create});\n`;
 }
 
 function clientOperationOf(method: protobuf.Method): ClientOperation {

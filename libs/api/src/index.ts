@@ -2,6 +2,7 @@
  * api: the public API as `proto/kvstore/v1/kvstore.proto` declares it. Message types and the table of operations
  * are generated from it (`npm run generate`); the codecs for protobuf and JSON read that table.
  */
+export { hasNames } from './defaults.ts';
 export type { Draft } from './draft.ts';
 export { FieldError } from './field-error.ts';
 export { declarationTexts } from './gen/comments.ts';

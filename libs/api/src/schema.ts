@@ -30,6 +30,8 @@ export interface MessageSchema<M = unknown> {
   readonly byNumber: ReadonlyMap<number, FieldSchema>;
   readonly byName: ReadonlyMap<string, FieldSchema>;
   readonly hasBytes: boolean;
+  /** Generated for what requests have many of: a literal is much faster than a loop over `fields`. */
+  readonly create: (() => object) | undefined;
   /** Never there: it ties the schema to its type. */
   readonly message?: M;
 }
@@ -80,7 +82,11 @@ export function enumeration(name: string, values: Readonly<Record<string, number
 
 type FieldRow = readonly [string, number, FieldSchema['type'], FieldSchema['rule']];
 
-export function message(name: string, rows: readonly FieldRow[]): MessageSchema {
+export function message(
+  name: string,
+  rows: readonly FieldRow[],
+  create?: () => object,
+): MessageSchema {
   const fields = rows.map(([field, number, type, rule]) => ({ name: field, number, type, rule }));
   return {
     is: 'message',
@@ -89,5 +95,6 @@ export function message(name: string, rows: readonly FieldRow[]): MessageSchema 
     byNumber: new Map(fields.map((field) => [field.number, field])),
     byName: new Map(fields.map((field) => [field.name, field])),
     hasBytes: fields.some((field) => field.type === 'bytes'),
+    create,
   };
 }

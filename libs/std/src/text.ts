@@ -10,6 +10,7 @@ const MARKS = [
   [[0xff, 0xfe], 'utf-16le'],
   [[0xfe, 0xff], 'utf-16be'],
 ] as const;
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /**
  * Returns the text without the mark, with its line breaks unchanged. Throws `DecodeError`, which
@@ -19,7 +20,9 @@ export function decodeText(bytes: Uint8Array): string {
   const encoding = MARKS.find(([mark]) => mark.every((byte, i) => bytes[i] === byte))?.[1];
   let text: string;
   try {
-    text = new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes);
+    text = (encoding === undefined ? UTF8 : new TextDecoder(encoding, { fatal: true })).decode(
+      bytes,
+    );
   } catch {
     const replaced = new TextDecoder(encoding ?? 'utf-8').decode(bytes);
     const name = encoding?.startsWith('utf-16') ? 'UTF-16' : 'UTF-8';

@@ -1,4 +1,5 @@
 // Generated from proto/kvstore/v1/kvstore.proto by `npm run generate`: change that file instead.
+import { NO_BYTES, NO_TEXTS } from '../defaults.ts';
 import { enumeration, message, type Operation } from '../schema.ts';
 import type * as messages from './messages.ts';
 
@@ -203,12 +204,12 @@ const BatchPutEntry = message('BatchPutEntry', [
   ['if_version', 6, 'uint64', 'optional'],
   ['content_encoding', 7, 'text', 'one'],
   ['lease', 8, 'uint64', 'one'],
-]);
+], (): messages.BatchPutEntry => ({ key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, if_version: undefined, content_encoding: '', lease: 0 }));
 const BatchPutRequest = message('BatchPutRequest', [
   ['namespace', 1, 'text', 'one'],
   ['entries', 2, BatchPutEntry, 'list'],
   ['idempotency_key', 3, 'text', 'one'],
-]);
+], (): messages.BatchPutRequest => ({ namespace: '', entries: [], idempotency_key: '' }));
 const BatchPutResult = message('BatchPutResult', [
   ['key', 1, 'text', 'one'],
   ['status', 2, 'text', 'one'],
@@ -276,7 +277,7 @@ const OperationCondition = message('OperationCondition', [
   ['if_revision_match', 2, 'uint64', 'optional'],
   ['if_exists', 3, 'bool', 'optional'],
   ['if_value_match', 4, 'bytes', 'optional'],
-]);
+], (): messages.OperationCondition => ({ if_version_match: undefined, if_revision_match: undefined, if_exists: undefined, if_value_match: undefined }));
 const TransactionOperation = message('TransactionOperation', [
   ['type', 1, OperationType, 'required'],
   ['key', 2, 'text', 'required'],
@@ -288,14 +289,14 @@ const TransactionOperation = message('TransactionOperation', [
   ['by', 8, 'int64', 'one'],
   ['content_encoding', 9, 'text', 'one'],
   ['lease', 10, 'uint64', 'one'],
-]);
+], (): messages.TransactionOperation => ({ type: 'OPERATION_TYPE_UNSPECIFIED', key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, conditions: [], by: 0, content_encoding: '', lease: 0 }));
 const Compare = message('Compare', [
   ['key', 1, 'text', 'required'],
   ['target', 2, CompareTarget, 'required'],
   ['op', 3, CompareOp, 'one'],
   ['value', 4, 'bytes', 'optional'],
   ['number', 5, 'uint64', 'optional'],
-]);
+], (): messages.Compare => ({ key: '', target: 'COMPARE_TARGET_UNSPECIFIED', op: 'COMPARE_OP_UNSPECIFIED', value: undefined, number: undefined }));
 const TransactionRequest = message('TransactionRequest', [
   ['namespace', 1, 'text', 'one'],
   ['operations', 2, TransactionOperation, 'list'],
@@ -303,7 +304,7 @@ const TransactionRequest = message('TransactionRequest', [
   ['success', 4, TransactionOperation, 'list'],
   ['failure', 5, TransactionOperation, 'list'],
   ['idempotency_key', 6, 'text', 'one'],
-]);
+], (): messages.TransactionRequest => ({ namespace: '', operations: [], compare: [], success: [], failure: [], idempotency_key: '' }));
 const TransactionResult = message('TransactionResult', [
   ['type', 1, 'text', 'one'],
   ['key', 2, 'text', 'one'],

@@ -25,9 +25,10 @@ export function decodeJson<M>(schema: MessageSchema<M>, value: unknown, elsewher
 
 /** `path` leads to the object, with a dot after it. */
 function message(schema: MessageSchema, value: unknown, path: string, elsewhere = NONE): Fields {
-  const known = schema.fields.filter(({ name }) => !elsewhere.has(name));
   if (!isObject(value)) {
-    const names = known.map(({ name }) => name).join(', ');
+    const names = knownFields(schema, elsewhere)
+      .map(({ name }) => name)
+      .join(', ');
     return refuse(
       `${path === '' ? 'is' : `needs ${path.slice(0, -1)},`} a JSON object with ${names}`,
     );
@@ -39,13 +40,19 @@ function message(schema: MessageSchema, value: unknown, path: string, elsewhere 
     const field = schema.byName.get(name);
     if (field !== undefined) {
       read[name] = fieldValue(field, value[name], path + name, encoding);
-    } else if (name !== ENCODING || !schema.hasBytes) refuse(unknown(name, known, path));
+    } else if (name !== ENCODING || !schema.hasBytes) {
+      refuse(unknown(name, knownFields(schema, elsewhere), path));
+    }
   }
-  for (const { name, rule, type } of known) {
-    if (rule === 'required' && !Object.hasOwn(value, name))
+  for (const { name, rule, type } of schema.fields) {
+    if (rule === 'required' && !Object.hasOwn(value, name) && !elsewhere.has(name))
       refuse(`needs ${path}${name}, ${expected(type)}`);
   }
   return read;
+}
+
+function knownFields({ fields }: MessageSchema, elsewhere: Names): readonly FieldSchema[] {
+  return fields.filter(({ name }) => !elsewhere.has(name));
 }
 
 function encodingIn(value: Fields, path: string): Encoding {
@@ -108,11 +115,8 @@ function single(
 
 function requireString(value: unknown, path: string): string {
   if (typeof value !== 'string') return wrong('text', path);
-  return LONE_SURROGATE.test(value) ? refuse(`has half a surrogate pair in ${path}`) : value;
+  return value.isWellFormed() ? value : refuse(`has half a surrogate pair in ${path}`);
 }
-
-/** In Unicode mode a pair is one code point, so only half of one matches. */
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 function numberOf(value: unknown, type: ScalarKind, path: string): number {
   if (typeof value !== 'number' || !Number.isInteger(value)) return wrong(type, path);

@@ -5,6 +5,7 @@
  * Bytes are views of the message.
  */
 import { DecodeError } from '@kvstore/std';
+import { NO_BYTES, NO_TEXTS } from '../defaults.ts';
 import { FieldError } from '../field-error.ts';
 import type { EnumSchema, FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
 import { ProtoReader, WireType } from './proto-reader.ts';
@@ -24,6 +25,7 @@ export function decodeMessage<M>(schema: MessageSchema<M>, bytes: Buffer): M {
 
 /** Every field at its default. */
 export function newMessage<M>(schema: MessageSchema<M>): M {
+  if (schema.create !== undefined) return schema.create() as M;
   const message: Fields = {};
   for (const field of schema.fields) message[field.name] = defaultOf(field);
   return message as M;
@@ -32,15 +34,14 @@ export function newMessage<M>(schema: MessageSchema<M>): M {
 function defaultOf({ rule, type }: FieldSchema): unknown {
   if (rule === 'optional') return undefined;
   if (rule === 'list') return [];
-  // Why no prototype: a name of a client's is a key here.
-  if (rule === 'map') return Object.create(null);
+  if (rule === 'map') return NO_TEXTS;
   if (typeof type === 'object') return 'numbers' in type ? type.names.get(0) : undefined;
   return defaults[type];
 }
 
 const defaults: Readonly<Record<ScalarKind, unknown>> = {
   text: '',
-  bytes: new Uint8Array(0),
+  bytes: NO_BYTES,
   bool: false,
   uint32: 0,
   uint64: 0,
@@ -62,11 +63,14 @@ class MessageReader {
   #take(reader: ProtoReader, field: FieldSchema, into: Fields): void {
     const { name, type, rule } = field;
     if (rule === 'map') {
-      if (reader.is(WireType.bytes)) this.#takeEntry(reader.message(), into[name] as Fields);
+      if (!reader.is(WireType.bytes)) return;
+      if (into[name] === NO_TEXTS) into[name] = Object.create(null);
+      this.#takeEntry(reader.message(), into[name] as Fields);
     } else if (rule === 'list') {
       this.#takeItem(reader, field, into[name] as unknown[]);
     } else if (reader.is(wireTypeOf(type))) {
-      into[name] = this.#value(reader, field, into[name]);
+      const isMerged = type === 'time' || (typeof type === 'object' && type.is === 'message');
+      into[name] = this.#value(reader, field, isMerged ? into[name] : undefined);
     }
   }
 

@@ -25,14 +25,16 @@ const TAG_MAX = 0xffff_ffff;
 
 export class ProtoReader {
   readonly #bytes: Buffer;
-  #at = 0;
+  #at: number;
   readonly #end: number;
   #field = 0;
   #wireType = 0;
 
-  constructor(bytes: Buffer) {
+  /** The message is `bytes[start, end)`. */
+  constructor(bytes: Buffer, start = 0, end = bytes.length) {
     this.#bytes = bytes;
-    this.#end = bytes.length;
+    this.#at = start;
+    this.#end = end;
   }
 
   get done(): boolean {
@@ -105,28 +107,41 @@ export class ProtoReader {
 
   /** A view. */
   bytes(): Buffer {
-    const length = this.uint64();
-    const start = this.#at;
-    if (length > this.#end - start) throw new DecodeError('a length passes the end');
-    this.#at = start + length;
-    return this.#bytes.subarray(start, start + length);
+    return this.#bytes.subarray(this.#pass(), this.#at);
   }
 
   text(): string {
-    const bytes = this.utf8();
-    return bytes.length === 0 ? '' : bytes.toString('utf8');
+    const start = this.#pass();
+    const encoding = this.#checkText(start) ? 'latin1' : 'utf8';
+    return start === this.#at ? '' : this.#bytes.toString(encoding, start, this.#at);
   }
 
   /** Text as its bytes: a view. */
   utf8(): Buffer {
-    const bytes = this.bytes();
-    if (!isAscii(bytes) && !isUtf8(bytes)) throw new DecodeError('a text is not UTF-8');
-    return bytes;
+    const start = this.#pass();
+    this.#checkText(start);
+    return this.#bytes.subarray(start, this.#at);
   }
 
   /** A nested message. */
   message(): ProtoReader {
-    return new ProtoReader(this.bytes());
+    return new ProtoReader(this.#bytes, this.#pass(), this.#at);
+  }
+
+  /** Moves behind a value with a length, and returns where it begins. */
+  #pass(): number {
+    const length = this.uint64();
+    const start = this.#at;
+    if (length > this.#end - start) throw new DecodeError('a length passes the end');
+    this.#at = start + length;
+    return start;
+  }
+
+  /** Checks that the value just passed is UTF-8. True: it is known to be ASCII. */
+  #checkText(start: number): boolean {
+    if (isAscii(this.#bytes, start, this.#at)) return true;
+    if (isUtf8(this.#bytes.subarray(start, this.#at))) return false;
+    throw new DecodeError('a text is not UTF-8');
   }
 
   skip(depth = 0): void {
@@ -137,7 +152,7 @@ export class ProtoReader {
       case WireType.fixed64:
         return this.#skipBytes(8);
       case WireType.bytes:
-        this.bytes();
+        this.#pass();
         return;
       case WireType.startGroup:
         return this.#skipGroup(this.#field, depth + 1);
@@ -168,9 +183,8 @@ export class ProtoReader {
 const ASCII_LOOP_MAX = 64;
 
 /** Only short ones are looked at: for others the platform is faster. */
-function isAscii(bytes: Buffer): boolean {
-  const { length } = bytes;
-  if (length > ASCII_LOOP_MAX) return false;
-  for (let i = 0; i < length; i++) if ((bytes[i] as number) >= 0x80) return false;
+function isAscii(bytes: Buffer, start: number, end: number): boolean {
+  if (end - start > ASCII_LOOP_MAX) return false;
+  for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return false;
   return true;
 }
