@@ -13,6 +13,7 @@ import {
 import {
   commandBytesMax,
   type Content,
+  earlierWrites,
   encodeCommand,
   type Operation,
   type TransactionCommand,
@@ -118,21 +119,17 @@ function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure 
 }
 
 function checkOperations(operations: readonly Operation[]): Failure | undefined {
-  const written = new Map<string, number>();
-  for (const [place, operation] of operations.entries()) {
+  const earlier = earlierWrites(operations);
+  for (let place = 0; place < operations.length; place++) {
+    const operation = operations[place] as Operation;
     const refusal =
       checkKey(operation.key) ?? (operation.kind === 'put' ? checkContent(operation) : undefined);
     if (refusal !== undefined) {
       return { ...refusal, detail: `Operation ${place}: ${refusal.detail}` };
     }
-    if (operation.kind === 'get') continue;
-    const key = Buffer.from(operation.key).toString('utf8');
-    const earlier = written.get(key);
-    if (earlier !== undefined) {
-      const detail = `Operations ${earlier} and ${place} write the same key: a transaction writes a key once.`;
-      return failure('INVALID_ARGUMENT', detail);
-    }
-    written.set(key, place);
+    if (operation.kind === 'get' || earlier[place] === -1) continue;
+    const detail = `Operations ${earlier[place]} and ${place} write the same key: a transaction writes a key once.`;
+    return failure('INVALID_ARGUMENT', detail);
   }
   return undefined;
 }

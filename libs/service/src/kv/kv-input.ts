@@ -18,7 +18,16 @@ export function checkNamespace(namespace: string): Failure | undefined {
 }
 
 export function checkKey(key: Uint8Array): Failure | undefined {
-  return checkKeyLength(key.length) ?? (isUtf8(key) ? undefined : invalid('The key is not UTF-8.'));
+  const refusal = checkKeyLength(key.length);
+  if (refusal !== undefined || isAscii(key) || isUtf8(key)) return refusal;
+  return invalid('The key is not UTF-8.');
+}
+
+/** For a key, a loop is faster than a call into the runtime. */
+function isAscii(key: Uint8Array): boolean {
+  let bits = 0;
+  for (let i = 0; i < key.length; i++) bits |= key[i] as number;
+  return bits < 0x80;
 }
 
 /** Checks a value that is sent in one piece. */

@@ -1,5 +1,5 @@
 /** Converts request fields that several operations share. Throws `FailureException`. */
-import type { Conditions, Consistency as ConsistencyName } from '@kvstore/api';
+import { type Conditions, type Consistency as ConsistencyName, hasNames } from '@kvstore/api';
 import type { Consistency, DeleteRequest, QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, refuse } from '@kvstore/contract';
 import type { Condition, Content, Tag } from '@kvstore/state-machine';
@@ -132,23 +132,20 @@ export interface ContentFields {
 /** What the put of one key stores. */
 export function contentOf(request: ContentFields): Content {
   const { value, content_type: type, content_encoding: contentEncoding, tags, lease } = request;
-  const content = {
+  return {
     value,
     contentType: type || DEFAULT_CONTENT_TYPE,
     tags: tags === undefined ? NO_TAGS : tagListOf(tags),
     ttlMs: ttlOf(request),
-  };
-  if (contentEncoding === '' && lease === 0) return content;
-  return {
-    ...content,
-    ...(contentEncoding !== '' && { contentEncoding }),
-    ...(lease !== 0 && { lease: count(lease, 'lease') }),
+    contentEncoding: contentEncoding || undefined,
+    lease: lease === 0 ? undefined : count(lease, 'lease'),
   };
 }
 
 const NO_TAGS: readonly Tag[] = [];
 
 function tagListOf(tags: NonNullable<ContentFields['tags']>): readonly Tag[] {
+  if (!(tags instanceof Map) && !hasNames(tags)) return NO_TAGS;
   const pairs = tags instanceof Map ? [...tags] : Object.entries(tags);
   return inOrder(pairs.map(([name, value]) => ({ name, value })));
 }

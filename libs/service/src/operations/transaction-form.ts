@@ -3,27 +3,16 @@
  * ignored. Otherwise the client could lose a condition or a time to live without noticing. Throws
  * `FailureException`.
  */
-import type { TransactionOperation, TransactionRequest } from '@kvstore/api';
+import { hasNames, type TransactionOperation, type TransactionRequest } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 
-const CONTENT = [
-  'value',
-  'content_type',
-  'content_encoding',
-  'ttl_seconds',
-  'tags',
-  'lease',
-] as const;
-const FIELDS = [...CONTENT, 'by'] as const;
-
 /** The fields that each type has besides its key. A missing type is reported elsewhere. */
-const TAKEN: Readonly<Record<TransactionOperation['type'], readonly (typeof FIELDS)[number][]>> = {
-  OPERATION_TYPE_UNSPECIFIED: FIELDS,
-  PUT: CONTENT,
-  DELETE: [],
-  GET: [],
-  ADD: ['by'],
-};
+const TAKEN = {
+  PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease',
+  DELETE: 'no more than a key',
+  GET: 'no more than a key',
+  ADD: 'by',
+} as const;
 
 export function checkForm(request: TransactionRequest): void {
   const { operations, compare, success, failure: otherwise } = request;
@@ -31,41 +20,49 @@ export function checkForm(request: TransactionRequest): void {
   if (operations.length > 0 === isBranching) {
     refuse('A transaction has either operations, or compare with success and failure.');
   }
-  for (const list of ['operations', 'success', 'failure'] as const) {
-    for (const [place, operation] of request[list].entries()) {
-      checkOperation(operation, `${list}[${place}]`);
-      checkConditions(operation, `${list}[${place}]`, list === 'operations');
-    }
-  }
+  checkList(operations, 'operations');
+  checkList(success, 'success');
+  checkList(otherwise, 'failure');
 }
 
-function checkOperation(operation: TransactionOperation, name: string): void {
-  const { type } = operation;
-  for (const field of FIELDS) {
-    if (TAKEN[type].includes(field) || isDefault(operation[field])) continue;
-    const taken = TAKEN[type].join(', ') || 'no more than a key';
-    refuse(`${name} has ${field}, which ${type} does not take: it has ${taken}.`);
-  }
+function checkList(operations: readonly TransactionOperation[], list: string): void {
+  operations.forEach((operation, place) => {
+    const fault = unusedField(operation) ?? conditionFault(operation, list === 'operations');
+    if (fault !== undefined) refuse(`${list}[${place}] has ${fault}.`);
+  });
+}
+
+function unusedField(operation: TransactionOperation): string | undefined {
+  const { type, by } = operation;
+  if (type === 'OPERATION_TYPE_UNSPECIFIED') return undefined;
+  const content = type === 'PUT' ? undefined : firstContent(operation);
+  const field = content ?? (type === 'ADD' || by === 0 ? undefined : 'by');
+  return field && `${field}, which ${type} does not take: it has ${TAKEN[type]}`;
+}
+
+/** The first field that is set, of those that only a put takes. */
+function firstContent(operation: TransactionOperation): string | undefined {
+  if (operation.value.length > 0) return 'value';
+  if (operation.content_type !== '') return 'content_type';
+  if (operation.content_encoding !== '') return 'content_encoding';
+  if (operation.ttl_seconds !== 0) return 'ttl_seconds';
+  if (hasNames(operation.tags)) return 'tags';
+  return operation.lease === 0 ? undefined : 'lease';
 }
 
 /**
  * Refuses empty conditions. A client gets them when its number is undefined, because JSON then
  * leaves out the field.
  */
-function checkConditions(
+function conditionFault(
   { conditions }: TransactionOperation,
-  name: string,
   mayHave: boolean,
-): void {
-  if (conditions.length === 0) return;
-  if (!mayHave) refuse(`${name} has conditions: with compare, what must hold stands there.`);
-  const isEmpty = (each: object): boolean =>
-    Object.values(each).every((value) => value === undefined);
-  if (conditions.some(isEmpty)) refuse(`${name} has an empty condition: say what must hold.`);
+): string | undefined {
+  if (conditions.length === 0) return undefined;
+  if (!mayHave) return 'conditions: with compare, what must hold stands there';
+  return conditions.some(isEmpty) ? 'an empty condition: say what must hold' : undefined;
 }
 
-function isDefault(value: number | string | Uint8Array | TransactionOperation['tags']): boolean {
-  if (typeof value === 'number') return value === 0;
-  if (typeof value === 'string' || value instanceof Uint8Array) return value.length === 0;
-  return Object.keys(value).length === 0;
+function isEmpty(condition: object): boolean {
+  return Object.values(condition).every((value) => value === undefined);
 }

@@ -5,7 +5,12 @@
  */
 import type { Compare as CompareMessage, TransactionOperation } from '@kvstore/api';
 import { failure, type Failure } from '@kvstore/contract';
-import type { Compare, Operation, TransactionOutcome } from '@kvstore/state-machine';
+import {
+  type Compare,
+  type Operation,
+  putOperation,
+  type TransactionOutcome,
+} from '@kvstore/state-machine';
 import { keyState } from '../kv/rejection.ts';
 import { bytesOf, contentOf, namespaceOf, refuseField } from './fields.ts';
 import type { Handler } from './operation.ts';
@@ -16,16 +21,17 @@ import { transactionResults } from './transaction-results.ts';
 export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
   const time = new TimeLeft(timeoutMs);
-  const { operations } = request;
   checkForm(request);
-  const conditions = operations.flatMap(conditionsOf);
+  const isBranching = request.operations.length === 0;
+  const conditions = conditionsOf(request.operations);
+  const onSuccess = isBranching ? request.success : request.operations;
   const command = {
     kind: 'transaction' as const,
     namespace: namespaceOf(request),
     principal,
     idempotencyKey: request.idempotency_key || undefined,
-    compares: [...conditions.map(({ compare }) => compare), ...request.compare.map(compareOf)],
-    success: [...operations, ...request.success].map(operationOf),
+    compares: isBranching ? request.compare.map(compareOf) : conditions.map((each) => each.compare),
+    success: onSuccess.map(operationOf),
     failure: request.failure.map(operationOf),
   };
   const outcome = await kv.write(command, timeoutMs);
@@ -33,10 +39,10 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: CONFLICT } : outcome;
   }
   const { succeeded, revision } = outcome;
-  if (!succeeded && operations.length > 0) return conflict(outcome, conditions);
-  const carriedOut = succeeded ? command.success : command.failure;
-  const results = await transactionResults(carriedOut, outcome, command.namespace, kv, time);
-  return { succeeded, revision, results };
+  if (!succeeded && !isBranching) return conflict(outcome, conditions);
+  const carriedOut = succeeded ? onSuccess : request.failure;
+  const known = transactionResults(carriedOut, outcome, command.namespace, kv, time);
+  return { succeeded, revision, results: known instanceof Promise ? await known : known };
 };
 
 const CONFLICT = 409;
@@ -50,30 +56,29 @@ interface Condition {
   readonly compare: Compare;
 }
 
-function conditionsOf(
-  { key, conditions }: TransactionOperation,
-  place: number,
-): readonly Condition[] {
-  const equal = { key: bytesOf(key), relation: 'equal' as const };
-  const compares = conditions.flatMap((condition) => {
-    const { if_version_match: version, if_revision_match: revision } = condition;
-    const { if_exists: exists, if_value_match: value } = condition;
-    return [
-      version !== undefined && named('if_version_match', 'version', version),
-      revision !== undefined && named('if_revision_match', 'mod-revision', revision),
-      exists !== undefined && named('if_exists', 'exists', exists ? 1 : 0),
-      value !== undefined && {
-        name: 'if_value_match',
-        compare: { ...equal, target: 'value' as const, operand: value },
-      },
-    ].filter((each) => each !== false);
+function conditionsOf(operations: readonly TransactionOperation[]): readonly Condition[] {
+  const all: Condition[] = [];
+  operations.forEach(({ key, conditions }, place) => {
+    for (const condition of conditions) {
+      for (const [name, target] of CONDITIONS) {
+        const given = condition[name];
+        if (given === undefined) continue;
+        const operand = typeof given === 'boolean' ? Number(given) : given;
+        const compare = { key: bytesOf(key), relation: 'equal', target, operand } as Compare;
+        all.push({ place, key, name, compare });
+      }
+    }
   });
-  return compares.map((each) => ({ place, key, ...each }));
-
-  function named(name: string, target: 'version' | 'mod-revision' | 'exists', operand: number) {
-    return { name, compare: { ...equal, target, operand } };
-  }
+  return all;
 }
+
+/** What each field of a condition compares. */
+const CONDITIONS = [
+  ['if_version_match', 'version'],
+  ['if_revision_match', 'mod-revision'],
+  ['if_exists', 'exists'],
+  ['if_value_match', 'value'],
+] as const;
 
 /** The conditions that failed, with the present state of their keys. */
 function conflict(
@@ -116,7 +121,7 @@ const RELATIONS = {
 } as const;
 
 function compareOf({ key, target, op, value, number }: CompareMessage, place: number): Compare {
-  const common = { key: bytesOf(key), relation: RELATIONS[op] };
+  const relation = RELATIONS[op];
   if (target === 'COMPARE_TARGET_UNSPECIFIED') {
     return refuseField(`compare[${place}].target is missing`);
   }
@@ -124,20 +129,20 @@ function compareOf({ key, target, op, value, number }: CompareMessage, place: nu
     if (value === undefined) {
       return refuseField(`compare[${place}] compares a value: it needs a text or bytes`);
     }
-    return { ...common, target: 'value', operand: value };
+    return { key: bytesOf(key), relation, target: 'value', operand: value };
   }
   if (number === undefined || (target === 'EXISTS' && number > 1)) {
     const needed = target === 'EXISTS' ? 'true or false, or 1 or 0' : 'a number';
     return refuseField(`compare[${place}] compares ${target}: it needs ${needed}`);
   }
-  return { ...common, target: TARGETS[target], operand: number };
+  return { key: bytesOf(key), relation, target: TARGETS[target], operand: number };
 }
 
 function operationOf(operation: TransactionOperation, place: number): Operation {
   const key = bytesOf(operation.key);
   switch (operation.type) {
     case 'PUT':
-      return { kind: 'put', key, ...contentOf(operation) };
+      return putOperation(key, contentOf(operation));
     case 'DELETE':
       return { kind: 'delete', key };
     case 'GET':
