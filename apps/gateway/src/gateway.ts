@@ -20,6 +20,7 @@ import { WatchSocket } from './http/watch/watch-socket.ts';
 import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
 import { GrpcServer } from './grpc/grpc-server.ts';
 import { GatewayModule, type GatewayModuleOptions } from './gateway.module.ts';
+import { withJsonRoutes } from './http/json/hot-json-routes.ts';
 import { hotKeyRoutes } from './http/keys/hot-key-routes.ts';
 import { KeyRoutes } from './http/keys/key-routes.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
@@ -75,7 +76,7 @@ export class Gateway {
     this.http = http;
     this.#options = options;
     this.#openGateways = openGateways;
-    http.serveHot(hotKeyRoutes(http.get(KeyRoutes)));
+    http.serveHot(withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls));
     this.#sockets = serveSockets(http, service, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax);
     if (tls !== undefined) serveBehind(tls, http, this.#grpc);

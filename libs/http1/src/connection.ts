@@ -16,7 +16,7 @@
  */
 import type { Socket } from 'node:net';
 import { assert } from '@kvstore/std';
-import type { HeadParser } from './head-parser.ts';
+import type { HeadParser, RequestHead } from './head-parser.ts';
 import type { Http1Limits } from './limits.ts';
 import { Http1Request, type AnswerParts, type AnswerSink } from './request.ts';
 
@@ -27,7 +27,7 @@ export type RefusalCode = 'ERR_HTTP_REQUEST_TIMEOUT' | 'HPE_INVALID_EOF_STATE';
 export interface ConnectionOwner {
   readonly limits: Http1Limits;
   readonly head: HeadParser;
-  readonly serves: (target: string) => boolean;
+  readonly serves: (target: string, head: RequestHead) => boolean;
   readonly handler: (request: Http1Request) => void;
   /** The last lines of a head. */
   ends(last: boolean): string;
@@ -163,7 +163,7 @@ export class Http1Connection implements AnswerSink {
       if (this.#busy) return this.#hold(bytes.subarray(at));
       const verdict = head.parse(bytes, at);
       if (verdict === 'partial') return this.#keepHead(bytes.subarray(at));
-      if (verdict === 'unusual' || !this.#owner.serves(head.target)) {
+      if (verdict === 'unusual' || !this.#owner.serves(head.target, head)) {
         return this.#leave(bytes.subarray(at));
       }
       const bodyAt = at + head.headBytes;

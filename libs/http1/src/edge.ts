@@ -6,13 +6,13 @@
 import type { Socket } from 'node:net';
 import { AnswerEnds } from './answer.ts';
 import { Http1Connection, type ConnectionOwner, type RefusalCode } from './connection.ts';
-import { HeadParser, type HeadSyntax } from './head-parser.ts';
+import { HeadParser, type HeadSyntax, type RequestHead } from './head-parser.ts';
 import { HTTP1_LIMITS, type Http1Limits } from './limits.ts';
 import type { Http1Request } from './request.ts';
 
 export interface Http1Options extends Pick<HeadSyntax, 'methods' | 'prefix' | 'fields'> {
   /** False hands the connection over. It is asked before the body is there, perhaps more than once. */
-  readonly serves: (target: string) => boolean;
+  readonly serves: (target: string, head: RequestHead) => boolean;
   /** Called once for a request, in their order on a connection; it answers now or later, and never throws. */
   readonly handler: (request: Http1Request) => void;
   /** The socket is the other server's from now on, at the start of a request. */
@@ -25,7 +25,7 @@ export interface Http1Options extends Pick<HeadSyntax, 'methods' | 'prefix' | 'f
 export class Http1Edge implements ConnectionOwner {
   readonly limits: Http1Limits;
   readonly head: HeadParser;
-  readonly serves: (target: string) => boolean;
+  readonly serves: (target: string, head: RequestHead) => boolean;
   readonly handler: (request: Http1Request) => void;
   readonly refuse: (code: RefusalCode, socket: Socket) => void;
   readonly #handOver: (socket: Socket) => void;

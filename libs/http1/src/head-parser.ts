@@ -14,13 +14,20 @@ import { FieldNames, FieldRole } from './field-names.ts';
 
 export interface HeadSyntax {
   /** Methods of the hot routes, and whether a body may follow. */
-  readonly methods: Readonly<Record<string, { readonly body: boolean }>>;
-  /** All hot targets begin with it. */
+  readonly methods: Readonly<Record<string, { readonly body: boolean; readonly prefix?: string }>>;
+  /** Hot targets begin with it, unless their method has a prefix of its own. */
   readonly prefix: string;
   /** Names in lower case of the fields that a handler asks for; others are checked and skipped. */
   readonly fields: readonly string[];
   readonly headBytesMax: number;
   readonly bodyBytesMax: number;
+}
+
+/** What is known of a request before its body. */
+export interface RequestHead {
+  readonly method: string;
+  /** The value of a field that is asked for; `name` in lower case. */
+  field(name: string): string | undefined;
 }
 
 export type HeadVerdict = 'whole' | 'partial' | 'unusual';
@@ -46,7 +53,7 @@ const ZERO = 0x30;
 /** More would not be a safe integer. */
 const LENGTH_DIGITS_MAX = 15;
 
-export class HeadParser {
+export class HeadParser implements RequestHead {
   method = '';
   target = '';
   /** Names and values in turn, of the fields that are asked for and were sent. */
@@ -65,10 +72,10 @@ export class HeadParser {
   #lengthSeen = false;
 
   constructor({ methods, prefix, fields, headBytesMax, bodyBytesMax }: HeadSyntax) {
-    this.#methods = Object.entries(methods).map(([name, { body }]) => ({
+    this.#methods = Object.entries(methods).map(([name, { body, prefix: own = prefix }]) => ({
       name,
       body,
-      start: Buffer.from(`${name} ${prefix}`, 'latin1'),
+      start: Buffer.from(`${name} ${own}`, 'latin1'),
       targetAt: name.length + 1,
     }));
     this.#names = new FieldNames(fields);
@@ -86,6 +93,12 @@ export class HeadParser {
     if (verdict === 'whole') this.headBytes = this.#at - start;
     const full = this.#end - start === this.#headBytesMax;
     return verdict === 'partial' && full ? 'unusual' : verdict;
+  }
+
+  field(name: string): string | undefined {
+    const { fields } = this;
+    for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
+    return undefined;
   }
 
   #requestLine(): HeadVerdict {
@@ -190,7 +203,7 @@ export class HeadParser {
   /** What is sent twice, Node joins or drops, each by its own rule. */
   #keep(name: string, value: string): boolean {
     const { fields } = this;
-    for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return false;
+    if (this.field(name) !== undefined) return false;
     this.fields = fields.length === 0 ? [name, value] : [...fields, name, value];
     return true;
   }

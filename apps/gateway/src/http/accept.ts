@@ -24,7 +24,7 @@ export function wantsEntry(accept: string | undefined): boolean {
 
 /** For answers that exist only as JSON. */
 export function requireJson(accept: string | undefined): void {
-  if (accept === undefined) return;
+  if (accept === undefined || accept === '*/*' || accept === 'application/json') return;
   const accepted = parse(accept).some(
     ({ type, quality }) =>
       quality > 0 && (type === '*/*' || type === 'application/*' || type === 'application/json'),

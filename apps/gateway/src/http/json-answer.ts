@@ -32,8 +32,8 @@ export function answerBytes(
   reply.hijack();
   reply.raw.writeHead(200, {
     ...fields,
-    'content-length': body.length,
     [REQUEST_ID_HEADER]: request.id,
+    'content-length': body.length,
   });
   reply.raw.end(body);
 }

@@ -69,8 +69,7 @@ export class CrossOrigin {
 
   /** A browser sends some POSTs of any page without asking first, and only hides the answer. */
   refusalOf({ method, headers, url = '' }: IncomingMessage): Failure | undefined {
-    const site = headers['sec-fetch-site'];
-    if (method !== 'POST' || (site !== 'cross-site' && site !== 'same-site')) return undefined;
+    if (method !== 'POST' || !isOfOtherOrigin(headers['sec-fetch-site'])) return undefined;
     return this.#allowedFor(headers.origin, url) === undefined ? notAllowed() : undefined;
   }
 
@@ -88,6 +87,11 @@ export class CrossOrigin {
     if (this.#named.has(origin)) return origin;
     return this.#any && !isAdministrative(target) ? ANY : undefined;
   }
+}
+
+/** By the `Sec-Fetch-Site` of a request. */
+export function isOfOtherOrigin(site: unknown): boolean {
+  return site === 'cross-site' || site === 'same-site';
 }
 
 function notAllowed(): Failure {

@@ -7,7 +7,7 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { Http1Edge, type Http1Options } from '@kvstore/http1';
 import { answerClientError } from './client-error.ts';
-import { CrossOrigin } from './cross-origin.ts';
+import { CrossOrigin, isOfOtherOrigin } from './cross-origin.ts';
 import type { HttpLimits } from './http-limits.ts';
 
 /** The routes, and what answers them. Everything else about HTTP is the server's. */
@@ -21,8 +21,9 @@ export function serveHotRoutes(
   crossOrigin = new CrossOrigin([]),
 ): Http1Edge {
   const accept = server.listeners('connection');
+  const checked = 'POST' in routes.methods ? withPostChecks(routes) : routes;
   const edge = new Http1Edge({
-    ...(crossOrigin.isOff ? routes : withOrigins(routes, crossOrigin)),
+    ...(crossOrigin.isOff ? checked : withOrigins(checked, crossOrigin)),
     limits: {
       firstByteMsMax: limits.headersTimeoutMs,
       idleMsMax: limits.keepAliveTimeoutMs,
@@ -36,6 +37,24 @@ export function serveHotRoutes(
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => edge.accept(socket));
   return edge;
+}
+
+const PLAIN_MEDIA_TYPE = /^[a-z]+\/[a-z][a-z0-9.+-]*(; ?charset=[a-z0-9-]+)?$/i;
+
+/** Leaves to the server each POST that it might refuse: for the page that sent it, or for its Content-Type. */
+function withPostChecks(routes: HotRoutes): HotRoutes {
+  return {
+    ...routes,
+    fields: [...routes.fields, 'content-type', 'sec-fetch-site'],
+    serves: (target, head) => {
+      if (head.method === 'POST') {
+        const type = head.field('content-type');
+        if (type !== undefined && !PLAIN_MEDIA_TYPE.test(type)) return false;
+        if (isOfOtherOrigin(head.field('sec-fetch-site'))) return false;
+      }
+      return routes.serves(target, head);
+    },
+  };
 }
 
 function withOrigins(routes: HotRoutes, crossOrigin: CrossOrigin): HotRoutes {

@@ -51,10 +51,11 @@ export function queryFields({ fields }: MessageSchema, route: Route): QueryField
       for (const [name, { rule, type }] of parameters) {
         if (rule === 'required' && query.get(name) === undefined) refuseMissing(name, type);
       }
-      const given = parameters.filter(([name]) => query.get(name) !== undefined);
-      return Object.fromEntries(
-        given.map(([name, field]) => [field.name, valueOf(query, name, field)]),
-      );
+      const given: Record<string, unknown> = {};
+      for (const [name, field] of parameters) {
+        if (query.get(name) !== undefined) given[field.name] = valueOf(query, name, field);
+      }
+      return given;
     },
   };
 }

@@ -19,8 +19,9 @@ import type { Condition } from '@kvstore/state-machine';
 import { readSmall } from '../body.ts';
 import { refuseConditions, writeConditions } from '../conditions.ts';
 import { refuseCoding } from '../content-coding.ts';
-import { verifyBodyBy } from '../digests.ts';
+import { digestsIn, verifyBody, verifyBodyBy } from '../digests.ts';
 import type { HttpCall } from '../http-call.ts';
+import type { HotExchange, KeyFields } from '../keys/key-exchange.ts';
 import { integerOf, orThrow, timeoutOf } from '../parameters.ts';
 import { parseQuery, type Query } from '../query.ts';
 import { parseKeyTarget, queryOf } from '../request-target.ts';
@@ -47,10 +48,27 @@ export function requestDecoder<Message>(
       ...headerValues(call, schema, query),
     };
     const message =
-      route.body === '*'
-        ? await bodyOf(request, schema, new Set([...inPath, ...Object.keys(elsewhere)]))
-        : newMessage(schema);
+      route.body === '*' ? messageIn(await bodyOf(request), schema, elsewhere) : newMessage(schema);
     call.timeoutMs = timeoutOf(query);
+    return Object.assign(message as Fields, elsewhere) as Message;
+  };
+}
+
+/** The same for the hot edge, where the body has arrived. The route has a body, and no field in its path. */
+export function hotRequestDecoder<Message>(
+  schema: MessageSchema,
+  route: Route,
+): (exchange: HotExchange) => Message {
+  const inQuery = queryFields(schema, route);
+  return (exchange) => {
+    const query = orThrow(parseQuery(queryOf(exchange.target), inQuery.table));
+    const elsewhere = Object.assign(inQuery.read(query), headerValues(exchange, schema, query));
+    refuseCoding(exchange.field('content-encoding'));
+    const bytes = exchange.readValue();
+    const digests = digestsIn(exchange);
+    if (digests !== undefined) verifyBody(bytes, digests);
+    const message = messageIn(bytes, schema, elsewhere);
+    exchange.timeoutMs = timeoutOf(query);
     return Object.assign(message as Fields, elsewhere) as Message;
   };
 }
@@ -90,7 +108,7 @@ function restOfPath({ raw }: HttpRequest, path: string): string {
   return Buffer.from(key).toString('utf8');
 }
 
-function headerValues(fields: HttpCall, schema: MessageSchema, query: Query): Fields {
+function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): Fields {
   if (!schema.byName.has('idempotency_key')) return {};
   const values: Fields = {};
   const key = fields.field('idempotency-key');
@@ -134,17 +152,19 @@ function namedAsDeclared(schema: MessageSchema, body: unknown): unknown {
 }
 
 /** Fastify has already read some bodies. Others are read here. */
-async function bodyOf(
-  request: HttpRequest,
-  schema: MessageSchema,
-  elsewhere: ReadonlySet<string>,
-): Promise<unknown> {
+async function bodyOf(request: HttpRequest): Promise<Uint8Array> {
   refuseCoding(request.raw.headers['content-encoding']);
   const { body } = request as { readonly body?: unknown };
   const bytes = Buffer.isBuffer(body) ? body : await readSmall(request.raw);
   if (!(bytes instanceof Uint8Array)) throw new FailureException(bytes);
   verifyBodyBy(request.raw.headers, bytes);
   verifyBodyBy(request.raw.trailers, bytes);
-  const parsed = readJson(bytes);
-  return decodeJson(schema, namedAsDeclared(schema, parsed), elsewhere);
+  return bytes;
+}
+
+/** `elsewhere`: the fields that the request has outside of its body. */
+function messageIn(body: Uint8Array, schema: MessageSchema, elsewhere: Fields): unknown {
+  const names = Object.keys(elsewhere);
+  const parsed = namedAsDeclared(schema, readJson(body));
+  return decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));
 }

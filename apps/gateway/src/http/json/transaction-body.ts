@@ -13,14 +13,13 @@ const ON_KEYS = ['operations', 'compare', 'success', 'failure'];
 
 export function transactionBody(body: unknown): unknown {
   if (!isObject(body)) return body;
-  const { transaction, ...others } = body;
-  const whole = isObject(transaction) ? merged(others, transaction) : body;
+  const whole = isObject(body['transaction']) ? merged(body, body['transaction']) : body;
   checkNamespaces(whole);
   const { compare } = whole;
   return Array.isArray(compare) ? { ...whole, compare: compare.map(comparison) } : whole;
 }
 
-function merged(others: Fields, transaction: Fields): Fields {
+function merged({ transaction: _, ...others }: Fields, transaction: Fields): Fields {
   const twice = Object.keys(transaction).find((name) => Object.hasOwn(others, name));
   if (twice === undefined) return { ...others, ...transaction };
   throw new FieldError(`The body has ${twice.slice(0, 64)} both in transaction and beside it.`);

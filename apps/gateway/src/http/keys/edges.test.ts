@@ -8,6 +8,7 @@ import {
   type Answer,
   type RequestOptions,
 } from '../../../test-support/gateway-harness.ts';
+import { postedJson } from '../json/posted-json.test-support.ts';
 import { HotExchange, NodeExchange } from './key-exchange.ts';
 import { KeyRoutes } from './key-routes.ts';
 
@@ -94,6 +95,11 @@ const step: fc.Arbitrary<Step> = fc
     },
   }));
 
+const posted: fc.Arbitrary<Step> = postedJson.map(({ path, headers, body: text }) => ({
+  path,
+  init: { method: 'POST', headers, body: text },
+}));
+
 /**
  * Removes what differs between any two requests, and between connections that stay open and that
  * end.
@@ -111,11 +117,14 @@ function comparable({ status, headers, body: bytes }: Answer): object {
   };
 }
 
-test('any history of requests has the same answers from both', async () => {
+test.each([
+  ['requests about one key', step, 150],
+  ['transactions and batches', posted, 60],
+])('any history of %s has the same answers from both', async (_name, request, numRuns) => {
   const hot = await new GatewayHarness().start();
   const node = await new GatewayHarness().start();
   try {
-    const histories = fc.array(step, { minLength: 1, maxLength: 12 });
+    const histories = fc.array(request, { minLength: 1, maxLength: 12 });
     await fc.assert(
       fc.asyncProperty(histories, async (steps) => {
         for (const { path, init } of steps) {
@@ -126,7 +135,7 @@ test('any history of requests has the same answers from both', async () => {
           expect(comparable(found)).toEqual(comparable(expected));
         }
       }),
-      { numRuns: 150 },
+      { numRuns },
     );
   } finally {
     await hot.close();
@@ -144,6 +153,26 @@ test('each of them comes by its own way', async () => {
     expect(exchanges).toEqual([expect.any(HotExchange), expect.any(NodeExchange)]);
   } finally {
     get.mockRestore();
+    await gateway.close();
+  }
+});
+
+test('a transaction takes the hot edge, unless a page of another origin has sent it', async () => {
+  const respond = jest.spyOn(HotExchange.prototype, 'respond');
+  const gateway = await new GatewayHarness().start();
+  const post = (headers: Record<string, string>): Promise<Answer> =>
+    gateway.request('/api/v1/transaction', {
+      method: 'POST',
+      headers,
+      body: '{"operations":[{"type":"put","key":"a"}]}',
+    });
+  try {
+    expect((await post({ 'sec-fetch-site': 'cross-site' })).status).toBe(403);
+    expect(respond).not.toHaveBeenCalled();
+    expect((await post({ 'content-type': 'application/json' })).status).toBe(200);
+    expect(respond).toHaveBeenCalledTimes(1);
+  } finally {
+    respond.mockRestore();
     await gateway.close();
   }
 });

@@ -110,12 +110,16 @@ export function answerNotModified(exchange: KeyExchange, found: Found): void {
 export function answerFailure(exchange: KeyExchange, found: Failure): void {
   if (exchange.hasBegun) return;
   const failure = found.code === 'CONDITION_FAILED' ? explainCondition(exchange, found) : found;
+  const tag = presentTag(failure);
+  answerProblem(exchange, failure, tag === undefined ? '' : `etag: ${tag}\r\n`);
+}
+
+/** `more`: whole header lines. */
+export function answerProblem(exchange: KeyExchange, failure: Failure, more = ''): void {
   const { status, headers, body } = problemAnswer(failure, exchange.requestId);
   let fields = '';
   for (const name in headers) fields += `${name}: ${headers[name]}\r\n`;
-  const tag = presentTag(failure);
-  if (tag !== undefined) fields += `etag: ${tag}\r\n`;
-  exchange.respond(status, fields, body);
+  exchange.respond(status, fields + more, body);
 }
 
 function entryLines(
