@@ -4,12 +4,14 @@
  */
 export { hasNames } from './defaults.ts';
 export type { Draft } from './draft.ts';
+export { writeEntryFields, writeEntryJson, writeKeyFields, writeKeyJson } from './entry-writers.ts';
 export { FieldError } from './field-error.ts';
 export { declarationTexts } from './gen/comments.ts';
 export { fileDescriptors, standardDescriptors } from './gen/descriptors.ts';
 export type * from './gen/messages.ts';
 export { decodeJson } from './json/decode-json.ts';
 export { encodeJson, jsonParts } from './json/encode-json.ts';
+export { jsonLiteral, JsonWriter } from './json/json-writer.ts';
 export { parseJson } from './json/parse-json.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';
 export { decodeMessage, newMessage } from './protobuf/decode-message.ts';

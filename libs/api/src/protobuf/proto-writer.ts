@@ -126,6 +126,19 @@ export class ProtoWriter {
     return this;
   }
 
+  /** As `bytes`, for `bytes[from, to)`. For a few bytes, a loop is faster than a view. */
+  shortBytes(field: number, bytes: Uint8Array, from: number, to: number): this {
+    if (from === to) return this;
+    this.#reserve(VARINT_BYTES_MAX * 2 + to - from);
+    this.#varint((field << 3) | BYTES);
+    this.#varint(to - from);
+    const into = this.#bytes;
+    let at = this.#at;
+    for (let i = from; i < to; i++) into[at++] = bytes[i] as number;
+    this.#at = at;
+    return this;
+  }
+
   entryBool(field: number, value: boolean): this {
     return this.entryInt(field, value ? 1 : 0);
   }

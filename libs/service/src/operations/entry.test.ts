@@ -1,6 +1,37 @@
+import {
+  encodeJson,
+  encodeMessage,
+  type Entry,
+  JsonWriter,
+  type MessageSchema,
+  operationOf,
+  ProtoWriter,
+  writeEntryFields,
+  writeEntryJson,
+} from '@kvstore/api';
 import { crc32c } from '@kvstore/std';
+import { forSeeds } from '@kvstore/testing';
 import fc from 'fast-check';
-import { checksumOf, textOf, textsOf } from './entry.ts';
+import { randomRecord, randomText } from './entry.test-support.ts';
+import { checksumOf, entryOf, textOf, textsOf } from './entry.ts';
+
+test('an entry that is written from its record has the bytes of its message', async () => {
+  const schema = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
+  const [json, protobuf] = [new JsonWriter(), new ProtoWriter()];
+  await forSeeds(500, (dice) => {
+    const [key, record] = [randomText(dice, 80), randomRecord(dice)];
+    const message = entryOf('space', key, record);
+    const bytes = Buffer.from(`<${key}>`);
+    for (const given of [key, { bytes, from: 1, to: bytes.length - 1 }]) {
+      writeEntryJson(json, 'space', given, record);
+      expect(json.finish().toString()).toBe(encodeJson(schema, message));
+      writeEntryFields(protobuf, 'space', given, record);
+      expect(protobuf.finish().toString('hex')).toBe(
+        encodeMessage(schema, message).toString('hex'),
+      );
+    }
+  });
+});
 
 test('a checksum is shown in eight digits', () => {
   fc.assert(
