@@ -1,20 +1,18 @@
 /**
  * A position in one sorted layer, which moves in one direction. A new cursor is on its first entry,
- * or `done`. Until then `key` and `value` belong to the present entry. Returned keys stay valid
- * after `next`. A write ends a cursor over the active memtable.
+ * or `done`. It makes no object for an entry: it describes each one in the same `CursorEntry`. A
+ * write ends a cursor over the active memtable.
  */
-import type { DistantValue } from './segment/distant-value.ts';
+import type { CursorEntry } from './cursor-entry.ts';
 import type { Stored } from './stored.ts';
 
-/** `Value`: what it has for a key. */
-export interface Cursor<Value = Stored | DistantValue> {
+export interface Cursor {
   readonly done: boolean;
-  readonly key: Uint8Array;
-  readonly value: Value;
+  /** The present entry, until `done`. */
+  readonly entry: CursorEntry;
   /**
-   * `sharing` is used only when ascending. Later entries that share so many bytes with the present
-   * key are not needed, and the cursor passes them. At the end of a segment it may still return
-   * some, even ones that a passed tombstone hides.
+   * `sharing` is used only when ascending. If it is not 0, the cursor passes all entries that share
+   * so many bytes with the present key, which must be at least so long.
    */
   next(sharing?: number): void;
 }

@@ -15,7 +15,7 @@ import {
 } from './segment/segment-metadata.ts';
 import { EMPTY_MANIFEST } from './version/manifest-edit.ts';
 import { decodeSnapshotManifest, encodeSnapshotManifest } from './snapshot/snapshot-manifest.ts';
-import { TOMBSTONE, type Placed } from './stored.ts';
+import { TOMBSTONE } from './stored.ts';
 
 const corpus = join(import.meta.dirname, '../testdata/hostile');
 const NO_KEY = new Uint8Array(0);
@@ -28,15 +28,16 @@ function walk(bytes: Uint8Array): void {
   for (const probe of probes) {
     block.find(probe);
     exhaust(block.ascend(probe), bytes.length);
+    exhaust(block.ascend(probe), bytes.length, 1);
     exhaust(block.descend(probe), bytes.length);
   }
   exhaust(block.descend(undefined), bytes.length);
 }
 
 /** An entry has at least three bytes, which limits the number of steps. */
-function exhaust(cursor: Cursor<Placed>, bytes: number): void {
+function exhaust(cursor: Cursor, bytes: number, sharing = 0): void {
   let steps = 0;
-  for (; !cursor.done; cursor.next()) steps += 1;
+  for (; !cursor.done; cursor.next(sharing)) steps += 1;
   if (steps > bytes / 3) throw new Error('a walk goes over the same entries again');
 }
 

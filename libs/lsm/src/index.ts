@@ -13,12 +13,13 @@ export type { FilterRule, HistoryRules, KeyRules } from './key-rules.ts';
 export { DEFAULT_LSM_CONFIG, lsmConfig } from './lsm-config.ts';
 export type { LsmConfig } from './lsm-config.ts';
 export { LsmEngine } from './lsm-engine.ts';
-export type { KeyBounds, KeyValue, LsmOptions } from './lsm-engine.ts';
+export type { LsmOptions } from './lsm-engine.ts';
 export type { LsmStatistics } from './lsm-statistics.ts';
 export { LsmStore } from './lsm-store.ts';
 export type { LsmStoreOptions } from './lsm-store.ts';
 export { Memtable } from './memtable/memtable.ts';
 export type { SharedMemtable } from './memtable/memtable.ts';
+export type { KeyBounds, KeyValue } from './scan.ts';
 export { SegmentError } from './segment/segment-error.ts';
 export type { SegmentErrorCode } from './segment/segment-error.ts';
 export {

@@ -12,15 +12,7 @@
  *
  * Reads and writes are synchronous, for one writer. Flushing and compaction run in the background.
  */
-import {
-  assert,
-  compareBytes,
-  type LogPosition,
-  prefixEnd,
-  sharesPrefix,
-  type Timer,
-  type Timers,
-} from '@kvstore/std';
+import { assert, type LogPosition, prefixEnd, type Timer, type Timers } from '@kvstore/std';
 import { isPlain, type Rewrap, RewrappedKeys } from './compaction/reseal.ts';
 import { Flusher, type SealedMemtable } from './flusher.ts';
 import { filterPrefixLengthOf, type KeyRules } from './key-rules.ts';
@@ -28,9 +20,9 @@ import type { LsmConfig } from './lsm-config.ts';
 import { levelSizes, type LsmStatistics, valueFileStatistics } from './lsm-statistics.ts';
 import { ownerState, type OwnerState } from './owner-state.ts';
 import { Memtable } from './memtable/memtable.ts';
+import { type KeyBounds, type KeyValue, PairCursor, pairsOf, type ScanBounds } from './scan.ts';
 import { hashPrefix } from './segment/bloom-filter.ts';
 import { ByteBoundedCache } from './segment/byte-bounded-cache.ts';
-import { DistantPair, DistantValue, storedOf } from './segment/distant-value.ts';
 import type { SegmentMetadata } from './segment/segment-metadata.ts';
 import type { SegmentCaches, SegmentReader } from './segment/segment-reader.ts';
 import type { SegmentStore } from './segment/segment-store.ts';
@@ -53,26 +45,6 @@ export interface LsmOptions {
   readonly keys: KeyRules;
   /** Called once. The process must stop after this failure. */
   readonly onFatal: (error: Error) => void;
-}
-
-export interface KeyValue {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-  /** The value is read when it is first used, which must be before the next write. */
-  readonly isDistant?: boolean;
-}
-
-export interface KeyBounds {
-  /** Inclusive. */
-  readonly from: Uint8Array;
-  /** Excluded. Undefined: no bound. */
-  readonly to?: Uint8Array | undefined;
-  readonly reverse?: boolean;
-  /**
-   * See `OrderedStore`. Returns a length: later pairs that share so many bytes with this key are
-   * not needed.
-   */
-  readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
 
 interface Waiter {
@@ -228,9 +200,9 @@ export class LsmEngine {
       reverse: false,
       prefix: filtered ? hashPrefix(from, filterPrefix) : undefined,
     });
-    while (!cursor.done && cursor.value === TOMBSTONE) cursor.next();
-    if (cursor.done || !sharesPrefix(cursor.key, from, prefixLength)) return undefined;
-    return { key: cursor.key, value: storedOf(cursor.value) as Uint8Array };
+    while (!cursor.done && cursor.entry.valueLength < 0) cursor.next();
+    if (cursor.done || !cursor.entry.begins(from, prefixLength)) return undefined;
+    return { key: cursor.entry.copyKey(), value: cursor.entry.stored() as Uint8Array };
   }
 
   /**
@@ -246,8 +218,24 @@ export class LsmEngine {
   }
 
   /** In byte order, descending with `reverse`. Continuing after a write throws `InvariantError`. */
-  scan(bounds: KeyBounds): Iterable<KeyValue> {
-    return this.#visible(bounds);
+  scan(bounds: ScanBounds): Iterable<KeyValue> {
+    return pairsOf(() => this.cursor(bounds), bounds);
+  }
+
+  /**
+   * The pairs of `scan`, in place. It reads one version until it is closed, also if a compaction
+   * replaces its segments meanwhile.
+   */
+  cursor(bounds: KeyBounds): PairCursor {
+    const { from, to, reverse = false } = bounds;
+    const merged = this.#version.cursor({ from, to, reverse, prefix: undefined });
+    const { levels } = this.#version;
+    const writes = this.#writes;
+    this.#live.hold(levels);
+    return new PairCursor(merged, bounds, {
+      isCurrent: () => this.#writes === writes,
+      release: () => this.#live.release(levels),
+    });
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
@@ -423,35 +411,6 @@ export class LsmEngine {
       if (waiter.ready()) waiter.resolve();
       else if (this.#ended !== undefined) waiter.reject(this.#ended);
       else this.#waiters.push(waiter);
-    }
-  }
-
-  /** Reads one version to its end, also if a compaction replaces its segments meanwhile. */
-  *#visible(bounds: KeyBounds): Generator<KeyValue> {
-    const { levels } = this.#version;
-    this.#live.hold(levels);
-    try {
-      yield* this.#pairs(bounds);
-    } finally {
-      this.#live.release(levels);
-    }
-  }
-
-  *#pairs(bounds: KeyBounds): Generator<KeyValue> {
-    const { from, to, reverse = false, unwantedAfter } = bounds;
-    const cursor = this.#version.cursor({ from, to, reverse, prefix: undefined });
-    const writes = this.#writes;
-    let sharing = 0;
-    for (; !cursor.done; cursor.next(sharing)) {
-      const { key, value } = cursor;
-      if (reverse ? compareBytes(key, from) < 0 : to !== undefined && compareBytes(key, to) >= 0) {
-        return;
-      }
-      sharing = 0;
-      if (value === TOMBSTONE) continue;
-      yield value instanceof DistantValue ? new DistantPair(key, value) : { key, value };
-      assert(this.#writes === writes, 'a scan goes on across a write');
-      sharing = unwantedAfter?.(key) ?? 0;
     }
   }
 

@@ -15,8 +15,9 @@ import { assert, DiskError, type LogPosition, type Timers } from '@kvstore/std';
 import type { Rewrap } from './compaction/reseal.ts';
 import type { LsmConfig } from './lsm-config.ts';
 import type { KeyRules } from './key-rules.ts';
-import { type KeyBounds, type KeyValue, LsmEngine } from './lsm-engine.ts';
+import { LsmEngine } from './lsm-engine.ts';
 import type { LsmStatistics } from './lsm-statistics.ts';
+import type { KeyBounds, KeyValue, PairCursor, ScanBounds } from './scan.ts';
 import { Scrubber } from './scrubber.ts';
 import { SegmentError } from './segment/segment-error.ts';
 import type { SegmentMetadata } from './segment/segment-metadata.ts';
@@ -131,8 +132,12 @@ export class LsmStore {
     return this.#engine.newest(from, prefixLength);
   }
 
-  scan(bounds: KeyBounds): Iterable<KeyValue> {
+  scan(bounds: ScanBounds): Iterable<KeyValue> {
     return this.#engine.scan(bounds);
+  }
+
+  cursor(bounds: KeyBounds): PairCursor {
+    return this.#engine.cursor(bounds);
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -2,7 +2,6 @@ import { compareBytes } from '@kvstore/std';
 import * as fc from 'fast-check';
 import { Memtable } from './memtable/memtable.ts';
 import { MergeCursor } from './merge-cursor.ts';
-import { storedOf } from './segment/distant-value.ts';
 import { TOMBSTONE, type Stored } from './stored.ts';
 
 const key = fc
@@ -35,8 +34,11 @@ describe('MergeCursor', () => {
           );
           const found: [string, Stored][] = [];
           for (const merged = new MergeCursor(cursors, reverse); !merged.done; merged.next()) {
-            const stored = storedOf(merged.value);
-            found.push([hex(merged.key), stored === TOMBSTONE ? stored : Uint8Array.from(stored)]);
+            const stored = merged.entry.stored();
+            found.push([
+              hex(merged.entry.copyKey()),
+              stored === TOMBSTONE ? stored : Uint8Array.from(stored),
+            ]);
           }
           const expected = [...model].sort(([a], [b]) =>
             compareBytes(Buffer.from(a, 'hex'), Buffer.from(b, 'hex')),

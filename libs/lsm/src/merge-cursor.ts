@@ -2,16 +2,15 @@
  * Merges sorted cursors with a binary heap on (key, age). Of several entries with the same key,
  * only the newest is returned. Tombstones are returned, too; the reader hides them.
  */
-import { compareBytes, sharesPrefix } from '@kvstore/std';
+import type { CursorEntry } from './cursor-entry.ts';
 import type { Cursor } from './cursor.ts';
-import type { DistantValue } from './segment/distant-value.ts';
-import type { Stored } from './stored.ts';
 
 interface Run {
+  /** Has the same `entry` from its first key to its last. */
   readonly cursor: Cursor;
+  readonly entry: CursorEntry;
   /** 0 is the newest layer. */
   readonly age: number;
-  key: Uint8Array;
 }
 
 export class MergeCursor implements Cursor {
@@ -23,7 +22,7 @@ export class MergeCursor implements Cursor {
     this.#sign = reverse ? -1 : 1;
     for (let age = 0; age < cursors.length; age++) {
       const cursor = cursors[age] as Cursor;
-      if (!cursor.done) this.#heap.push({ cursor, age, key: cursor.key });
+      if (!cursor.done) this.#heap.push({ cursor, entry: cursor.entry, age });
     }
     for (let i = (this.#heap.length >>> 1) - 1; i >= 0; i--) this.#siftDown(i);
   }
@@ -32,37 +31,42 @@ export class MergeCursor implements Cursor {
     return this.#heap.length === 0;
   }
 
-  get key(): Uint8Array {
-    return (this.#heap[0] as Run).key;
-  }
-
-  get value(): Stored | DistantValue {
-    return (this.#heap[0] as Run).cursor.value;
+  get entry(): CursorEntry {
+    return (this.#heap[0] as Run).entry;
   }
 
   next(sharing = 0): void {
-    const { key } = this;
-    // Each cursor passes its unwanted entries once. What is left of them, the reader sees.
-    let passes = sharing === 0 ? 0 : this.#heap.length;
-    do this.#advance(sharing);
-    while (
-      this.#heap.length > 0 &&
-      (isSame(this.key, key) || (passes-- > 0 && sharesPrefix(this.key, key, sharing)))
-    );
+    const passed = this.#sign === 1 ? sharing : 0;
+    // The top moves last, because the others are compared with its key. If any of them has to move,
+    // a child of the top has to.
+    for (;;) {
+      if (this.#isPassed(1, passed)) this.#advance(1, passed);
+      else if (this.#isPassed(2, passed)) this.#advance(2, passed);
+      else break;
+    }
+    this.#advance(0, passed);
   }
 
-  #advance(sharing: number): void {
+  /** Whether the run at `place` is on the present key, or on one that is passed with it. */
+  #isPassed(place: number, sharing: number): boolean {
+    if (place >= this.#heap.length) return false;
+    const { key, keyLength } = this.entry;
+    const { entry } = this.#heap[place] as Run;
+    if (sharing > 0) return entry.begins(key, sharing);
+    return entry.keyLength === keyLength && entry.begins(key, keyLength);
+  }
+
+  /** `place` is the top or one of its children. */
+  #advance(place: number, sharing: number): void {
     const heap = this.#heap;
-    const top = heap[0] as Run;
-    top.cursor.next(sharing);
-    if (top.cursor.done) {
+    const { cursor } = heap[place] as Run;
+    cursor.next(sharing);
+    if (cursor.done) {
       const last = heap.pop() as Run;
-      if (heap.length === 0) return;
-      heap[0] = last;
-    } else {
-      top.key = top.cursor.key;
+      if (place === heap.length) return;
+      heap[place] = last;
     }
-    this.#siftDown(0);
+    this.#siftDown(place);
   }
 
   #siftDown(start: number): void {
@@ -82,14 +86,7 @@ export class MergeCursor implements Cursor {
   }
 
   #before(a: Run, b: Run): boolean {
-    const order = compareBytes(a.key, b.key) * this.#sign;
-    return order === 0 ? a.age < b.age : order < 0;
+    const order = a.entry.compareKey(b.entry.key, b.entry.keyLength);
+    return order === 0 ? a.age < b.age : order * this.#sign < 0;
   }
-}
-
-/** Why backwards: neighbours have the same beginning. */
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
-  return true;
 }

@@ -15,7 +15,6 @@ import {
   type SegmentMetadata,
   type SegmentProperties,
 } from '../segment/segment-metadata.ts';
-import { storedOf } from '../segment/distant-value.ts';
 import { SegmentReader, type SegmentCaches } from '../segment/segment-reader.ts';
 import type { ChecksummedBytes, SegmentSource } from '../segment/segment-store.ts';
 import type { SegmentOptions, SegmentSink, ValueOptions } from '../segment/segment-writer.ts';
@@ -117,7 +116,7 @@ function entriesOf(files: readonly File[]): Entry[] {
     const entries: Entry[] = [];
     const cursor = file.reader().ascend(FIRST_KEY);
     for (; !cursor.done; cursor.next())
-      entries.push({ key: cursor.key, value: storedOf(cursor.value) });
+      entries.push({ key: cursor.entry.copyKey(), value: cursor.entry.stored() });
     return entries;
   });
 }

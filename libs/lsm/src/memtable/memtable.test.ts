@@ -1,7 +1,6 @@
 import { compareBytes, SeededRandom } from '@kvstore/std';
 import * as fc from 'fast-check';
 import type { Cursor } from '../cursor.ts';
-import { storedOf } from '../segment/distant-value.ts';
 import { TOMBSTONE, type Stored } from '../stored.ts';
 import { Memtable } from './memtable.ts';
 
@@ -15,8 +14,8 @@ function hex(stored: Stored | undefined): string {
 
 function entries(cursor: Cursor, sharing = 0): string[] {
   const found: string[] = [];
-  for (; !cursor.done; cursor.next(sharing)) {
-    found.push(`${hex(cursor.key)}=${hex(storedOf(cursor.value))}`);
+  for (; !cursor.done; cursor.next(cursor.entry.keyLength < sharing ? 0 : sharing)) {
+    found.push(`${hex(cursor.entry.copyKey())}=${hex(cursor.entry.stored())}`);
   }
   return found;
 }
@@ -198,7 +197,7 @@ describe('Memtable', () => {
       expect(hex(memtable.find(at(2, i)))).toBe('');
     }
     expect(entries(memtable.ascend(NOTHING))).toHaveLength(2 * count);
-    expect(hex(memtable.descend(undefined).key)).toBe(hex(at(2, count - 1)));
+    expect(hex(memtable.descend(undefined).entry.copyKey())).toBe(hex(at(2, count - 1)));
   });
 
   test('values that fill chunks exactly, and larger than a chunk, come back whole', () => {

@@ -22,6 +22,7 @@
  * no search. Each of them knows the oldest one, so a scan passes them all at once.
  */
 import { assert, SeededRandom } from '@kvstore/std';
+import type { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor, Layer } from '../cursor.ts';
 import { KEY_BYTES_MAX, TOMBSTONE, type FilterPrefixLength, type Stored } from '../stored.ts';
 import { Arena, CHUNK_WORDS_LOG2, WORD_MASK } from './arena.ts';
@@ -184,10 +185,23 @@ export class Memtable implements Layer {
     return bytes.subarray(start, start + (shape >>> 4));
   }
 
-  nextAfter(node: number, length: number): number {
+  describe(node: number, entry: CursorEntry): void {
+    const chunk = node >>> CHUNK_WORDS_LOG2;
+    const words = this.#nodes.words[chunk] as Int32Array;
+    const at = node & WORD_MASK;
+    const shape = words[at + SHAPE] as number;
+    const keyAt = (at + LINKS + (shape & 0xf)) << 2;
+    entry.setKey(0, this.#nodes.bytes[chunk] as Uint8Array, keyAt, shape >>> 4);
+    entry.valueLength = words[at + VALUE_LENGTH] as number;
+    if (entry.valueLength === TOMBSTONE_LENGTH) return;
+    const address = words[at + VALUE_ADDRESS] as number;
+    entry.bytes = this.#values.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
+    entry.valueAt = (address & WORD_MASK) << 2;
+  }
+
+  nextAfter(node: number, key: Uint8Array, length: number): number {
     const oldest = this.#word(node, OLDEST);
     const isWithin = oldest !== END && length <= this.filterPrefixLengthOf(node);
-    const key = this.keyOf(node);
     let next = this.#link(isWithin ? oldest : node, 0);
     while (next !== END && this.#begins(next, key, length)) next = this.#link(next, 0);
     return next;

@@ -53,10 +53,11 @@ function build(entries: readonly Entry[]): Uint8Array {
   return bytes;
 }
 
-function read(cursor: Cursor<Placed>, sharing = 0): Entry[] {
+function read(cursor: Cursor, sharing = 0): Entry[] {
   const entries: Entry[] = [];
-  for (; !cursor.done; cursor.next(sharing)) {
-    const { key: at, value: stored } = cursor;
+  for (; !cursor.done; cursor.next(cursor.entry.keyLength < sharing ? 0 : sharing)) {
+    const at = cursor.entry.copyKey();
+    const stored = cursor.entry.placed();
     entries.push({ key: at, value: stored instanceof Uint8Array ? stored.slice() : stored });
   }
   return entries;
@@ -90,7 +91,7 @@ describe('Block', () => {
     );
   });
 
-  test.each([1, 16, 17, 40])(
+  test.each([1, 3, 16, 17, 40, 100])(
     'of %i keys with one beginning, all but the first are passed',
     (many) => {
       const beginnings = [[1], [1, 0xff], [0xff]].map((start) => Uint8Array.from(start));

@@ -5,18 +5,21 @@
  * damaged block cannot make a walk long.
  *
  * Searches compare keys in place. On the way from a restart, only the number of bytes that the
- * target shares with the entry before is remembered, and no key is assembled.
+ * target shares with the entry before is remembered, and no key is assembled. Cursors assemble only
+ * the keys of the entries on which they stop.
  */
-import { DecodeError, prefixEnd } from '@kvstore/std';
+import { DecodeError } from '@kvstore/std';
+import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor } from '../cursor.ts';
 import { TOMBSTONE, type Placed } from '../stored.ts';
 import { RESTART_INTERVAL, SEPARATED } from './block-writer.ts';
 import { compareSlice } from './byte-slice.ts';
-import { readReference } from './value-reference.ts';
+import { readReference, REFERENCE_BYTES } from './value-reference.ts';
 
-const NO_KEY = new Uint8Array(0);
-/** Unwanted entries that are passed one by one. Beyond that a search is faster. */
-const PASSED_MAX = RESTART_INTERVAL;
+/** In place of an offset: there is no such entry. */
+const NONE = -1;
+/** Unwanted entries that are passed one by one, before the restarts are asked. */
+const PASSED_MAX = 2;
 
 export class Block {
   readonly bytes: Uint8Array;
@@ -45,61 +48,83 @@ export class Block {
   }
 
   /** The first entry at or after `from`, if it shares the first `prefixLength` bytes. */
-  first(from: Uint8Array, prefixLength: number): BlockEntry | undefined {
-    if (this.#seek(from) === this.#restartsAt) return undefined;
-    return this.#begins(from, prefixLength) ? this.#entryAfter(from) : undefined;
+  first(from: Uint8Array, prefixLength: number): CursorEntry | undefined {
+    const isFound = this.#seek(from) !== this.#restartsAt && this.#begins(from, prefixLength);
+    return isFound ? this.#describeFound(from, new CursorEntry()) : undefined;
   }
 
-  ascend(from: Uint8Array): Cursor<Placed> {
-    return new BlockCursor(this, this.#entryFrom(from));
+  /** The cursor describes its entries in `entry`. */
+  ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
+    if (this.#seek(from) === this.#restartsAt) return new BlockCursor(this, entry, NONE, false);
+    return new BlockCursor(this, this.#describeFound(from, entry), this.#next, false);
   }
 
-  descend(before: Uint8Array | undefined): Cursor<Placed> {
-    let restart = before === undefined ? this.#restartCount - 1 : this.#restartBelow(before);
-    if (restart < 0) restart = 0;
-    return new ReverseBlockCursor(this, restart, before);
+  descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
+    const end = before === undefined ? this.#restartsAt : this.#seek(before);
+    return new BlockCursor(this, entry, this.stepBack(end, entry), true);
   }
 
   /**
-   * The next entry. Undefined at the end of the block. `sharing` has the same meaning as in
-   * `Cursor.next`.
+   * Moves `entry`, which ends at `end`, on to the next one, and returns where that ends, or `NONE`.
+   * `sharing` has the same meaning as in `Cursor.next`.
    */
-  entryAfter({ key, next }: BlockEntry, sharing: number): BlockEntry | undefined {
-    let offset = next;
-    for (let passed = 0; offset !== this.#restartsAt; passed++) {
-      if (passed === PASSED_MAX) {
-        const end = prefixEnd(key, sharing);
-        return end && this.#entryFrom(end);
-      }
+  step(end: number, entry: CursorEntry, sharing: number): number {
+    for (let offset = end, passed = 0; offset !== this.#restartsAt; passed++) {
+      if (passed === PASSED_MAX) offset = this.#passRestarts(offset, entry.key, sharing);
       this.#decode(offset);
-      if (sharing === 0 || !this.#begins(key, sharing)) return this.#entryAfter(key);
+      offset = this.#next;
+      if (sharing > 0 && this.#begins(entry.key, sharing)) continue;
+      this.#describe(entry);
+      return offset;
+    }
+    return NONE;
+  }
+
+  /**
+   * Moves `entry` to the one that ends at `end`, and returns where that begins, or `NONE`. Entries
+   * can only be decoded forwards, so this starts at the restart before it.
+   */
+  stepBack(end: number, entry: CursorEntry): number {
+    if (end === 0) return NONE;
+    const restart = this.#restartsBefore(end) - 1;
+    if (restart < 0 || (restart > 0 && this.#restart(restart - 1) >= this.#restart(restart))) {
+      throw new DecodeError('block restarts do not ascend');
+    }
+    entry.keyLength = 0;
+    for (let offset = this.#restart(restart), n = 0; n < RESTART_INTERVAL; n++) {
+      this.#decode(offset);
+      this.#describe(entry);
+      if (this.#next === end) return offset;
+      if (this.#next > end) throw new DecodeError('block entry');
       offset = this.#next;
     }
-    return undefined;
+    throw new DecodeError('block run');
   }
 
-  /** The first entry at or after `key`. */
-  #entryFrom(key: Uint8Array): BlockEntry | undefined {
-    return this.#seek(key) === this.#restartsAt ? undefined : this.#entryAfter(key);
-  }
-
-  /** All entries from one restart to the next, ascending. */
-  run(restart: number): BlockEntry[] {
-    const entries: BlockEntry[] = [];
-    const end = restart + 1 < this.#restartCount ? this.#restart(restart + 1) : this.#restartsAt;
-    let offset = this.#restart(restart);
-    let key: Uint8Array = NO_KEY;
-    if (end <= offset) throw new DecodeError('block restarts do not ascend');
-    while (offset < end) {
-      if (entries.length === RESTART_INTERVAL) throw new DecodeError('block run');
+  /** The last restart from `start` on whose key begins with `key[0, length)`. If none does, `start`. */
+  #passRestarts(start: number, key: Uint8Array, length: number): number {
+    let passed = start;
+    for (let restart = this.#restartsBefore(start); restart < this.#restartCount; restart++) {
+      const offset = this.#restart(restart);
+      if (offset < passed) throw new DecodeError('block restarts do not ascend');
       this.#decode(offset);
-      const entry = this.#entryAfter(key);
-      entries.push(entry);
-      key = entry.key;
-      offset = entry.next;
+      if (this.#shared !== 0) throw new DecodeError('block restart');
+      if (!this.#begins(key, length)) break;
+      passed = offset;
     }
-    if (offset !== end) throw new DecodeError('block entry');
-    return entries;
+    return passed;
+  }
+
+  /** The number of restarts before `offset`. */
+  #restartsBefore(offset: number): number {
+    let low = 0;
+    let high = this.#restartCount;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#restart(middle) < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   /**
@@ -149,7 +174,8 @@ export class Block {
   #begins(key: Uint8Array, length: number): boolean {
     const rest = this.#shared;
     if (rest + this.#keyLength < length) return false;
-    for (let at = rest; at < length; at++) {
+    // Why backwards: neighbours have the same beginning.
+    for (let at = length - 1; at >= rest; at--) {
       if (this.bytes[this.#keyAt + at - rest] !== key[at]) return false;
     }
     return true;
@@ -169,14 +195,24 @@ export class Block {
     return low - 1;
   }
 
-  #entryAfter(previousKey: Uint8Array): BlockEntry {
-    const shared = this.#shared;
-    if (shared > previousKey.length) throw new DecodeError('block key');
-    const key = new Uint8Array(shared + this.#keyLength);
-    for (let i = 0; i < shared; i++) key[i] = previousKey[i] as number;
-    for (let i = 0; i < this.#keyLength; i++)
-      key[shared + i] = this.bytes[this.#keyAt + i] as number;
-    return { key, value: this.#value(), next: this.#next };
+  /** Describes what `#seek(key)` has found. What that shares with the entry before, it shares with `key`. */
+  #describeFound(key: Uint8Array, entry: CursorEntry): CursorEntry {
+    entry.setKey(0, key, 0, Math.min(this.#shared, key.length));
+    this.#describe(entry);
+    return entry;
+  }
+
+  /** Describes the decoded entry in `entry`, which has the bytes that it shares with the one before. */
+  #describe(entry: CursorEntry): void {
+    if (this.#shared > entry.keyLength) throw new DecodeError('block key');
+    entry.setKey(this.#shared, this.bytes, this.#keyAt, this.#keyLength);
+    entry.bytes = this.bytes;
+    entry.valueAt = this.#keyAt + this.#keyLength;
+    entry.valueLength = this.#valueLength;
+    entry.isSeparated = this.#isSeparated && this.#valueLength >= 0;
+    if (entry.isSeparated && this.#valueLength !== REFERENCE_BYTES) {
+      throw new DecodeError('reference to a value');
+    }
   }
 
   #value(): Placed {
@@ -227,75 +263,27 @@ export class Block {
   }
 }
 
-interface BlockEntry {
-  readonly key: Uint8Array;
-  readonly value: Placed;
-  /** Offset of the next entry. */
-  readonly next: number;
-}
-
-class BlockCursor implements Cursor<Placed> {
+class BlockCursor implements Cursor {
+  readonly entry: CursorEntry;
   readonly #block: Block;
-  #entry: BlockEntry | undefined;
+  readonly #reverse: boolean;
+  /** Where the present entry ends, or where it begins when descending. */
+  #offset: number;
 
-  constructor(block: Block, entry: BlockEntry | undefined) {
+  constructor(block: Block, entry: CursorEntry, offset: number, reverse: boolean) {
+    this.entry = entry;
     this.#block = block;
-    this.#entry = entry;
+    this.#offset = offset;
+    this.#reverse = reverse;
   }
 
   get done(): boolean {
-    return this.#entry === undefined;
-  }
-
-  get key(): Uint8Array {
-    return (this.#entry as BlockEntry).key;
-  }
-
-  get value(): Placed {
-    return (this.#entry as BlockEntry).value;
+    return this.#offset === NONE;
   }
 
   next(sharing = 0): void {
-    this.#entry = this.#block.entryAfter(this.#entry as BlockEntry, sharing);
-  }
-}
-
-/**
- * Entries can only be decoded forwards. So a descending cursor decodes one run between two restarts
- * at a time.
- */
-class ReverseBlockCursor implements Cursor<Placed> {
-  readonly #block: Block;
-  #restart: number;
-  #run: readonly BlockEntry[];
-  #at: number;
-
-  constructor(block: Block, restart: number, before: Uint8Array | undefined) {
-    this.#block = block;
-    this.#restart = restart;
-    this.#run = block.run(restart);
-    this.#at = this.#run.length - 1;
-    if (before === undefined) return;
-    while (this.#at >= 0 && compareSlice(this.key, 0, this.key.length, before) >= 0) this.#at--;
-  }
-
-  get done(): boolean {
-    return this.#at < 0;
-  }
-
-  get key(): Uint8Array {
-    return (this.#run[this.#at] as BlockEntry).key;
-  }
-
-  get value(): Placed {
-    return (this.#run[this.#at] as BlockEntry).value;
-  }
-
-  next(): void {
-    this.#at -= 1;
-    if (this.#at >= 0 || this.#restart === 0) return;
-    this.#restart -= 1;
-    this.#run = this.#block.run(this.#restart);
-    this.#at = this.#run.length - 1;
+    this.#offset = this.#reverse
+      ? this.#block.stepBack(this.#offset, this.entry)
+      : this.#block.step(this.#offset, this.entry, sharing);
   }
 }

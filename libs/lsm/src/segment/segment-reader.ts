@@ -4,13 +4,13 @@
  * SEGMENT_CORRUPT and never gives a wrong answer.
  */
 import { assert, compareBytes, DecodeError, equalBytes, prefixEnd } from '@kvstore/std';
+import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor, Layer } from '../cursor.ts';
-import { type Placed, SeparatedValue, type Stored } from '../stored.ts';
+import { SeparatedValue, type Stored } from '../stored.ts';
 import type { ByteBoundedCache } from './byte-bounded-cache.ts';
 import { BlockIndex } from './block-index.ts';
 import { Block } from './block.ts';
 import { BloomFilter, type PrefixHash } from './bloom-filter.ts';
-import { DistantValue } from './distant-value.ts';
 import { SegmentError } from './segment-error.ts';
 import {
   decodeProperties,
@@ -104,24 +104,22 @@ export class SegmentReader implements Layer {
     try {
       const entry = this.block(block).first(from, prefixLength);
       if (entry === undefined) return undefined;
-      const { key, value } = entry;
-      return value instanceof SeparatedValue ? this.valueOf(key, value) : value;
+      entry.referrer = this;
+      return entry.stored();
     } catch (error) {
       throw this.corruption(error, `block ${block}`);
     }
   }
 
-  ascend(from: Uint8Array): Cursor {
-    const { index } = this.#index();
-    return new SegmentCursor(this, index.blockAtOrAfter(from), index.blocks, 1, (block) =>
-      block.ascend(from),
-    );
+  /** The cursor describes its entries in `entry`. */
+  ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
+    return new SegmentCursor(this, entry, false, this.blockFrom(from), from);
   }
 
-  descend(before: Uint8Array | undefined): Cursor {
+  descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
     const { index } = this.#index();
     const block = before === undefined ? index.blocks - 1 : index.blockBelow(before);
-    return new SegmentCursor(this, block, index.blocks, -1, (first) => first.descend(before));
+    return new SegmentCursor(this, entry, true, block, before);
   }
 
   /** The first block that has a key at or after `key`. */
@@ -221,29 +219,27 @@ export class SegmentReader implements Layer {
   }
 }
 
-/** Moves from block to block. `start` creates the cursor in the first block. */
+/** Moves from block to block. */
 class SegmentCursor implements Cursor {
+  readonly entry: CursorEntry;
   readonly #segment: SegmentReader;
-  readonly #blocks: number;
-  readonly #step: 1 | -1;
-  #number: number;
-  #cursor: Cursor<Placed> | undefined;
+  readonly #reverse: boolean;
+  #number = 0;
+  #cursor: Cursor | undefined;
 
   constructor(
     segment: SegmentReader,
+    entry: CursorEntry,
+    reverse: boolean,
     first: number,
-    blocks: number,
-    step: 1 | -1,
-    start: (block: Block) => Cursor<Placed>,
+    bound: Uint8Array | undefined,
   ) {
+    this.entry = entry;
     this.#segment = segment;
-    this.#number = first;
-    this.#blocks = blocks;
-    this.#step = step;
-    if (first < 0 || first >= blocks) return;
+    this.#reverse = reverse;
+    entry.referrer = segment;
     try {
-      this.#cursor = start(segment.block(first));
-      if (this.#cursor.done) this.#nextBlock();
+      this.#open(first, bound);
     } catch (error) {
       throw segment.corruption(error, `block ${this.#number}`);
     }
@@ -253,44 +249,40 @@ class SegmentCursor implements Cursor {
     return this.#cursor === undefined;
   }
 
-  get key(): Uint8Array {
-    return (this.#cursor as Cursor<Placed>).key;
-  }
-
-  get value(): Stored | DistantValue {
-    const { key, value } = this.#cursor as Cursor<Placed>;
-    return value instanceof SeparatedValue ? new DistantValue(this.#segment, key, value) : value;
-  }
-
   next(sharing = 0): void {
-    const cursor = this.#cursor as Cursor<Placed>;
-    const { key } = cursor;
+    const cursor = this.#cursor as Cursor;
     try {
       cursor.next(sharing);
       if (!cursor.done) return;
-      if (sharing === 0) this.#nextBlock();
-      else this.#pass(key, sharing);
+      if (this.#reverse) this.#open(this.#number - 1, undefined);
+      else if (sharing === 0) this.#open(this.#number + 1, undefined);
+      else this.#pass(sharing);
     } catch (error) {
       throw this.#segment.corruption(error, `block ${this.#number}`);
     }
   }
 
-  /** Opens no block that has only keys that begin with the first `length` bytes of `key`. */
-  #pass(key: Uint8Array, length: number): void {
-    const end = prefixEnd(key, length);
-    this.#cursor = undefined;
-    this.#number = end === undefined ? this.#blocks : this.#segment.blockFrom(end);
-    if (this.#number < this.#blocks) {
-      this.#cursor = this.#segment.block(this.#number).ascend(end as Uint8Array);
-    }
+  /** Opens no block that has only keys that begin with the first `length` bytes of the last key. */
+  #pass(length: number): void {
+    const end = prefixEnd(this.entry.copyKey(), length);
+    if (end === undefined) this.#cursor = undefined;
+    else this.#open(this.#segment.blockFrom(end), end);
   }
 
-  #nextBlock(): void {
-    this.#number += this.#step;
+  /** Moves to the first entry within `bound`, from the block `first` on. */
+  #open(first: number, bound: Uint8Array | undefined): void {
+    const { blocks } = this.#segment.metadata;
     this.#cursor = undefined;
-    if (this.#number < 0 || this.#number >= this.#blocks) return;
-    const block = this.#segment.block(this.#number);
-    this.#cursor = this.#step === 1 ? block.ascend(NO_KEY) : block.descend(undefined);
+    for (let number = first; number >= 0 && number < blocks; number += this.#reverse ? -1 : 1) {
+      this.#number = number;
+      const block = this.#segment.block(number);
+      const cursor = this.#reverse
+        ? block.descend(bound, this.entry)
+        : block.ascend(bound ?? NO_KEY, this.entry);
+      if (cursor.done) continue;
+      this.#cursor = cursor;
+      return;
+    }
   }
 }
 

@@ -6,13 +6,12 @@
  *   2. Each deeper level is a run: its segments are in key order and do not overlap.
  *   3. Of two levels that have the same key, the upper one has the later write.
  */
-import { assert, compareBytes } from '@kvstore/std';
+import { assert, compareBytes, prefixEnd } from '@kvstore/std';
+import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor } from '../cursor.ts';
 import type { PrefixHash } from '../segment/bloom-filter.ts';
-import type { DistantValue } from '../segment/distant-value.ts';
 import { VALUE_LEVEL } from '../segment/segment-metadata.ts';
 import type { SegmentReader } from '../segment/segment-reader.ts';
-import type { Stored } from '../stored.ts';
 import { LEVEL_MAX } from './manifest-edit.ts';
 
 /** Level 0 and six runs, like Pebble. */
@@ -103,6 +102,7 @@ export interface CursorBounds {
 
 /** Moves through a run. It opens no block of a segment that is outside the bounds. */
 export class RunCursor implements Cursor {
+  readonly entry = new CursorEntry();
   readonly #run: Run;
   readonly #bounds: CursorBounds;
   #place: number;
@@ -114,38 +114,37 @@ export class RunCursor implements Cursor {
     this.#bounds = bounds;
     if (!reverse) this.#place = placeAtOrAfter(run, from);
     else this.#place = to === undefined ? run.length - 1 : placeBelow(run, to);
-    this.#open();
+    this.#open(from);
   }
 
   get done(): boolean {
     return this.#cursor === undefined;
   }
 
-  get key(): Uint8Array {
-    return (this.#cursor as Cursor).key;
-  }
-
-  get value(): Stored | DistantValue {
-    return (this.#cursor as Cursor).value;
-  }
-
-  next(sharing?: number): void {
+  next(sharing = 0): void {
     const cursor = this.#cursor as Cursor;
     cursor.next(sharing);
     if (!cursor.done) return;
-    this.#place += this.#bounds.reverse ? -1 : 1;
-    this.#open();
+    const { from, reverse } = this.#bounds;
+    if (reverse || sharing === 0) {
+      this.#place += reverse ? -1 : 1;
+      this.#open(from);
+      return;
+    }
+    const end = prefixEnd(this.entry.copyKey(), sharing);
+    this.#place = end === undefined ? this.#run.length : placeAtOrAfter(this.#run, end);
+    this.#open(end ?? from);
   }
 
   /** Opens the segment at the present place, or the next one that can have a key. */
-  #open(): void {
-    const { from, to, reverse, prefix } = this.#bounds;
+  #open(from: Uint8Array): void {
+    const { to, reverse, prefix } = this.#bounds;
     this.#cursor = undefined;
     for (;;) {
       const segment = this.#run[this.#place];
       if (segment === undefined || !segment.overlaps(from, to)) return;
       if (prefix === undefined || segment.mayContain(prefix)) {
-        const cursor = reverse ? segment.descend(to) : segment.ascend(from);
+        const cursor = reverse ? segment.descend(to, this.entry) : segment.ascend(from, this.entry);
         if (!cursor.done) {
           this.#cursor = cursor;
           return;

@@ -1,0 +1,88 @@
+/**
+ * The entry that a cursor is on. The key is assembled in a buffer that the next entry overwrites.
+ * The value stays where it is, in a block or a memtable, and those bytes never change.
+ */
+import { assert } from '@kvstore/std';
+import type { PlacedEntry } from './segment/placed-entry.ts';
+import { readReference } from './segment/value-reference.ts';
+import { type Placed, SeparatedValue, type Stored, TOMBSTONE } from './stored.ts';
+
+/** The segment that refers to a value in a value file. */
+export interface Referrer {
+  valueOf(key: Uint8Array, value: SeparatedValue): Uint8Array;
+}
+
+const NOTHING = new Uint8Array(0);
+/** Up to this size, V8 allocates an array as cheaply as an object. */
+const KEY_BYTES = 64;
+
+export class CursorEntry implements PlacedEntry {
+  key = new Uint8Array(KEY_BYTES);
+  keyLength = 0;
+  bytes: Uint8Array = NOTHING;
+  valueAt = 0;
+  valueLength = -1;
+  isSeparated = false;
+  referrer: Referrer | undefined;
+
+  /** Keeps the first `kept` bytes of the key, and appends `length` of `bytes`. */
+  setKey(kept: number, bytes: Uint8Array, at: number, length: number): void {
+    if (kept + length > this.key.length) {
+      const grown = new Uint8Array(2 * (kept + length));
+      grown.set(this.key);
+      this.key = grown;
+    }
+    const { key } = this;
+    for (let i = 0; i < length; i++) key[kept + i] = bytes[at + i] as number;
+    this.keyLength = kept + length;
+  }
+
+  /** Orders this key and `other[0, length)` by their bytes. */
+  compareKey(other: Uint8Array, length: number): number {
+    const { key, keyLength } = this;
+    const common = Math.min(keyLength, length);
+    for (let i = 0; i < common; i++) {
+      const difference = (key[i] as number) - (other[i] as number);
+      if (difference !== 0) return difference;
+    }
+    return keyLength - length;
+  }
+
+  /** Whether the key begins with `other[0, length)`. */
+  begins(other: Uint8Array, length: number): boolean {
+    if (this.keyLength < length) return false;
+    const { key } = this;
+    // Why backwards: neighbours have the same beginning.
+    for (let at = length - 1; at >= 0; at--) if (key[at] !== other[at]) return false;
+    return true;
+  }
+
+  copyKey(): Uint8Array {
+    return this.key.slice(0, this.keyLength);
+  }
+
+  /** What the layer has for the key. A value is a view. */
+  placed(): Placed {
+    const { bytes, valueAt, valueLength } = this;
+    if (valueLength < 0) return TOMBSTONE;
+    if (this.isSeparated) return readReference(bytes, valueAt, valueLength);
+    return bytes.subarray(valueAt, valueAt + valueLength);
+  }
+
+  /** As `placed`, after `load`. */
+  stored(): Stored {
+    this.load();
+    return this.placed() as Stored;
+  }
+
+  /** Reads a separated value from its file. Throws `SegmentError` if that is damaged. */
+  load(): void {
+    if (!this.isSeparated) return;
+    const reference = this.placed();
+    assert(reference instanceof SeparatedValue && this.referrer !== undefined, 'no reference');
+    this.bytes = this.referrer.valueOf(this.copyKey(), reference);
+    this.valueAt = 0;
+    this.valueLength = this.bytes.length;
+    this.isSeparated = false;
+  }
+}

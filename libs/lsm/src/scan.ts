@@ -1,0 +1,101 @@
+/**
+ * Reads the pairs within bounds: in place with a `PairCursor`, or as objects with `pairsOf`.
+ * `OrderedStore` of the state machine has the contract.
+ */
+import { assert } from '@kvstore/std';
+import type { CursorEntry, Referrer } from './cursor-entry.ts';
+import type { Cursor } from './cursor.ts';
+import { SeparatedValue } from './stored.ts';
+
+export interface KeyValue {
+  readonly key: Uint8Array;
+  /** One that is in a value file is read at its first use, which must come before the next write. */
+  readonly value: Uint8Array;
+}
+
+export interface KeyBounds {
+  /** Inclusive. */
+  readonly from: Uint8Array;
+  /** Excluded. Undefined: no bound. */
+  readonly to?: Uint8Array | undefined;
+  readonly reverse?: boolean;
+}
+
+export interface ScanBounds extends KeyBounds {
+  /** Returns a length: later pairs that share so many bytes with this key are passed. */
+  readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
+}
+
+/** The engine's side of a cursor. */
+export interface CursorLease {
+  /** Whether nothing was written since the cursor was opened. */
+  isCurrent(): boolean;
+  /** Lets go of the segments that the cursor reads. */
+  release(): void;
+}
+
+export class PairCursor {
+  readonly #merged: Cursor;
+  /** The bound towards which it moves. */
+  readonly #end: Uint8Array | undefined;
+  readonly #reverse: boolean;
+  readonly #lease: CursorLease;
+  #hasBegun = false;
+  #isClosed = false;
+
+  constructor(merged: Cursor, { from, to, reverse = false }: KeyBounds, lease: CursorLease) {
+    this.#merged = merged;
+    this.#end = reverse ? from : to;
+    this.#reverse = reverse;
+    this.#lease = lease;
+  }
+
+  /** The next pair, valid until the next call. Undefined: there is none, and the cursor is closed. */
+  next(sharing: number): CursorEntry | undefined {
+    if (this.#isClosed) return undefined;
+    assert(this.#lease.isCurrent(), 'a scan goes on across a write');
+    const merged = this.#merged;
+    if (this.#hasBegun) merged.next(sharing > merged.entry.keyLength ? 0 : sharing);
+    this.#hasBegun = true;
+    for (; !merged.done; merged.next()) {
+      const { entry } = merged;
+      const end = this.#end;
+      if (end !== undefined && entry.compareKey(end, end.length) < 0 === this.#reverse) break;
+      if (entry.valueLength >= 0) return entry;
+    }
+    this.close();
+    return undefined;
+  }
+
+  close(): void {
+    if (!this.#isClosed) this.#lease.release();
+    this.#isClosed = true;
+  }
+}
+
+/** The cursor is opened when the first pair is asked for. */
+export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<KeyValue> {
+  const cursor = open();
+  try {
+    for (let entry = cursor.next(0); entry !== undefined;) {
+      const key = entry.copyKey();
+      const value = entry.placed() as Uint8Array | SeparatedValue;
+      if (value instanceof SeparatedValue) yield separatedPair(key, value, entry.referrer);
+      else yield { key, value };
+      entry = cursor.next(bounds.unwantedAfter?.(key) ?? 0);
+    }
+  } finally {
+    cursor.close();
+  }
+}
+
+function separatedPair(key: Uint8Array, reference: SeparatedValue, segment?: Referrer): KeyValue {
+  assert(segment !== undefined, 'a reference without its segment');
+  let value: Uint8Array | undefined;
+  return {
+    key,
+    get value() {
+      return (value ??= segment.valueOf(key, reference));
+    },
+  };
+}
