@@ -54,7 +54,7 @@ export { idempotencyLife } from './idempotency-life.ts';
 export { keptPairs } from './kept-pairs.ts';
 export type { ReadResult } from './keyspace.ts';
 export { KEY_RULES } from './ordered-keys.ts';
-export type { KeyBounds, KeyValue, OrderedStore } from './ordered-store.ts';
+export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PlacedPair } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
 export { RejectCode } from './outcome.ts';
 export type {
@@ -87,7 +87,9 @@ export type {
 } from './queries/namespaces.ts';
 export { decodeQuery, decodeResult, encodeQuery, revisionNeededBy } from './queries/query.ts';
 export type { Query, ResultOf } from './queries/query.ts';
-export type { RangeEntry, RangeGive, RangeQuery, RangeResult } from './queries/range.ts';
+export { RangeItems } from './queries/range-result.ts';
+export type { RangeEntry, RangeResult } from './queries/range-result.ts';
+export type { RangeGive, RangeQuery } from './queries/range.ts';
 export type { ReadPoint, Unreadable } from './queries/read-point.ts';
 export { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId, usedPercent } from './quota-table.ts';
 export type { Quota } from './quota-table.ts';

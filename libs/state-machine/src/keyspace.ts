@@ -245,8 +245,8 @@ export class Keyspace {
     const slice = new Slice(() => false, Infinity);
     const walk = new KeyWalk(this.#store, bounds, this.#state, slice);
     try {
-      for (let next = walk.nextStored(); next !== undefined; next = walk.nextStored()) {
-        const { isLive, versionKey, record } = next;
+      while (walk.nextStored()) {
+        const { isLive, versionKey, record } = walk;
         const modRevision = revisionOf(versionKey);
         // Keys that were removed before the watermark: compaction has left them on some replicas
         // only.

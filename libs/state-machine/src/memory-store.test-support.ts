@@ -5,8 +5,9 @@
  */
 import { filterPrefixLengthOf } from '@kvstore/lsm';
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
+import { cursorOver } from '@kvstore/testing';
 import { KEY_RULES } from './ordered-keys.ts';
-import type { KeyBounds, KeyValue, OrderedStore } from './ordered-store.ts';
+import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from './ordered-store.ts';
 
 const filterPrefixLength = filterPrefixLengthOf(KEY_RULES);
 
@@ -53,6 +54,10 @@ export class MemoryStore implements OrderedStore {
       assert(writes === this.#writes, 'a scan across a write');
       yield { key: this.#lend(pair.key), value: this.#lend(pair.value) };
     }
+  }
+
+  cursor(bounds: KeyBounds): PairCursor {
+    return cursorOver(this.scan(bounds));
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -116,18 +116,20 @@ export function setRevision(versionKey: Uint8Array, at: Revision): void {
   writeU32(versionKey, offset + 4, ~at);
 }
 
-/** Inverse of `setRevision`. */
-export function revisionOf(versionKey: Uint8Array): Revision {
-  const offset = versionKey.length - REVISION_BYTES;
+/** Inverse of `setRevision`. Here and below, a key may be the first `length` bytes of a buffer. */
+export function revisionOf(versionKey: Uint8Array, length = versionKey.length): Revision {
+  const offset = length - REVISION_BYTES;
   const high = ~readU32(versionKey, offset) >>> 0;
   return (high * 0x1_0000_0000 + (~readU32(versionKey, offset + 4) >>> 0)) as Revision;
 }
 
-/** Whether two version keys belong to the same user key. */
-export function isSameKey(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
+/** Whether two version keys belong to the same user key. With `length`, both are so long. */
+export function isSameKey(a: Uint8Array, b: Uint8Array, length?: number): boolean {
+  if (length === undefined && a.length !== b.length) return false;
   // Why backwards: neighbours have the same beginning.
-  for (let at = a.length - REVISION_BYTES - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
+  for (let at = (length ?? a.length) - REVISION_BYTES - 1; at >= 0; at--) {
+    if (a[at] !== b[at]) return false;
+  }
   return true;
 }
 
@@ -160,6 +162,29 @@ export function userKeyOf(versionKey: Uint8Array, keyAt: number): Uint8Array {
   return versionKey.slice(keyAt, textEnd);
 }
 
+export function userKeyLength(versionKey: Uint8Array, length: number, keyAt: number): number {
+  const end = length - REVISION_BYTES - TERMINATOR_BYTES;
+  let escapes = 0;
+  for (let at = keyAt; at < end; at++) if (versionKey[at] === ESCAPE) escapes += 1;
+  return end - keyAt - escapes;
+}
+
+/** As `userKeyOf`, but writes the key to the beginning of `into`. Returns its length. */
+export function copyUserKey(
+  versionKey: Uint8Array,
+  length: number,
+  keyAt: number,
+  into: Uint8Array,
+): number {
+  let copied = 0;
+  for (let at = keyAt; at < length - REVISION_BYTES - TERMINATOR_BYTES; at++) {
+    const byte = versionKey[at] as number;
+    into[copied++] = byte;
+    if (byte === ESCAPE) at += 1;
+  }
+  return copied;
+}
+
 /**
  * A copy: small arrays are cheaper to copy than to view, and a view would keep the whole key in
  * memory.
@@ -168,8 +193,8 @@ export function identityOf(versionKey: Uint8Array): Uint8Array {
   return versionKey.slice(1, versionKey.length - REVISION_BYTES);
 }
 
-export function versionPrefixLength(versionKey: Uint8Array): number {
-  return versionKey.length - REVISION_BYTES;
+export function versionPrefixLength(versionKey: Uint8Array, length = versionKey.length): number {
+  return length - REVISION_BYTES;
 }
 
 export interface UserKey {

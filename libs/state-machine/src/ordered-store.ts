@@ -11,8 +11,6 @@
 export interface KeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** The value is read from a file when it is first used. A pair that is passed costs nothing. */
-  readonly isDistant?: boolean;
 }
 
 export interface KeyBounds {
@@ -23,10 +21,34 @@ export interface KeyBounds {
   readonly reverse?: boolean;
   /**
    * Called for each returned pair of an ascending scan. It returns a length: later pairs that share
-   * so many bytes with the pair's key are not needed. The store skips those that are cheap to skip,
-   * and may still return others, even deleted ones.
+   * so many bytes with the pair's key are not needed. The store may pass them.
    */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
+}
+
+/** A pair within larger buffers. The fields and the key are valid until the cursor moves. */
+export interface PlacedPair {
+  /** Begins with the key. */
+  readonly key: Uint8Array;
+  readonly keyLength: number;
+  /** Has the value at `valueAt`, until the next write. */
+  readonly bytes: Uint8Array;
+  readonly valueAt: number;
+  readonly valueLength: number;
+  /** The value is in a file of its own. Only its first byte is at `valueAt`, until `load`. */
+  readonly isSeparated: boolean;
+  load(): void;
+}
+
+/** A scan that makes no object for a pair. */
+export interface PairCursor {
+  /**
+   * The next pair, or undefined at the end. `sharing` is 0 at first and when descending. Otherwise
+   * all pairs that share so many bytes with the last key are passed.
+   */
+  next(sharing: number): PlacedPair | undefined;
+  /** Must be called unless `next` came to the end: the store keeps the files that a cursor reads. */
+  close(): void;
 }
 
 export interface OrderedStore {
@@ -44,6 +66,8 @@ export interface OrderedStore {
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined;
   /** In byte order, descending with `reverse`. A write ends the scan. */
   scan(bounds: KeyBounds): Iterable<KeyValue>;
+  /** The pairs of `scan`, in place. */
+  cursor(bounds: Omit<KeyBounds, 'unwantedAfter'>): PairCursor;
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
 }

@@ -16,17 +16,15 @@
  * (`readVersion`).
  */
 import {
-  ByteReader,
+  type ByteReader,
   ByteWriter,
   DecodeError,
-  decodeUtf8,
+  decodeName,
   encodeUtf8,
-  logTimeMs,
   type LogTimeMs,
-  revision,
+  plainBytes,
   type Revision,
 } from '@kvstore/std';
-import { readTag } from './commands/wire-fields.ts';
 import type { Tag } from './commands/write.ts';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
 import type { Slab } from './slab.ts';
@@ -36,6 +34,7 @@ const MoreFlag = { contentEncoding: 1, lease: 2, checksum: 4, chunks: 8 } as con
 const MORE_FLAGS = 15;
 
 const NOTHING = new Uint8Array(0);
+const NO_TAGS: readonly Tag[] = [];
 const VALUE_OFFSET = 53;
 const TOMBSTONE_BYTES = 17;
 
@@ -110,14 +109,17 @@ export function readVersion(record: Uint8Array): Version | undefined {
     createdAt: readU64(record, 25) as LogTimeMs,
     expiresAt: readExpiresAt(record),
     lease,
-    valueLength: readU32(record, 49),
+    valueLength: readValueLength(record),
     chunks,
   };
 }
 
-/** False for a tombstone. Throws `DecodeError` for any other kind. */
-export function isValueRecord(record: Uint8Array): boolean {
-  const kind = record[0];
+/**
+ * False for a tombstone. Throws `DecodeError` for any other kind. Here and below, a record may begin
+ * at `at` of a larger buffer.
+ */
+export function isValueRecord(record: Uint8Array, at = 0): boolean {
+  const kind = record[at];
   if (kind === RecordKind.value || kind === RecordKind.more) return true;
   if (kind === RecordKind.deleted || kind === RecordKind.expired) return false;
   throw new DecodeError(`unknown record kind ${kind}`);
@@ -129,9 +131,19 @@ export function readWrittenAt(record: Uint8Array): LogTimeMs {
 }
 
 /** The record must be a value. */
-export function readExpiresAt(record: Uint8Array): LogTimeMs | undefined {
-  const expiresAt = readU64(record, 41);
+export function readExpiresAt(record: Uint8Array, at = 0): LogTimeMs | undefined {
+  const expiresAt = readU64(record, at + 41);
   return expiresAt === 0 ? undefined : (expiresAt as LogTimeMs);
+}
+
+/** Of the whole value. The record must be a value. */
+export function readValueLength(record: Uint8Array, at = 0): number {
+  return readU32(record, at + 49);
+}
+
+/** Appends u64 mod revision · u64 version. The record must be a value. */
+export function writeVersionOf(writer: ByteWriter, record: Uint8Array, at: number): void {
+  writer.part(record, at + 1, at + 9).part(record, at + 17, at + 25);
 }
 
 const PLAIN: Pick<Version, 'lease' | 'chunks'> = { lease: undefined, chunks: undefined };
@@ -200,19 +212,6 @@ function encodeMore(record: RecordFields): Uint8Array {
   return writer.u32(value.length).finish();
 }
 
-/** `bytes` is the length of the whole value. */
-function decodeMore(reader: ByteReader, bytes: number): Partial<ValueRecord> {
-  const flags = reader.u8();
-  if (flags === 0 || flags > MORE_FLAGS) throw new DecodeError('unknown flags of a record');
-  const has = (flag: number): boolean => (flags & flag) !== 0;
-  return {
-    ...(has(MoreFlag.contentEncoding) && { contentEncoding: decodeUtf8(reader.bytes8()) }),
-    ...(has(MoreFlag.lease) && { lease: reader.u64() }),
-    ...(has(MoreFlag.checksum) && { checksum: reader.u32() }),
-    ...(has(MoreFlag.chunks) && { chunks: { upload: reader.u64(), count: reader.u32(), bytes } }),
-  };
-}
-
 /** The same value as a later version of its key, with another expiry and without a lease. */
 export function withEnd(
   record: Uint8Array,
@@ -255,64 +254,141 @@ export function encodeTombstone(
 
 /** Throws `DecodeError`. `value` is a view into `bytes`. */
 export function decodeRecord(bytes: Uint8Array): StoredRecord {
-  const reader = new ByteReader(bytes);
-  const record = readRecord(reader);
-  reader.end();
-  return record;
+  if (bytes.length === 0) throw new DecodeError('truncated');
+  if (isValueRecord(bytes))
+    return new RecordView().read(plainBytes(bytes), 0, bytes.length).toRecord();
+  const modRevision = readU64(bytes, 1) as Revision;
+  const removedAt = readU64(bytes, 9) as LogTimeMs;
+  expectEnd(TOMBSTONE_BYTES, bytes.length);
+  const cause = bytes[0] === RecordKind.deleted ? 'delete' : 'expire';
+  return { kind: 'tombstone', modRevision, cause, removedAt };
 }
 
 /** Reads u32+stored record. Throws `DecodeError`. */
 export function readRecord32(reader: ByteReader): StoredRecord {
-  return reader.part32(readRecord);
+  return decodeRecord(reader.bytes32());
 }
 
-function readRecord(reader: ByteReader): StoredRecord {
-  const kind = reader.u8();
-  const modRevision = revision(reader.u64());
-  switch (kind) {
-    case RecordKind.value:
-    case RecordKind.more:
-      return decodeValueRecord(reader, modRevision, kind === RecordKind.more);
-    case RecordKind.deleted:
-    case RecordKind.expired: {
-      const removedAt = logTimeMs(reader.u64());
-      const cause = kind === RecordKind.deleted ? 'delete' : 'expire';
-      return { kind: 'tombstone', modRevision, cause, removedAt };
-    }
-    default:
-      throw new DecodeError(`unknown record kind ${kind}`);
+/** Decodes one value record after another into the same fields, which are those of `ValueRecord`. */
+export class RecordView {
+  modRevision = 0 as Revision;
+  createRevision = 0 as Revision;
+  version = 0;
+  createdAt = 0 as LogTimeMs;
+  updatedAt = 0 as LogTimeMs;
+  expiresAt: LogTimeMs | undefined;
+  contentType = '';
+  tags = NO_TAGS;
+  contentEncoding: string | undefined;
+  lease: number | undefined;
+  checksum: number | undefined;
+  chunks: Chunks | undefined;
+  #bytes: Uint8Array = NOTHING;
+  #valueAt = 0;
+  #valueEnd = 0;
+  /** What is not read yet. */
+  #at = 0;
+  #end = 0;
+
+  /** A view. */
+  get value(): Uint8Array {
+    return this.#bytes.subarray(this.#valueAt, this.#valueEnd);
   }
-}
 
-function decodeValueRecord(
-  reader: ByteReader,
-  modRevision: Revision,
-  saysMore: boolean,
-): ValueRecord {
-  const createRevision = revision(reader.u64());
-  const version = reader.u64();
-  const createdAt = logTimeMs(reader.u64());
-  const updatedAt = logTimeMs(reader.u64());
-  const expiresAt = reader.u64();
-  const bytes = saysMore ? reader.u32() : undefined;
-  const more = bytes === undefined ? undefined : decodeMore(reader, bytes);
-  const value = reader.bytes32();
-  if (bytes !== undefined && value.length !== (more?.chunks === undefined ? bytes : 0)) {
+  /** Decodes `bytes[from, to)`. Throws `DecodeError`, also for a tombstone. */
+  read(bytes: Uint8Array, from: number, to: number): this {
+    if (from === to || to > bytes.length) throw new DecodeError('truncated');
+    this.#bytes = bytes;
+    this.#at = from;
+    this.#end = to;
+    if (!isValueRecord(bytes, from)) throw new DecodeError('a removal among live keys');
+    this.#take(VALUE_OFFSET);
+    this.modRevision = readU64(bytes, from + 1) as Revision;
+    this.createRevision = readU64(bytes, from + 9) as Revision;
+    this.version = readU64(bytes, from + 17);
+    this.createdAt = readU64(bytes, from + 25) as LogTimeMs;
+    this.updatedAt = readU64(bytes, from + 33) as LogTimeMs;
+    this.expiresAt = readExpiresAt(bytes, from);
+    this.contentEncoding = this.lease = this.checksum = this.chunks = undefined;
+    const whole = readValueLength(bytes, from);
+    this.#valueAt = this.#take(bytes[from] === RecordKind.more ? this.#readMore(whole) : whole);
+    this.#valueEnd = this.#at;
+    this.contentType = this.#name();
+    const tags = this.#u8();
+    this.tags = tags === 0 ? NO_TAGS : this.#readTags(tags);
+    expectEnd(this.#at, to);
+    return this;
+  }
+
+  /** The present record as an object of its own. */
+  toRecord(): ValueRecord {
+    const { contentEncoding, lease, checksum, chunks } = this;
+    const record: ValueRecord = {
+      kind: 'value',
+      modRevision: this.modRevision,
+      createRevision: this.createRevision,
+      version: this.version,
+      createdAt: this.createdAt,
+      updatedAt: this.updatedAt,
+      expiresAt: this.expiresAt,
+      contentType: this.contentType,
+      tags: this.tags,
+      value: this.value,
+    };
+    if ((contentEncoding ?? lease ?? checksum ?? chunks) === undefined) return record;
+    return {
+      ...record,
+      ...(contentEncoding !== undefined && { contentEncoding }),
+      ...(lease !== undefined && { lease }),
+      ...(checksum !== undefined && { checksum }),
+      ...(chunks !== undefined && { chunks }),
+    };
+  }
+
+  /** `whole` is the length of the whole value. Returns how much of it the record has. */
+  #readMore(whole: number): number {
+    const bytes = this.#bytes;
+    const flags = this.#u8();
+    if (flags === 0 || flags > MORE_FLAGS) throw new DecodeError('unknown flags of a record');
+    if (flags & MoreFlag.contentEncoding) this.contentEncoding = this.#name();
+    if (flags & MoreFlag.lease) this.lease = readU64(bytes, this.#take(8));
+    if (flags & MoreFlag.checksum) this.checksum = readU32(bytes, this.#take(4));
+    if (flags & MoreFlag.chunks) {
+      const at = this.#take(12);
+      this.chunks = { upload: readU64(bytes, at), count: readU32(bytes, at + 8), bytes: whole };
+    }
+    const length = readU32(bytes, this.#take(4));
+    if (length === (this.chunks === undefined ? whole : 0)) return length;
     throw new DecodeError('a value of another length than its record says');
   }
-  const contentType = reader.name8();
-  const tags = reader.list(reader.u8(), readTag);
-  const record: ValueRecord = {
-    kind: 'value',
-    modRevision,
-    createRevision,
-    version,
-    createdAt,
-    updatedAt,
-    expiresAt: expiresAt === 0 ? undefined : logTimeMs(expiresAt),
-    contentType,
-    tags,
-    value,
-  };
-  return more === undefined ? record : { ...record, ...more };
+
+  #readTags(count: number): readonly Tag[] {
+    const tags: Tag[] = [];
+    while (tags.length < count) {
+      const name = this.#name();
+      const length = (this.#u8() << 8) | this.#u8();
+      tags.push({ name, value: decodeName(this.#bytes, this.#take(length), length) });
+    }
+    return tags;
+  }
+
+  #name(): string {
+    const length = this.#u8();
+    return decodeName(this.#bytes, this.#take(length), length);
+  }
+
+  #u8(): number {
+    return this.#bytes[this.#take(1)] as number;
+  }
+
+  #take(count: number): number {
+    const at = this.#at;
+    if (count > this.#end - at) throw new DecodeError('truncated');
+    this.#at = at + count;
+    return at;
+  }
+}
+
+function expectEnd(at: number, end: number): void {
+  if (at !== end) throw new DecodeError(`${end - at} trailing bytes`);
 }

@@ -10,7 +10,7 @@ const TWO_32 = 0x1_0000_0000;
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #offset = 0;
-  #end: number;
+  readonly #end: number;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = plainBytes(bytes);
@@ -74,23 +74,16 @@ export class ByteReader {
     return decodeName(this.#bytes, this.#take(length), length);
   }
 
-  /** Four length bytes, then bytes of which `read` must take all. It cannot read further. */
-  part32<Part>(read: (reader: ByteReader) => Part): Part {
-    const length = this.u32();
-    const outerEnd = this.#end;
-    if (length > this.remaining) throw new DecodeError('truncated');
-    this.#end = this.#offset + length;
-    const part = read(this);
-    this.end();
-    this.#end = outerEnd;
-    return part;
-  }
-
   /** Reads `count` items. Nothing is allocated in advance, so a wrong count does no harm. */
   list<Item>(count: number, read: (reader: ByteReader) => Item): Item[] {
     const items: Item[] = [];
     for (let i = 0; i < count; i++) items.push(read(this));
     return items;
+  }
+
+  /** A view of everything that is not read yet. It stays unread. */
+  rest(): Uint8Array {
+    return this.#bytes.subarray(this.#offset, this.#end);
   }
 
   /** A view of everything that was read since `offset`. */

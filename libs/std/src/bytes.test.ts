@@ -120,15 +120,11 @@ describe('reader and writer', () => {
     expect(() => new ByteReader(new Uint8Array([2, 0x61])).name8()).toThrow('truncated');
   });
 
-  test('a part is read as a whole, and not beyond its end', () => {
-    const part = (length: number): ByteReader =>
-      new ByteReader(new ByteWriter().u32(length).u16(1).u16(2).finish());
-    const reader = part(2);
-    expect([reader.part32((from) => from.u16()), reader.u16()]).toEqual([1, 2]);
-    reader.end();
-    expect(() => part(2).part32((from) => from.u32())).toThrow('truncated');
-    expect(() => part(3).part32((from) => from.u16())).toThrow('1 trailing bytes');
-    expect(() => part(5).part32((from) => from.u32())).toThrow('truncated');
+  test('a part of bytes is written as its view is, whether short or long', () => {
+    const bytes = Uint8Array.from({ length: 200 }, (_, n) => n);
+    for (const to of [3, 4, 51, 52, 200]) {
+      expect(new ByteWriter(1).part(bytes, 3, to).finish()).toEqual(bytes.subarray(3, to));
+    }
   });
 
   test('a slice of what was read is a copy, also from a Buffer', () => {

@@ -42,6 +42,8 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 
 const TWO_32 = 0x1_0000_0000;
 const CAPACITY_MIN = 64;
+/** Up to this length a loop is faster than a view and `set`. */
+const LOOP_BYTES_MAX = 48;
 const EMPTY: Uint8Array = new Uint8Array(0);
 
 /** Appends to a growing buffer. `finish()` returns the bytes and leaves the writer empty. */
@@ -98,6 +100,17 @@ export class ByteWriter {
     this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
+    return this;
+  }
+
+  /** `bytes[from, to)`. */
+  part(bytes: Uint8Array, from: number, to: number): this {
+    if (to - from > LOOP_BYTES_MAX) return this.raw(bytes.subarray(from, to));
+    this.#reserve(to - from);
+    const into = this.#bytes;
+    let at = this.#length;
+    for (let i = from; i < to; i++) into[at++] = bytes[i] as number;
+    this.#length = at;
     return this;
   }
 

@@ -59,6 +59,6 @@ export { certificateOption, shellWord, tokenOption } from './shell-word.ts';
 export { decodeLine, decodeText } from './text.ts';
 export { clientTokenIn, tokensIn } from './token-text.ts';
 export { foldUsername, isUsername, USERNAME_FORM } from './username.ts';
-export { decodeUtf8, encodeUtf8 } from './utf8.ts';
+export { decodeName, decodeUtf8, encodeUtf8 } from './utf8.ts';
 export { xxh32 } from './xxh32.ts';
 export { zstdFrames } from './zstd-frames.ts';

@@ -1,7 +1,7 @@
 /** Tests for every `OrderedStore` and `ReplicaStore`. */
 import { decodeUtf8, encodeUtf8, LOG_START, SeededRandom } from '@kvstore/std';
 import type { ReplicaStore } from '@kvstore/replica';
-import type { KeyBounds, OrderedStore } from '@kvstore/state-machine';
+import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from '@kvstore/state-machine';
 import { plain, positionAt } from './log-positions.ts';
 import type { StoreHarness } from './log-store-conformance.ts';
 import { MemoryOrderedStore } from './ordered-store-memory.ts';
@@ -225,6 +225,9 @@ export function orderedStoreConformance<Store extends OrderedStore>(
         for (let i = 0; i < 20; i++) {
           const bounds = { from: key(), to: key(), reverse: i % 2 === 0 };
           expect(plain(store.scan(bounds))).toEqual(plain(model.scan(bounds)));
+          const sharing = bounds.reverse ? 0 : random.below(4);
+          const placed = placedPairs(store.cursor(bounds), sharing);
+          expect(plain(placed)).toEqual(plain(placedPairs(model.cursor(bounds), sharing)));
         }
         await settle();
         expect(plain(store.scan({ from: NOTHING }))).toEqual(plain(model.pairs));
@@ -340,4 +343,18 @@ export function replicaStoreConformance(
     });
   });
   storeSnapshotConformance(name, make);
+}
+
+/** After each pair, those that share `sharing` bytes with it are passed. */
+function placedPairs(cursor: PairCursor, sharing: number): KeyValue[] {
+  const pairs: KeyValue[] = [];
+  for (let pair = cursor.next(0); pair !== undefined;) {
+    const first = pair.bytes[pair.valueAt];
+    pair.load();
+    const value = pair.bytes.slice(pair.valueAt, pair.valueAt + pair.valueLength);
+    expect(value[0] ?? first).toBe(first);
+    pairs.push({ key: pair.key.slice(0, pair.keyLength), value });
+    pair = cursor.next(sharing);
+  }
+  return pairs;
 }

@@ -3,7 +3,8 @@
  * write, which the port forbids.
  */
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
-import type { KeyBounds, KeyValue, OrderedStore } from '@kvstore/state-machine';
+import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from '@kvstore/state-machine';
+import { cursorOver } from './pair-cursor-memory.ts';
 
 export class MemoryOrderedStore implements OrderedStore {
   #pairs: readonly KeyValue[] = [];
@@ -52,6 +53,10 @@ export class MemoryOrderedStore implements OrderedStore {
       yield pair;
       assert(this.#writes === writes, 'a scan goes on across a write');
     }
+  }
+
+  cursor(bounds: KeyBounds): PairCursor {
+    return cursorOver(this.scan(bounds));
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -21,7 +21,7 @@ import type {
   ReplicaStoreStatistics,
   StoreSnapshot,
 } from '@kvstore/replica';
-import type { KeyBounds, KeyValue } from '@kvstore/state-machine';
+import type { KeyBounds, KeyValue, PairCursor } from '@kvstore/state-machine';
 import { MemoryOrderedStore } from './ordered-store-memory.ts';
 
 const NO_CACHE = { bytes: 0, hits: 0, misses: 0 };
@@ -109,6 +109,10 @@ export class MemoryReplicaStore implements ReplicaStore {
 
   scan(bounds: KeyBounds): Iterable<KeyValue> {
     return this.#live.scan(bounds);
+  }
+
+  cursor(bounds: KeyBounds): PairCursor {
+    return this.#live.cursor(bounds);
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

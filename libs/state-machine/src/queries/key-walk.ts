@@ -1,168 +1,185 @@
 /**
- * Visits the keys that are live at a point, ascending or descending.
+ * Visits the keys of a range as they were at a point, ascending or descending. It makes no object
+ * for a key: its fields describe the present one.
  *
- * The versions of a key are next to each other, newest first. A few unwanted ones are stepped over.
- * If there are many, a seek skips the rest, so a key that was written often costs little more.
+ * The versions of a key are next to each other, newest first. When ascending, the store passes all
+ * that are older than the wanted one. A few other unwanted ones are stepped over. If there are many,
+ * a seek skips the rest, so a key that was written often costs little more.
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { isSameKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
-import type { KeyValue, OrderedStore } from '../ordered-store.ts';
+import type { OrderedStore, PairCursor, PlacedPair } from '../ordered-store.ts';
 import { isValueRecord, readExpiresAt } from '../stored-record.ts';
 import type { ReadPoint } from './read-point.ts';
 import type { Slice } from './slice.ts';
 
 /** A seek takes about as long as this many steps. */
 const STEPS_MAX = 16;
-/** Steps after the wanted version. The store skips older ones itself, as far as that is cheap. */
-const OLDER_STEPS_MAX = 2;
 /** Reading this many bytes of a value takes about as long as a step. */
 const BYTES_PER_STEP = 1024;
 /** Sorts after all versions of a key. */
 const BELOW_ALL = 0 as Revision;
 /** Sorts before all versions of a key. */
 const ABOVE_ALL = Number.MAX_SAFE_INTEGER as Revision;
-const NO_TIME = 0 as LogTimeMs;
+const NOTHING = new Uint8Array(0);
 
 export interface WalkBounds {
   /** Version keys. `from` is included, `to` is not. */
   readonly from: Uint8Array;
   readonly to: Uint8Array;
   readonly reverse: boolean;
-}
-
-/** A live key. Its bytes are views, valid until the next write. */
-export interface LiveKey {
-  readonly isLive: true;
-  /** One of its version keys. When ascending, the newest one. */
-  readonly versionKey: Uint8Array;
-  readonly record: Uint8Array;
-}
-
-/** A key that was removed, has ended, or did not exist yet. Its bytes are views, too. */
-export interface DeadKey {
-  readonly isLive: false;
-  readonly versionKey: Uint8Array;
-  /** The tombstone, or the value that has expired. Undefined: the key did not exist yet. */
-  readonly record: Uint8Array | undefined;
+  /** The caller uses no record. Then values in value files are read only if they may have expired. */
+  readonly onlyCounts?: boolean;
 }
 
 export class KeyWalk {
+  /** Begins with a version key of the present key. When ascending, it is the newest one. */
+  key = new Uint8Array(64);
+  keyLength = 0;
+  /** Has the record that the key had at the point, until the next write. */
+  bytes: Uint8Array = NOTHING;
+  recordAt = 0;
+  /** 0: the key did not exist yet. */
+  recordLength = 0;
+  /** False if the key was removed, has expired, or did not exist yet. */
+  isLive = false;
+
   readonly #store: OrderedStore;
   readonly #slice: Slice;
   readonly #revision: Revision;
-  readonly #logTime: LogTimeMs;
+  readonly #logTime: LogTimeMs | undefined;
   readonly #bounds: WalkBounds;
-  #pairs: Iterator<KeyValue>;
+  readonly #needsRecords: boolean;
+  #cursor: PairCursor | undefined;
   /** The first pair of the next key. */
-  #ahead: KeyValue | undefined;
-  /** Tells the store that versions after the first one at or below the point are not needed. */
-  readonly #olderVersions = (versionKey: Uint8Array): number =>
-    revisionOf(versionKey) <= this.#revision ? versionPrefixLength(versionKey) : 0;
+  #ahead: PlacedPair | undefined;
 
   constructor(store: OrderedStore, bounds: WalkBounds, at: ReadPoint, slice: Slice) {
     this.#store = store;
     this.#slice = slice;
     this.#revision = at.revision;
-    this.#logTime = at.logTime ?? NO_TIME;
+    this.#logTime = at.logTime;
     this.#bounds = bounds;
-    this.#pairs = this.#seek(bounds.from, bounds.to);
-    this.#ahead = this.#step();
+    this.#needsRecords = bounds.onlyCounts !== true || at.logTime !== undefined;
+    this.#seek(bounds.from, bounds.to);
   }
 
-  /** A version key of the next key, live or not. Undefined at the end. */
+  /** A copy of the present version key. */
+  get versionKey(): Uint8Array {
+    return this.key.slice(0, this.keyLength);
+  }
+
+  /** A view of the present record, which may be a tombstone. Undefined: the key did not exist yet. */
+  get record(): Uint8Array | undefined {
+    const { bytes, recordAt, recordLength } = this;
+    return recordLength === 0 ? undefined : bytes.subarray(recordAt, recordAt + recordLength);
+  }
+
+  /** A copy of a version key of the next key, live or not. Undefined at the end. */
   get ahead(): Uint8Array | undefined {
-    return this.#ahead?.key;
+    return this.#ahead?.key.slice(0, this.#ahead.keyLength);
   }
 
-  /** The next live key. Undefined at the end of the bounds, or when the slice is spent. */
-  next(): LiveKey | undefined {
-    for (let key = this.nextStored(); key !== undefined; key = this.nextStored()) {
-      if (key.isLive) return key;
-    }
-    return undefined;
+  /** Moves to the next live key. False at the end of the bounds, or when the slice is spent. */
+  next(): boolean {
+    while (this.nextStored()) if (this.isLive) return true;
+    return false;
   }
 
-  /** The next key, live or not. Undefined in the same cases. */
-  nextStored(): LiveKey | DeadKey | undefined {
-    if (this.#ahead === undefined || this.#slice.isSpent) return undefined;
-    const versionKey = this.#ahead.key;
-    const record = this.#pass(this.#ahead);
+  /** Moves to the next key, live or not. False in the same cases. */
+  nextStored(): boolean {
+    if (this.#ahead === undefined || this.#slice.isSpent) return false;
+    this.#takeKey(this.#ahead);
+    this.#pass(this.#ahead);
     this.#slice.progress();
-    return record !== undefined && this.#isLive(record)
-      ? { isLive: true, versionKey, record }
-      : { isLive: false, versionKey, record };
+    this.isLive = this.#isLive();
+    return true;
   }
 
-  /** Must be called after the last use: the store keeps the files that an open scan reads. */
+  /** Must be called after the last use: the store keeps the files that an open cursor reads. */
   close(): void {
-    this.#pairs.return?.();
+    this.#cursor?.close();
   }
 
   /** Continues at `versionKey`. It is included when ascending, and excluded when descending. */
   skipTo(versionKey: Uint8Array): void {
     const { from, to, reverse } = this.#bounds;
     this.close();
-    this.#pairs = reverse ? this.#seek(from, versionKey) : this.#seek(versionKey, to);
-    this.#ahead = this.#step();
+    if (reverse) this.#seek(from, versionKey);
+    else this.#seek(versionKey, to);
   }
 
-  /**
-   * Moves past the key that begins with `first`. Returns the record that the key had at the point.
-   */
-  #pass(first: KeyValue): Uint8Array | undefined {
+  #takeKey({ key, keyLength }: PlacedPair): void {
+    if (keyLength > this.key.length) this.key = new Uint8Array(2 * keyLength);
+    const into = this.key;
+    for (let at = 0; at < keyLength; at++) into[at] = key[at] as number;
+    this.keyLength = keyLength;
+    this.recordLength = 0;
+  }
+
+  /** Moves past the key that begins with `first`, and takes the record that it had at the point. */
+  #pass(first: PlacedPair): void {
     const { reverse } = this.#bounds;
-    let found: Uint8Array | undefined;
-    let pair: KeyValue | undefined = first;
-    for (let steps = STEPS_MAX; steps > 0; steps--) {
-      // Why not the same in both directions: of the versions at or below the point, the newest
-      // comes first when ascending, and last when descending.
-      const isWanted = (reverse || found === undefined) && revisionOf(pair.key) <= this.#revision;
-      if (isWanted) {
-        found = pair.value;
-        if (pair.isDistant === true) this.#spend(found);
-        if (!reverse) steps = Math.min(steps, OLDER_STEPS_MAX);
+    let pair: PlacedPair | undefined = first;
+    let lacksRecord = false;
+    for (let steps = 0; steps < STEPS_MAX; steps++) {
+      // Of the versions at or below the point, the newest comes first when ascending, and last
+      // when descending.
+      if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
+        lacksRecord = pair.isSeparated && this.#needsRecords;
+        if (lacksRecord && !reverse) pair.load();
+        this.#takeRecord(pair.bytes, pair.valueAt, pair.valueLength);
+        if (!reverse) {
+          this.#step(versionPrefixLength(pair.key, pair.keyLength));
+          return;
+        }
       }
-      pair = this.#step();
-      if (pair === undefined || !isSameKey(pair.key, first.key)) {
-        this.#ahead = pair;
-        return found;
+      pair = this.#step(0);
+      if (pair?.keyLength !== this.keyLength || !isSameKey(pair.key, this.key, this.keyLength)) {
+        if (lacksRecord) this.#lookUp();
+        return;
       }
     }
-    const probe = first.key.slice();
-    if (reverse || found === undefined) {
-      setRevision(probe, this.#revision);
-      found = this.#store.newest(probe, versionPrefixLength(probe));
-      this.#slice.spend(STEPS_MAX);
-    }
+    this.#lookUp();
+    const probe = this.versionKey;
     setRevision(probe, reverse ? ABOVE_ALL : BELOW_ALL);
     this.skipTo(probe);
-    return found;
   }
 
-  #isLive(record: Uint8Array): boolean {
-    if (!isValueRecord(record)) return false;
-    const expiresAt = readExpiresAt(record);
+  /** Takes the record of the present key by a read of its own. */
+  #lookUp(): void {
+    const probe = this.versionKey;
+    setRevision(probe, this.#revision);
+    const record = this.#store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
+    this.#takeRecord(record, 0, record.length);
+    this.#slice.spend(STEPS_MAX);
+  }
+
+  #takeRecord(bytes: Uint8Array, at: number, length: number): void {
+    this.bytes = bytes;
+    this.recordAt = at;
+    this.recordLength = length;
+    if (length >= BYTES_PER_STEP) this.#slice.spend(Math.floor(length / BYTES_PER_STEP));
+  }
+
+  #isLive(): boolean {
+    if (this.recordLength === 0 || !isValueRecord(this.bytes, this.recordAt)) return false;
+    if (this.#logTime === undefined) return true;
+    const expiresAt = readExpiresAt(this.bytes, this.recordAt);
     return expiresAt === undefined || expiresAt > this.#logTime;
   }
 
-  #seek(from: Uint8Array, to: Uint8Array): Iterator<KeyValue> {
-    this.#slice.spend(STEPS_MAX);
-    if (compareBytes(from, to) >= 0) return [][Symbol.iterator]();
+  #seek(from: Uint8Array, to: Uint8Array): void {
     const { reverse } = this.#bounds;
-    const unwantedAfter = reverse ? undefined : this.#olderVersions;
-    return this.#store.scan({ from, to, reverse, unwantedAfter })[Symbol.iterator]();
+    this.#slice.spend(STEPS_MAX);
+    const isEmpty = compareBytes(from, to) >= 0;
+    this.#cursor = isEmpty ? undefined : this.#store.cursor({ from, to, reverse });
+    this.#step(0);
   }
 
-  #step(): KeyValue | undefined {
-    const step = this.#pairs.next();
-    if (step.done === true) return undefined;
-    this.#slice.spend(1);
-    // Others count even if they are not used: they are read with their keys.
-    if (step.value.isDistant !== true) this.#spend(step.value.value);
-    return step.value;
-  }
-
-  #spend(value: Uint8Array): void {
-    this.#slice.spend(Math.floor(value.length / BYTES_PER_STEP));
+  #step(sharing: number): PlacedPair | undefined {
+    this.#ahead = this.#cursor?.next(sharing);
+    if (this.#ahead !== undefined) this.#slice.spend(1);
+    return this.#ahead;
   }
 }

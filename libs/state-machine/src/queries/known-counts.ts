@@ -8,14 +8,15 @@ import {
   identityOf,
   namespaceEnd,
   namespacePrefix,
+  userKeyLength,
   userKeyOf,
   VERSIONS_END,
   VERSIONS_START,
 } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import { readVersion, type Version } from '../stored-record.ts';
+import { readValueLength } from '../stored-record.ts';
 import { KeyWalk } from './key-walk.ts';
-import type { ReadPoint, Source } from './read-point.ts';
+import { mayHaveExpired, type ReadPoint, type Source } from './read-point.ts';
 import { Slice } from './slice.ts';
 
 export interface NamespaceCount {
@@ -34,11 +35,12 @@ const NAMESPACES_MAX = 100;
  * too many.
  */
 export function knownCounts(
-  { store, state, expiry }: Source,
+  source: Source,
   isTimeUp: () => boolean,
 ): readonly NamespaceCount[] | undefined {
   // Keys that are expired and not removed yet are still included in the total.
-  if ((expiry.earliest ?? Infinity) <= state.logTime) return undefined;
+  if (mayHaveExpired(source)) return undefined;
+  const { store, state } = source;
   const counts: NamespaceCount[] = [];
   let largest: number | undefined;
   let { keys, bytes } = state;
@@ -81,12 +83,13 @@ export function countFrom(
   let keys = 0;
   let bytes = 0;
   try {
-    for (let live = walk.next(); live !== undefined; live = walk.next()) {
-      const { valueLength } = readVersion(live.record) as Version;
+    while (walk.next()) {
       keys += 1;
-      bytes += userKeyOf(live.versionKey, keyAt).length + valueLength;
+      bytes += userKeyLength(walk.key, walk.keyLength, keyAt);
+      bytes += readValueLength(walk.bytes, walk.recordAt);
     }
-    const resumeAt = walk.ahead && userKeyOf(walk.ahead, keyAt);
+    const { ahead } = walk;
+    const resumeAt = ahead && userKeyOf(ahead, keyAt);
     return { count: { name, keys, bytes }, resumeAt };
   } finally {
     walk.close();

@@ -13,7 +13,8 @@ import { type AppliedEntry, StateMachine } from '../state-machine.ts';
 import type { NamespaceCount } from './known-counts.ts';
 import type { NamespacesQuery } from './namespaces.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query, type ResultOf } from './query.ts';
-import type { RangeQuery, RangeResult } from './range.ts';
+import type { RangeResult } from './range-result.ts';
+import type { RangeQuery } from './range.ts';
 import type { ReadPoint } from './read-point.ts';
 
 const NAMESPACES = ['a', 'a.b'];
@@ -163,6 +164,8 @@ test('the pages of a range are the range as it was when the first one was read',
         const pair = new Pair();
         for (const each of log) pair.write(each);
         const query = range(wanted);
+        // Why not the point of the first page: that of a count may lack the log time.
+        const present = pair.ask(range(), false).at;
         const found = { keys: [] as string[], prefixes: [] as string[] };
         let count = 0;
         let at: ReadPoint | undefined;
@@ -184,7 +187,8 @@ test('the pages of a range are the range as it was when the first one was read',
           if (resumeAt === undefined) break;
           for (const each of between) pair.write(each);
         }
-        const items = expected(pair, query, at);
+        expect(at.revision).toBe(present.revision);
+        const items = expected(pair, query, query.give === 'count' ? present : at);
         expect(count).toBe(items.length);
         if (query.give === 'count') return;
         expect(found.keys).toEqual(items.filter((item) => !item.endsWith('…')));

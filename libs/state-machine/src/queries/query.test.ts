@@ -3,15 +3,15 @@
  * ones.
  */
 import { decodeUtf8, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
-import { history, range } from '@kvstore/testing';
+import { cursorOver, history, range } from '@kvstore/testing';
 import { del, put, TestMachine } from '../machine.test-support.ts';
 import { MemoryStore } from '../memory-store.test-support.ts';
-import type { KeyBounds, KeyValue } from '../ordered-store.ts';
+import type { KeyBounds, KeyValue, PairCursor } from '../ordered-store.ts';
 import { SystemState } from '../system-state.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query, type ResultOf } from './query.ts';
 import type { HistoryQuery } from './history.ts';
 import type { NamespacesQuery } from './namespaces.ts';
-import type { RangeResult } from './range.ts';
+import type { RangeResult } from './range-result.ts';
 
 const WHOLE_COUNT: NamespacesQuery = { kind: 'namespaces', at: undefined, resumeAt: undefined };
 
@@ -85,22 +85,42 @@ test('keys past their end that wait for their removal are neither listed nor cou
   machine.clock(1_010);
   expect(machine.machine.statistics.keys).toBeGreaterThan(1);
   expect(names(ask(machine, range()))).toBe('a');
+  expect(ask(machine, range({ give: 'count' })).count).toBe(1);
   const count = ask(machine, WHOLE_COUNT);
   expect(count.namespaces).toEqual([{ name: 'default', keys: 1, bytes: 1 }]);
 });
 
-/** Counts the pairs that scans visit, and the scans that have not ended. */
+/** Counts the pairs that scans and cursors return, and those of them that have not ended. */
 class CountingStore extends MemoryStore {
   scanned = 0;
   open = 0;
+  /** Values that a cursor has read from a file of their own. */
+  loaded = 0;
 
   override *scan(bounds: KeyBounds): Iterable<KeyValue> {
+    for (const pair of this.#opened(bounds)) {
+      this.scanned += 1;
+      yield pair;
+    }
+  }
+
+  override cursor(bounds: KeyBounds): PairCursor {
+    const cursor = cursorOver(this.#opened(bounds));
+    return {
+      next: (sharing) => {
+        this.scanned += 1;
+        const pair = cursor.next(sharing);
+        const load = pair?.load.bind(pair);
+        return pair && Object.assign(pair, { load: () => (this.loaded++, load?.()) });
+      },
+      close: () => cursor.close(),
+    };
+  }
+
+  *#opened(bounds: KeyBounds): Iterable<KeyValue> {
     this.open += 1;
     try {
-      for (const pair of super.scan(bounds)) {
-        this.scanned += 1;
-        yield pair;
-      }
+      yield* super.scan(bounds);
     } finally {
       this.open -= 1;
     }
@@ -137,6 +157,17 @@ test.each([false, true])(
     expect(store.scanned).toBeLessThan(60);
   },
 );
+
+test('a count reads no value from a value file', () => {
+  const store = new CountingStore();
+  const machine = new TestMachine(store);
+  machine.run(['a/1', 'a/2', 'a/3', 'b'].map((key) => put(key, 'v', { ttlMs: 60_000 })));
+  machine.run([del('a/3')]);
+  const prefix = encodeUtf8('a/');
+  expect([ask(machine, range({ prefix, give: 'count' })).count, store.loaded]).toEqual([2, 0]);
+  expect(names(ask(machine, range({ prefix })))).toBe('a/1 a/2');
+  expect(store.loaded).toBeGreaterThan(0);
+});
 
 test('a revision that does not exist yet is told from one that is gone', () => {
   const machine = new TestMachine();

@@ -60,14 +60,8 @@ import {
   runNamespaces,
   writeNamespacesQuery,
 } from './namespaces.ts';
-import {
-  type RangeQuery,
-  type RangeResult,
-  readRangeQuery,
-  readRangeResult,
-  runRange,
-  writeRangeQuery,
-} from './range.ts';
+import { RangeResult } from './range-result.ts';
+import { type RangeQuery, readRangeQuery, runRange, writeRangeQuery } from './range.ts';
 import { readPointOf, type Source, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
 
@@ -268,7 +262,7 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
   if (kind !== QueryKind[asked]) throw new DecodeError('the result of another query');
   switch (asked) {
     case 'range':
-      return readRangeResult(reader);
+      return new RangeResult(reader);
     case 'history':
       return readHistoryResult(reader);
     case 'namespaces':

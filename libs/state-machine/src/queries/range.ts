@@ -4,8 +4,7 @@
  *
  *   query:  u8+namespace · u16+prefix · u16+from · u16+to (empty: none) · u8 flag reverse · u8 give
  *           · u16+delimiter (empty: none) · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
- *   result: point · u32 count · u32 items × item · u16+resume at (empty: none)
- *   item:   1 · u16+key · u32+stored record   2 · u16+key · u64 mod revision · u64 version   3 · u16+prefix
+ *   result: `range-result.ts`
  */
 import {
   type ByteReader,
@@ -15,17 +14,29 @@ import {
   decodeUtf8,
   encodeUtf8,
   prefixEnd,
-  type Revision,
   sharesPrefix,
 } from '@kvstore/std';
 import { isNamespace } from '../command-validity.ts';
-import { namespaceEnd, namespacePrefix, newestVersionKey, userKeyOf } from '../ordered-keys.ts';
+import {
+  copyUserKey,
+  namespaceEnd,
+  namespacePrefix,
+  newestVersionKey,
+  userKeyOf,
+} from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import { readVersion, type ValueRecord, type Version } from '../stored-record.ts';
-import { KeyWalk, type LiveKey } from './key-walk.ts';
+import { writeVersionOf } from '../stored-record.ts';
+import { KeyWalk } from './key-walk.ts';
 import { knownCounts } from './known-counts.ts';
-import { type ReadPoint, readReadPoint, type Source, writeReadPoint } from './read-point.ts';
-import { RESULT_BYTES_MAX, readValueRecord } from './result.ts';
+import { ItemKind } from './range-result.ts';
+import {
+  mayHaveExpired,
+  type ReadPoint,
+  readReadPoint,
+  type Source,
+  writeReadPoint,
+} from './read-point.ts';
+import { RESULT_BYTES_MAX } from './result.ts';
 import { Slice } from './slice.ts';
 
 export interface RangeQuery {
@@ -66,28 +77,7 @@ export interface RangeQuery {
 
 export type RangeGive = 'entries' | 'keys' | 'count';
 
-export interface RangeEntry {
-  readonly key: Uint8Array;
-  readonly modRevision: Revision;
-  readonly version: number;
-  /** Set with `give: 'entries'`. */
-  readonly record: ValueRecord | undefined;
-}
-
-export interface RangeResult {
-  /** The point that was read, for later pages. */
-  readonly at: ReadPoint;
-  /** Number of keys and common prefixes in this page. */
-  readonly count: number;
-  readonly entries: readonly RangeEntry[];
-  /** In the order of the range, like the entries. */
-  readonly prefixes: readonly Uint8Array[];
-  /** Where the next page begins. Undefined: there is none. */
-  readonly resumeAt: Uint8Array | undefined;
-}
-
 const GIVES: readonly RangeGive[] = ['entries', 'keys', 'count'];
-const ItemKind = { entry: 1, key: 2, prefix: 3 } as const;
 /** What an item adds besides its key and record. */
 const ITEM_BYTES = 19;
 const NONE = new Uint8Array(0);
@@ -134,38 +124,6 @@ function optional(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.length === 0 ? undefined : bytes;
 }
 
-export function readRangeResult(reader: ByteReader): RangeResult {
-  const at = readReadPoint(reader);
-  if (at === undefined) throw new DecodeError('a range without its point');
-  const count = reader.u32();
-  const entries: RangeEntry[] = [];
-  const prefixes: Uint8Array[] = [];
-  reader.list(reader.u32(), () => readItem(reader, entries, prefixes));
-  return { at, count, entries, prefixes, resumeAt: optional(reader.bytes16()) };
-}
-
-function readItem(reader: ByteReader, entries: RangeEntry[], prefixes: Uint8Array[]): void {
-  const kind = reader.u8();
-  const key = reader.bytes16();
-  switch (kind) {
-    case ItemKind.entry: {
-      const record = readValueRecord(reader);
-      entries.push({ key, modRevision: record.modRevision, version: record.version, record });
-      return;
-    }
-    case ItemKind.key: {
-      const modRevision = reader.u64() as Revision;
-      entries.push({ key, modRevision, version: reader.u64(), record: undefined });
-      return;
-    }
-    case ItemKind.prefix:
-      prefixes.push(key);
-      return;
-    default:
-      throw new DecodeError('unknown item of a range');
-  }
-}
-
 /** Appends the result. */
 export function runRange(
   source: Source,
@@ -176,7 +134,10 @@ export function runRange(
 ): void {
   const known = isCountOfAll(query) ? knownCounts(source, isTimeUp) : undefined;
   if (known === undefined) {
-    new RangePage(query, writer, at).fill(source.store, new Slice(isTimeUp));
+    // Without a log time, this page and the later ones need not look for the expiry of any key.
+    const isTimeless = query.give === 'count' && query.at === undefined && !mayHaveExpired(source);
+    const point = isTimeless ? { revision: at.revision, logTime: undefined } : at;
+    new RangePage(query, writer, point).fill(source.store, new Slice(isTimeUp));
     return;
   }
   writeReadPoint(writer, at);
@@ -195,6 +156,8 @@ class RangePage {
   readonly #writer: ByteWriter;
   readonly #at: ReadPoint;
   readonly #keyAt: number;
+  /** Begins with the present key. */
+  #key = new Uint8Array(64);
   #count = 0;
   #items = 0;
   #bytes = 0;
@@ -218,8 +181,9 @@ class RangePage {
 
   /** Returns where the next page begins. */
   #walk(store: OrderedStore, slice: Slice): Uint8Array | undefined {
-    const { reverse } = this.#query;
-    const bounds = { ...boundsOf(this.#query), reverse };
+    const { reverse, give } = this.#query;
+    const { from, to } = boundsOf(this.#query);
+    const bounds = { from, to, reverse, onlyCounts: give === 'count' };
     const walk = new KeyWalk(store, bounds, this.#at, slice);
     try {
       return this.#fillFrom(walk);
@@ -229,13 +193,20 @@ class RangePage {
   }
 
   #fillFrom(walk: KeyWalk): Uint8Array | undefined {
-    for (let live = walk.next(); live !== undefined; live = walk.next()) {
-      const key = userKeyOf(live.versionKey, this.#keyAt);
-      const common = this.#commonPrefix(key);
-      if (!this.#add(key, common, live)) return this.#resumeAt(key);
-      if (common !== undefined) this.#skip(walk, common);
+    const { give, delimiter = NONE } = this.#query;
+    if (give === 'count' && delimiter.length === 0) {
+      while (walk.next()) this.#count += 1;
+    } else {
+      while (walk.next()) {
+        if (walk.keyLength > this.#key.length) this.#key = new Uint8Array(walk.key.length);
+        const length = copyUserKey(walk.key, walk.keyLength, this.#keyAt, this.#key);
+        const common = this.#commonPrefix(length, delimiter);
+        if (!this.#add(walk, length, common)) return this.#resumeAt(this.#key.slice(0, length));
+        if (common > 0) this.#skip(walk, this.#key.slice(0, common));
+      }
     }
-    return walk.ahead && this.#resumeAt(userKeyOf(walk.ahead, this.#keyAt));
+    const { ahead } = walk;
+    return ahead && this.#resumeAt(userKeyOf(ahead, this.#keyAt));
   }
 
   /** The position from which the next page begins with `key`. */
@@ -246,45 +217,46 @@ class RangePage {
     return successor;
   }
 
-  /** Returns false, and adds nothing, if the page has no room for it. */
-  #add(key: Uint8Array, common: Uint8Array | undefined, { record }: LiveKey): boolean {
+  /**
+   * Adds the present key, or its first `common` bytes as a common prefix. Returns false, and adds
+   * nothing, if the page has no room for it.
+   */
+  #add({ bytes, recordAt, recordLength }: KeyWalk, keyLength: number, common: number): boolean {
     const { give, limit, bytesMax } = this.#query;
     if (give !== 'count') {
       if (this.#count >= Math.max(1, limit)) return false;
-      const name = common ?? key;
-      const holdsRecord = common === undefined && give === 'entries';
-      const bytes = ITEM_BYTES + name.length + (holdsRecord ? record.length : 0);
-      const isOver = this.#bytes + bytes > Math.min(bytesMax, RESULT_BYTES_MAX);
+      const kind = common > 0 ? ItemKind.prefix : give === 'keys' ? ItemKind.key : ItemKind.entry;
+      const length = common > 0 ? common : keyLength;
+      const size = ITEM_BYTES + length + (kind === ItemKind.entry ? recordLength : 0);
+      const isOver = this.#bytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
       if (isOver && this.#count > 0) return false;
-      this.#bytes += bytes;
+      this.#bytes += size;
       this.#items += 1;
-      if (common !== undefined) this.#writer.u8(ItemKind.prefix).bytes16(common);
-      else if (holdsRecord) this.#writer.u8(ItemKind.entry).bytes16(key).bytes32(record);
-      else this.#addKey(key, readVersion(record) as Version);
+      const writer = this.#writer.u8(kind).u16(length).part(this.#key, 0, length);
+      if (kind === ItemKind.key) writeVersionOf(writer, bytes, recordAt);
+      if (kind === ItemKind.entry) {
+        writer.u32(recordLength).part(bytes, recordAt, recordAt + recordLength);
+      }
     }
     this.#count += 1;
     return true;
   }
 
-  #addKey(key: Uint8Array, { modRevision, version }: Version): void {
-    this.#writer.u8(ItemKind.key).bytes16(key).u64(modRevision).u64(version);
-  }
-
-  /** The key up to the end of the first delimiter after the query's prefix. */
-  #commonPrefix(key: Uint8Array): Uint8Array | undefined {
-    const { delimiter, prefix } = this.#query;
-    if (delimiter === undefined || delimiter.length === 0) return undefined;
-    const last = key.length - delimiter.length;
-    for (let at = prefix.length; at <= last; at++) {
-      if (isAt(key, at, delimiter)) return key.subarray(0, at + delimiter.length);
+  /** Where the first delimiter after the query's prefix ends in the present key. 0: it has none. */
+  #commonPrefix(keyLength: number, delimiter: Uint8Array): number {
+    if (delimiter.length === 0) return 0;
+    const last = keyLength - delimiter.length;
+    for (let at = this.#query.prefix.length; at <= last; at++) {
+      if (isAt(this.#key, at, delimiter)) return at + delimiter.length;
     }
-    return undefined;
+    return 0;
   }
 
   /** Skips the other keys that begin with `common`. */
   #skip(walk: KeyWalk, common: Uint8Array): void {
-    if (walk.ahead === undefined) return;
-    const next = userKeyOf(walk.ahead, this.#keyAt);
+    const { ahead } = walk;
+    if (ahead === undefined) return;
+    const next = userKeyOf(ahead, this.#keyAt);
     if (!sharesPrefix(next, common, common.length)) return;
     const { namespace, reverse } = this.#query;
     if (reverse) walk.skipTo(newestVersionKey(namespace, common));

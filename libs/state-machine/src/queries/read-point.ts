@@ -52,6 +52,11 @@ export function readPointOf(
   return at.revision < watermark ? { kind: 'compacted', oldest: watermark } : at;
 }
 
+/** False: at present, every key that has expired is also removed. */
+export function mayHaveExpired({ expiry, state }: Source): boolean {
+  return (expiry.earliest ?? Infinity) <= state.logTime;
+}
+
 export function writeReadPoint(writer: ByteWriter, at: ReadPoint | undefined): void {
   if (at === undefined) writer.u8(0);
   else

@@ -1,0 +1,123 @@
+/**
+ * A page of a range as a storage sends it. A gateway writes its answer straight from these bytes,
+ * so decoding checks the items but keeps no object for them.
+ *
+ *   result: point · u32 count · u32 items × item · u16+resume at (empty: none)
+ *   item:   1 · u16+key · u32+stored record   2 · u16+key · u64 mod revision · u64 version   3 · u16+prefix
+ */
+import { type ByteReader, DecodeError, type Revision } from '@kvstore/std';
+import { readU32, readU64 } from '../fixed-fields.ts';
+import { RecordView, type ValueRecord } from '../stored-record.ts';
+import { type ReadPoint, readReadPoint } from './read-point.ts';
+
+export const ItemKind = { entry: 1, key: 2, prefix: 3 } as const;
+
+export interface RangeEntry {
+  readonly key: Uint8Array;
+  readonly modRevision: Revision;
+  readonly version: number;
+  /** Set with `give: 'entries'`. */
+  readonly record: ValueRecord | undefined;
+}
+
+export class RangeResult {
+  /** The point that was read, for later pages. */
+  readonly at: ReadPoint;
+  /** Number of keys and common prefixes in this page. */
+  readonly count: number;
+  /** For `RangeItems`. */
+  readonly items: Uint8Array;
+  /** In the order of the range, like the entries. */
+  readonly prefixes: readonly Uint8Array[];
+  /** Where the next page begins. Undefined: there is none. */
+  readonly resumeAt: Uint8Array | undefined;
+  #entries: RangeEntry[] | undefined;
+
+  /** Throws `DecodeError`. */
+  constructor(reader: ByteReader) {
+    const at = readReadPoint(reader);
+    if (at === undefined) throw new DecodeError('a range without its point');
+    this.at = at;
+    this.count = reader.u32();
+    const count = reader.u32();
+    const items = new RangeItems(reader.rest());
+    const prefixes: Uint8Array[] = [];
+    for (let n = 0; n < count; n++) {
+      if (!items.next()) throw new DecodeError('truncated');
+      if (items.isPrefix) prefixes.push(items.key);
+    }
+    this.items = reader.raw(items.end);
+    this.prefixes = prefixes;
+    const resumeAt = reader.bytes16();
+    this.resumeAt = resumeAt.length === 0 ? undefined : resumeAt;
+  }
+
+  /** The entries as objects, which are made at the first use. */
+  get entries(): readonly RangeEntry[] {
+    if (this.#entries !== undefined) return this.#entries;
+    const entries: RangeEntry[] = [];
+    for (const items = new RangeItems(this.items); items.nextEntry();) {
+      const { key, modRevision, version, record } = items;
+      entries.push({ key, modRevision, version, record: record?.toRecord() });
+    }
+    return (this.#entries = entries);
+  }
+}
+
+/** Moves over the items of a result. Its fields describe the present one. */
+export class RangeItems {
+  /** Has the key or the common prefix between `from` and `to`. */
+  readonly bytes: Uint8Array;
+  from = 0;
+  to = 0;
+  /** Where the item ends. */
+  end = 0;
+  isPrefix = false;
+  modRevision = 0 as Revision;
+  version = 0;
+  /** Set with `give: 'entries'`. */
+  record: RecordView | undefined;
+  readonly #view = new RecordView();
+
+  constructor(items: Uint8Array) {
+    this.bytes = items;
+  }
+
+  /** A view. */
+  get key(): Uint8Array {
+    return this.bytes.subarray(this.from, this.to);
+  }
+
+  /** As `next`, but passes common prefixes. */
+  nextEntry(): boolean {
+    while (this.next()) if (!this.isPrefix) return true;
+    return false;
+  }
+
+  /** False at the end. Throws `DecodeError`, but not for the items of a `RangeResult`. */
+  next(): boolean {
+    const { bytes, end: at } = this;
+    if (at === bytes.length) return false;
+    const kind = bytes[at];
+    this.from = at + 3;
+    this.to = this.from + (((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0));
+    this.isPrefix = kind === ItemKind.prefix;
+    this.record = undefined;
+    if (kind === ItemKind.entry) {
+      this.end = this.to + 4 + readU32(bytes, this.to);
+      this.record = this.#view.read(bytes, this.to + 4, this.end);
+      this.modRevision = this.record.modRevision;
+      this.version = this.record.version;
+    } else if (kind === ItemKind.key) {
+      this.modRevision = readU64(bytes, this.to) as Revision;
+      this.version = readU64(bytes, this.to + 8);
+      this.end = this.to + 16;
+    } else if (this.isPrefix) {
+      if (this.to > bytes.length) throw new DecodeError('truncated');
+      this.end = this.to;
+    } else {
+      throw new DecodeError('unknown item of a range');
+    }
+    return true;
+  }
+}
