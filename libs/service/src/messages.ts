@@ -67,7 +67,7 @@ export function messageEndpoint<Name extends OperationName>(
   protocol: Protocol,
   name: Name,
 ): MessageEndpoint<Name> {
-  const codec = (KEY_CODECS[name] ?? UNCONVERTED) as MessageCodec<Name>;
+  const codec = (OWN_CODECS[name] ?? UNCONVERTED) as MessageCodec<Name>;
   return calls.endpoint(protocol, name, { ...codec, fail: (_call, why): Answer<Name> => why });
 }
 
@@ -76,7 +76,7 @@ const UNCONVERTED = {
   encode: (_call: unknown, reply: object) => reply,
 };
 
-const KEY_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
+const OWN_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
   Put: {
     decode: (call, principal) => putInputOf(call.request(), principal),
     encode: (_call, done, { namespace, key }) => writtenReply(namespace, key, done),
@@ -85,6 +85,7 @@ const KEY_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
     decode: (call, principal) => deleteInputOf(call.request(), principal),
     encode: (_call, { revision, existed }) => ({ revision, existed }),
   },
+  List: { decode: (call) => call.request(), encode: (_call, page) => page.message() },
   Get: {
     decode: (call) => getInputOf(call.request()),
     async encode({ holdValue }, found, { read }, { kv, timeoutMs }) {

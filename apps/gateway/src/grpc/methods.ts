@@ -1,4 +1,4 @@
-/** The unary methods. Put, Get and Delete have codecs of their own, all others use the declaration. */
+/** The unary methods. Put, Get, Delete and List have codecs of their own, all others use the declaration. */
 import {
   type Consistency,
   decodeMessage,
@@ -27,6 +27,7 @@ import type { GrpcCall } from './grpc-call.ts';
 import { ConsistencyNumber, readDelete, readGet, readPut } from './messages.ts';
 
 const fail = (call: GrpcCall, why: Failure): void => call.fail(why);
+const readList = (message: Buffer) => decodeMessage(operationOf('List').request, message);
 
 export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCall> {
   if (name === 'Put') {
@@ -40,6 +41,13 @@ export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCal
     return calls.endpoint('grpc', name, {
       decode: (call: GrpcCall, principal) => deleteInputOf(call.read(readDelete), principal),
       encode: (call, done) => call.respond(encodeDeleted(done)),
+      fail,
+    });
+  }
+  if (name === 'List') {
+    return calls.endpoint('grpc', name, {
+      decode: (call: GrpcCall) => call.read(readList),
+      encode: (call, page) => call.respond(page.protobuf()),
       fail,
     });
   }

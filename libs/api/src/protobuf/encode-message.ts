@@ -8,7 +8,14 @@ import { SchemaWriters } from './schema-writers.ts';
 const shared = new ProtoWriter();
 const writers = new SchemaWriters(itemWriters);
 
-export function encodeMessage<M>(schema: MessageSchema<M>, message: Draft<M>): Buffer {
-  writers.of(schema)(shared.clear(), message);
+/** `writeFirst` writes fields that `message` lacks, and whose numbers are the lowest. */
+export function encodeMessage<M>(
+  schema: MessageSchema<M>,
+  message: Draft<M>,
+  writeFirst?: (writer: ProtoWriter) => void,
+): Buffer {
+  shared.clear();
+  writeFirst?.(shared);
+  writers.of(schema)(shared, message);
   return shared.finish();
 }

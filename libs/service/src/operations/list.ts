@@ -1,10 +1,10 @@
 /** `List`: one page of a range of keys. It may need several answers of a storage. */
-import type { Draft, Entry, ListRequest, ReplyOf } from '@kvstore/api';
+import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
-import type { RangeEntry, RangeQuery, RangeResult } from '@kvstore/state-machine';
+import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
-import { entryOf, textsOf } from './entry.ts';
+import { textsOf } from './entry.ts';
 import {
   bytesOf,
   knownNamespace,
@@ -13,6 +13,7 @@ import {
   refuseField,
   revisionOf,
 } from './fields.ts';
+import { ListPage } from './list-page.ts';
 import type { Handler } from './operation.ts';
 import { PageRoom } from './page-room.ts';
 import { QueryRun, rangePages } from './query-run.ts';
@@ -52,14 +53,13 @@ function withWayOn(error: unknown, listing: Listing, resumeAt: Uint8Array): unkn
   return new FailureException(failure(code, how, { extra: { ...extra, next_cursor } }));
 }
 
-async function countOf(run: QueryRun, query: RangeQuery): Promise<ReplyOf<'List'>> {
-  let count = 0;
-  let at: RangeQuery['at'];
+async function countOf(run: QueryRun, query: RangeQuery): Promise<ListPage> {
+  let [count, revision] = [0, 0];
   for await (const page of rangePages(run, { ...query, limit: COUNTED_MAX })) {
     count += page.count;
-    ({ at } = page);
+    ({ revision } = page.at);
   }
-  return { entries: [], revision: at?.revision, count };
+  return new ListPage(query.namespace, [], { revision, count });
 }
 
 async function pageOf(
@@ -67,27 +67,24 @@ async function pageOf(
   query: RangeQuery,
   room: PageRoom,
   listing: Listing,
-): Promise<ReplyOf<'List'>> {
-  const { namespace, delimiter } = query;
-  const entries: Draft<Entry>[] = [];
-  const prefixes: string[] = [];
+): Promise<ListPage> {
+  const parts: RangeResult[] = [];
   let { at, resumeAt } = query;
   do {
     const { limit, bytesMax } = room;
     const part: RangeResult = await run.ask({ ...query, at, resumeAt, limit, bytesMax });
-    for (const { key, record } of part.entries) room.take(key, record);
-    entries.push(...shownEntries(namespace, part.entries));
-    for (const prefix of part.prefixes) room.take(prefix);
-    prefixes.push(...textsOf(part.prefixes));
+    parts.push(part);
     ({ at, resumeAt } = part);
+    if (resumeAt === undefined || part.count >= limit) break;
+    for (const items = new RangeItems(part.items); items.next();)
+      room.take(items.key, items.record);
     // After many deletes a page may take long. An incomplete page is better than a failure.
-  } while (resumeAt !== undefined && !room.isFull && !run.isLate);
-  return {
-    entries,
+  } while (!room.isFull && !run.isLate);
+  return new ListPage(query.namespace, parts, {
     next_cursor: resumeAt && encodeCursor(listing, writePosition(at, resumeAt)),
     revision: at.revision,
-    ...(delimiter !== undefined && { prefixes }),
-  };
+    prefixes: query.delimiter && textsOf(parts.flatMap(({ prefixes }) => prefixes)),
+  });
 }
 
 /** The cursor of a page that begins after `key`, an entry of `reply`. */
@@ -99,18 +96,6 @@ export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: 
   const at = point ?? { revision: revision as Revision, logTime: undefined };
   // A descending page begins before a key.
   return encodeCursor(listing, writePosition(at, bytesOf(reverse ? key : `${key}\0`)));
-}
-
-export function shownEntries(
-  namespace: string,
-  entries: readonly RangeEntry[],
-): readonly Draft<Entry>[] {
-  const keys = textsOf(entries.map(({ key }) => key));
-  return entries.map(({ version, modRevision, record }, at) => {
-    const key = keys[at] as string;
-    if (record !== undefined) return entryOf(namespace, key, record);
-    return { key, version, mod_revision: modRevision };
-  });
 }
 
 /** The requested range, without the position of the page. Throws `FailureException`. */

@@ -3,7 +3,7 @@
  * All protocols call the same operations, so these know no header or status code. A protocol decodes
  * before the operation and encodes after it.
  */
-import type { Draft, Entry, OperationName, ReplyOf, RequestOf } from '@kvstore/api';
+import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { DeleteRequest, GetRequest, PutRequest } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
@@ -18,6 +18,7 @@ import type { RequestMonitor } from '../monitoring/request-monitor.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { PutAttributes } from '../values/upload.ts';
 import type { IncomingValue } from '../values/value-parts.ts';
+import type { ListPage } from './list-page.ts';
 
 export interface Call extends RequestFacts {
   readonly credentials: Credentials;
@@ -44,8 +45,8 @@ export interface DeleteInput extends DeleteOptions {
 
 export interface WholeListing {
   readonly revision: Revision;
-  /** Throws `FailureException` if the rest cannot be read. */
-  readonly parts: AsyncIterable<readonly Draft<Entry>[]>;
+  /** Lines of JSON, one for each entry. Throws `FailureException` if the rest cannot be read. */
+  readonly parts: AsyncIterable<Uint8Array>;
 }
 
 /** `kv` has the operations on one key, with all checks of the contract. */
@@ -79,6 +80,7 @@ interface Signatures {
   readonly Put: [PutInput, PutOutcome];
   readonly Get: [GetInput, Found];
   readonly Delete: [DeleteInput, DeletedOutcome];
+  readonly List: [RequestOf<'List'>, ListPage];
   /** `List` without pages. */
   readonly ListAll: [RequestOf<'List'>, WholeListing];
 }

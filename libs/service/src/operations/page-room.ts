@@ -24,7 +24,7 @@ export class PageRoom {
   }
 
   /** `entry` is undefined if only its name is returned. */
-  take(key: Uint8Array, entry?: KvEntry): void {
+  take(key: Uint8Array, entry?: Pick<KvEntry, 'value' | 'contentType' | 'tags'>): void {
     this.limit -= 1;
     this.bytesMax -= ENTRY_BYTES + key.length;
     if (entry === undefined) return;

@@ -3,11 +3,10 @@ import { jsonParts, type MessageSchema, operationOf, type Route } from '@kvstore
 import type { Failure } from '@kvstore/contract';
 import { writeProblem } from '@kvstore/nest-kit';
 import type { Calls, DeclaredName, Endpoint, InputOf } from '@kvstore/service';
-import { namedType, requireJson } from '../accept.ts';
+import { requireJson } from '../accept.ts';
 import { explainCondition, presentTag } from '../conditions.ts';
 import type { HttpCall } from '../http-call.ts';
 import { answerJson } from '../json-answer.ts';
-import { STREAM_TYPE, streamEntries } from './entry-stream.ts';
 import { joinInTurns } from './join-in-turns.ts';
 import { requestDecoder } from './request.ts';
 
@@ -21,7 +20,7 @@ export function declaredRoute<Name extends DeclaredName>(
   const { request: schema, reply: replySchema } = operationOf(name);
   const decode = requestDecoder<InputOf<Name>>(schema, route);
   const fail = (call: HttpCall, why: Failure): void => answerProblem(call, why, route);
-  const documents = calls.endpoint('rest', name, {
+  return calls.endpoint('rest', name, {
     decode(call: HttpCall) {
       requireJson(call.field('accept'));
       return decode(call);
@@ -32,22 +31,10 @@ export function declaredRoute<Name extends DeclaredName>(
     },
     fail,
   });
-  if (name !== 'List') return documents;
-  const codec = {
-    decode: requestDecoder<InputOf<'List'>>(schema, route),
-    encode: streamEntries,
-    fail,
-  };
-  const stream = calls.endpoint('rest', 'ListAll', codec, 'list');
-  // Streams are only for clients that name their type.
-  return (call) =>
-    namedType(call.field('accept'), [STREAM_TYPE, 'application/json']) === STREAM_TYPE
-      ? stream(call)
-      : documents(call);
 }
 
 /** A failed condition of one key is reported as on the routes of its value, with the present tag. */
-function answerProblem(call: HttpCall, why: Failure, { path }: Route): void {
+export function answerProblem(call: HttpCall, why: Failure, { path }: Route): void {
   const { raw } = call.reply;
   if (raw.headersSent) return void raw.destroy();
   call.reply.hijack();

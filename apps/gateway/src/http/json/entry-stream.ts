@@ -5,7 +5,6 @@
  * client never takes a part for the whole.
  */
 import { setImmediate } from 'node:timers/promises';
-import { encodeJson, type Entry, type MessageSchema, operationOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
 import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { WholeListing } from '@kvstore/service';
@@ -13,7 +12,6 @@ import { type HttpCall, isDrained } from '../http-call.ts';
 
 export const STREAM_TYPE = 'application/x-ndjson';
 
-const ENTRY = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
 /** Limit for a client that reads nothing. */
 const STALL_MS_MAX = 60_000;
 
@@ -31,9 +29,8 @@ export async function streamEntries(
     [REQUEST_ID_HEADER]: requestId,
   });
   response.flushHeaders();
-  for await (const entries of method === 'HEAD' ? [] : parts) {
-    const lines = entries.map((entry) => `${encodeJson(ENTRY, entry)}\n`).join('');
-    const isFull = response.destroyed || (lines !== '' && !response.write(lines));
+  for await (const lines of method === 'HEAD' ? [] : parts) {
+    const isFull = response.destroyed || (lines.length > 0 && !response.write(lines));
     if (isFull && !(await isDrained(response, STALL_MS_MAX))) {
       throw new FailureException(failure('REQUEST_TIMEOUT', 'The client stopped reading.'));
     }

@@ -8,6 +8,7 @@ import { operationNames, operationOf } from '@kvstore/api';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { HttpCall } from '../http-call.ts';
 import { declaredRoute } from './declared-route.ts';
+import { listRoute } from './list-route.ts';
 
 const METHODS = { GET: Get, PUT: Put, POST: Post, DELETE: Delete, PATCH: Patch } as const;
 
@@ -17,7 +18,7 @@ export function operationRoutes(calls: Calls): Type {
   for (const name of operationNames) {
     if (name === 'Put' || name === 'Get' || name === 'Delete') continue;
     for (const [i, route] of operationOf(name).routes.entries()) {
-      const serve = declaredRoute(calls, name, route);
+      const serve = name === 'List' ? listRoute(calls, route) : declaredRoute(calls, name, route);
       const value = (request: HttpRequest, reply: HttpReply) => serve(new HttpCall(request, reply));
       const [{ prototype }, key] = [Routes, `${name}${i}`];
       Object.defineProperty(prototype, key, { value });

@@ -1,0 +1,118 @@
+/**
+ * The answer to `List`. Its entries stay in the bytes that the storages sent, and are written from
+ * there as JSON or protobuf.
+ *
+ * Invariant: both are what the general codecs make of `message()`.
+ */
+import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
+import {
+  type Draft,
+  encodeJson,
+  encodeMessage,
+  type Entry,
+  jsonLiteral,
+  JsonWriter,
+  operationOf,
+  type ProtoWriter,
+  type ReplyOf,
+  writeEntryFields,
+  writeEntryJson,
+  writeKeyFields,
+  writeKeyJson,
+} from '@kvstore/api';
+import { RangeItems, type RangeResult } from '@kvstore/state-machine';
+import { entryOf, textsOf } from './entry.ts';
+
+/** All fields of the reply that follow its entries. */
+type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
+
+const REPLY = operationOf('List').reply;
+const ENTRIES_FIELD = 1;
+/** JSON that is written without a pause, in which other requests are served. */
+const PIECE_BYTES = 96 * 1024;
+const BEGIN = jsonLiteral('{"entries":[');
+const COMMA = jsonLiteral(',');
+const NEWLINE = jsonLiteral('\n');
+
+/** Shared: it is finished before each pause. */
+const json = new JsonWriter();
+
+export class ListPage {
+  readonly #namespace: string;
+  readonly #parts: readonly RangeResult[];
+  readonly #summary: Summary;
+
+  constructor(namespace: string, parts: readonly RangeResult[], summary: Summary) {
+    this.#namespace = namespace;
+    this.#parts = parts;
+    this.#summary = summary;
+  }
+
+  get revision(): number {
+    return this.#summary.revision;
+  }
+
+  message(): ReplyOf<'List'> {
+    const stored = this.#parts.flatMap(({ entries }) => entries);
+    const keys = textsOf(stored.map(({ key }) => key));
+    const entries = stored.map(({ version, modRevision, record }, at): Draft<Entry> => {
+      const key = keys[at] as string;
+      if (record !== undefined) return entryOf(this.#namespace, key, record);
+      return { key, version, mod_revision: modRevision };
+    });
+    return { entries, ...this.#summary };
+  }
+
+  async json(): Promise<Buffer> {
+    const pieces: Buffer[] = [];
+    let count = 0;
+    json.clear().literal(BEGIN);
+    for (const part of this.#parts) {
+      for (const items = new RangeItems(part.items); items.nextEntry();) {
+        if (json.length >= PIECE_BYTES) {
+          pieces.push(json.finish());
+          await othersHadTheirTurn();
+          json.clear();
+        }
+        if (count++ > 0) json.literal(COMMA);
+        writeJson(this.#namespace, items);
+      }
+    }
+    const last = json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
+    return pieces.length === 0 ? last : Buffer.concat([...pieces, last]);
+  }
+
+  protobuf(): Buffer {
+    const writeFields = (to: ProtoWriter, items: RangeItems): void => {
+      if (items.record === undefined) writeKeyFields(to, items, items);
+      else writeEntryFields(to, this.#namespace, items, items.record);
+    };
+    return encodeMessage(REPLY, this.#summary, (to) => {
+      for (const part of this.#parts) {
+        for (const items = new RangeItems(part.items); items.nextEntry();) {
+          to.entryMessage(ENTRIES_FIELD, writeFields, items);
+        }
+      }
+    });
+  }
+}
+
+/** The first `limit` entries as lines of JSON, in pieces. There is at least one, which may be empty. */
+export function* linesOf(namespace: string, part: RangeResult, limit: number): Generator<Buffer> {
+  const items = new RangeItems(part.items);
+  json.clear();
+  for (let count = 0; count < limit && items.nextEntry(); count++) {
+    if (json.length >= PIECE_BYTES) {
+      yield json.finish();
+      json.clear();
+    }
+    writeJson(namespace, items);
+    json.literal(NEWLINE);
+  }
+  yield json.finish();
+}
+
+function writeJson(namespace: string, items: RangeItems): void {
+  if (items.record === undefined) writeKeyJson(json, items, items);
+  else writeEntryJson(json, namespace, items, items.record);
+}
