@@ -164,7 +164,7 @@ test('random revisions since the first backup are restored as they were acknowle
     const parts: Uint8Array[] = [];
     for await (const part of files.get(backup.manifest)) parts.push(part);
     const manifest = Buffer.concat(parts);
-    await scratch.take(manifest, (sha256, from) => files.get(sha256, from));
+    await scratch.take(manifest, (sha256, from) => files.getSegment(sha256, from));
     const entries = entriesSince(repository, backup);
     const restored = await replay(scratch, entries, { kind: 'revision', revision: revision(at) });
     const found = new Map<string, string>();

@@ -1,62 +1,63 @@
 /**
- * Adapts calls of `write` to a stream. Nothing is buffered: a write resolves when the reader asks
- * for the next part, or has ended.
+ * Adapts calls of `write` to a stream. A few parts are buffered, so that the writer fetches the next one
+ * while the reader hashes and stores the last ones.
  */
+import { setImmediate } from 'node:timers/promises';
 import { assert } from '@kvstore/std';
 
-interface Offer {
-  readonly bytes: Uint8Array;
-  readonly taken: () => void;
-}
+/** Pieces of a snapshot have 256 KiB. So many arrive while a folder syncs. */
+const PARTS_MAX = 16;
 
 export class Handoff implements AsyncIterable<Uint8Array> {
-  #offer: Offer | undefined;
+  readonly #parts: Uint8Array[] = [];
   #isEnded = false;
   #failure: Error | undefined;
   #isLeft = false;
-  #wake: () => void = () => undefined;
+  #wakeReader: () => void = () => undefined;
+  #wakeWriter: () => void = () => undefined;
 
-  /** One at a time. `bytes` belong to the reader until it resolves. */
-  write(bytes: Uint8Array): Promise<void> {
-    assert(this.#offer === undefined && !this.#isEnded, 'a write beside another one');
-    if (this.#isLeft) return Promise.resolve();
-    return new Promise((taken) => {
-      this.#offer = { bytes, taken };
-      this.#wake();
-    });
+  /** One at a time. It waits while the buffer is full. `bytes` are copied. */
+  async write(bytes: Uint8Array): Promise<void> {
+    assert(this.#parts.length < PARTS_MAX && !this.#isEnded, 'a write beside another one');
+    if (this.#isLeft) return;
+    this.#parts.push(Buffer.from(bytes));
+    this.#wakeReader();
+    if (this.#parts.length < PARTS_MAX) return;
+    await new Promise<void>((resolve) => (this.#wakeWriter = resolve));
   }
 
   /** Ends the stream after the last part. */
   end(): void {
     this.#isEnded = true;
-    this.#wake();
+    this.#wakeReader();
   }
 
   /** Fails the stream with this error. */
   fail(failure: Error): void {
     this.#failure = failure;
-    this.#wake();
+    this.#wakeReader();
   }
 
   /** The reader has stopped. Writes resolve at once from now on. */
   leave(): void {
     this.#isLeft = true;
-    this.#offer?.taken();
-    this.#offer = undefined;
+    this.#parts.length = 0;
+    this.#wakeWriter();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure;
-      const offer = this.#offer;
-      if (offer !== undefined) {
-        yield offer.bytes;
-        this.#offer = undefined;
-        offer.taken();
+      const part = this.#parts.shift();
+      if (part !== undefined) {
+        this.#wakeWriter();
+        // Why: the request for the next part has to leave before this thread is busy with this one.
+        await setImmediate();
+        yield part;
       } else if (this.#isEnded) {
         return;
       } else {
-        await new Promise<void>((resolve) => (this.#wake = resolve));
+        await new Promise<void>((resolve) => (this.#wakeReader = resolve));
       }
     }
   }

@@ -1,5 +1,7 @@
-import { decodeSnapshotManifest } from '@kvstore/lsm';
+import { createHash } from 'node:crypto';
+import { Compression, decodeSnapshotManifest, encodeSnapshotManifest } from '@kvstore/lsm';
 import { eventually } from '@kvstore/testing';
+import { wholeOf } from '../objects/parts.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { CLUSTER } from '../repository/records.test-support.ts';
 import { Repository } from '../repository/repository.ts';
@@ -36,6 +38,28 @@ test('nothing is left on its way when a backup is given up within a file', async
   expect(running).toBe(0);
   expect([...target.objects.keys()]).toEqual(stored);
   await history.close();
+});
+
+test('a large file is compressed unless its blocks are, and comes back from many pieces', async () => {
+  const history = await TestHistory.begin(6);
+  const state = decodeSnapshotManifest((await history.backup()).manifest);
+  await history.close();
+  const content = Buffer.alloc(1_500_000, 'a pattern');
+  const sha256 = createHash('sha256').update(content).digest('hex');
+  for (const compression of [Compression.none, Compression.zstd]) {
+    const segment = { ...state.segments[0]!, compression, sha256, bytes: content.length };
+    const target = new MemoryTarget();
+    const repository = new Repository(target, CLUSTER, []);
+    const manifest = encodeSnapshotManifest({ ...state, segments: [segment] });
+    const snapshot = await new SnapshotUpload(repository, 0).receive(manifest);
+    for (let at = 0; at < content.length; at += 10_000) {
+      await snapshot.write(0, at, content.subarray(at, at + 10_000));
+    }
+    expect(await snapshot.finish(0)).toBe(true);
+    const { length } = target.objects.get(`${CLUSTER}/files/${sha256}`)!;
+    expect(length < content.length).toBe(compression === Compression.none);
+    expect(content.equals(await wholeOf(repository.files.get(sha256)))).toBe(true);
+  }
 });
 
 test('a backup has the revision of its state, also when its last change is dropped', async () => {

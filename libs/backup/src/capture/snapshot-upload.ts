@@ -4,10 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import type { Keyring } from '@kvstore/encryption';
-import { decodeSnapshotManifest, type SnapshotSegment } from '@kvstore/lsm';
+import { Compression, decodeSnapshotManifest, type SnapshotSegment } from '@kvstore/lsm';
 import type { IncomingSnapshot, ReplicaStore } from '@kvstore/replica';
 import { assert, type LogPosition, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import { FRAME_BYTES } from '../objects/frame-compression.ts';
+import { ObjectCompression } from '../objects/object-header.ts';
 import { onePart } from '../objects/parts.ts';
 import { type BackupFile, backupIdOf } from '../repository/backup-record.ts';
 import { forEachConcurrently } from '../repository/concurrent-requests.ts';
@@ -155,13 +157,20 @@ class IncomingFiles implements IncomingSnapshot {
     return segment;
   }
 
-  #send({ sha256, bytes }: SnapshotSegment): Sending {
+  #send(segment: SnapshotSegment): Sending {
+    const { sha256, bytes } = segment;
     const parts = new Handoff();
-    const done = this.#repository.files.put(sha256, parts, bytes).then(
+    const done = this.#repository.files.put(sha256, parts, bytes, compressionFor(segment)).then(
       () => undefined,
       (error: unknown) => (error instanceof Error ? error : new Error(String(error))),
     );
     void done.then(() => parts.leave());
     return { parts, done };
   }
+}
+
+/** What is compressed or encrypted does not shrink again. A small file does: much of it is padding. */
+function compressionFor({ compression, dataKey, bytes }: SnapshotSegment): ObjectCompression {
+  const isDense = compression !== Compression.none || dataKey !== undefined;
+  return isDense && bytes > FRAME_BYTES ? ObjectCompression.none : ObjectCompression.zstd;
 }

@@ -26,7 +26,7 @@ export function compressFrame(bytes: Uint8Array): Promise<Uint8Array> {
   return compressed(bytes, {
     chunkSize: pieceBytes(bytes.length + OVERHEAD_BYTES),
     params: {
-      // Why the lowest: most of a backup is segments, whose blocks are compressed already.
+      // Why the lowest: the service shares its cores with the store.
       [constants.ZSTD_c_compressionLevel]: 1,
       [constants.ZSTD_c_windowLog]: WINDOW_LOG,
     },

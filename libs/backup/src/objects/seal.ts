@@ -13,7 +13,7 @@ export interface SealOptions {
   /** Undefined: it is not encrypted. */
   readonly key: BackupKey | undefined;
   /** Default: zstd. */
-  readonly compression?: ObjectCompression;
+  readonly compression?: ObjectCompression | undefined;
 }
 
 export async function* seal(

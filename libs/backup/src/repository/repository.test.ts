@@ -34,7 +34,7 @@ describe('files', () => {
     expect(await store(repository, second, later)).toEqual(['manifest 2', 'three']);
     const content = await joined(repository.files.get(sha256Of('two')));
     expect(content.toString()).toBe('two');
-    const rest = await joined(repository.files.get(sha256Of('manifest 2'), 4));
+    const rest = await joined(repository.files.getSegment(sha256Of('manifest 2'), 4));
     expect(rest.toString()).toBe('fest 2');
   });
 
@@ -55,7 +55,7 @@ describe('files', () => {
     const path = `${CLUSTER}/files/${sha256}`;
     const forged = seal(partsOf(Buffer.from('two')), { path, key: undefined });
     target.objects.set(path, await joined(forged));
-    await expect(joined(plain.files.get(sha256, 3))).rejects.toThrow(
+    await expect(joined(plain.files.get(sha256))).rejects.toThrow(
       refused('DAMAGED', 'does not have the SHA-256 of its name'),
     );
   });

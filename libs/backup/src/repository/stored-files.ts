@@ -5,7 +5,9 @@
 import { createHash } from 'node:crypto';
 import { BackupError } from '../backup-error.ts';
 import { damaged } from '../objects/damage.ts';
+import type { ObjectCompression } from '../objects/object-header.ts';
 import { keyIdOf, open } from '../objects/open.ts';
+import { readAhead } from '../objects/read-ahead.ts';
 import { seal } from '../objects/seal.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
 
@@ -44,22 +46,35 @@ export class StoredFiles {
    * False: it was there, and `parts` were not read. Throws `BackupError`, also if `parts` do not have
    * this SHA-256. Then nothing is stored.
    */
-  async put(sha256: string, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<boolean> {
+  async put(
+    sha256: string,
+    parts: AsyncIterable<Uint8Array>,
+    bytes?: number,
+    compression?: ObjectCompression,
+  ): Promise<boolean> {
     if (await this.has(sha256)) return false;
     const path = this.#folder.pathOf(fileName(sha256));
-    const sealed = seal(compared(parts, sha256, path), { path, key: this.#folder.key });
-    await this.#folder.put(fileName(sha256), sealed, bytes);
+    const sealed = seal(compared(parts, sha256, path), {
+      path,
+      key: this.#folder.key,
+      compression,
+    });
+    await this.#folder.put(fileName(sha256), readAhead(sealed), bytes);
     return true;
   }
 
+  /** Throws `BackupError` at the end if the content does not have this SHA-256. */
+  get(sha256: string): AsyncIterable<Uint8Array> {
+    return compared(this.getSegment(sha256, 0), sha256, this.#folder.pathOf(fileName(sha256)));
+  }
+
   /**
-   * From the byte `from` on. Throws `BackupError` at the end if the content does not have this SHA-256.
-   * So all of it is read, whatever `from` is.
+   * From the byte `from` on, and only the checksums of the frames are verified. The store that receives a
+   * segment compares its SHA-256, in another thread and as it is on the disk.
    */
-  get(sha256: string, from = 0): AsyncIterable<Uint8Array> {
+  getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
-    const opened = open(this.#folder.target.get(path), { path, keys: this.#folder.keys });
-    return skipped(compared(opened, sha256, path), from);
+    return skipped(open(this.#folder.target.get(path), { path, keys: this.#folder.keys }), from);
   }
 
   /** Those of `files` that are not in the target, by its list. */

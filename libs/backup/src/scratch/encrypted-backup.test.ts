@@ -95,7 +95,7 @@ test('an interrupted restore leaves no plain text, and resumes after a change of
     const scratch = await ScratchStore.open({ ...options, backupKeys });
     try {
       const { files } = repository;
-      await takeBackup(scratch, files, backup, (sha256, from) => files.get(sha256, from));
+      await takeBackup(scratch, files, backup, (sha256, from) => files.getSegment(sha256, from));
       await replay(scratch, history.log(snapshot.index), { kind: 'end' });
       return await keysIn(scratch);
     } finally {

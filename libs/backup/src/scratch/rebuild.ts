@@ -112,7 +112,7 @@ async function take(
   let before = 0;
   await takeBackup(scratch, repository.files, backup, async function* (sha256, from) {
     let done = from;
-    for await (const part of repository.files.get(sha256, from)) {
+    for await (const part of repository.files.getSegment(sha256, from)) {
       signal.throwIfAborted();
       yield part;
       done += part.length;

@@ -19,7 +19,9 @@ export async function withRestored<Result>(
   const { files, folder } = options.repository;
   const scratch = await ScratchStore.open({ ...options, backupKeys: folder.keys });
   try {
-    await takeBackup(scratch, files, options.backup, (sha256, from) => files.get(sha256, from));
+    await takeBackup(scratch, files, options.backup, (sha256, from) =>
+      files.getSegment(sha256, from),
+    );
     return await use(scratch);
   } finally {
     await scratch.close();

@@ -116,14 +116,14 @@ test('the files come from a repository as they are', async () => {
   const scratch = await openScratch();
   let left = 2;
   const interrupted = async function* (sha256: string, from: number) {
-    for await (const part of files.get(sha256, from)) {
+    for await (const part of files.getSegment(sha256, from)) {
       yield part.subarray(0, 1_000);
       if (left-- === 0) throw new Error('interrupted');
       yield part.subarray(1_000);
     }
   };
   await expect(scratch.take(backup.manifest, interrupted)).rejects.toThrow('interrupted');
-  await scratch.take(backup.manifest, (sha256, from) => files.get(sha256, from));
+  await scratch.take(backup.manifest, (sha256, from) => files.getSegment(sha256, from));
   await expectBackup(scratch, backup);
   await scratch.close();
 });

@@ -22,12 +22,12 @@ import { MountGuard, type MountGuardOptions } from './mount-guard.ts';
 import { checkObjectPath, checkPathPrefix, isSegment } from './object-path.ts';
 import { makeDirectory, UnfinishedFiles } from './unfinished-files.ts';
 
-const READ_BYTES = 256 * 1024;
+const READ_BYTES = 1024 * 1024;
 /**
  * A file is synced so often while it is written. Otherwise the system collects gigabytes, and the
  * syncs of the database wait for them.
  */
-const SYNC_BYTES = 1024 * 1024;
+const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class FolderTarget implements BackupTarget {
   readonly name: string;
