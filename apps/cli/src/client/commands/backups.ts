@@ -8,7 +8,7 @@ import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
 import { shownProgress } from './restore.ts';
 
-const POLL_MS = 300;
+const POLL_MS = 100;
 /** Consecutive answers that report neither progress nor a result. */
 const QUIET_MAX = 10;
 
