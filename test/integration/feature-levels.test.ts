@@ -40,7 +40,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10;
   readonly hasLives: boolean;
 }
 
@@ -56,6 +56,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-7': { level: 7, hasLives: true },
   'level-8': { level: 8, hasLives: true },
   'level-9': { level: 9, hasLives: true },
+  'level-10': { level: 10, hasLives: true },
 };
 
 /** Applies every entry of a log and sums up all outcomes and all that is stored then. */

@@ -104,6 +104,10 @@ export class DefinitionTable {
     return this.#write({ ...present, claim }, 0);
   }
 
+  release(present: Definition): void {
+    this.#write({ ...present, claim: undefined }, 0);
+  }
+
   delete({ id }: Definition): void {
     this.#store.delete(keyOf(id));
     this.#saveTotals(id.kind, -1);

@@ -109,3 +109,5 @@ export type {
   TombstoneRecord,
   ValueRecord,
 } from './stored-record.ts';
+export { startOver } from './restore/start-over.ts';
+export type { StartedOver } from './restore/start-over.ts';

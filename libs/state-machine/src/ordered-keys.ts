@@ -19,6 +19,7 @@
  *                0E                                          last version and number of definitions
  *                0E · text kind · text namespace · text name stored definition
  *                0F · text namespace                         usage of a quota
+ *                10                                          revision and time of a restore from files
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -49,6 +50,7 @@ export const System = {
   accessRules: 13,
   definition: 14,
   quotaUsage: 15,
+  restored: 16,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -233,6 +235,7 @@ export function changeOf(key: Uint8Array): { readonly revision: Revision; readon
 export const META_KEY: Uint8Array = Uint8Array.of(Space.system, System.meta);
 export const RETENTION_KEY: Uint8Array = Uint8Array.of(Space.system, System.retention);
 export const ACCESS_RULES_KEY: Uint8Array = Uint8Array.of(Space.system, System.accessRules);
+export const RESTORED_KEY: Uint8Array = Uint8Array.of(Space.system, System.restored);
 
 export function sessionKey(session: number): Uint8Array {
   return systemKey(System.session, session);

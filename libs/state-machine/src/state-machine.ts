@@ -53,6 +53,7 @@ import { accessChanged, type BatchOutcome, type Outcome, rejected, RejectCode } 
 import { type Query, runQuery } from './queries/query.ts';
 import type { Quota } from './quota-table.ts';
 import { countUsage } from './quotas.ts';
+import { withRestoredRecords } from './restore/restored-records.ts';
 import { type Retained, REVISIONS_AHEAD } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
@@ -76,6 +77,11 @@ export interface AppliedEntry {
 export interface StateMachineOptions {
   /** Number of session headers kept in memory. Default 1,024. */
   readonly sessionCacheEntriesMax?: number;
+  /**
+   * For a restore to a revision within an entry: no command is applied once it is reached. The outcomes of
+   * that entry are incomplete, so `startOver` has to follow.
+   */
+  readonly lastRevision?: number | undefined;
 }
 
 export interface Statistics {
@@ -94,11 +100,14 @@ export class StateMachine {
   readonly #sessions: SessionTable;
   readonly #idempotency: IdempotencyTable;
   readonly #expirer: Expirer;
+  readonly #lastRevision: number;
   #isBehind = false;
   readonly #outcomes = new ByteWriter(4096);
 
   /** Continues from the state in the store. An empty store is the state before entry 1. */
-  constructor(store: OrderedStore, options: StateMachineOptions = {}) {
+  constructor(stored: OrderedStore, options: StateMachineOptions = {}) {
+    const store = withRestoredRecords(stored);
+    this.#lastRevision = options.lastRevision ?? Infinity;
     const cacheEntriesMax = options.sessionCacheEntriesMax ?? SESSION_CACHE_ENTRIES_MAX;
     this.#store = store;
     this.#state = SystemState.load(store);
@@ -288,6 +297,7 @@ export class StateMachine {
     beginApplied(writer, commands.length);
     let position = firstPosition;
     for (const command of commands) {
+      if (this.#state.revision >= this.#lastRevision) break;
       if (batch.session === 0 && command.kind !== 'register-session') {
         encodeOutcome(writer, this.#invalid('only a registration needs no session'));
       } else {

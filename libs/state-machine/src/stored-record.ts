@@ -130,6 +130,27 @@ export function readWrittenAt(record: Uint8Array): LogTimeMs {
   return readU64(record, isValueRecord(record) ? 33 : 9) as LogTimeMs;
 }
 
+export function readModRevision(record: Uint8Array): Revision {
+  return readU64(record, 1) as Revision;
+}
+
+/** A copy of a value, as the first version of a key that was created at this revision and time. */
+export function asFirstVersion(
+  record: Uint8Array,
+  created: Revision,
+  at: LogTimeMs,
+  slab: Slab,
+): Uint8Array {
+  const bytes = slab.take(record.length);
+  bytes.set(record);
+  writeU64(bytes, 1, created);
+  writeU64(bytes, 9, created);
+  writeU64(bytes, 17, 1);
+  writeU64(bytes, 25, at);
+  writeU64(bytes, 33, at);
+  return bytes;
+}
+
 /** The record must be a value. */
 export function readExpiresAt(record: Uint8Array, at = 0): LogTimeMs | undefined {
   const expiresAt = readU64(record, at + 41);

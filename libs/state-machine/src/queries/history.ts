@@ -12,9 +12,14 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { isKey, isNamespace } from '../command-validity.ts';
-import { newestVersionKey, revisionOf, setRevision } from '../ordered-keys.ts';
+import { newestVersionKey, setRevision } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import { readRecord32, isValueRecord, type StoredRecord } from '../stored-record.ts';
+import {
+  isValueRecord,
+  readModRevision,
+  readRecord32,
+  type StoredRecord,
+} from '../stored-record.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
 import type { Slice } from './slice.ts';
 
@@ -123,8 +128,9 @@ function* keptVersions(
   setRevision(to, 0 as Revision);
   // Why `oldest` at least: of the versions up to there, only the newest is kept on every replica.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
-  for (const { key: versionKey, value: record } of store.scan({ from, to })) {
-    const revision = revisionOf(versionKey);
+  for (const { value: record } of store.scan({ from, to })) {
+    // Why not that of the key: a restored record has a later one.
+    const revision = readModRevision(record);
     const isOlder = below === undefined || revision < below;
     if (isOlder && (revision > oldest || isValueRecord(record))) yield { revision, record };
     if (revision <= oldest) return;

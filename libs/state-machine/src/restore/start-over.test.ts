@@ -1,0 +1,99 @@
+import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
+import { change, definitionsOf } from '../definitions.test-support.ts';
+import { FEATURE_LEVEL } from '../feature-level.ts';
+import { del, put, TestMachine, write } from '../machine.test-support.ts';
+import { Space, System } from '../ordered-keys.ts';
+import { RejectCode } from '../outcome.ts';
+import { decodeResult } from '../queries/query.ts';
+import { encodeQuotaLimits, quotaId } from '../quota-table.ts';
+import { startOver, type StartedOver } from './start-over.ts';
+
+const FIRST = 5_000_000_000;
+const NOW = 50_000;
+
+let machine: TestMachine;
+beforeEach(() => {
+  machine = new TestMachine();
+});
+
+function restore(first = FIRST, now = NOW): StartedOver {
+  const steps = startOver(machine.store, revision(first), logTimeMs(now));
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  machine.restart();
+  return step.value;
+}
+
+function historyOf(key: string, below?: number) {
+  const page = { below: below === undefined ? below : revision(below), limit: 9, bytesMax: 9_999 };
+  const query = { kind: 'history', namespace: 'default', key: encodeUtf8(key), ...page } as const;
+  const answer = machine.machine.query(query, () => false);
+  return decodeResult('history', answer);
+}
+
+test('every key is a first version of the restore, also after a restore of a restore', () => {
+  machine.run([put('a', 'old'), put('a', 'new'), put('b', ''), del('b')], { stamp: 1_000 });
+  for (const first of [FIRST, 2 * FIRST]) {
+    expect(restore(first)).toEqual({ keys: 1, expiredKeys: 0, leasedKeys: 0 });
+    const version = { modRevision: first, createRevision: first, version: 1, createdAt: NOW };
+    expect(machine.get('a')).toMatchObject({ ...version, updatedAt: NOW });
+    expect([machine.text('a', first), machine.text('a', 2)]).toEqual(['new', 'compacted']);
+    expect(historyOf('a')).toMatchObject({ versions: [version] });
+    expect(historyOf('a', first)).toMatchObject({ versions: [] });
+    expect(historyOf('b')).toMatchObject({ versions: [] });
+    const ifAt = (at: number) =>
+      put('a', 'new', { conditions: [{ kind: 'mod-revision-in', revisions: [revision(at)] }] });
+    expect(machine.run([ifAt(2), ifAt(first)])).toMatchObject([
+      { code: RejectCode.conditionFailed },
+      { revision: first + 1, version: 2, createRevision: first },
+    ]);
+  }
+});
+
+test('what belongs to clients of the old cluster goes, and counters follow', () => {
+  machine.raise();
+  const sink = { kind: 'sink', namespace: '', name: 'a' };
+  const [granted] = machine.run([
+    { kind: 'lease-grant', ...write, ttlMs: 10 * NOW },
+    change(quotaId('default'), {
+      kind: 'set',
+      body: encodeQuotaLimits({ keys: 999, bytes: undefined }),
+    }),
+    change(sink, { kind: 'set', body: encodeUtf8('body') }),
+    change(sink, { kind: 'claim', holder: 'one', ttlMs: 10 * NOW }),
+  ]);
+  const lease = granted?.kind === 'leased' ? granted.lease : 0;
+  // More than one step takes.
+  const short = Array.from({ length: 300 }, (_, n) =>
+    put(`short/${n}`, '', { ttlMs: NOW, idempotencyKey: `${n}` }),
+  );
+  machine.run([...short, put('lock', '', { lease }), put('long', 'v', { ttlMs: NOW + 1 })]);
+  machine.putChunks('large', ['one', 'two']);
+  machine.upload(['unfinished']);
+
+  expect(restore()).toEqual({ keys: 2, expiredKeys: 300, leasedKeys: 1 });
+  machine.clock(NOW);
+  expect(machine.text('large')).toBe('onetwo');
+  expect(machine.machine).toMatchObject({
+    ...{ revision: FIRST, leases: 0, statistics: { keys: 2, bytes: 16 } },
+    staged: { uploads: 0, bytes: 0, chunks: 2 },
+    quotas: [{ keys: 2, bytes: 16 }],
+  });
+  expect(definitionsOf(machine, ['sink']).definitions).toMatchObject([{ claim: undefined }]);
+  const [from, to] = [System.session, System.expiry + 1].map((kind) =>
+    Uint8Array.of(Space.system, kind),
+  );
+  const left = Array.from(machine.store.scan({ from: from!, to }), ({ key }) => key[1]);
+  expect(left).toEqual([System.expiry]);
+  machine.clock(NOW + 1);
+  expect(machine.machine.statistics.keys).toBe(1);
+});
+
+test('a store of the first level keeps all history from now on, and takes the new clock', () => {
+  machine.run([put('a', '')], { stamp: 100 * NOW });
+  restore();
+  expect(machine.machine).toMatchObject({
+    ...{ featureLevel: FEATURE_LEVEL, logTime: NOW },
+    retained: { ageMs: 0, revisions: 0, oldest: FIRST },
+  });
+});

@@ -1,0 +1,113 @@
+/**
+ * Turns the state of a backup into the first state of a new cluster, without rewriting its keys. The
+ * result is that of writing the keys, settings and definitions into an empty store.
+ *
+ * Removed: leases with their keys, expired keys, unfinished uploads, sessions, idempotency keys, the
+ * claims of definitions, and all history.
+ *
+ * Invariant: no log has these steps. So the store must not be served before the last one is durable,
+ * and the new log has to begin after it.
+ */
+import { assert, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
+import { decodeDefinition } from '../definition-table.ts';
+import { ExpiryIndex } from '../expiry-index.ts';
+import { decodeExpiryKey, ExpiryKind, ExpiryOf } from '../expiry-keys.ts';
+import { FEATURE_LEVEL } from '../feature-level.ts';
+import { readU64 } from '../fixed-fields.ts';
+import { Keyspace } from '../keyspace.ts';
+import { LeaseTable } from '../lease-table.ts';
+import { endLease } from '../leased-keys.ts';
+import { definitionBounds, Space, System } from '../ordered-keys.ts';
+import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
+import { SystemState } from '../system-state.ts';
+import { markRestored } from './restored-records.ts';
+
+export interface StartedOver {
+  readonly keys: number;
+  /** Left out, because their time to live had passed. */
+  readonly expiredKeys: number;
+  /** Left out, because they belonged to leases. */
+  readonly leasedKeys: number;
+}
+
+/** Pairs in one step. A lease has up to 1,000 keys, and a definition up to 64 KiB. */
+const PAGE_PAIRS = 128;
+
+/**
+ * Each step takes the place of the next entry, and the caller ends that entry when it yields. `first`
+ * is the revision of all keys afterwards, far above the present one. `now` is the new log time.
+ */
+export function* startOver(
+  store: OrderedStore,
+  first: Revision,
+  now: LogTimeMs,
+): Generator<void, StartedOver, void> {
+  const state = SystemState.load(store);
+  const expiry = new ExpiryIndex(store);
+  const leases = new LeaseTable(store, state, new ExpiryIndex(store, ExpiryOf.leases));
+  const keyspace = new Keyspace(store, state, expiry, leases);
+  const { retention, definitions, uploads, quotas } = keyspace;
+  const rule = retention.retained;
+  // Why also backwards: the clock of the old cluster may have been wrong.
+  state.logTime = state.openedAt = now;
+  const endStep = (): void => {
+    quotas.flush();
+    state.appliedIndex = logIndex(state.appliedIndex + 1);
+    state.save(store);
+  };
+  function* forEachKey(bounds: KeyBounds, visit: (key: Uint8Array) => void): Generator<void> {
+    for (const page of pagesOf(store, bounds)) {
+      page.forEach(visit);
+      endStep();
+      yield;
+    }
+  }
+
+  let [expiredKeys, leasedKeys] = [0, 0];
+  yield* forEachKey(tables(System.leaseExpiry), (key) => {
+    const lease = leases.find(readU64(decodeExpiryKey(key).id, 0));
+    assert(lease !== undefined, 'the expiry index disagrees with the lease');
+    leasedKeys += endLease(keyspace, lease, 'delete');
+  });
+  yield* forEachKey(tables(System.expiry), (key) => {
+    const { kind, id, dueAt } = decodeExpiryKey(key);
+    if (kind === ExpiryKind.upload) uploads.expire(id, dueAt as LogTimeMs);
+    else if (kind !== ExpiryKind.key) expiry.remove(dueAt, kind, id);
+    else if (dueAt <= now) {
+      keyspace.expire(id, dueAt as LogTimeMs);
+      expiredKeys += 1;
+    }
+  });
+  yield* forEachKey(tables(System.session, System.idempotency), (key) => store.delete(key));
+  yield* forEachKey(definitionBounds([]), (key) => {
+    const definition = decodeDefinition(store.get(key) as Uint8Array);
+    if (definition.claim !== undefined) definitions.release(definition);
+  });
+
+  state.featureLevel = FEATURE_LEVEL;
+  retention.beginAt(first);
+  retention.setRule(rule);
+  markRestored(store, { revision: first, at: now });
+  endStep();
+  yield;
+  return { keys: state.keys, expiredKeys, leasedKeys };
+}
+
+/** Bounds of the system keys of these kinds, and of those between them. */
+function tables(first: number, last = first): KeyBounds {
+  return { from: Uint8Array.of(Space.system, first), to: Uint8Array.of(Space.system, last + 1) };
+}
+
+/** The keys within the bounds. The store may be written between two pages. */
+function* pagesOf(store: OrderedStore, { from, to }: KeyBounds): Generator<readonly Uint8Array[]> {
+  for (let next = from; ;) {
+    const page: Uint8Array[] = [];
+    for (const { key } of store.scan({ from: next, to })) {
+      if (page.push(key.slice()) === PAGE_PAIRS) break;
+    }
+    const last = page.at(-1);
+    if (last === undefined) return;
+    next = Uint8Array.of(...last, 0);
+    yield page;
+  }
+}
