@@ -24,6 +24,8 @@ export type BackupErrorCode =
   /** No storage can provide a snapshot now. May be transient. */
   | 'NO_SOURCE'
   | 'INVALID_SCHEDULE'
+  /** The options of the destination or its keys are incomplete, or contradict each other. */
+  | 'INVALID_SETTINGS'
   /** The requested time or revision is not in the backups, or the log lacks entries before it. */
   | 'OUT_OF_RANGE'
   /** An entry of the log does not continue the backup: it is damaged, or of another cluster. */

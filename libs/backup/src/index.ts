@@ -1,7 +1,7 @@
 /** backup: copies of a cluster's data outside of it, and what can be restored from them. */
 export { BackupError } from './backup-error.ts';
 export type { BackupErrorCode } from './backup-error.ts';
-export { BACKUP_KEY_BYTES, BackupKey } from './objects/backup-key.ts';
+export { BackupKey } from './objects/backup-key.ts';
 export { backupIdOf } from './repository/backup-record.ts';
 export type { BackupFile, BackupRecord, Verification } from './repository/backup-record.ts';
 export type { BackupList } from './repository/backup-records.ts';
@@ -44,3 +44,5 @@ export { withRestored } from './scratch/restored-backup.ts';
 export { Jobs } from './service/jobs.ts';
 export { RestoreService } from './service/restore-service.ts';
 export type { RestoreServiceOptions } from './service/restore-service.ts';
+export { destinationOf } from './destination.ts';
+export type { Destination } from './destination.ts';

@@ -1,0 +1,94 @@
+/** From the options `backup.storage.*` to the target of the backups and their keys. */
+import { resolve } from 'node:path';
+import { BackupError } from './backup-error.ts';
+import { BACKUP_KEY_BYTES, BackupKey } from './objects/backup-key.ts';
+import type { TargetSettings } from './target/open-target.ts';
+
+export interface Destination {
+  readonly target: TargetSettings;
+  /** The first one encrypts. None: nothing is encrypted. */
+  readonly keys: readonly BackupKey[];
+}
+
+type Option =
+  | 'Type'
+  | 'Folder'
+  | 'Bucket'
+  | 'Prefix'
+  | 'Endpoint'
+  | 'Region'
+  | 'Encryption'
+  | 'Key'
+  | 'KeyAlso';
+type DestinationOptions = Readonly<Record<`backup${Option}`, string | undefined>>;
+
+/**
+ * Undefined: none is configured. `isEncrypted`: backups of an encrypted store are to be written there. Throws
+ * `BackupError` INVALID_SETTINGS.
+ */
+export function destinationOf(
+  config: DestinationOptions,
+  isEncrypted: boolean,
+): Destination | undefined {
+  const target = targetOf(config);
+  return target && { target, keys: keysOf(config, isEncrypted) };
+}
+
+function targetOf(config: DestinationOptions): TargetSettings | undefined {
+  const { backupFolder: folder, backupBucket: bucket } = config;
+  const type = config.backupType ?? (folder !== undefined ? 'folder' : bucket && 's3');
+  if (folder !== undefined && bucket !== undefined && config.backupType === undefined) {
+    throw configError(
+      'backup_folder and backup_bucket are both set',
+      'Set backup_type, or one of them.',
+    );
+  }
+  if (type === undefined) return undefined;
+  if (type === 'folder') {
+    if (folder !== undefined) return { folder: resolve(folder) };
+    throw configError('backup_type is folder, and no folder is named', 'Set backup_folder.');
+  }
+  if (bucket === undefined) {
+    throw configError('backup_type is s3, and no bucket is named', 'Set backup_bucket.');
+  }
+  const { backupPrefix: prefix, backupEndpoint: endpoint, backupRegion: region } = config;
+  return {
+    bucket,
+    ...(prefix !== undefined && { prefix }),
+    ...(endpoint !== undefined && { endpoint }),
+    ...(region !== undefined && { region }),
+  };
+}
+
+function keysOf(config: DestinationOptions, isEncrypted: boolean): readonly BackupKey[] {
+  const { backupEncryption, backupKey, backupKeyAlso } = config;
+  if (backupKey === undefined) {
+    if (backupKeyAlso)
+      throw configError('backup_key_also is set without backup_key', 'Set backup_key.');
+    if (backupEncryption !== 'AES256' && !isEncrypted) return [];
+    throw configError(
+      backupEncryption === 'AES256'
+        ? 'backups are to be encrypted, and there is no key'
+        : 'the data is encrypted, and without backup_key its backups would be plain text',
+      'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
+    );
+  }
+  if (backupEncryption === 'none') {
+    throw configError('backup_encryption is none, and there is a key', 'Remove one of the two.');
+  }
+  const also = backupKeyAlso ? [keyOf('backup_key_also', backupKeyAlso)] : [];
+  return [keyOf('backup_key', backupKey), ...also];
+}
+
+function keyOf(option: string, text: string): BackupKey {
+  const bytes = Buffer.from(text.trim(), 'base64');
+  if (bytes.length === BACKUP_KEY_BYTES) return new BackupKey(bytes);
+  throw configError(
+    `${option} has ${bytes.length} bytes, and needs ${BACKUP_KEY_BYTES} in base64`,
+    'Make one with `openssl rand -base64 32`.',
+  );
+}
+
+function configError(message: string, remedy: string): BackupError {
+  return new BackupError('INVALID_SETTINGS', message, remedy);
+}
