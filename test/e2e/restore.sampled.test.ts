@@ -32,8 +32,11 @@ function start(name: string, env: Readonly<Record<string, string>> = {}): Promis
   return NodeProcess.start({ dataDir, env: { ...backups, ...env } });
 }
 
+const PLAIN_TEXT = '.*warning: The backup is encrypted, and this store is not.*\n';
 /** All that a restore into an open store prints to standard error. */
-const OPEN_WARNING = expect.stringMatching(/^.*warning: .* store without users.*\n$/) as string;
+const OPEN_WARNING = expect.stringMatching(
+  `^.*warning: .* store without users.*\n${PLAIN_TEXT}$`,
+) as string;
 
 interface Restored {
   readonly phase: string;
@@ -263,7 +266,7 @@ test('a protected store comes back protected, with its settings, and a lock stay
   const from = ['--from', part.rows[0]!.source.cluster_id];
   const settings = { users: 'restored', roles: 'restored', limits: 'kept', retention: 'restored' };
   expect(backup(node, 'restore', ...from, '--replace')).toMatchObject({
-    ...{ status: 0, stderr: '' },
+    ...{ status: 0, stderr: expect.stringMatching(`^${PLAIN_TEXT}$`) as string },
     rows: [{ phase: 'done', keys: 2, kept_keys: 1, settings: { ...settings, quotas: 'restored' } }],
   });
   await expect(kv.call('Get', { namespace: 'two', key: 'k' })).rejects.toMatchObject({

@@ -120,6 +120,7 @@ export async function openService(
     ownHistory: () => service.ownHistory(),
     wasTakenOver: () => service.wasTakenOver(),
     keys: settings.keys,
+    isEncrypted: context.keyring !== undefined,
     folder: join(context.dataPath, 'restore'),
   });
   await restores.load();

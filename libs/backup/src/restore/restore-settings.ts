@@ -1,6 +1,7 @@
 /** Applies the plan for users, roles, limits and retention, before any key changes. */
 import type { RestoredSettings, RestoreRequest, SettingOutcome } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
+import type { BackupRecord } from '../repository/backup-record.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { planSettings, type Settings } from './settings-plan.ts';
@@ -25,7 +26,7 @@ export async function restoreSettings(
       request.namespace === undefined,
     );
     const settings = before.settings ?? { ...outcome, quotas };
-    progress.update({ settings, warnings: warningsOf(settings, request) });
+    progress.update({ settings, warnings: accessWarnings(settings, request) });
     if (document === undefined && retention === undefined) return;
     await progress.save({ isChanging: true });
     if (document && !(await cluster.setAccess(document, own.access.revision))) continue;
@@ -42,9 +43,9 @@ export async function restoreSettings(
 const OPEN = 'every client that can connect may read and write them';
 
 /** A backup does not say whether a token or a certificate protected its keys, so every open store gets a warning. */
-function warningsOf(
+export function accessWarnings(
   { users }: RestoredSettings,
-  { isProtected }: RestoreRequest,
+  { isProtected }: Pick<RestoreRequest, 'isProtected'>,
 ): readonly string[] {
   if (users === 'skipped' && isProtected !== true) {
     return [
@@ -57,4 +58,14 @@ function warningsOf(
     ];
   }
   return [];
+}
+
+export function encryptionWarnings(
+  { keyId }: BackupRecord,
+  isEncrypted: boolean,
+): readonly string[] {
+  if (keyId === undefined || isEncrypted) return [];
+  return [
+    'The backup is encrypted, and this store is not: the restored keys are in plain text on its disks. To encrypt them, set a master key (encryption.key_file), and run `kvstore encryption reseal`.',
+  ];
 }

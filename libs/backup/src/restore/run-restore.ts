@@ -16,13 +16,15 @@ import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
 import { copyDefinitions, planQuotas } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
-import { restoreSettings } from './restore-settings.ts';
+import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
 export interface RestoreOptions extends Pick<SourceOptions, 'target' | 'keys' | 'clusterId'> {
   readonly cluster: RestoreTarget;
+  /** Whether the cluster encrypts its data at rest. */
+  readonly isEncrypted: boolean;
   readonly progress: RestoreProgress;
   /** The scratch folder is removed when the restore ends, but not when it is interrupted. */
   readonly scratch: ScratchStoreOptions;
@@ -46,7 +48,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isRollback) await sourceOf(options, false);
   };
   const scratch = await ScratchStore.open({ ...scratchOptions, backupKeys: options.keys });
-  let leftOut: string | undefined;
+  const warnings: string[] = [];
   try {
     // Why fixed after the first attempt: the log may go on, also with what is being restored.
     const point = state.source === undefined ? request : { revision: state.source.revision };
@@ -60,6 +62,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     const { id, name: cluster } = source;
     const time = new Date(rebuilt.logTime).toISOString();
     const { backup, revision: at } = rebuilt;
+    warnings.push(...encryptionWarnings(backup, options.isEncrypted));
     const keys = countLive(scratch, at, range);
     if (keys === 0) await expectNoOtherSource();
     progress.update({
@@ -75,13 +78,15 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isEmptied !== true) await makeRoom(options, range, at);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
-    if (range.namespace === undefined) leftOut = await copyDefinitions(scratch, options.cluster);
+    const leftOut =
+      range.namespace === undefined && (await copyDefinitions(scratch, options.cluster));
+    if (leftOut) warnings.push(leftOut);
     await compare(options, scratch, at, range);
   } finally {
     await scratch.close();
   }
   const newRevision = await options.cluster.revision();
-  progress.update({ newRevision, warnings: warningsOf(progress.note).concat(leftOut ?? []) });
+  progress.update({ newRevision, warnings: warningsOf(progress.note).concat(warnings) });
   progress.begin('done');
 }
 
@@ -168,7 +173,7 @@ async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision)
   await progress.save({ isEmptied: true });
 }
 
-function settingsOf(scratch: ScratchStore): Settings {
+export function settingsOf(scratch: ScratchStore): Settings {
   return { access: scratch.ask({ kind: 'access' }), retention: scratch.machine.retained };
 }
 

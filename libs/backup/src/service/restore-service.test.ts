@@ -30,6 +30,7 @@ function open(
   return new RestoreService({
     target,
     keys: [],
+    isEncrypted: false,
     ownHistory: () => Promise.resolve('01234567-89ab-cdef-0123-456789abcdef'),
     wasTakenOver: () => Promise.resolve(false),
     client: {

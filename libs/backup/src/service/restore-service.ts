@@ -26,6 +26,8 @@ export interface RestoreServiceOptions {
   /** Whether another service has run for the cluster since this one last did. */
   readonly wasTakenOver: () => Promise<boolean>;
   readonly client: ClusterCalls;
+  /** Whether the cluster encrypts its data at rest. */
+  readonly isEncrypted: boolean;
   /** Shared with the backups of the same target. */
   readonly jobs: Jobs;
   /** Absolute path. It has the checkpoints and the scratch stores of restores. */
