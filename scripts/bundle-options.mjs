@@ -46,6 +46,7 @@ export const bundleOptions = (root) => [
     ...FOR_NODE,
     entryPoints: {
       ...Object.fromEntries(SERVICES.map((app) => [`dist/${app}/main`, `apps/${app}/src/main.ts`])),
+      'dist/restore/main': 'apps/recover/src/restore/main.ts',
       'dist/tracing/export-thread': 'libs/tracing/src/export-thread.ts',
       'libs/sqlite/src/segment-worker': 'libs/sqlite/src/segment-worker.ts',
     },

@@ -39,9 +39,12 @@ afterEach(() => {
 function start(folder = ''): Promise<NodeProcess> {
   const dataDir = join(directory.path, folder);
   mkdirSync(dataDir, { recursive: true });
+  return NodeProcess.start({ dataDir, env: settings() });
+}
+
+function settings(): Readonly<Record<string, string>> {
   const backups = join(directory.path, 'backups');
-  const env = { ...oldClock, KVSTORE_BACKUP_FOLDER: backups, KVSTORE_BACKUP_KEY: BACKUP_KEY };
-  return NodeProcess.start({ dataDir, env });
+  return { ...oldClock, KVSTORE_BACKUP_FOLDER: backups, KVSTORE_BACKUP_KEY: BACKUP_KEY };
 }
 
 /** Without its revisions, which a copy has of its own. */
@@ -85,17 +88,35 @@ test('its data directory opens whole, also after a kill, and its backups go on',
   expect(await (await call(fresh.rest, 'keys/new')).text()).toBe('new');
 });
 
-longTest()('its backup restores, with the log after it and with its users', async () => {
-  const node = await start('fresh');
-  expect(await restore(node.rest)).toMatchObject({ phase: 'done', keys: DURABLE_KEYS.length });
-  expectCopies(await readKeys(node.rest));
-  expect((await call(node.rest, 'keys/text', { login: null })).status).toBe(401);
-  for (const list of ['users', 'roles', 'limits']) {
-    const released = answers[`admin/${list}`]?.body as Record<string, unknown>;
-    const restored = await (await call(node.rest, `admin/${list}`)).json();
-    expect(restored).toMatchObject({ [list]: released[list] });
-  }
-});
+/** Both ways to restore it into a new node. */
+const RESTORES = {
+  'through the log': async (): Promise<NodeProcess> => {
+    const node = await start('fresh');
+    expect(await restore(node.rest)).toMatchObject({ phase: 'done', keys: DURABLE_KEYS.length });
+    return node;
+  },
+  'from its files': (): Promise<NodeProcess> => {
+    const dataDir = join(directory.path, 'fresh/data');
+    const words = [join(root, 'dist/cli/main.js'), 'restore', '--data-dir', dataDir];
+    const output = execFileSync(process.execPath, words, { env: settings(), stdio: 'pipe' });
+    expect(String(output)).toContain(`Restored ${DURABLE_KEYS.length} keys`);
+    return start('fresh');
+  },
+};
+
+longTest().each(Object.entries(RESTORES))(
+  'its backup restores %s, with the log after it and with its users',
+  async (_, restored) => {
+    const node = await restored();
+    expectCopies(await readKeys(node.rest));
+    expect((await call(node.rest, 'keys/text', { login: null })).status).toBe(401);
+    for (const list of ['users', 'roles', 'limits']) {
+      const released = answers[`admin/${list}`]?.body as Record<string, unknown>;
+      const restored = await (await call(node.rest, `admin/${list}`)).json();
+      expect(restored).toMatchObject({ [list]: released[list] });
+    }
+  },
+);
 
 test('its export is imported', async () => {
   const node = await start('fresh');

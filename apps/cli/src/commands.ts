@@ -16,6 +16,7 @@ export const commands: readonly Command[] = [
   service('storage', 'storage', 'of a node of a cluster: keeps the data, and answers reads'),
   service('gateway', 'gateway', 'of a cluster: REST, gRPC and GraphQL'),
   service('backup-service', 'backup', 'of a cluster: makes backups, and verifies them'),
+  service('restore', 'restore', 'makes the data directory of a new node from a backup'),
   service('recover', 'recover', 'when most nodes are lost: one that is left becomes a new cluster'),
   {
     name: 'configure',

@@ -46,3 +46,5 @@ export { RestoreService } from './service/restore-service.ts';
 export type { RestoreServiceOptions } from './service/restore-service.ts';
 export { destinationOf } from './destination.ts';
 export type { Destination } from './destination.ts';
+export { restoreFiles } from './restore/restore-files.ts';
+export type { RestoredFiles, RestoreFilesOptions } from './restore/restore-files.ts';

@@ -10,6 +10,8 @@ import { programLine } from '@kvstore/std';
 export const STANDALONE = 'standalone';
 /** What `kvstore recover` has made, until it is in its place. Nothing may start beside it. */
 export const RECOVERED = 'recovery.ready';
+/** Where `kvstore restore` works. While it exists without `STANDALONE`, nothing may start beside it. */
+export const RESTORING = 'restore.new';
 /** The folders in which `kvstore recover` keeps the old data begin with this. */
 export const BEFORE_RECOVERY = 'before-recovery';
 

@@ -16,8 +16,11 @@ export interface Keyring {
   /** Cached. Rejects with `KeyUnavailableError`. */
   open(key: WrappedKey): Promise<DataKey>;
   isCurrentMaster(key: WrappedKey): boolean;
-  /** The same id and secret under the current master key. Rejects with `KeyUnavailableError`. */
-  rewrap(key: WrappedKey): Promise<WrappedKey>;
+  /**
+   * The same id and secret under the current master key. `from` opens a key of another keyring. Rejects with
+   * `KeyUnavailableError`.
+   */
+  rewrap(key: WrappedKey, from?: Keyring): Promise<WrappedKey>;
 }
 
 export interface SealedUsage {

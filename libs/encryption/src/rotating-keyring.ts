@@ -79,9 +79,9 @@ export class RotatingKeyring implements Keyring {
     return key.masterKey === this.#current.wrapped.masterKey;
   }
 
-  async rewrap(key: WrappedKey): Promise<WrappedKey> {
+  async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
     const { master } = this.#options;
-    const { secret } = await this.open(key);
+    const { secret } = await from.open(key);
     const wrapped = { ...key, ...(await master.wrap(secret)) };
     this.#remember(await verified(master, { wrapped, secret }));
     // The key service has a new version of the master key.

@@ -42,7 +42,7 @@ export type { SegmentSinks } from './segment/value-separator.ts';
 export type { EngineFiles, IncomingFiles, OpenFiles } from './snapshot/engine-files.ts';
 export type { ReceivedSnapshot } from './snapshot/received-snapshot.ts';
 export { decodeSnapshotManifest, encodeSnapshotManifest } from './snapshot/snapshot-manifest.ts';
-export type { SnapshotSegment } from './snapshot/snapshot-manifest.ts';
+export type { SnapshotSegment, SnapshotState } from './snapshot/snapshot-manifest.ts';
 export { TOMBSTONE } from './stored.ts';
 export type { FilterPrefixLength, Stored } from './stored.ts';
 export { ManifestError } from './version/manifest-error.ts';

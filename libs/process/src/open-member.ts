@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { FrameSecret, Lanes } from '@kvstore/contract';
 import { type Disk, type NodeId, SeededRandom, shellWord } from '@kvstore/std';
-import { type Config, dataBeside, RECOVERED } from '@kvstore/config';
+import { type Config, dataBeside, RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { nodeIdOf } from './node-names.ts';
 import { DataDirectory } from './files/data-directory.ts';
@@ -39,6 +39,7 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
   // Why here: a gateway has no data directory and loads neither.
   const { NodeDisk } = await import('@kvstore/disk');
   refuseHalfRecovered(resolve(config.dataDir));
+  refuseHalfRestored(resolve(config.dataDir));
   const dataPath = resolve(config.dataDir, options.folder);
   const partPath = join(dataPath, options.part);
   await lockDirectory(partPath, shutdown);
@@ -86,6 +87,16 @@ function refuseHalfRecovered(dataDir: string): void {
     'DATA_DIR_DAMAGED',
     `a recovery of ${dataDir} was interrupted`,
     `Finish it: kvstore recover --data-dir ${shellWord(dataDir)} --yes.`,
+  );
+}
+
+function refuseHalfRestored(dataDir: string): void {
+  const unfinished = join(dataDir, RESTORING);
+  if (!existsSync(unfinished) || existsSync(join(dataDir, STANDALONE))) return;
+  throw new StartError(
+    'DATA_DIR_DAMAGED',
+    `a restore into ${dataDir} is running, or was interrupted`,
+    `Wait for it, or run kvstore restore again. To start without data, remove ${shellWord(unfinished)}.`,
   );
 }
 

@@ -48,8 +48,8 @@ export class MemoryKeyring implements Keyring {
     return key.masterKey === this.#masterKey;
   }
 
-  async rewrap(key: WrappedKey): Promise<WrappedKey> {
-    return this.#wrap(key.id, key.createdAt, (await this.open(key)).secret);
+  async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
+    return this.#wrap(key.id, key.createdAt, (await from.open(key)).secret);
   }
 
   #newKey(): DataKey {

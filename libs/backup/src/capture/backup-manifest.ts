@@ -1,12 +1,18 @@
-/** The manifest of a snapshot as a backup has it: with its data keys wrapped by the backup key. */
+/** The data keys in the manifest of a snapshot: a backup has them wrapped by the backup key, a store by its master key. */
 import {
   decodeWrappedKey,
   encodeWrappedKey,
   type Keyring,
   KeyUnavailableError,
   missingKey,
+  type WrappedKey,
 } from '@kvstore/encryption';
-import { decodeSnapshotManifest, encodeSnapshotManifest, type SnapshotSegment } from '@kvstore/lsm';
+import {
+  decodeSnapshotManifest,
+  encodeSnapshotManifest,
+  type SnapshotSegment,
+  type SnapshotState,
+} from '@kvstore/lsm';
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import { BackupKeyring } from '../objects/backup-keyring.ts';
@@ -27,26 +33,52 @@ export async function backupManifest(
       'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
+  return rewrapped(state, async (key) => {
+    try {
+      if (keyring === undefined) throw missingKey(key);
+      return await backupKeyring.rewrap(key, keyring);
+    } catch (error) {
+      if (!(error instanceof KeyUnavailableError)) throw error;
+      const what = `the backup service cannot open the keys of the store: ${error.message}`;
+      throw new BackupError('WRONG_KEY', what, error.remedy, error);
+    }
+  });
+}
+
+/**
+ * The inverse, for a store with the master key of `keyring`. Throws `DecodeError`, `KeyUnavailableError`, or
+ * `BackupError` WRONG_KEY.
+ */
+export async function storeManifest(
+  manifest: Uint8Array,
+  keyring: Keyring | undefined,
+  keys: readonly BackupKey[],
+): Promise<Uint8Array> {
+  return rewrapped(decodeSnapshotManifest(manifest), (key) => {
+    if (keyring !== undefined) return keyring.rewrap(key, BackupKeyring.of(keys));
+    throw new BackupError(
+      'WRONG_KEY',
+      'the backup has the files of an encrypted store, and no master key is set for the new one',
+      'Set one, such as KVSTORE_ENCRYPTION_KEY_FILE; it need not be the old one. For a store without encryption, start it empty and use `kvstore backup restore`.',
+    );
+  });
+}
+
+/** Calls `rewrap` once for each key: it may ask a key service. */
+async function rewrapped(
+  state: SnapshotState,
+  rewrap: (key: WrappedKey) => Promise<WrappedKey>,
+): Promise<Uint8Array> {
+  const known = new Map<string, Uint8Array>();
+  const replace = async (old: Uint8Array): Promise<Uint8Array> => {
+    const key = known.get(old.join()) ?? encodeWrappedKey(await rewrap(decodeWrappedKey(old)));
+    known.set(old.join(), key);
+    return key;
+  };
   const segments: SnapshotSegment[] = [];
   for (const segment of state.segments) {
-    const dataKey = segment.dataKey && (await rewrapped(segment.dataKey, keyring, backupKeyring));
+    const dataKey = segment.dataKey && (await replace(segment.dataKey));
     segments.push({ ...segment, ...(dataKey && { dataKey }) });
   }
   return encodeSnapshotManifest({ ...state, segments });
-}
-
-async function rewrapped(
-  dataKey: Uint8Array,
-  from: Keyring | undefined,
-  to: BackupKeyring,
-): Promise<Uint8Array> {
-  const key = decodeWrappedKey(dataKey);
-  try {
-    if (from === undefined) throw missingKey(key);
-    return encodeWrappedKey(to.wrap(key, (await from.open(key)).secret));
-  } catch (error) {
-    if (!(error instanceof KeyUnavailableError)) throw error;
-    const what = `the backup service cannot open the keys of the store: ${error.message}`;
-    throw new BackupError('WRONG_KEY', what, error.remedy, error);
-  }
 }

@@ -33,7 +33,7 @@ test('nothing is left on its way when a backup is given up within a file', async
   const snapshot = await upload.receive(manifest);
   const stored = [...target.objects.keys()].filter((path) => path.includes('/files/'));
   await snapshot.write(0, 0, new Uint8Array(10));
-  expect(running).toBe(1);
+  await eventually('the upload has begun', () => running === 1);
   await upload.abandon();
   expect(running).toBe(0);
   expect([...target.objects.keys()]).toEqual(stored);

@@ -55,8 +55,8 @@ export class BackupKeyring implements Keyring {
     return masterKey === nameOf(this.#first);
   }
 
-  async rewrap(key: WrappedKey): Promise<WrappedKey> {
-    return this.wrap(key, (await this.open(key)).secret);
+  async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
+    return this.wrap(key, (await from.open(key)).secret);
   }
 
   /** The same bytes each time, so a manifest that has not changed is stored once. */

@@ -9,6 +9,7 @@ import {
 } from '@kvstore/state-machine';
 import { chain, logIndex, type Revision, SeededRandom, term } from '@kvstore/std';
 import type { MemoryTarget } from '../target/memory-target.test-support.ts';
+import type { BackupKey } from '../objects/backup-key.ts';
 import { partsOf } from '../objects/parts.test-support.ts';
 import { type BackupRecord, backupIdOf } from '../repository/backup-record.ts';
 import { encodeEntries } from '../repository/log-entries.ts';
@@ -127,8 +128,9 @@ export async function archive(
   { id, name }: BackupRecord['cluster'],
   history: TestHistory,
   backups: readonly TestBackup[],
+  keys: readonly BackupKey[] = [],
 ): Promise<readonly BackupRecord[]> {
-  const repository = new Repository(target, id, []);
+  const repository = new Repository(target, id, keys);
   await repository.introduce({ name, version: 'test' });
   const records: BackupRecord[] = [];
   for (const { manifest, files, revision, index, logTime } of backups) {

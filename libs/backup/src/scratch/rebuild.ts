@@ -22,7 +22,7 @@ export interface Rebuilt extends Replayed {
 export interface RebuildOptions {
   readonly source: SourceCluster;
   readonly request: Pick<RestoreRequest, 'time' | 'revision' | 'backup'>;
-  readonly progress: RestoreProgress;
+  readonly progress: Pick<RestoreProgress, 'begin' | 'update'>;
   readonly signal: AbortSignal;
 }
 

@@ -1,7 +1,7 @@
 /**
  * The store in which a restore works: in a folder of its own, it takes the snapshot of a backup,
- * and then entries of the log (`replay.ts`). It serves no clients, and the folder can be removed
- * afterwards.
+ * and then entries of the log (`replay.ts`). It serves no clients. Afterwards the folder is removed,
+ * or `startOver` makes it the storage of a new node.
  *
  * Invariants
  *   1. The store has one snapshot and entries that follow it, each once (`Applier`).
@@ -12,12 +12,14 @@
 import { createHash } from 'node:crypto';
 import { NodeDisk } from '@kvstore/disk';
 import type { LogEntry } from '@kvstore/contract';
+import type { Keyring } from '@kvstore/encryption';
 import type { LsmConfig, LsmStore, ReceivedSnapshot } from '@kvstore/lsm';
 import { Applier, DivergedError } from '@kvstore/replica';
 import {
   acquireDirectoryLock,
   type DirectoryLock,
   openLsmStore,
+  SealedStore,
   type SegmentThread,
 } from '@kvstore/sqlite';
 import {
@@ -26,10 +28,24 @@ import {
   KEY_RULES,
   type Query,
   type ResultOf,
+  type StartedOver,
+  startOver,
   StateMachine,
 } from '@kvstore/state-machine';
-import { assert, type Clock, DecodeError, type LogPosition, type Timers } from '@kvstore/std';
+import {
+  assert,
+  type Clock,
+  DecodeError,
+  encodeUtf8,
+  logIndex,
+  type LogPosition,
+  type LogTimeMs,
+  nextChain,
+  type Revision,
+  type Timers,
+} from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import { storeManifest } from '../capture/backup-manifest.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import { BackupKeyring } from '../objects/backup-keyring.ts';
 import { type Origin, readOrigin, removeOrigin, writeOrigin } from './origin.ts';
@@ -46,6 +62,19 @@ export interface ScratchStoreOptions {
   readonly backupKeys?: readonly BackupKey[];
   /** Shared by all stores of a process. The caller closes it after them. */
   readonly thread?: SegmentThread;
+  /** Set if the store is to become that of a node. */
+  readonly storage?: NewStorage;
+  /** No command is applied after this revision. */
+  readonly lastRevision?: number | undefined;
+}
+
+/** How a node opens its storage. */
+export interface NewStorage {
+  /** Below the folder. */
+  readonly directory: string;
+  readonly label: string;
+  /** Has the node's master key, which takes the place of the backup keys. Undefined: it is not encrypted. */
+  readonly keyring: Keyring | undefined;
 }
 
 const MIB = 1024 * 1024;
@@ -138,14 +167,16 @@ export class ScratchStore {
         origin = { manifest: id, revision, logTime };
         await writeOrigin(this.#disk, origin);
       }
-      const machine = new StateMachine(this.#store);
+      const machine = new StateMachine(this.#store, { lastRevision: this.#options.lastRevision });
       this.#content = { origin, machine, applier: new Applier(this.#store, machine) };
     });
   }
 
   async #receive(manifest: Uint8Array): Promise<ReceivedSnapshot> {
+    const { storage, backupKeys = [] } = this.#options;
     try {
-      return await this.#store.receive(manifest);
+      const own = storage && (await storeManifest(manifest, storage.keyring, backupKeys));
+      return await this.#store.receive(own ?? manifest);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       const what = `the list of files of the backup cannot be read: ${error.message}`;
@@ -172,6 +203,38 @@ export class ScratchStore {
   /** Makes all applied entries durable. */
   flush(): Promise<void> {
     return this.#flushing(this.#store.flush());
+  }
+
+  /**
+   * Makes the content the first state of a new cluster (`startOver` of the state machine), durably, and encrypts
+   * all of it if the storage has a key. Afterwards the store can only be closed.
+   */
+  async startOver(first: Revision, now: LogTimeMs): Promise<StartedOver> {
+    const store = this.#store;
+    await this.#guarded(() => removeOrigin(this.#disk));
+    this.#content = undefined;
+    const steps = startOver(store, first, now);
+    // Why in the chain: two restores of one backup are different histories.
+    const body = encodeUtf8(`restored at ${first}`);
+    try {
+      let step = steps.next();
+      for (; step.done !== true; step = steps.next()) {
+        const { term, chain, index: last } = store.applied;
+        const index = logIndex(last + 1);
+        store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, body) }, 0);
+        if (store.stalled) await this.#flushing(store.whenWritable());
+      }
+      await this.flush();
+      const keyring = this.#options.storage?.keyring;
+      if (keyring && store.files.some(({ dataKey }) => dataKey === undefined)) {
+        await this.#flushing(new SealedStore(store, keyring, () => []).reseal());
+      }
+      this.#expectSound();
+      return step.value;
+    } catch (error) {
+      this.#health.failure ??= error as Error;
+      throw scratchFailure(this.#options.folder, error);
+    }
   }
 
   /**
@@ -213,7 +276,10 @@ export class ScratchStore {
   }
 
   async #flushing(step: Promise<void>): Promise<void> {
-    const failure = (): string | undefined => this.#store.statistics.flushError;
+    const failure = (): string | undefined => {
+      const { flushError, compactionError } = this.#store.statistics;
+      return flushError ?? compactionError;
+    };
     await this.#guarded(() => whileFlushing(step, failure));
   }
 
@@ -234,17 +300,18 @@ export class ScratchStore {
 
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {
   const { folder, timers, clock, config, thread, backupKeys = [] } = options;
+  const {
+    storage = { directory: DIRECTORY, label: LABEL, keyring: BackupKeyring.of(backupKeys) },
+  } = options;
   const disk = new NodeDisk(folder);
   const health: Health = { failure: undefined };
   const store = await openLsmStore({
     disk,
     root: folder,
-    directory: DIRECTORY,
-    label: LABEL,
+    ...storage,
     timers,
     clock,
     keys: KEY_RULES,
-    keyring: BackupKeyring.of(backupKeys),
     config: { ...SMALL, ...config },
     setsAside: false,
     ...(thread && { thread }),

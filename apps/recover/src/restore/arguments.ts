@@ -1,0 +1,66 @@
+/** The command line of `kvstore restore`. */
+import { checkWords, type Options, readArguments, UsageError } from '@kvstore/config';
+import type { RestoreRequest } from '@kvstore/contract';
+
+export const HELP = `Usage: kvstore restore [--data-dir DIR] [--time TIME | --revision N | --backup ID]
+
+Makes the data directory of a new node from the files of a backup, and the log after it. kvstore start then serves it.
+Without a point it restores the latest state that was archived. For a cluster that runs, use kvstore backup restore.
+
+  --time <time>         as of this time, such as 2026-12-23T02:00:00Z
+  --revision <n>        as it was at this revision
+  --backup <id>         as of this backup
+  --from <cluster>      id or name of the old cluster, if there are several
+
+Configure it like the new node: by KVSTORE_ variables, in kvstore.yaml, or with
+  --data-dir <folder>   --cluster <name>   --node-id <name>   --config <file>
+  --backup-folder <folder>   --backup-bucket <name>   --backup-prefix <text>   --backup-endpoint <url>   --backup-region <name>
+  --backup-key-file <file>   --backup-key-also-file <file>   --encryption-key-file <file>
+`;
+
+const NODE_FLAGS = [
+  ...['data-dir', 'cluster', 'node-id', 'config'],
+  ...['backup-folder', 'backup-bucket', 'backup-prefix', 'backup-endpoint', 'backup-region'],
+  ...['backup-key-file', 'backup-key-also-file', 'encryption-key-file'],
+];
+const OPTIONS: Options = {
+  ...Object.fromEntries(NODE_FLAGS.map((name) => [name, { value: 'VALUE' }])),
+  time: { value: 'TIME', excludes: ['revision', 'backup'] },
+  revision: { value: 'N', excludes: ['backup'] },
+  backup: { value: 'ID' },
+  from: { value: 'CLUSTER' },
+  help: { short: 'h' },
+};
+const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
+const BACKUP_ID = /^\d{8}T\d{6}Z-\d{1,16}$/;
+
+export type RestorePoint = Pick<RestoreRequest, 'time' | 'revision' | 'backup' | 'from'>;
+
+/** Throws `UsageError`. */
+export function parseOptions(
+  line: readonly string[],
+): { readonly point: RestorePoint; readonly nodeFlags: readonly string[] } | 'help' {
+  const given = readArguments(line, OPTIONS);
+  checkWords('', given.words);
+  if (given.has('help')) return 'help';
+  const [time, backup] = [given.text('time'), given.text('backup')];
+  if (time !== undefined && !isTime(time)) {
+    throw new UsageError(
+      `--time is a time with its zone, such as 2026-12-23T02:00:00Z, not ${time}`,
+    );
+  }
+  if (backup !== undefined && !BACKUP_ID.test(backup)) {
+    throw new UsageError(`--backup is an id such as 20261223T020000Z-1042, not ${backup}`);
+  }
+  const flags = NODE_FLAGS.filter((name) => given.has(name));
+  return {
+    point: { time, revision: given.number('revision', 1), backup, from: given.text('from') },
+    nodeFlags: flags.map((name) => `--${name}=${given.text(name)}`),
+  };
+}
+
+function isTime(text: string): boolean {
+  const [, day] = TIME.exec(text) ?? [];
+  // Why the day again: `Date` takes February 30 for a day in March.
+  return day !== undefined && Date.parse(text) >= 0 && new Date(day).toISOString().startsWith(day);
+}

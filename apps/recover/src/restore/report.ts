@@ -1,0 +1,41 @@
+/** What `kvstore restore` prints. */
+import type { RestoredFiles, RestoreFilesOptions } from '@kvstore/backup';
+import { shellWord } from '@kvstore/std';
+
+export function resultText(restored: RestoredFiles, dataDir: string): string {
+  const { source, keys, expiredKeys, leasedKeys, settings, newRevision } = restored;
+  const named = (outcome: string): string =>
+    Object.entries(settings)
+      .flatMap(([name, each]) => (each === outcome ? [name] : []))
+      .join(', ');
+  const lines = [
+    `Restored ${keysOf(keys)} as of ${source.time}, revision ${source.revision}.`,
+    `They come from the cluster ${source.cluster} (${source.clusterId}), and its backup ${source.backup}.`,
+    expiredKeys > 0 && `Left out ${keysOf(expiredKeys)}: their time to live had passed.`,
+    leasedKeys > 0 && `Left out ${keysOf(leasedKeys)}: they expire with leases of the old cluster.`,
+    named('restored') && `Restored from the backup: ${named('restored')}.`,
+    named('none') && `Not set in the backup: ${named('none')}.`,
+    `The store is at revision ${newRevision}. Start it with the same configuration: kvstore start --data-dir ${shellWord(dataDir)}`,
+  ];
+  return `${lines.filter(Boolean).join('\n')}\n`;
+}
+
+/** Shows the phase and its percentage in one line of a terminal. `end` clears that line. */
+export function progressOn(
+  output: NodeJS.WriteStream,
+): RestoreFilesOptions['progress'] & { end(): void } {
+  let [phase, total, shown] = ['', 0, ''];
+  const show = (text: string): void => {
+    if (output.isTTY && text !== shown) output.write(`\r\u001b[K${text}`);
+    shown = text;
+  };
+  return {
+    begin: (name, of = 0) => void ([phase, total] = [name, of]),
+    update: ({ done = 0 }) => show(`${phase}, ${Math.floor((100 * done) / Math.max(1, total))} %`),
+    end: () => show(''),
+  };
+}
+
+function keysOf(number: number): string {
+  return `${number.toLocaleString('en')} ${number === 1 ? 'key' : 'keys'}`;
+}

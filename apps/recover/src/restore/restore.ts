@@ -1,0 +1,89 @@
+/**
+ * Makes the data directory of a new cluster of one node from a backup. Its log begins after the restored
+ * storage, so a node that joins later takes a snapshot.
+ *
+ * Invariants
+ *   1. Everything is built in `restore.new`, and one rename makes it `standalone` when it is durable.
+ *   2. Nothing starts in the data directory between these two steps. So after a kill it refuses to serve until
+ *      the restore is run again, or has the whole result.
+ *   3. Data that is there is never changed.
+ */
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import {
+  BackupError,
+  type RestoredFiles,
+  restoreFiles,
+  type RestoreFilesOptions,
+} from '@kvstore/backup';
+import { RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
+import { NodeDisk } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
+import { systemClock, systemTimers } from '@kvstore/lifecycle';
+import { acquireDirectoryLock } from '@kvstore/sqlite';
+import type { NodeId } from '@kvstore/std';
+import { foundCluster } from '../new-cluster.ts';
+import { ownAs } from '../private-copy.ts';
+import { foldersWithData } from '../survivor.ts';
+
+export interface RestoreOptions extends Omit<RestoreFilesOptions, 'store'> {
+  /** Absolute. */
+  readonly dataDir: string;
+  readonly cluster: string;
+  readonly node: NodeId;
+  /** With it, the new data is encrypted. */
+  readonly keyring: Keyring | undefined;
+}
+
+/** If it rejects, the data directory serves what it would have served before. */
+export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
+  const { dataDir } = options;
+  const created = mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  if (created !== undefined) await sync(dirname(created));
+  expectEmpty(dataDir);
+  const unfinished = join(dataDir, RESTORING);
+  // The folder of an interrupted restore stays until one succeeds.
+  let mayRemove = !existsSync(unfinished);
+  const root = join(unfinished, STANDALONE);
+  const lock = acquireDirectoryLock(unfinished);
+  try {
+    await sync(dataDir);
+    rmSync(root, { recursive: true, force: true });
+    const restored = await build(root, options);
+    // Why again: a node may have started just before `restore.new` was there.
+    expectEmpty(dataDir);
+    renameSync(root, join(dataDir, STANDALONE));
+    await sync(dataDir);
+    mayRemove = true;
+    return restored;
+  } finally {
+    rmSync(mayRemove ? unfinished : root, { recursive: true, force: true });
+    lock.release();
+  }
+}
+
+async function build(root: string, options: RestoreOptions): Promise<RestoredFiles> {
+  const { dataDir, cluster, node, keyring } = options;
+  const storage = { directory: 'storage/g0', label: `${cluster}/g0/${node}`, keyring };
+  const store = { folder: root, storage, timers: systemTimers, clock: systemClock };
+  const restored = await restoreFiles({ ...options, store });
+  await foundCluster(root, { cluster, node }, { ...restored, epoch: 0 }, keyring);
+  ownAs(dataDir, root);
+  await sync(...['storage/g0', 'storage', 'consensus', ''].map((folder) => join(root, folder)));
+  return restored;
+}
+
+function expectEmpty(dataDir: string): void {
+  const present = [STANDALONE, RECOVERED].filter((name) => existsSync(join(dataDir, name)));
+  const [folder] = [...present, ...foldersWithData(dataDir)];
+  if (folder === undefined) return;
+  throw new BackupError(
+    'NOT_EMPTY',
+    `${dataDir} has the data of a node already, in ${folder}`,
+    'Name a new directory with --data-dir, or start that node and use `kvstore backup restore`.',
+  );
+}
+
+async function sync(...folders: readonly string[]): Promise<void> {
+  for (const folder of folders) await new NodeDisk(folder).syncDirectory('');
+}

@@ -1,0 +1,70 @@
+/** Runs the command once, and exits. */
+import { resolve } from 'node:path';
+import { BackupError, destinationOf, openTarget } from '@kvstore/backup';
+import { type Config, loadConfig, processSources, UsageError } from '@kvstore/config';
+import { runMain, StartError } from '@kvstore/lifecycle';
+import { nodeIdOf, openKeyring } from '@kvstore/process';
+import { assert } from '@kvstore/std';
+import { explainError } from '../failure.ts';
+import { HELP, parseOptions, type RestorePoint } from './arguments.ts';
+import { progressOn, resultText } from './report.ts';
+import { restore } from './restore.ts';
+
+/** Why: the store's timers do not keep the process alive. */
+const awake = setInterval(() => undefined, 60_000);
+
+await runMain(async () => {
+  try {
+    const options = parseOptions(process.argv.slice(2));
+    if (options === 'help') return void process.stdout.write(HELP);
+    const outcome = await loadConfig({ ...processSources(), argv: options.nodeFlags });
+    assert(outcome.kind === 'config', 'only flags with a value are passed on');
+    await run(outcome.config, options.point);
+  } catch (error) {
+    if (error instanceof UsageError) {
+      notice(`${error.message}. kvstore restore --help shows how it is used`);
+      process.exitCode = 2;
+    } else if (error instanceof BackupError) {
+      notice(`Nothing was restored: ${error.message}. ${error.remedy} (${error.code})`);
+      process.exitCode = 1;
+    } else throw error;
+  }
+});
+clearInterval(awake);
+
+async function run(config: Config, point: RestorePoint): Promise<void> {
+  const destination = destinationOf(config, false);
+  if (destination === undefined) {
+    const remedy = 'Set backup_folder or backup_bucket as the old cluster had it.';
+    throw new StartError('CONFIGURATION', 'no backup destination is configured', remedy);
+  }
+  const dataDir = resolve(config.dataDir);
+  const node = nodeIdOf(config);
+  const keyring = await openKeyring(config, { event: (_level, message) => notice(message) });
+  const target = await openTarget(destination.target);
+  const progress = progressOn(process.stderr);
+  try {
+    const restored = await restore({
+      ...{ dataDir, cluster: config.cluster, node, keyring, target, keys: destination.keys },
+      request: { ...point, isProtected: isProtected(config) },
+      progress,
+    }).finally(() => progress.end());
+    for (const warning of restored.warnings) notice(`warning: ${warning}`);
+    process.stdout.write(resultText(restored, dataDir));
+  } catch (error) {
+    throw error instanceof BackupError ? error : explainError(error, dataDir);
+  } finally {
+    await target.close();
+  }
+}
+
+/** Whether clients need credentials even in a store without users. */
+function isProtected(config: Config): boolean {
+  const hasLogin =
+    (config.authTokenFile ?? config.jwtGroupRoles ?? config.ldapGroupRoles) !== undefined;
+  return hasLogin || config.tlsClientAuth === 'require_and_verify_client_cert';
+}
+
+function notice(text: string): void {
+  process.stderr.write(`kvstore: ${text}\n`);
+}

@@ -1,0 +1,138 @@
+import { join } from 'node:path';
+import { NodeDisk } from '@kvstore/disk';
+import type { Keyring } from '@kvstore/encryption';
+import { openLsmStore } from '@kvstore/sqlite';
+import { decodeResult, KEY_RULES, StateMachine } from '@kvstore/state-machine';
+import { SeededRandom } from '@kvstore/std';
+import { amount, filesMatching, longTest, MemoryKeyring, realTimers } from '@kvstore/testing';
+import { backupManifest } from '../capture/backup-manifest.ts';
+import { BackupKey } from '../objects/backup-key.ts';
+import {
+  cleanUp,
+  linesOf,
+  temporaryFolder,
+  type TestBackup,
+  TestHistory,
+  thread,
+} from '../scratch/history.test-support.ts';
+import { LiveKeys } from '../scratch/live-keys.ts';
+import type { ScratchStore } from '../scratch/scratch-store.ts';
+import { MemoryTarget } from '../target/memory-target.test-support.ts';
+import { archive, MemoryCluster } from './memory-cluster.test-support.ts';
+import type { RestoreCheckpoint } from './restore-checkpoint.ts';
+import { restoreFiles, type RestoreFilesOptions } from './restore-files.ts';
+import { RestoreProgress } from './restore-progress.ts';
+import { runRestore } from './run-restore.ts';
+
+const OLD = { id: '01234567-89ab-cdef-0123-456789abcdef', name: 'shop' };
+const KEYS = [new BackupKey(new Uint8Array(32).fill(1))];
+const PLAIN_TEXT = /alice|text\/plain/;
+
+interface Old {
+  readonly history: TestHistory;
+  readonly backup: TestBackup;
+  readonly target: MemoryTarget;
+}
+
+let plain: Old;
+
+beforeAll(async () => {
+  plain = await oldCluster();
+});
+afterAll(cleanUp);
+
+async function oldCluster(master?: Keyring): Promise<Old> {
+  const history = await TestHistory.begin(11, master);
+  await history.write(80);
+  const made = await history.backup();
+  const backup = { ...made, manifest: await backupManifest(made.manifest, master, KEYS) };
+  await history.write(40);
+  await history.close();
+  const target = new MemoryTarget();
+  await archive(target, OLD, history, [backup], KEYS);
+  return { history, backup, target };
+}
+
+/** Restores, and opens the result as a node does. */
+async function fromFiles(
+  { target }: Old,
+  request: RestoreFilesOptions['request'],
+  nowMs: number,
+  keyring?: Keyring,
+) {
+  const folder = temporaryFolder();
+  const storage = { directory: 'storage/g0', label: 'new/g0/node-1', keyring };
+  const shared = { timers: realTimers, clock: { wallMs: () => nowMs }, thread };
+  const progress = { begin: () => undefined, update: () => undefined };
+  const options = { target, keys: KEYS, request, progress };
+  const restored = await restoreFiles({ ...options, store: { folder, storage, ...shared } });
+  const store = await openLsmStore({
+    ...{ ...storage, ...shared, disk: new NodeDisk(folder), root: folder },
+    ...{ keys: KEY_RULES, setsAside: false, onFatal: (error) => expect(error).toBeUndefined() },
+  });
+  try {
+    const machine = new StateMachine(store);
+    expect(store.applied).toEqual(restored.position);
+    expect(machine.appliedIndex).toBe(restored.position.index);
+    expect([machine.leases, machine.liveSessions(1)]).toEqual([0, []]);
+    const ask: ScratchStore['ask'] = (query) =>
+      decodeResult(
+        query.kind,
+        machine.query(query, () => false),
+      ) as never;
+    const keys = new LiveKeys({ machine, ask } as ScratchStore, restored.newRevision);
+    return { restored, folder, lines: await linesOf(keys) };
+  } finally {
+    await store.close();
+  }
+}
+
+async function throughLog({ target }: Old, point: RestoreFilesOptions['request'], nowMs: number) {
+  const [folder, cluster] = [temporaryFolder(), new MemoryCluster()];
+  const clock = { wallMs: () => nowMs };
+  const note = { request: { ...point, replace: false }, state: { keys: 0, expiredKeys: 0 } };
+  const progress = new RestoreProgress(join(folder, 'note'), note as RestoreCheckpoint, clock);
+  await runRestore({
+    ...{ target, keys: KEYS, clusterId: '', cluster, isEncrypted: false, progress },
+    scratch: { folder: join(folder, 'scratch'), timers: realTimers, clock, thread },
+    signal: new AbortController().signal,
+  });
+  return { state: progress.note.state, lines: await cluster.lines() };
+}
+
+test('every point gives what a restore through the log gives', async () => {
+  const { history, backup } = plain;
+  const random = new SeededRandom(1);
+  const after = history.positions.slice(backup.index);
+  const inner = Array.from(
+    { length: history.revision - backup.revision },
+    (_, n) => history.revision - n,
+  ).filter((at) => !after.some(({ revision }) => revision === at));
+  const revisions = new Set<number>();
+  for (let n = 0; n < amount(2, 60); n++) {
+    const { logTime } = after[random.below(after.length)]!;
+    const revision = inner[random.below(inner.length)]!;
+    const point = n % 2 === 0 ? { time: new Date(logTime).toISOString() } : { revision };
+    const nowMs = after.at(-1)!.logTime + 1_000;
+    const { restored, lines } = await fromFiles(plain, point, nowMs);
+    const expected = await throughLog(plain, point, nowMs);
+    expect([point, lines]).toEqual([point, expected.lines]);
+    const { source, keys, settings, warnings } = expected.state;
+    expect(restored).toMatchObject({ source, keys, settings, warnings });
+    expect([keys > 0, warnings]).toEqual([true, [expect.stringContaining('in plain text')]]);
+    expect(revisions.add(restored.newRevision).size).toBe(n + 1);
+  }
+});
+
+longTest()(
+  'an encrypted storage has no plain text, and needs only its own master key',
+  async () => {
+    const encrypted = await oldCluster(new MemoryKeyring('old'));
+    for (const old of [plain, encrypted]) {
+      const { restored, folder, lines } = await fromFiles(old, {}, 0, new MemoryKeyring('new'));
+      expect(lines).toEqual(old.history.at(old.history.revision));
+      expect([restored.warnings, filesMatching(folder, PLAIN_TEXT)]).toEqual([[], []]);
+    }
+    await expect(fromFiles(encrypted, {}, 0)).rejects.toMatchObject({ code: 'WRONG_KEY' });
+  },
+);

@@ -1,0 +1,94 @@
+/**
+ * Makes the storage of a new node from the files of a backup and the log after it. No key is written
+ * again, and the result is that of `runRestore` into an empty cluster.
+ *
+ * Invariant: the storage is complete and durable when it resolves. Until then, and after a failure, the
+ * folder must not be served: the caller sees to that.
+ */
+import type { RestoredSettings, RestoreRequest, RestoreState } from '@kvstore/contract';
+import { DEFAULT_RETENTION, type StartedOver } from '@kvstore/state-machine';
+import { type LogPosition, logTimeMs, type LogTimeMs, revision, type Revision } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import { rebuild, type RebuildOptions } from '../scratch/rebuild.ts';
+import {
+  type NewStorage,
+  ScratchStore,
+  type ScratchStoreOptions,
+} from '../scratch/scratch-store.ts';
+import { firstRevisionAfter } from './first-revision.ts';
+import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
+import { sourceCluster, type SourceOptions } from './restore-source.ts';
+import { settingsOf } from './run-restore.ts';
+import { outcomeOf, planSettings, type Settings } from './settings-plan.ts';
+
+export interface RestoreFilesOptions
+  extends Pick<SourceOptions, 'target' | 'keys'>, Pick<RebuildOptions, 'progress'> {
+  readonly request: Pick<RestoreRequest, 'time' | 'revision' | 'backup' | 'from' | 'isProtected'>;
+  /** Its folder is empty, or does not exist. */
+  readonly store: ScratchStoreOptions & { readonly storage: NewStorage };
+}
+
+export interface RestoredFiles extends StartedOver {
+  readonly source: NonNullable<RestoreState['source']>;
+  readonly settings: RestoredSettings;
+  readonly warnings: readonly string[];
+  readonly newRevision: Revision;
+  /** The log of the new cluster has to begin after this position, and at this time. */
+  readonly position: LogPosition;
+  readonly logTime: LogTimeMs;
+}
+
+const OF_EMPTY_CLUSTER: Settings = {
+  access: { revision: 0, document: new Uint8Array(0) },
+  retention: DEFAULT_RETENTION,
+};
+
+/** Rejects with `BackupError`. */
+export async function restoreFiles(options: RestoreFilesOptions): Promise<RestoredFiles> {
+  const { target, keys, request, progress, store } = options;
+  const newCluster = { clusterId: '', isNew: true, prefersOwn: false };
+  const source = await sourceCluster({ target, keys, from: request.from, ...newCluster });
+  const lastRevision = request.revision;
+  const scratch = await ScratchStore.open({ ...store, backupKeys: keys, lastRevision });
+  try {
+    const { signal } = new AbortController();
+    const rebuilt = await rebuild(scratch, { source, request, progress, signal });
+    const { backup, revision: at } = rebuilt;
+    expectNoWriteAfter(scratch, at);
+    const quotas = outcomeOf(scratch.machine.quotas.length, 0, true);
+    const { outcome } = planSettings(settingsOf(scratch), OF_EMPTY_CLUSTER, true);
+    const settings = { ...outcome, quotas };
+    const newRevision = revision(firstRevisionAfter(at));
+    const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
+    const counts = await scratch.startOver(newRevision, logTime);
+    const time = new Date(rebuilt.logTime).toISOString();
+    return {
+      ...{ ...counts, settings, newRevision, logTime, position: scratch.applied },
+      source: { clusterId: source.id, cluster: source.name, backup: backup.id, revision: at, time },
+      warnings: [
+        ...accessWarnings(settings, request),
+        ...encryptionWarnings(backup, store.storage.keyring !== undefined),
+      ],
+    };
+  } finally {
+    await scratch.close();
+  }
+}
+
+/**
+ * The replay stops between two commands. Expiries after `at` do no harm, because those keys are left out. But
+ * a write that finds its key expired takes a revision for that, and then its own.
+ */
+function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
+  const { revision: last } = scratch.machine;
+  if (last === at) return;
+  const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
+  const { changes } = scratch.ask({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
+  const record = changes[0]?.record;
+  if (record?.kind === 'tombstone' && record.cause === 'expire') return;
+  throw new BackupError(
+    'OUT_OF_RANGE',
+    `revision ${at} is the expiry of a key within the write of revision ${last}`,
+    `Restore revision ${at - 1}, which gives the same keys, or ${last}.`,
+  );
+}
