@@ -1,6 +1,6 @@
 /**
- * A backup of one node into a folder, and its restore into a new one: how long they take, and what
- * small requests wait meanwhile. Beside it the same of an etcd member, and a copy of the data directory.
+ * A backup of one node into a folder, and its restore until a new one serves: how long they take, and what
+ * small requests wait during the backup. Beside it the same of an etcd member, and a copy of the data directory.
  */
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -24,7 +24,6 @@ import { Teardown } from './teardown.ts';
 
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
-const ALONE_MS = 20_000;
 /** Of one core. */
 const IDLE_PERCENT = 10;
 const SETTLE_SECONDS_MAX = 300;
@@ -33,9 +32,15 @@ const ETCD_MIB_MAX = 1_500;
 const COMMAND = join(import.meta.dirname, '../dist/cli/main.js');
 const run = promisify(execFile);
 
+interface Size {
+  readonly mib: number;
+  /** How long small requests are measured before the backup. */
+  readonly aloneMs: number;
+}
+
 interface Result {
   readonly title: string;
-  readonly backupSeconds: number;
+  readonly backupSeconds: number | undefined;
   readonly restoreSeconds: number | undefined;
   readonly targetMB: number;
   readonly alone?: SmallRequests;
@@ -43,15 +48,19 @@ interface Result {
 }
 
 export async function benchBackup(args: readonly string[]): Promise<unknown> {
-  const given = parseOptions(args, { mib: { type: 'string', default: '1000' } });
+  const given = parseOptions(args, {
+    mib: { type: 'string', default: '1000' },
+    'alone-seconds': { type: 'string', default: '20' },
+  });
   const mib = positiveInteger('mib', given.mib);
+  const size = { mib, aloneMs: 1_000 * positiveInteger('alone-seconds', given['alone-seconds']) };
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
-    const results = await ofKvstore(directory, mib, teardown);
+    const results = await ofKvstore(directory, size, teardown);
     const etcd = findEtcd();
     if (etcd !== undefined && mib <= ETCD_MIB_MAX) {
-      results.push(await ofEtcd(etcd, directory, mib, teardown));
+      results.push(await ofEtcd(etcd, directory, size, teardown));
     }
     print(results);
     return { benchmark: 'backup', machine: machine(directory), mib, results };
@@ -60,7 +69,7 @@ export async function benchBackup(args: readonly string[]): Promise<unknown> {
   }
 }
 
-async function ofKvstore(directory: string, mib: number, teardown: Teardown): Promise<Result[]> {
+async function ofKvstore(directory: string, size: Size, teardown: Teardown): Promise<Result[]> {
   const folder = join(directory, 'target');
   mkdirSync(folder);
   const settings = { KVSTORE_BACKUP_FOLDER: folder, KVSTORE_BACKUP_VERIFY: 'false' };
@@ -71,19 +80,34 @@ async function ofKvstore(directory: string, mib: number, teardown: Teardown): Pr
     const { http } = await system.endpoints();
     await run(process.execPath, [COMMAND, ...words, '--endpoints', http, '--timeout', '3600s']);
   };
-  const backup = await measured(node, mib, () => command(node, 'backup', 'now'));
+  const backup = await measured(node, size, () => command(node, 'backup', 'now'));
   await node.stop();
-  const copySeconds = await seconds('cp', () => {
+  const [copySeconds] = await timed('cp', () => {
     const to = join(directory, 'copy');
     const { status } = spawnSync('cp', ['-r', join(directory, 'first'), to]);
     if (status !== 0 || spawnSync('sync').status !== 0) throw new Error('cp failed');
   });
-  const next = await start('second');
-  const restoreSeconds = await seconds('restore', () => command(next, 'backup', 'restore'));
+  const targetMB = megabytes(folder);
+  const [restoreSeconds, next] = await timed('restore and start', async () => {
+    const flags = ['--backup-folder', folder, '--data-dir', join(directory, 'second/data')];
+    await run(process.execPath, [COMMAND, 'restore', ...flags]);
+    const restored = await startKvstoreNode(join(directory, 'second'), undefined, teardown);
+    await expectSmallKey(restored);
+    return restored;
+  });
   await next.stop();
+  const empty = await start('third');
+  const [logSeconds] = await timed('backup restore', () => command(empty, 'backup', 'restore'));
+  await empty.stop();
   const copy = { title: 'cp -r and sync, of a stopped node', restoreSeconds: undefined };
   return [
-    { title: node.title, ...backup, restoreSeconds, targetMB: megabytes(folder) },
+    { title: node.title, ...backup, restoreSeconds, targetMB },
+    {
+      title: '… into a running node',
+      backupSeconds: undefined,
+      restoreSeconds: logSeconds,
+      targetMB,
+    },
     { ...copy, backupSeconds: copySeconds, targetMB: megabytes(join(directory, 'copy')) },
   ];
 }
@@ -91,11 +115,32 @@ async function ofKvstore(directory: string, mib: number, teardown: Teardown): Pr
 async function ofEtcd(
   etcd: EtcdBinary,
   directory: string,
-  mib: number,
+  size: Size,
   teardown: Teardown,
 ): Promise<Result> {
-  const { title, address, process: member } = await startSingleEtcd(etcd, directory, teardown);
-  const system: System = {
+  const system = await etcdIn(etcd, directory, teardown);
+  const { http: address } = await system.endpoints();
+  const snapshot = join(directory, 'etcd.snapshot');
+  const program = (name: string): string => join(dirname(etcd.path), name);
+  const save = ['--endpoints', address, '--command-timeout', '600s', 'snapshot', 'save', snapshot];
+  const backup = await measured(system, size, () => run(program('etcdctl'), save));
+  const [restoreSeconds] = await timed('etcdutl snapshot restore and start', async () => {
+    const second = join(directory, 'etcd-restored');
+    const restore = (place: readonly string[]) =>
+      run(program('etcdutl'), ['snapshot', 'restore', snapshot, ...place]);
+    await expectSmallKey(await etcdIn(etcd, second, teardown, restore));
+  });
+  return {
+    title: system.title,
+    ...backup,
+    restoreSeconds,
+    targetMB: megabytes(directory, snapshot),
+  };
+}
+
+async function etcdIn(...place: Parameters<typeof startSingleEtcd>): Promise<System> {
+  const { title, address, process: member } = await startSingleEtcd(...place);
+  return {
     name: 'etcd',
     title,
     dialect: etcdDialect,
@@ -103,29 +148,18 @@ async function ofEtcd(
     endpoints: () => Promise.resolve({ http: address, grpc: new URL(address).host }),
     metricsUrls: () => [],
   };
-  const snapshot = join(directory, 'etcd.snapshot');
-  const program = (name: string): string => join(dirname(etcd.path), name);
-  const save = ['--endpoints', address, '--command-timeout', '600s', 'snapshot', 'save', snapshot];
-  const backup = await measured(system, mib, () => run(program('etcdctl'), save));
-  const restoreSeconds = await seconds('etcdutl snapshot restore', () =>
-    run(program('etcdutl'), [
-      ...['snapshot', 'restore', snapshot],
-      ...['--data-dir', join(directory, 'etcd-restored')],
-    ]),
-  );
-  return { title, ...backup, restoreSeconds, targetMB: megabytes(directory, snapshot) };
 }
 
-async function measured(system: System, mib: number, make: () => Promise<unknown>) {
+async function measured(system: System, { mib, aloneMs }: Size, make: () => Promise<unknown>) {
   progress(`${system.name}: fill`);
   await fill(system, Math.ceil((mib * MIB) / VALUE_BYTES), VALUE_BYTES);
   await settle(system);
   const caller = await restCaller(system, 64);
   try {
     await caller.call('put', SMALL_KEY);
-    const alone = await smallRequests(caller, 'alone', sleep(ALONE_MS));
+    const alone = await smallRequests(caller, 'alone', sleep(aloneMs));
     let backupSeconds = 0;
-    const making = seconds('backup', make).then((took) => (backupSeconds = took));
+    const making = timed('backup', make).then(([took]) => (backupSeconds = took));
     const beside = await smallRequests(caller, 'beside the backup', making);
     return { alone, beside, backupSeconds };
   } finally {
@@ -141,11 +175,17 @@ async function settle(system: System): Promise<void> {
   warn(`${system.name} is still busy: the latency alone is too high`);
 }
 
-async function seconds(name: string, work: () => unknown): Promise<number> {
+async function expectSmallKey(system: System): Promise<void> {
+  const caller = await restCaller(system, 64);
+  await caller.call('get', SMALL_KEY).finally(() => caller.close());
+}
+
+/** Seconds, and the result. */
+async function timed<Value>(name: string, work: () => Value): Promise<[number, Awaited<Value>]> {
   progress(name);
   const begin = performance.now();
-  await work();
-  return round((performance.now() - begin) / 1_000);
+  const value = await work();
+  return [round((performance.now() - begin) / 1_000), value];
 }
 
 function megabytes(directory: string, only?: string): number {
@@ -158,7 +198,7 @@ function print(results: readonly Result[]): void {
     ['', 'backup s', 'restore s', 'MB', 'put p99 ms alone', 'beside it'],
     results.map(({ title, backupSeconds, restoreSeconds, targetMB, alone, beside }) => [
       title,
-      cell(backupSeconds, 1),
+      backupSeconds === undefined ? '' : cell(backupSeconds, 1),
       restoreSeconds === undefined ? '' : cell(restoreSeconds, 1),
       cell(targetMB),
       alone === undefined ? '' : cell(alone.put.p99, 1),

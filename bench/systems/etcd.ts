@@ -82,10 +82,17 @@ export async function startSingleEtcd(
   { path, version }: EtcdBinary,
   directory: string,
   teardown: Teardown,
+  /** Makes its data directory, given the flags that name the member. */
+  prepare?: (flags: readonly string[]) => Promise<unknown>,
 ) {
   const [client, peer] = (await freePorts(2)) as [number, number];
   const place = { name: 'etcd-alone', client, peer };
-  const args = memberArgs(place, `${place.name}=${plain(peer)}`, directory);
+  const cluster = `${place.name}=${plain(peer)}`;
+  await prepare?.([
+    ...['--name', place.name, '--data-dir', join(directory, place.name)],
+    ...['--initial-cluster', cluster, '--initial-advertise-peer-urls', plain(peer)],
+  ]);
+  const args = memberArgs(place, cluster, directory);
   const child = new Child({ name: place.name, command: path, args }, teardown);
   await child.until('healthy', () => answers(`${plain(client)}/health`));
   return {
