@@ -31,6 +31,26 @@ function historyOf(key: string, below?: number) {
   return decodeResult('history', answer);
 }
 
+function listed(reverse: boolean) {
+  const all = {
+    prefix: new Uint8Array(0),
+    from: new Uint8Array(0),
+    to: undefined,
+    delimiter: undefined,
+  };
+  const page = { limit: 9, bytesMax: 9_999, at: undefined, resumeAt: undefined };
+  const query = {
+    kind: 'range',
+    namespace: 'default',
+    give: 'entries',
+    reverse,
+    ...all,
+    ...page,
+  } as const;
+  const answer = machine.machine.query(query, () => false);
+  return decodeResult('range', answer);
+}
+
 test('every key is a first version of the restore, also after a restore of a restore', () => {
   machine.run([put('a', 'old'), put('a', 'new'), put('b', ''), del('b')], { stamp: 1_000 });
   for (const first of [FIRST, 2 * FIRST]) {
@@ -38,6 +58,8 @@ test('every key is a first version of the restore, also after a restore of a res
     const version = { modRevision: first, createRevision: first, version: 1, createdAt: NOW };
     expect(machine.get('a')).toMatchObject({ ...version, updatedAt: NOW });
     expect([machine.text('a', first), machine.text('a', 2)]).toEqual(['new', 'compacted']);
+    const listing = { entries: [{ record: version }] };
+    expect([listed(false), listed(true)]).toMatchObject([listing, listing]);
     expect(historyOf('a')).toMatchObject({ versions: [version] });
     expect(historyOf('a', first)).toMatchObject({ versions: [] });
     expect(historyOf('b')).toMatchObject({ versions: [] });
