@@ -104,6 +104,22 @@ const kvPath = (path) => require('url').fileURLToPath(kvUrl(path));`,
  */
 const NEEDS_NAMES = /\bclass (\w+ extends [\w.]*(Error|Exception)|Sequence)\b/;
 
+/** Libraries that run for every request. They log none of their objects. */
+const HOT_LIBRARIES =
+  /^libs\/(std|raft|lsm|state-machine|contract|api|sequencer|replica|cluster-client|disk|bus|grpc|http1|metrics)\//;
+const PRIVATE_NAME = /(?<=\.|^ +(?:(?:static|readonly|async|get|set) )*\*?)#(?=[a-z])/gm;
+
+/**
+ * Turns `#name` into the property `$name`. Why: Maglev, which compiles most of a request's code, writes private fields through
+ * a generic inline cache and calls private getters through the runtime. A subclass keeps its private names, so that they
+ * cannot collide with those of its base.
+ * @param {string} source
+ */
+function withoutPrivateNames(source) {
+  if (/\bclass \w+(<[^{]*>)?\s+extends\b/.test(source)) return source;
+  return source.replace(PRIVATE_NAME, '$$');
+}
+
 const USES_METADATA = /\bReflect\.((define|get|has|delete)(Own)?Metadata|metadata\b)/;
 
 /** @type {(root: string) => import('esbuild').Plugin} */
@@ -128,6 +144,7 @@ const adaptModules = (root) => ({
         const isEsModule = /^(import|export) /m.test(source);
         contents = `${isEsModule ? `import ${name}` : `require(${name})`};${contents}`;
       }
+      if (HOT_LIBRARIES.test(place)) contents = withoutPrivateNames(contents);
       if (path.includes('node_modules') && NEEDS_NAMES.test(source)) {
         contents = (await transform(contents, { keepNames: true })).code;
       }
