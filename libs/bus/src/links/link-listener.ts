@@ -31,8 +31,11 @@ export interface LinkListenerOptions {
 /** `from`: the process that has sent it, and its address. */
 type Take = (message: LinkMessage, from: string, address: string) => Taken;
 
+const RECEIPT_MS = 25;
+
 interface Lane {
   readonly take: Take;
+  readonly receiptMs: number;
   /**
    * Whether a new link replaces the previous one of the same name. Otherwise `take` decides between
    * them.
@@ -86,8 +89,8 @@ export class LinkListener {
   }
 
   /** Starts accepting the messages of a lane. */
-  serve(lane: string, take: Take, isSingle = true): void {
-    this.#lanes.set(lane, { take, isSingle });
+  serve(lane: string, take: Take, isSingle = true, receiptMs = RECEIPT_MS): void {
+    this.#lanes.set(lane, { take, isSingle, receiptMs });
   }
 
   async close(): Promise<void> {
@@ -146,6 +149,7 @@ export class LinkListener {
       if (this.#lanes.get(lane)?.isSingle === true) this.#keep(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {
         take: (message) => this.#lanes.get(lane)?.take(message, from, address) ?? false,
+        receiptMs: this.#lanes.get(lane)?.receiptMs ?? RECEIPT_MS,
         onRefused: ({ code }) => this.#refuse(socket, code),
       });
       link.listen();

@@ -25,7 +25,7 @@ export const NAME_TAKEN = 0xffff_ffff;
 const LENGTH_BYTES = 4;
 const VERSION = 1;
 /** Payloads up to this size are copied behind their subject. That is cheaper than two writes. */
-const JOINED_BYTES_MAX = 1_024;
+const JOINED_BYTES_MAX = 3_072;
 
 export interface Greeting {
   readonly nonce: Uint8Array;
@@ -136,16 +136,16 @@ export class PieceReader {
     this.#partsBytes += chunk.length;
     if (this.#partsBytes < this.#neededBytes) return [];
     const bytes = this.#parts.length === 1 ? chunk : Buffer.concat(this.#parts, this.#partsBytes);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const reader = new ByteReader(bytes);
     const pieces: Uint8Array[] = [];
     let at = 0;
     this.#neededBytes = LENGTH_BYTES;
     while (bytes.length - at >= LENGTH_BYTES) {
-      const length = view.getUint32(at);
+      const length = reader.u32();
       if (length > this.#bytesMax) throw new DecodeError('a piece that is too long');
       this.#neededBytes = LENGTH_BYTES + length;
       if (bytes.length - at < this.#neededBytes) break;
-      pieces.push(bytes.subarray(at + LENGTH_BYTES, at + this.#neededBytes));
+      pieces.push(reader.raw(length));
       at += this.#neededBytes;
       this.#neededBytes = LENGTH_BYTES;
     }

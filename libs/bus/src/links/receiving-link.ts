@@ -2,7 +2,7 @@
  * The receiving end of a link: accepts messages and acknowledges them.
  *
  * Invariants
- *   1. The first message after a pause is acknowledged at once, all others within `RECEIPT_MS` and
+ *   1. The first message after a pause is acknowledged at once, all others within `receiptMs` and
  *      in batches: under load a receipt for each would cost as much as the messages.
  *   2. A peer that does not read its receipts is disconnected before they fill the memory.
  */
@@ -27,11 +27,14 @@ export type Taken = boolean | 'name-taken';
 
 export interface ReceivingOptions {
   readonly take: (message: LinkMessage) => Taken;
+  /** Well below the sender's `ackTimeoutMs`. */
+  readonly receiptMs: number;
   /** Called with the error for which the connection is closed. */
   readonly onRefused: (error: LinkError) => void;
 }
 
-const RECEIPT_MS = 25;
+/** So many bytes are acknowledged at once, so that the sender does not run out of room. */
+const OWED_BYTES_MAX = 1024 * 1024;
 const UNREAD_BYTES_MAX = 64 * 1024;
 
 export class ReceivingLink {
@@ -80,8 +83,8 @@ export class ReceivingLink {
   }
 
   #owe(): void {
-    const waitMs = this.#confirmedAtMs + RECEIPT_MS - performance.now();
-    if (waitMs <= 0) this.#confirm();
+    const waitMs = this.#confirmedAtMs + this.#options.receiptMs - performance.now();
+    if (waitMs <= 0 || this.#owedBytes >= OWED_BYTES_MAX) this.#confirm();
     else this.#timer ??= setTimeout(() => this.#confirm(), waitMs).unref();
   }
 

@@ -130,11 +130,8 @@ export class SendingLink {
     if (this.#confirmedBytes > this.#sentBytes) throw new DecodeError('more than was sent');
     this.#waitsSinceMs = performance.now();
     this.#isInDoubt = false;
-    const isConfirmed = ({ end }: Kept): boolean => end <= this.#confirmedBytes;
-    while (this.#kept[0] !== undefined && isConfirmed(this.#kept[0])) {
-      this.#keptBytes -= messageBytes(this.#kept[0].message);
-      this.#kept.shift();
-    }
+    this.#kept = this.#kept.filter(({ end }) => end > this.#confirmedBytes);
+    this.#keptBytes = this.#kept.reduce((sum, { message }) => sum + messageBytes(message), 0);
   }
 
   /** Why after I/O: if this process was stalled, receipts may still be unread. */

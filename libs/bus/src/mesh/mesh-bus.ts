@@ -49,6 +49,8 @@ const NOTHING = new Uint8Array(0);
  * `SendingLink`.
  */
 const ACK_TIMEOUT_MS = 1_000;
+/** Each receipt wakes the sender. */
+const RECEIPT_MS = 250;
 const DIAL_AGAIN_MS = 250;
 
 export class MeshBus implements Bus {
@@ -67,7 +69,12 @@ export class MeshBus implements Bus {
   constructor(options: MeshBusOptions) {
     this.#options = options;
     const { listener, lane, peers } = options;
-    listener.serve(lane, (message, from, address) => this.#hear(message, from, address), false);
+    listener.serve(
+      lane,
+      (message, from, address) => this.#hear(message, from, address),
+      false,
+      RECEIPT_MS,
+    );
     peers.onChange(() => this.#follow());
     this.#follow();
   }
@@ -304,7 +311,9 @@ export class MeshBus implements Bus {
     const handlers = this.#handlers.get(subject);
     if (handlers === undefined) return false;
     const message: BusMessage = {
-      ...{ subject, payload, isRequest: respond !== undefined },
+      subject,
+      payload,
+      isRequest: respond !== undefined,
       respond: respond ?? checkAnswer,
     };
     // Why a copy: a handler that subscribes meanwhile gets only later messages.
