@@ -7,7 +7,8 @@
  *   archived: u64 commit index · u16 entries × entry       the body of a message of KV_LOG, too
  *
  * A pull is answered with entries at or below the answering replica's own commit index only. Its
- * first index above what was asked for says that the log was compacted there.
+ * first index above what was asked for says that the log was compacted there. A pull from index 0 gets no
+ * answer: by it a storage tells the leader that it has readers.
  */
 import {
   ByteReader,

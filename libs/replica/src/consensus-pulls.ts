@@ -11,7 +11,7 @@ import {
   type PullReply,
   type Subjects,
 } from '@kvstore/contract';
-import { type LogIndex, type NodeId, term } from '@kvstore/std';
+import { logIndex, type LogIndex, type NodeId, term } from '@kvstore/std';
 
 export interface ConsensusPullsOptions {
   /** The nodes to begin with, the own one first. Marks name the members later. */
@@ -45,6 +45,14 @@ export class ConsensusPulls {
   heardMembers(members: readonly NodeId[]): void {
     const own = this.#options.nodes.slice(0, 1);
     this.#nodes = [...own, ...members.filter((node) => !own.includes(node))];
+  }
+
+  /** See `Readers`. */
+  reportReaders(leader: NodeId): void {
+    const { bus, frames, subjects } = this.#options;
+    const body = encodePull({ from: logIndex(0), maxBytes: 0 });
+    const subject = subjects.consensus(leader, ConsensusOperation.pull);
+    bus.publish(subject, frames.seal(FrameKind.pull, term(0), body));
   }
 
   /** The reply has at least one entry if the node has one. Undefined when it does not answer. */

@@ -52,6 +52,7 @@ import type { Fence } from './fence.ts';
 import { homeOutcomes } from './home-outcomes.ts';
 import { PulledOutcomes } from './pulled-outcomes.ts';
 import { ReadServer } from './read-server.ts';
+import { Readers } from './readers.ts';
 import { Recovery } from './recovery.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import type { ReplicaStoreStatistics } from './replica-store.ts';
@@ -100,6 +101,7 @@ export class Replica {
   readonly #catchUp: CatchUp;
   readonly #served: Served;
   readonly #reads: ReadServer;
+  readonly #readers: Readers;
   readonly #beacons: Beacons;
   readonly #sender: SnapshotSender;
   readonly #recovery: Recovery;
@@ -141,6 +143,9 @@ export class Replica {
       subjects: this.#subjects,
       nodes: options.consensusNodes,
       clusterTag: () => this.#clusterTag,
+    });
+    this.#readers = new Readers(clock, (leader) => {
+      if (leader !== options.node) this.#pulls.reportReaders(leader);
     });
     this.#catchUp = this.#createCatchUp();
     this.#served = this.#createServed();
@@ -215,7 +220,10 @@ export class Replica {
       data.subscribe(this.#subjects.live, (m) => this.#onLive(m)),
       control.subscribe(this.#subjects.mark, (m) => this.#onMark(m)),
       control.subscribe(this.#subjects.beacon, (m) => this.#onBeacon(m)),
-      data.subscribe(own(StorageOperation.read), (m) => this.#reads.onRead(m)),
+      data.subscribe(own(StorageOperation.read), (m) => {
+        this.#readers.read();
+        this.#reads.onRead(m);
+      }),
       data.subscribe(own(StorageOperation.outcomes), (m) => this.#reads.onOutcomesQuery(m)),
       data.subscribe(own(StorageOperation.snapshot), (m) => this.#onStorageRequest(m)),
     );
@@ -369,7 +377,9 @@ export class Replica {
     this.#catchUp.need(mark.commitIndex);
     this.#whenCaughtUp();
     this.#beacons.answerMark(mark.restMs);
-    this.#comparison.heardLeader(received.frame.sender.name === this.#options.node);
+    const { name: leader } = received.frame.sender;
+    this.#comparison.heardLeader(leader === this.#options.node);
+    if (isNodeId(leader)) this.#readers.heardLeader(leader);
   }
 
   #onBeacon(message: BusMessage): void {
@@ -541,10 +551,11 @@ export class Replica {
 
   #sendOutcomes(routes: readonly OutcomeRoute[], applied: Applied): void {
     const { node, lanes } = this.#options;
-    for (const { gateway, ...outcomes } of homeOutcomes(node, routes, applied)) {
+    if (!routes.some(({ home }) => home === node)) return;
+    for (const outcomes of homeOutcomes(node, routes, applied)) {
       const body = encodeOutcomesFrame(outcomes);
       const frame = this.#frames.seal(FrameKind.outcomes, term(0), body);
-      lanes.data.publish(this.#subjects.gatewayOutcomes(gateway), frame);
+      lanes.data.publish(this.#subjects.gatewayOutcomes(outcomes.gateway), frame);
     }
   }
 

@@ -35,6 +35,7 @@ beforeEach(() => {
 });
 
 test('an entry after a pause goes everywhere at once, and those that follow it go to others together', () => {
+  lane.hasReaders(n2);
   live(1);
   expect([near, far]).toEqual([[1], [1]]);
   live(2);
@@ -45,6 +46,21 @@ test('an entry after a pause goes everywhere at once, and those that follow it g
   time.goTo(time.nowMs + 4);
   live(4);
   expect(far).toEqual([1, 2, 3, 4]);
+});
+
+test('entries wait longer while no other storage has readers', () => {
+  lane.hasReaders(n2);
+  time.goTo(time.nowMs + 10_000);
+  lane.hasReaders(n1);
+  live(1);
+  live(2);
+  time.goTo(time.nowMs + 24);
+  expect(far).toEqual([1]);
+  time.goTo(time.nowMs + 1);
+  live(3);
+  expect(far).toEqual([1, 2]);
+  lane.hasReaders(n2);
+  expect(far).toEqual([1, 2, 3]);
 });
 
 test('no entry waits for its outcome at another node, nor do those before it', () => {

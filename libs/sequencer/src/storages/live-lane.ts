@@ -1,7 +1,7 @@
 /**
  * Committed entries on their way to storages. The storage in this process gets each entry at once. The storages of other
- * nodes get the entries of a few milliseconds together: every message wakes two threads there, which takes longer than
- * applying one entry.
+ * nodes get the entries of some milliseconds together: every message wakes two threads there, which takes longer than
+ * applying one entry. The pause is short while one of them has readers (`Readers` of `replica`), and longer otherwise.
  *
  * Invariant: an entry waits only while nothing beyond this process waits for it. That is a gateway which gets its outcome from
  * another storage, or which asked how far it has to read.
@@ -11,6 +11,9 @@ import type { Clock, NodeId, Timer, Timers } from '@kvstore/std';
 
 /** Shorter than the time after which a storage would pull the missing entry. */
 const PAUSE_MS = 4;
+const UNREAD_PAUSE_MS = 25;
+/** Several times the period in which a storage reports its readers. */
+const READERS_MS = 10_000;
 const HELD_BYTES_MAX = 64 * 1024;
 
 export interface LiveLaneOptions {
@@ -26,6 +29,7 @@ export class LiveLane {
   #held: Uint8Array[] = [];
   #heldBytes = 0;
   #sentAtMs = Number.NEGATIVE_INFINITY;
+  #readUntilMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
   constructor(options: LiveLaneOptions) {
@@ -37,7 +41,9 @@ export class LiveLane {
     lanes.near.publish(subject, frame);
     this.#held.push(frame);
     this.#heldBytes += frame.length;
-    const restMs = this.#sentAtMs + PAUSE_MS - clock.monotonicMs();
+    const nowMs = clock.monotonicMs();
+    const pauseMs = nowMs < this.#readUntilMs ? PAUSE_MS : UNREAD_PAUSE_MS;
+    const restMs = this.#sentAtMs + pauseMs - nowMs;
     const isAwaited = routes.some(({ home }) => home !== node);
     if (restMs <= 0 || isAwaited || this.#heldBytes > HELD_BYTES_MAX) this.flush();
     else this.#timer ??= timers.after(restMs, () => this.flush());
@@ -46,6 +52,13 @@ export class LiveLane {
   /** A process has requested a read index. */
   asked(process: string): void {
     if (process !== this.#options.lanes.gateway) this.flush();
+  }
+
+  /** The storage of `node` serves reads or watches. */
+  hasReaders(node: string): void {
+    if (node === this.#options.node) return;
+    this.#readUntilMs = this.#options.clock.monotonicMs() + READERS_MS;
+    this.flush();
   }
 
   flush(): void {

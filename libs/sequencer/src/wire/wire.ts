@@ -156,16 +156,18 @@ export class Wire {
   }
 
   /** Sends a committed entry to all storages. */
-  live(live: Omit<Live, 'clusterTag'>): void {
-    const body = encodeLive({ clusterTag: this.#clusterTag, ...live });
+  live(entry: Live['entry'], routes: Live['routes']): void {
+    const body = encodeLive({ clusterTag: this.#clusterTag, entry, routes });
     if (this.#liveLane === undefined) {
       this.#publish('data', this.#subjects.live, FrameKind.live, body);
     } else {
-      this.#liveLane.publish(this.#seal(FrameKind.live, body), live.routes);
+      this.#liveLane.publish(this.#seal(FrameKind.live, body), routes);
     }
   }
 
   mark(mark: Omit<Mark, 'clusterTag'>): void {
+    // Why first: a storage pulls what a mark names and it does not have.
+    this.#liveLane?.flush();
     const body = encodeMark({ clusterTag: this.#clusterTag, ...mark });
     this.#publish('control', this.#subjects.mark, FrameKind.mark, body);
   }
@@ -203,7 +205,11 @@ export class Wire {
   #onPull(message: BusMessage, listener: WireListener): void {
     const received = this.frames.receive(message.payload, FrameKind.pull, decodePull);
     if (received === undefined) return;
-    listener.pull(received.body, received.frame.sender, (reply) => {
+    const { sender } = received.frame;
+    if (received.body.from === 0 && sender.role === SenderRole.storage) {
+      this.#liveLane?.hasReaders(sender.name);
+    }
+    listener.pull(received.body, sender, (reply) => {
       const body = encodePullReply({ clusterTag: this.#clusterTag, ...reply });
       message.respond(this.#seal(FrameKind.pullReply, body));
     });
