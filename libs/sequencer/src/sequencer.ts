@@ -63,6 +63,7 @@ import { SilenceMonitor, type SilentPart } from './monitors/silence-monitor.ts';
 import { Storages } from './storages/storages.ts';
 import { SuccessionMonitor } from './monitors/succession-monitor.ts';
 import { REST_MS, Ticker } from './ticker.ts';
+import { QuorumFirst } from './wire/quorum-first.ts';
 import { Wire, type WireListener } from './wire/wire.ts';
 
 /** Election timeouts without a commit, or without an fsync, before the leader acts. */
@@ -90,6 +91,7 @@ export class Sequencer {
   readonly #options: SequencerOptions;
   readonly #config: SequencerConfig;
   readonly #wire: Wire;
+  readonly #outgoing: QuorumFirst;
   readonly #raft: RaftNode;
   readonly #members: Members;
   readonly #memberRequests: MemberRequests;
@@ -148,6 +150,11 @@ export class Sequencer {
       STALL_TIMEOUTS * this.#config.electionTicks,
     );
     const { node, onNotice } = options;
+    this.#outgoing = new QuorumFirst({
+      ...{ node, clock, timers },
+      configuration: () => this.#members.inForce,
+      transmit: (message) => this.#wire.send(message, this.#ticker.restMs, this.#fullDisk.isFull),
+    });
     this.#clusterMonitor = new ClusterMonitor({ node, members: this.#members, onNotice });
     this.#succession = new SuccessionMonitor(this.#config, onNotice);
     this.#fullDisk = new FullDisk(options, this.#raft, this.#config);
@@ -232,6 +239,7 @@ export class Sequencer {
     this.#stopped = true;
     this.#leases?.withdraw();
     this.#ticker.stop();
+    this.#outgoing.flush();
     this.#wire.stop();
     this.#proposer.stop();
     this.#memberRequests.stop();
@@ -428,6 +436,7 @@ export class Sequencer {
       this.#succession.tick(this.#raft.status(), this.#options.clock.monotonicMs());
     }
     this.#advance();
+    this.#outgoing.flush();
     this.#cutter.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
     if (this.#soft.role !== Role.leader || this.#ticks % this.#config.heartbeatTicks !== 0) return;
     if (this.#markPace.isDue(this.#commitIndex) || this.isResting) this.#publishMark();
@@ -488,8 +497,7 @@ export class Sequencer {
     if (ready.install !== undefined) this.#basedOn(ready.install);
     for (const entry of ready.append) this.#headers.appended(entry);
     this.#writer.write(ready);
-    for (const message of ready.messages)
-      this.#wire.send(message, this.#ticker.restMs, this.#fullDisk.isFull);
+    for (const message of ready.messages) this.#outgoing.send(message);
     this.#members.follow(ready.configuration, ready.commitIndex ?? this.#commitIndex);
     this.#clusterMonitor.followMembers();
     if (ready.commitIndex !== undefined) this.#commit(ready.commitIndex, ready.committed);
@@ -520,7 +528,7 @@ export class Sequencer {
       const routes = this.#proposer.committed(entry.index);
       // Why only the leader: otherwise storages would get every entry from every replica.
       if (!leads) continue;
-      this.#wire.live({ entry, routes });
+      this.#wire.live(entry, routes);
     }
     if (first) this.#publishMark();
     if (!leads) return;
@@ -531,6 +539,7 @@ export class Sequencer {
 
   #become(soft: SoftState): void {
     const led = this.#soft.role === Role.leader;
+    this.#outgoing.reset();
     this.#soft = soft;
     this.#clusterMonitor.follow(soft, this.#options.clock.monotonicMs());
     if ((soft.role === Role.leader) !== led) this.#silenceMonitor.reset();
@@ -672,6 +681,7 @@ export class Sequencer {
         this.#storages.hearWall(message.from, wallMs, clock.monotonicMs());
         this.#clusterMonitor.heard(message.from, clock.monotonicMs());
         if (isDiskFull !== undefined) this.#raft.setReluctant(message.from, isDiskFull);
+        if (message.term === this.#soft.term) this.#outgoing.heard(message);
         if (!this.#step(message)) return;
         this.#advance();
         // Why only members: a removed node may not know this leader, and would wake all others again and again.

@@ -1,0 +1,139 @@
+import type { Configuration, Message } from '@kvstore/raft';
+import { chain, logIndex, type NodeId, nodeId, SeededRandom, term } from '@kvstore/std';
+import { VirtualTime } from '@kvstore/testing';
+import { QuorumFirst } from './quorum-first.ts';
+
+const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
+const TERM = term(1);
+
+let time: VirtualTime;
+let sender: QuorumFirst;
+let sent: Message[];
+let configuration: Configuration;
+
+function configure(voters: readonly NodeId[], outgoing: readonly NodeId[] = []): void {
+  configuration = { voters, outgoing } as Configuration;
+}
+
+function append(to: NodeId, index: number, bytes = 10): void {
+  const position = { term: TERM, chain: chain(index) };
+  sender.send({
+    ...{ kind: 'append-request', from: n1, to, term: TERM, commitIndex: logIndex(index - 1) },
+    ...{ previousIndex: logIndex(index - 1), previousTerm: TERM, previousChain: chain(index - 1) },
+    entries: [{ ...position, index: logIndex(index), kind: 1, body: new Uint8Array(bytes) }],
+  });
+}
+
+function accept(from: NodeId, index: number): void {
+  const result = { kind: 'accepted', matchIndex: logIndex(index) } as const;
+  sender.heard({ kind: 'append-response', from, to: n1, term: TERM, result });
+}
+
+function heartbeats(round: number): void {
+  for (const to of [n2, n3]) {
+    const commitIndex = logIndex(0);
+    sender.send({ kind: 'heartbeat-request', from: n1, to, term: TERM, commitIndex, round });
+  }
+}
+
+function confirm(from: NodeId, round: number): void {
+  sender.heard({ kind: 'heartbeat-response', from, to: n1, term: TERM, round });
+}
+
+/** What was sent since the last call: the receiver, then the indexes or the round. */
+function taken(): string[] {
+  return sent.splice(0).map((message) => {
+    if (message.kind === 'heartbeat-request') return `${message.to} ${message.round}`;
+    const indexes = message.kind === 'append-request' ? message.entries.map((e) => e.index) : [];
+    return `${message.to} ${indexes.join()}`;
+  });
+}
+
+function write(index: number, followers = [n2, n3]): void {
+  for (const to of followers) append(to, index);
+}
+
+beforeEach(() => {
+  time = new VirtualTime();
+  sent = [];
+  configure([n1, n2, n3]);
+  sender = new QuorumFirst({
+    ...{ node: n1, clock: time, timers: time },
+    configuration: () => configuration,
+    transmit: (message) => sent.push(message),
+  });
+});
+
+test('the follower that answered first gets each append, the other one several together', () => {
+  write(1);
+  accept(n3, 1);
+  accept(n2, 1);
+  write(2);
+  write(3);
+  expect(taken()).toEqual(['n2 1', 'n3 1', 'n3 2', 'n3 3']);
+  time.goTo(time.nowMs + 2);
+  expect(taken()).toEqual(['n2 2,3']);
+  accept(n2, 3);
+  write(4);
+  write(5);
+  expect(taken()).toEqual(['n2 4', 'n3 4', 'n2 5']);
+  time.goTo(time.nowMs + 50);
+  time.goTo(time.nowMs + 50);
+  write(6);
+  expect(taken()).toEqual(['n3 5', 'n2 6', 'n3 6']);
+});
+
+test('a heartbeat goes to the other follower only if the answer is late, or with a tick', () => {
+  heartbeats(1);
+  confirm(n2, 1);
+  heartbeats(2);
+  confirm(n2, 2);
+  time.goTo(time.nowMs + 50);
+  heartbeats(3);
+  expect(taken()).toEqual(['n2 1', 'n3 1', 'n2 2', 'n2 3']);
+  time.goTo(time.nowMs + 2);
+  expect(taken()).toEqual(['n3 3']);
+  confirm(n3, 3);
+  heartbeats(4);
+  expect(taken()).toEqual(['n3 4']);
+  sender.flush();
+  expect(taken()).toEqual(['n2 4']);
+});
+
+test('nothing waits for a learner, or while the configuration is joint', () => {
+  write(1, [n2, n3, n4]);
+  accept(n2, 1);
+  write(2, [n2, n3, n4]);
+  expect(taken().slice(3)).toEqual(['n2 2', 'n4 2']);
+  configure([n1, n2, n4], [n1, n2, n3]);
+  write(3, [n2, n3, n4]);
+  accept(n2, 3);
+  write(4, [n2, n3, n4]);
+  expect(taken()).toEqual(['n3 2', 'n2 3', 'n3 3', 'n4 3', 'n2 4', 'n3 4', 'n4 4']);
+});
+
+test.each([1, 2, 3])(
+  'every follower gets every entry once, in order and within 20 ms (%i)',
+  (seed) => {
+    const random = new SeededRandom(seed);
+    const got = new Map([n2, n3].map((node) => [node, 0]));
+    const writtenAtMs = [0];
+    for (let index = 1; index <= 500; index++) {
+      const bytes = random.below(10) === 0 ? random.below(100_000) : 10;
+      for (const to of [n2, n3]) append(to, index, bytes);
+      writtenAtMs.push(time.nowMs);
+      time.goTo(time.nowMs + random.below(6));
+      for (const message of sent.splice(0)) {
+        if (message.kind !== 'append-request') continue;
+        const before = got.get(message.to) as number;
+        const indexes = message.entries.map((entry) => entry.index - before - 1);
+        expect([message.previousChain, ...indexes]).toEqual([before, ...indexes.keys()]);
+        got.set(message.to, before + indexes.length);
+      }
+      for (const [node, last] of got) {
+        expect(time.nowMs - (writtenAtMs[last + 1] ?? time.nowMs)).toBeLessThanOrEqual(20);
+        if (random.below(3) === 0) accept(node, last);
+      }
+    }
+  },
+);

@@ -1,0 +1,204 @@
+/**
+ * Sends a leader's appends and heartbeats at once only to the followers that a quorum needs: those that answered first
+ * lately. The others get several appends in one message, and a heartbeat only if the quorum's answers are late (hedged
+ * requests: Dean and Barroso, "The Tail at Scale"). Each message wakes a follower, and each append costs it an fsync.
+ *
+ * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
+ *
+ * Invariants
+ *   1. Appends reach the wire in order and completely. One that follows a pause is not delayed.
+ *   2. A message waits for at most `HOLD_RESPONSES` usual response times and `HOLD_MS_MAX`. That is the most that a follower
+ *      which stops answering costs: then another one answers first, and takes its place.
+ *   3. Nothing waits for a learner, or while the configuration is joint.
+ */
+import type { Configuration, Message } from '@kvstore/raft';
+import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
+
+type Append = Extract<Message, { kind: 'append-request' }>;
+
+const HOLD_RESPONSES = 8;
+/** Timers are not more exact. */
+const HOLD_MS_MIN = 2;
+const HOLD_MS_MAX = 20;
+const HELD_BYTES_MAX = 64 * 1024;
+
+export interface QuorumFirstOptions {
+  readonly node: NodeId;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly configuration: () => Configuration;
+  readonly transmit: (message: Message) => void;
+}
+
+export class QuorumFirst {
+  readonly #options: QuorumFirstOptions;
+  readonly #appends = new Map<NodeId, Append>();
+  readonly #heartbeats = new Map<NodeId, Extract<Message, { kind: 'heartbeat-request' }>>();
+  readonly #appendsDue: Alarm;
+  readonly #heartbeatsDue: Alarm;
+  /** When each follower was last sent an append. */
+  readonly #sentAtMs = new Map<NodeId, number>();
+  #configuration: Configuration | undefined;
+  /** Why two: a follower with a slow disk answers heartbeats quickly. */
+  #byAppends = new Ranking([], 0);
+  #byHeartbeats = new Ranking([], 0);
+
+  constructor(options: QuorumFirstOptions) {
+    this.#options = options;
+    this.#appendsDue = new Alarm(options.clock, options.timers, () => this.#release(this.#appends));
+    this.#heartbeatsDue = new Alarm(options.clock, options.timers, () =>
+      this.#release(this.#heartbeats),
+    );
+  }
+
+  send(message: Message): void {
+    if (this.#configuration !== this.#options.configuration()) this.reset();
+    const nowMs = this.#options.clock.monotonicMs();
+    if (message.kind === 'append-request') this.#sendAppend(message, nowMs);
+    else if (message.kind !== 'heartbeat-request') {
+      this.flush();
+      this.#options.transmit(message);
+    } else if (this.#byHeartbeats.isSpare(message.to)) {
+      if (this.#heartbeats.size === 0) this.#heartbeatsDue.set(nowMs + this.#byHeartbeats.holdMs);
+      this.#heartbeats.set(message.to, message);
+    } else {
+      this.#heartbeats.delete(message.to);
+      this.#byHeartbeats.asked(message.round, nowMs);
+      this.#options.transmit(message);
+    }
+  }
+
+  /** Called with each message that arrives in the present term. */
+  heard(message: Message): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (message.kind === 'append-response' && message.result.kind === 'accepted') {
+      this.#byAppends.answered(message.from, message.result.matchIndex, nowMs);
+    } else if (message.kind === 'heartbeat-response') {
+      this.#byHeartbeats.answered(message.from, message.round, nowMs);
+      for (const { to, round } of this.#heartbeats.values()) {
+        if (round <= this.#byHeartbeats.reached) this.#heartbeats.delete(to);
+      }
+    }
+  }
+
+  /** Sends all that waits. The heartbeats of a tick must reach every follower. */
+  flush(): void {
+    this.#release(this.#appends);
+    this.#release(this.#heartbeats);
+    this.#appendsDue.cancel();
+    this.#heartbeatsDue.cancel();
+  }
+
+  /** Forgets who answered first: the term or the configuration has changed. */
+  reset(): void {
+    this.flush();
+    this.#configuration = this.#options.configuration();
+    const { voters, outgoing } = this.#configuration;
+    const followers = voters.filter((voter) => voter !== this.#options.node);
+    const isPlain = outgoing.length === 0 && followers.length < voters.length;
+    const needed = isPlain ? Math.floor(voters.length / 2) : followers.length;
+    this.#byAppends = new Ranking(followers, needed);
+    this.#byHeartbeats = new Ranking(followers, needed);
+    this.#sentAtMs.clear();
+  }
+
+  #sendAppend(next: Append, nowMs: number): void {
+    const { to } = next;
+    const held = this.#appends.get(to);
+    this.#appends.delete(to);
+    const isJoined = held !== undefined && continues(held, next) && bytesOf(next) <= HELD_BYTES_MAX;
+    if (held !== undefined && !isJoined) this.#transmit(held);
+    const append = isJoined ? joined(held, next) : next;
+    const dueMs = (this.#sentAtMs.get(to) ?? Number.NEGATIVE_INFINITY) + this.#byAppends.holdMs;
+    const isSpare = this.#byAppends.isSpare(to);
+    if (isSpare && nowMs < dueMs && bytesOf(append) <= HELD_BYTES_MAX) {
+      if (held === undefined && this.#appends.size === 0) this.#appendsDue.set(dueMs);
+      this.#appends.set(to, append);
+      return;
+    }
+    if (!isSpare && append.entries.length > 0) this.#byAppends.asked(lastIndexOf(append), nowMs);
+    this.#transmit(append);
+  }
+
+  #release(held: Map<NodeId, Message>): void {
+    if (held.size === 0) return;
+    for (const message of held.values()) this.#transmit(message);
+    held.clear();
+  }
+
+  #transmit(message: Message): void {
+    const { clock, transmit } = this.#options;
+    if (message.kind === 'append-request') this.#sentAtMs.set(message.to, clock.monotonicMs());
+    transmit(message);
+  }
+}
+
+/** Followers in the order in which they reached the newest index or round. */
+class Ranking {
+  readonly #order: { readonly node: NodeId; reached: number }[];
+  readonly #needed: number;
+  /** The request whose response time is being measured. */
+  #timed: { readonly value: number; readonly atMs: number } | undefined;
+  /** Moving average. */
+  #responseMs = 0;
+
+  /** The first `needed` followers make a quorum with the leader. */
+  constructor(followers: readonly NodeId[], needed: number) {
+    this.#order = followers.map((node) => ({ node, reached: 0 }));
+    this.#needed = needed;
+  }
+
+  get holdMs(): number {
+    return Math.min(Math.max(HOLD_RESPONSES * this.#responseMs, HOLD_MS_MIN), HOLD_MS_MAX);
+  }
+
+  /** What a quorum has reached. */
+  get reached(): number {
+    return this.#order[this.#needed - 1]?.reached ?? 0;
+  }
+
+  /** No follower is spare before a quorum has answered. */
+  isSpare(node: NodeId): boolean {
+    return this.reached > 0 && this.#placeOf(node) >= this.#needed;
+  }
+
+  asked(value: number, atMs: number): void {
+    this.#timed ??= { value, atMs };
+  }
+
+  answered(node: NodeId, value: number, nowMs: number): void {
+    const order = this.#order;
+    const place = this.#placeOf(node);
+    const follower = order[place];
+    if (follower === undefined || value <= follower.reached) return;
+    follower.reached = value;
+    // The sort is stable, so of two followers that have reached the same, the earlier one stays ahead.
+    if (place > 0) order.sort((a, b) => b.reached - a.reached);
+    if (this.#timed === undefined || this.reached < this.#timed.value) return;
+    const tookMs = Math.min(nowMs - this.#timed.atMs, HOLD_MS_MAX);
+    this.#responseMs += (tookMs - this.#responseMs) / 8;
+    this.#timed = undefined;
+  }
+
+  #placeOf(node: NodeId): number {
+    return this.#order.findIndex((each) => each.node === node);
+  }
+}
+
+function lastIndexOf({ previousIndex, entries }: Append): number {
+  return previousIndex + entries.length;
+}
+
+function continues(first: Append, next: Append): boolean {
+  return next.term === first.term && next.previousIndex === lastIndexOf(first);
+}
+
+function joined(first: Append, { entries, commitIndex }: Append): Append {
+  return { ...first, entries: first.entries.concat(entries), commitIndex };
+}
+
+function bytesOf({ entries }: Append): number {
+  let bytes = 0;
+  for (const { body } of entries) bytes += body.length;
+  return bytes;
+}
