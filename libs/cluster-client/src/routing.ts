@@ -47,6 +47,8 @@ const LEADER_SILENT_MS = 1_000;
 const CALL_MS = 100;
 /** A home that is further behind the best storage than this many entries is given up. */
 const LAG_ENTRIES_MAX = 2_000;
+/** How long the order of storages is cached while all are good. A silent one is noticed that much later. */
+const ORDER_MS = 50;
 
 interface KnownStorage {
   readonly breaker: CircuitBreaker;
@@ -67,6 +69,9 @@ export class Routing {
   #term: Term = term(0);
   #silentAtMs = Number.NEGATIVE_INFINITY;
   #calledAtMs = Number.NEGATIVE_INFINITY;
+  /** The last result of `storages`. A mark, a beacon or a failure invalidates it. */
+  #ordered: readonly NodeId[] = [];
+  #orderedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: RoutingOptions) {
     this.#options = options;
@@ -136,10 +141,14 @@ export class Routing {
 
   /** Healthy storages: the home first, and last those that do not answer or are far behind. */
   storages(): readonly NodeId[] {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs < this.#orderedUntilMs) return this.#ordered;
     const { good, others } = this.#byState();
     const home = this.#home.choose(this.#members, good);
-    if (home === undefined) return others;
-    return [home, ...good.filter((node) => node !== home), ...others];
+    this.#ordered =
+      home === undefined ? others : [home, ...good.filter((node) => node !== home), ...others];
+    this.#orderedUntilMs = others.length === 0 ? nowMs + ORDER_MS : Number.NEGATIVE_INFINITY;
+    return this.#ordered;
   }
 
   #byState(): { readonly good: readonly NodeId[]; readonly others: readonly NodeId[] } {
@@ -159,6 +168,7 @@ export class Routing {
   /** The storage did not answer in time, could not be reached, or did not send an outcome that it should have. */
   failed(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.failed();
+    this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
   }
 
   #healthy(): (KnownStorage & { readonly node: NodeId })[] {
@@ -173,6 +183,7 @@ export class Routing {
   }
 
   #onMark(payload: Uint8Array): void {
+    this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
     const received = this.#options.frames.receive(payload, FrameKind.mark, decodeMark);
     if (received === undefined || !this.#follows(received.body)) return;
     const { frame } = received;
@@ -203,6 +214,7 @@ export class Routing {
   }
 
   #onBeacon(payload: Uint8Array): void {
+    this.#orderedUntilMs = Number.NEGATIVE_INFINITY;
     const { frames, clock } = this.#options;
     const received = frames.receive(payload, FrameKind.beacon, decodeBeacon);
     const name = received?.frame.sender.name;

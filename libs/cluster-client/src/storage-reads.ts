@@ -116,7 +116,8 @@ export class StorageReads {
     this.#exchange(gets, minIndex, {
       asks: FrameKind.read,
       answers: FrameKind.readReply,
-      encode: (awaited) => encodeRead({ ...awaited, reads: gets.map(({ request }) => request) }),
+      encode: ({ minRevision, waitMs }) =>
+        encodeRead({ minIndex, minRevision, waitMs, reads: gets.map(({ request }) => request) }),
       decode: decodeAnswers,
       resolve: (reply) => this.#resolveGets(gets, reply, minIndex),
     });

@@ -139,7 +139,7 @@ function decodeBody(body: Uint8Array) {
   const batches = reader.list(reader.u16(), () => reader.bytes32());
   const configuration = body[0] === ENTRY_FORMAT_CONFIGURATION ? reader.bytes16() : undefined;
   reader.end();
-  return { entry: { ...header, batches }, configuration };
+  return { entry: { stamp: header.stamp, epoch: header.epoch, batches }, configuration };
 }
 
 /** The fixed part of an entry's body, without looking at its batches. Throws `DecodeError`. */

@@ -105,9 +105,11 @@ export function answerLateAppend(state: ReplicaState, to: NodeId, rejectedIndex:
 }
 
 export function answerHeartbeat(state: ReplicaState, to: NodeId, round: number): void {
-  state.outbox.send({ kind: 'heartbeat-response', ...addressTo(state, to), round });
+  const { from, term } = addressTo(state, to);
+  state.outbox.send({ kind: 'heartbeat-response', from, to, term, round });
 }
 
 function answerAppend(state: ReplicaState, to: NodeId, result: AppendResponse['result']): void {
-  state.outbox.send({ kind: 'append-response', ...addressTo(state, to), result });
+  const { from, term } = addressTo(state, to);
+  state.outbox.send({ kind: 'append-response', from, to, term, result });
 }

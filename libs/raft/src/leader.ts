@@ -172,7 +172,13 @@ export class Leader {
   get lease(): HeldLease | undefined {
     if (this.#transfer !== undefined || !this.#steering.hasCommitted) return undefined;
     const { time } = this.#lease;
-    return time && { ...time, index: this.#state.log.commitIndex };
+    return (
+      time && {
+        sentAtMs: time.sentAtMs,
+        durationMs: time.durationMs,
+        index: this.#state.log.commitIndex,
+      }
+    );
   }
 
   /** Contexts of all reads that still wait, on stepping down. */

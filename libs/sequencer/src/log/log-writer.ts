@@ -89,11 +89,17 @@ export class LogWriter {
 
   #track(work: Promise<void>): void {
     this.#unfinished += 1;
-    work
-      .catch((error: unknown) => this.#onFatal(error))
-      .finally(() => {
-        this.#unfinished -= 1;
-        if (this.#unfinished === 0) this.#idle?.();
-      });
+    work.then(this.#finished, (error: unknown) => {
+      try {
+        this.#onFatal(error);
+      } finally {
+        this.#finished();
+      }
+    });
   }
+
+  readonly #finished = (): void => {
+    this.#unfinished -= 1;
+    if (this.#unfinished === 0) this.#idle?.();
+  };
 }

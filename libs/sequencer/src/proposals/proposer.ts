@@ -87,7 +87,7 @@ export class Proposer {
       answer({ kind: 'refused', reason: RefusalReason.malformed });
       return;
     }
-    const first = this.#proposals.take({ ...propose, answer });
+    const first = this.#proposals.take({ route: propose.route, batch: propose.batch, answer });
     if (!first) return;
     this.#queuedAtMs = clock.monotonicMs();
     timers.endOfTurn(() => this.#propose());

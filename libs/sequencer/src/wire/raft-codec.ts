@@ -149,7 +149,9 @@ interface Address {
   readonly term: Term;
 }
 
+/** Why frequent messages have no spread: V8 builds such objects property by property, in its runtime. */
 function decodeFields(reader: ByteReader, kind: number, address: Address): Message {
+  const { from, to, term } = address;
   switch (kind) {
     case Kind.preVoteRequest:
       return { kind: 'pre-vote-request', ...address, ...lastPosition(reader) };
@@ -167,16 +169,18 @@ function decodeFields(reader: ByteReader, kind: number, address: Address): Messa
     case Kind.appendRequest:
       return decodeAppend(reader, address);
     case Kind.appendResponse:
-      return { kind: 'append-response', ...address, result: decodeResult(reader) };
+      return { kind: 'append-response', from, to, term, result: decodeResult(reader) };
     case Kind.heartbeatRequest:
       return {
         kind: 'heartbeat-request',
-        ...address,
+        from,
+        to,
+        term,
         commitIndex: logIndex(reader.u64()),
         round: reader.u64(),
       };
     case Kind.heartbeatResponse:
-      return { kind: 'heartbeat-response', ...address, round: reader.u64() };
+      return { kind: 'heartbeat-response', from, to, term, round: reader.u64() };
     case Kind.baseRequest:
       return { kind: 'base-request', ...address, base: decodeLogBase(reader) };
     case Kind.timeoutNow:
@@ -198,7 +202,9 @@ function decodeAppend(reader: ByteReader, address: Address): Message {
   const entries = reader.list(reader.u16(), decodeEntry);
   return {
     kind: 'append-request',
-    ...address,
+    from: address.from,
+    to: address.to,
+    term: address.term,
     previousIndex,
     previousTerm,
     previousChain,

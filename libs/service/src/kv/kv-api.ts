@@ -112,8 +112,8 @@ export class KvApi {
 
   /** The value may have up to 16 MiB. A large one is written in chunks. */
   put(request: PutRequest, timeoutMs: number): Promise<PutOutcome | Failure> {
+    if (request.value.length <= Limits.inlineBytesMax) return this.write(request, timeoutMs);
     const { value, ...attributes } = request;
-    if (value.length <= Limits.inlineBytesMax) return this.write(request, timeoutMs);
     const refusal = checkWrite({ ...request, value: value.subarray(0, 0) });
     if (refusal !== undefined) return Promise.resolve(refusal);
     const whole = { bytes: value.length, parts: only(value) };

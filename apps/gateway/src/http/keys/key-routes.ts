@@ -118,7 +118,8 @@ function decodePut(exchange: KeyExchange, principal: string): PutInput | Promise
   const withValue = (value: ReadValue): PutInput => {
     if (value instanceof Uint8Array) {
       if (digests !== undefined) verifyBody(value, digests);
-      return { ...put, value };
+      put.value = value;
+      return put;
     }
     if ('code' in value) throw new FailureException(value);
     const parts = digests === undefined ? value.parts : verifiedParts(value.parts, digests);
@@ -128,12 +129,15 @@ function decodePut(exchange: KeyExchange, principal: string): PutInput | Promise
   return body instanceof Promise ? body.then(withValue) : withValue(body);
 }
 
+const NO_VALUE = new Uint8Array(0);
+
+/** The value is set when the body is read. Why not added then: a spread copies slowly. */
 function putAttributesOf(
   fields: KeyFields,
   key: Uint8Array,
   query: Query,
   principal: string,
-): Omit<PutRequest, 'value'> {
+): Omit<PutRequest, 'value'> & { value: Uint8Array } {
   const lease = integerOf(query, 'lease');
   const attributes = {
     kind: 'put' as const,
@@ -145,13 +149,14 @@ function putAttributesOf(
     contentType: fields.field('content-type') ?? DEFAULT_CONTENT_TYPE,
     tags: tagsOf(query),
     ttlMs: query.get('ttl') === 'keep' ? ('keep' as const) : durationOf(query, 'ttl'),
-    ...(lease !== undefined && { lease }),
+    value: NO_VALUE,
   };
+  const leased = lease === undefined ? attributes : { ...attributes, lease };
   if (fields.field('content-range') !== undefined) {
     refuse('Content-Range is not supported: a PUT replaces the whole value.');
   }
   const contentEncoding = codingOf(fields.field('content-encoding'));
-  return contentEncoding === undefined ? attributes : { ...attributes, contentEncoding };
+  return contentEncoding === undefined ? leased : { ...leased, contentEncoding };
 }
 
 interface HttpGet extends GetInput {
