@@ -150,7 +150,7 @@ export function readContent(reader: ByteReader): Content {
 
 const NO_TAGS: readonly Tag[] = [];
 
-export function readTag(reader: ByteReader): Tag {
+function readTag(reader: ByteReader): Tag {
   return { name: reader.name8(), value: decodeUtf8(reader.bytes16()) };
 }
 
