@@ -139,6 +139,7 @@ export {
 } from './propose.ts';
 export type { OutcomeRoute, Propose, ProposeReply } from './propose.ts';
 export {
+  beginQueryReply,
   decodeQueryReply,
   decodeQueryRequest,
   encodeQueryReply,

@@ -52,11 +52,13 @@ export function decodeQueryRequest(body: Uint8Array): QueryRequest {
 }
 
 export function encodeQueryReply(reply: QueryReply): Uint8Array {
-  return new ByteWriter(9 + reply.result.length)
-    .u8(reply.status)
-    .u64(reply.revision)
-    .raw(reply.result)
-    .finish();
+  const writer = new ByteWriter(9 + reply.result.length);
+  return beginQueryReply(writer, reply.status, reply.revision).raw(reply.result).finish();
+}
+
+/** The caller appends the result. */
+export function beginQueryReply(writer: ByteWriter, status: ReadStatus, at: Revision): ByteWriter {
+  return writer.u8(status).u64(at);
 }
 
 export function decodeQueryReply(body: Uint8Array): QueryReply {

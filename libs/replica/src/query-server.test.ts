@@ -6,7 +6,7 @@ import {
   FrameKind,
   ReadStatus,
 } from '@kvstore/contract';
-import { logIndex, revision, term } from '@kvstore/std';
+import { type ByteWriter, logIndex, revision, term } from '@kvstore/std';
 import type { StateMachine } from '@kvstore/state-machine';
 import { range, VirtualTime } from '@kvstore/testing';
 import { QueryServer } from './query-server.ts';
@@ -45,10 +45,10 @@ class Harness {
         ({
           revision: revision(5),
           accessRevision: 0,
-          query: () => {
+          query: (_query: unknown, _isTimeUp: unknown, page: ByteWriter) => {
             this.time.nowMs += this.takesMs;
             this.ranIn.push(this.#turn);
-            return this.run();
+            return page.raw(this.run()).view();
           },
         }) as unknown as StateMachine,
     },

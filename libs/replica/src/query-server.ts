@@ -3,6 +3,7 @@
  * `AnswerQueue` decides in which turn of the event loop it is read.
  */
 import {
+  beginQueryReply,
   type BusMessage,
   decodeQueryRequest,
   encodeQueryReply,
@@ -12,7 +13,7 @@ import {
   ReadStatus,
   sealAnswer,
 } from '@kvstore/contract';
-import type { Clock, Timers } from '@kvstore/std';
+import { ByteWriter, type Clock, type Timers } from '@kvstore/std';
 import { AnswerQueue } from './answer-queue.ts';
 import { isReached, type Served, whenReached } from './served.ts';
 import { SLICE_MS } from './turn-time.ts';
@@ -40,6 +41,8 @@ const NOTHING = new Uint8Array(0);
 export class QueryServer {
   readonly #options: QueryServerOptions;
   readonly #queue: AnswerQueue;
+  /** Pages are written here, and copied once, into their frame. */
+  readonly #page = new ByteWriter(0);
   answered = 0;
 
   constructor(options: QueryServerOptions) {
@@ -56,39 +59,45 @@ export class QueryServer {
     const awaited = { index: minIndex, revision: minRevision };
     whenReached(served, waiters, awaited, waitMs, (status) => {
       if (status === ReadStatus.served) this.#enqueue({ message, request, awaited, deadlineMs });
-      else this.#reply(message, status, NOTHING);
+      else this.#refuse(message, status);
     });
   }
 
   #enqueue(ready: Ready): void {
     const takes = this.#queue.later((startMs) => this.#answer(ready, startMs));
-    if (!takes) this.#reply(ready.message, ReadStatus.overloaded, NOTHING);
+    if (!takes) this.#refuse(ready.message, ReadStatus.overloaded);
   }
 
   #answer({ message, request, awaited, deadlineMs }: Ready, startMs: number): void {
     const { served, clock } = this.#options;
     if (startMs >= deadlineMs || !isReached(served, awaited)) {
-      this.#reply(message, ReadStatus.behind, NOTHING);
+      this.#refuse(message, ReadStatus.behind);
       return;
     }
     const isTimeUp = (): boolean => clock.monotonicMs() - startMs >= SLICE_MS;
-    let result: Uint8Array;
+    let body: Uint8Array;
     try {
-      result = served.stateMachine().query(request.query, isTimeUp);
+      const machine = served.stateMachine();
+      const page = beginQueryReply(this.#page.clear(), ReadStatus.served, machine.revision);
+      body = machine.query(request.query, isTimeUp, page);
     } catch (error) {
       // The store cannot be read. 'behind' makes the gateway ask another storage at once.
-      this.#reply(message, ReadStatus.behind, NOTHING);
+      this.#refuse(message, ReadStatus.behind);
       served.failed(error);
       return;
     }
     this.answered += 1;
-    this.#reply(message, ReadStatus.served, result);
+    this.#reply(message, body);
   }
 
-  #reply(message: BusMessage, status: ReadStatus, result: Uint8Array): void {
+  #refuse(message: BusMessage, status: ReadStatus): void {
+    const { revision } = this.#options.served.stateMachine();
+    this.#reply(message, encodeQueryReply({ status, revision, result: NOTHING }));
+  }
+
+  #reply(message: BusMessage, body: Uint8Array): void {
     const { frames, served } = this.#options;
-    const { revision, accessRevision } = served.stateMachine();
-    const body = encodeQueryReply({ status, revision, result });
+    const { accessRevision } = served.stateMachine();
     message.respond(sealAnswer(frames, FrameKind.queryReply, accessRevision, body));
   }
 }

@@ -215,10 +215,10 @@ export class StateMachine {
   }
 
   /**
-   * Returns the encoded result, which the caller owns. `isTimeUp` is called periodically; true ends
-   * the page early.
+   * Appends the encoded result to `writer`, and returns a view of all that this has. `isTimeUp` is
+   * called periodically; true ends the page early.
    */
-  query(query: Query, isTimeUp: () => boolean): Uint8Array {
+  query(query: Query, isTimeUp: () => boolean, writer = new ByteWriter()): Uint8Array {
     const { leases, retention, uploads, access, quotas } = this.#keyspace;
     const source = {
       store: this.#store,
@@ -230,7 +230,8 @@ export class StateMachine {
       access,
       quotas,
     };
-    return runQuery(source, query, isTimeUp);
+    runQuery(source, query, isTimeUp, writer);
+    return writer.view();
   }
 
   /**

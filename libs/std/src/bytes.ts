@@ -154,6 +154,12 @@ export class ByteWriter {
     return bytes;
   }
 
+  /** Forgets what was written, and keeps the buffer. */
+  clear(): this {
+    this.#length = 0;
+    return this;
+  }
+
   /** Returns a copy of the bytes. The writer is empty afterwards and keeps its buffer. */
   finishCopy(): Uint8Array {
     const bytes = this.#bytes.slice(0, this.#length);

@@ -31,14 +31,13 @@ export function readChunkResult(reader: ByteReader): ChunkResult {
   return { chunk: reader.flag() ? reader.bytes32() : undefined };
 }
 
-/** Returns the whole result, which begins with `kind`. */
+/** Appends the result. */
 export function runChunk(
   uploads: UploadTable,
   { upload, n }: ChunkQuery,
-  kind: number,
-): Uint8Array {
+  writer: ByteWriter,
+): void {
   const chunk = uploads.chunk(upload, n);
-  if (chunk === undefined) return Uint8Array.of(kind, 0);
-  // Why its size: growing writers would copy the chunk several times.
-  return new ByteWriter(6 + chunk.length).u8(kind).u8(1).bytes32(chunk).finish();
+  if (chunk === undefined) writer.u8(0);
+  else writer.u8(1).bytes32(chunk);
 }

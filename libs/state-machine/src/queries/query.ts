@@ -113,7 +113,6 @@ const QueryKind = {
   definitions: 11,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
-const RESULT_BYTES = 16 * 1024;
 
 /** The revision that the store must have reached before it can answer. Undefined: none. */
 export function revisionNeededBy(query: Query): Revision | undefined {
@@ -198,48 +197,47 @@ function readQuery(reader: ByteReader): Query {
   }
 }
 
-/** Returns the encoded result. The page ends early when `isTimeUp` returns true. */
-export function runQuery(source: Source, query: Query, isTimeUp: () => boolean): Uint8Array {
-  if (query.kind === 'chunk') return runChunk(source.uploads, query, QueryKind.chunk);
-  const writer = new ByteWriter(RESULT_BYTES).u8(QueryKind[query.kind]);
+/** Appends the encoded result. The page ends early when `isTimeUp` returns true. */
+export function runQuery(
+  source: Source,
+  query: Query,
+  isTimeUp: () => boolean,
+  writer: ByteWriter,
+): void {
   const { store, state } = source;
-  if (query.kind === 'history') {
-    runHistory(store, query, state.watermark, new Slice(isTimeUp), writer);
-    return writer.finish();
+  if (query.kind === 'range' || query.kind === 'namespaces') {
+    const at = readPointOf(state, query.at);
+    if ('kind' in at) return writeUnreadable(writer, at);
+    writer.u8(QueryKind[query.kind]);
+    if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
+    return runNamespaces(source, query, at, isTimeUp, writer);
   }
-  if (query.kind === 'retention') {
-    writeRetained(writer, source.retention.retained);
-    return writer.finish();
+  const why = query.kind === 'changes' ? unreadableChanges(state, query.at) : undefined;
+  if (why !== undefined) return writeUnreadable(writer, why);
+  writer.u8(QueryKind[query.kind]);
+  switch (query.kind) {
+    case 'history':
+      return runHistory(store, query, state.watermark, new Slice(isTimeUp), writer);
+    case 'changes':
+      return runChanges(store, query, state.revision, new Slice(isTimeUp), writer);
+    case 'lease':
+      return runLease(source.leases, query, writer);
+    case 'retention':
+      return writeRetained(writer, source.retention.retained);
+    case 'chunk':
+      return runChunk(source.uploads, query, writer);
+    case 'access':
+      return writeStoredRules(writer, source.access.stored);
+    case 'definitions':
+      return runDefinitions(source, query, writer);
+    default:
+      return assertNever(query);
   }
-  if (query.kind === 'access') {
-    writeStoredRules(writer, source.access.stored);
-    return writer.finish();
-  }
-  if (query.kind === 'definitions') {
-    runDefinitions(source, query, writer);
-    return writer.finish();
-  }
-  if (query.kind === 'changes') {
-    const why = unreadableChanges(state, query.at);
-    if (why !== undefined) return encodeUnreadable(why);
-    runChanges(store, query, state.revision, new Slice(isTimeUp), writer);
-    return writer.finish();
-  }
-  if (query.kind === 'lease') {
-    runLease(source.leases, query, writer);
-    return writer.finish();
-  }
-  const at = readPointOf(state, query.at);
-  if ('kind' in at) return encodeUnreadable(at);
-  if (query.kind === 'range') runRange(source, query, at, isTimeUp, writer);
-  else runNamespaces(source, query, at, isTimeUp, writer);
-  return writer.finish();
 }
 
-function encodeUnreadable(why: Unreadable): Uint8Array {
-  const writer = new ByteWriter(9).u8(UnreadableKind[why.kind]);
+function writeUnreadable(writer: ByteWriter, why: Unreadable): void {
+  writer.u8(UnreadableKind[why.kind]);
   if (why.kind === 'compacted') writer.u64(why.oldest);
-  return writer.finish();
 }
 
 /** Throws `DecodeError`. Byte strings are views. */
