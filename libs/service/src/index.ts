@@ -63,6 +63,7 @@ export type {
   GetInput,
   InputOf,
   OperationContext,
+  OutputOf,
   PutInput,
   WholeListing,
 } from './operations/operation.ts';

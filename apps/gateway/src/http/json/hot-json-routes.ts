@@ -1,54 +1,70 @@
 /**
- * Transactions and batches as hot routes of `HttpApp`. They are decoded, run and encoded as by
- * `declaredRoute`, without Nest and Fastify.
+ * Transactions, batches and pages of listings as hot routes of `HttpApp`. They are decoded, run and
+ * encoded as by `declaredRoute` and `listRoute`, without Nest and Fastify.
  */
 import { jsonParts, operationOf, type Route } from '@kvstore/api';
 import { type HotRoutes, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
-import type { Calls, Endpoint, InputOf } from '@kvstore/service';
+import type { Calls, Endpoint, InputOf, OutputOf } from '@kvstore/service';
 import { requireJson } from '../accept.ts';
 import { HotExchange } from '../keys/key-exchange.ts';
 import { answerProblem } from '../keys/key-replies.ts';
 import { joinInTurns } from './join-in-turns.ts';
+import { wantsStream } from './list-route.ts';
 import { hotRequestDecoder } from './request.ts';
 
 const OPERATIONS = ['Transaction', 'BatchPut', 'BatchGet', 'BatchDelete'] as const;
+const LIST = operationOf('List').routes[0] as Route;
 const JSON_LINES = 'content-type: application/json\r\ncache-control: no-store\r\n';
 
-/** `others` have no POST. */
+/** `others` have no POST, and their prefix is longer than the path of listings. */
 export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
-  const endpoints = new Map(OPERATIONS.map((name) => hotRoute(calls, name)));
+  const posted = new Map(
+    OPERATIONS.map((name) => {
+      const { reply, routes } = operationOf(name);
+      const write = (output: object) => joinInTurns(jsonParts<unknown>(reply, output));
+      return [(routes[0] as Route).path, hotRoute(calls, name, write)];
+    }),
+  );
+  const list = hotRoute(calls, 'List', (page) => page.json());
   return {
     ...others,
-    methods: { ...others.methods, POST: { body: true, prefix: '/api/v1/' } },
-    serves: (target, head) =>
-      head.method === 'POST' ? endpoints.has(pathOf(target)) : others.serves(target, head),
+    methods: {
+      ...others.methods,
+      GET: { body: false, prefix: LIST.path },
+      POST: { body: true, prefix: '/api/v1/' },
+    },
+    serves: (target, head) => {
+      if (head.method === 'POST') return posted.has(pathOf(target));
+      if (target.startsWith(others.prefix)) return others.serves(target, head);
+      return pathOf(target) === LIST.path && !wantsStream(head.field('accept'));
+    },
     handler: (request) => {
-      if (request.method !== 'POST') return others.handler(request);
-      void endpoints.get(pathOf(request.target))?.(new HotExchange(request));
+      const { method, target } = request;
+      if (method === 'POST') void posted.get(pathOf(target))?.(new HotExchange(request));
+      else if (target.startsWith(others.prefix)) others.handler(request);
+      else void list(new HotExchange(request));
     },
   };
 }
 
-function hotRoute<Name extends (typeof OPERATIONS)[number]>(
+function hotRoute<Name extends (typeof OPERATIONS)[number] | 'List'>(
   calls: Calls,
   name: Name,
-): readonly [path: string, Endpoint<HotExchange>] {
-  const { request, reply, routes } = operationOf(name);
-  const route = routes[0] as Route;
-  const decode = hotRequestDecoder<InputOf<Name>>(request, route);
-  const endpoint = calls.endpoint('rest', name, {
+  write: (output: OutputOf<Name>) => Promise<Uint8Array>,
+): Endpoint<HotExchange> {
+  const { request, routes } = operationOf(name);
+  const decode = hotRequestDecoder<InputOf<Name>>(request, routes[0] as Route);
+  return calls.endpoint('rest', name, {
     decode(exchange: HotExchange) {
       requireJson(exchange.field('accept'));
       return decode(exchange);
     },
     async encode(exchange, output) {
-      const document = await joinInTurns(jsonParts<unknown>(reply, output));
       const lines = `kv-revision: ${output.revision}\r\n${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
-      exchange.respond(200, JSON_LINES + lines, document);
+      exchange.respond(200, JSON_LINES + lines, await write(output));
     },
     fail: answerProblem,
   });
-  return [route.path, endpoint];
 }
 
 function pathOf(target: string): string {

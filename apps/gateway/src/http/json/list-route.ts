@@ -27,6 +27,6 @@ export function listRoute(calls: Calls, route: Route): Endpoint<HttpCall> {
 }
 
 /** Streams are only for clients that name their type. */
-function wantsStream(accept: string | undefined): boolean {
+export function wantsStream(accept: string | undefined): boolean {
   return namedType(accept, [STREAM_TYPE, 'application/json']) === STREAM_TYPE;
 }

@@ -54,7 +54,7 @@ export function requestDecoder<Message>(
   };
 }
 
-/** The same for the hot edge, where the body has arrived. The route has a body, and no field in its path. */
+/** The same for the hot edge, where a body has arrived. The route has no field in its path. */
 export function hotRequestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
@@ -63,11 +63,8 @@ export function hotRequestDecoder<Message>(
   return (exchange) => {
     const query = orThrow(parseQuery(queryOf(exchange.target), inQuery.table));
     const elsewhere = Object.assign(inQuery.read(query), headerValues(exchange, schema, query));
-    refuseCoding(exchange.field('content-encoding'));
-    const bytes = exchange.readValue();
-    const digests = digestsIn(exchange);
-    if (digests !== undefined) verifyBody(bytes, digests);
-    const message = messageIn(bytes, schema, elsewhere);
+    const message =
+      route.body === '*' ? messageIn(arrivedBody(exchange), schema, elsewhere) : newMessage(schema);
     exchange.timeoutMs = timeoutOf(query);
     return Object.assign(message as Fields, elsewhere) as Message;
   };
@@ -159,6 +156,14 @@ async function bodyOf(request: HttpRequest): Promise<Uint8Array> {
   if (!(bytes instanceof Uint8Array)) throw new FailureException(bytes);
   verifyBodyBy(request.raw.headers, bytes);
   verifyBodyBy(request.raw.trailers, bytes);
+  return bytes;
+}
+
+function arrivedBody(exchange: HotExchange): Uint8Array {
+  refuseCoding(exchange.field('content-encoding'));
+  const bytes = exchange.readValue();
+  const digests = digestsIn(exchange);
+  if (digests !== undefined) verifyBody(bytes, digests);
   return bytes;
 }
 

@@ -100,6 +100,32 @@ const posted: fc.Arbitrary<Step> = postedJson.map(({ path, headers, body: text }
   init: { method: 'POST', headers, body: text },
 }));
 
+const listed: fc.Arbitrary<Step> = fc
+  .record({
+    path: fc.constantFrom('keys', 'keys', 'keys', 'keys', 'keys;a', 'keysa'),
+    query: fc.array(
+      fc.constantFrom(
+        ...[
+          'limit=1',
+          'limit=1001',
+          'prefix=a',
+          'prefix=%ff',
+          'start=b',
+          'delimiter=/',
+          'cursor=x',
+        ],
+        ...['reverse=true', 'keys_only=true', 'count_only=true', 'revision=99', 'nonsense=1', '%'],
+      ),
+      { maxLength: 2 },
+    ),
+    accept: fc.constantFrom('*/*', 'application/json', 'application/x-ndjson', 'text/plain'),
+    headers: fc.uniqueArray(header, { maxLength: 1 }),
+  })
+  .map(({ path, query, accept, headers }) => ({
+    path: `/api/v1/${path}${query.length === 0 ? '' : `?${query.join('&')}`}`,
+    init: { headers: { accept, ...Object.fromEntries(headers) } },
+  }));
+
 /**
  * Removes what differs between any two requests, and between connections that stay open and that
  * end.
@@ -120,6 +146,7 @@ function comparable({ status, headers, body: bytes }: Answer): object {
 test.each([
   ['requests about one key', step, 150],
   ['transactions and batches', posted, 60],
+  ['listings', fc.oneof(step, listed, listed), 30],
 ])('any history of %s has the same answers from both', async (_name, request, numRuns) => {
   const hot = await new GatewayHarness().start();
   const node = await new GatewayHarness().start();
@@ -170,6 +197,21 @@ test('a transaction takes the hot edge, unless a page of another origin has sent
     expect((await post({ 'sec-fetch-site': 'cross-site' })).status).toBe(403);
     expect(respond).not.toHaveBeenCalled();
     expect((await post({ 'content-type': 'application/json' })).status).toBe(200);
+    expect(respond).toHaveBeenCalledTimes(1);
+  } finally {
+    respond.mockRestore();
+    await gateway.close();
+  }
+});
+
+test('a page of a listing takes the hot edge, and a stream does not', async () => {
+  const respond = jest.spyOn(HotExchange.prototype, 'respond');
+  const gateway = await new GatewayHarness().start();
+  try {
+    const headers = { accept: 'application/x-ndjson' };
+    expect((await gateway.request('/api/v1/keys', { headers }, 'hot')).status).toBe(200);
+    expect(respond).not.toHaveBeenCalled();
+    expect((await gateway.request('/api/v1/keys?limit=1', {}, 'hot')).status).toBe(200);
     expect(respond).toHaveBeenCalledTimes(1);
   } finally {
     respond.mockRestore();
