@@ -1,6 +1,5 @@
 /** `capacity_planning.metrics`, in the form of the specification: thresholds, horizons, and assumed growth. */
-import * as z from 'zod';
-import { documents, optionType, type OptionType } from './option-type.ts';
+import { documents, Invalid, optionType, type OptionType } from './option-type.ts';
 import { parseByteSize } from './units.ts';
 
 export interface GrowthPlan {
@@ -22,8 +21,8 @@ export interface CapacityPlan {
 
 const NUMBER = String.raw`(\d{1,9}(?:\.\d{1,3})?)`;
 
-function field(example: string, parse: (text: string) => number | undefined): z.ZodType<number> {
-  return optionType('', `something like "${example}"`, parse).schema;
+function field(example: string, parse: (text: string) => number | undefined): OptionType<number> {
+  return optionType('', `something like "${example}"`, parse);
 }
 
 function numberIn(text: string, after: string): number | undefined {
@@ -44,68 +43,92 @@ const threshold = field('80%', (text) => {
 });
 const periods = field('12', (text) => (/^[1-9]\d?$/.test(text) ? Number(text) : undefined));
 
-const storage = z.strictObject({
-  name: z.literal('storage_growth'),
-  current: field('500GB', bytesOf).default(0),
-  growth_rate: field('10GB/month', (text) =>
-    text.endsWith('/month') ? bytesOf(text.slice(0, -'/month'.length)) : undefined,
-  ).optional(),
-  projection_months: periods.default(12),
-  threshold_warning: threshold.default(0.8),
-  threshold_critical: threshold.default(0.9),
-});
+/** For each part of a plan: the name of its field, and its type. */
+type Fields = Readonly<Record<keyof GrowthPlan, readonly [string, OptionType<number>]>>;
 
-const requests = z.strictObject({
-  name: z.literal('request_rate_growth'),
-  current: field(
-    '10K QPS',
-    (text) => numberIn(text, '(?:QPS)?') ?? scaled(numberIn(text, 'K ?(?:QPS)?'), 1_000),
-  ).default(0),
-  growth_rate: field('15%/quarter', (text) => scaled(numberIn(text, '%/quarter'), 0.01)).optional(),
-  projection_quarters: periods.default(4),
-  threshold_warning: threshold.default(0.7),
-  threshold_critical: threshold.default(0.85),
-});
+interface Metric {
+  readonly part: keyof CapacityPlan;
+  readonly fields: Fields;
+}
 
-const item = z.discriminatedUnion('name', [storage, requests], {
-  error: 'expected storage_growth or request_rate_growth',
-});
-type Item = z.infer<typeof item>;
+const THRESHOLDS = {
+  warning: ['threshold_warning', threshold],
+  critical: ['threshold_critical', threshold],
+} as const;
+
+const monthlyBytes = field('10GB/month', (text) =>
+  text.endsWith('/month') ? bytesOf(text.slice(0, -'/month'.length)) : undefined,
+);
+const rate = field(
+  '10K QPS',
+  (text) => numberIn(text, '(?:QPS)?') ?? scaled(numberIn(text, 'K ?(?:QPS)?'), 1_000),
+);
+const quarterlyShare = field('15%/quarter', (text) => scaled(numberIn(text, '%/quarter'), 0.01));
+
+const METRICS = new Map<unknown, Metric>([
+  [
+    'storage_growth',
+    {
+      part: 'storage',
+      fields: {
+        current: ['current', field('500GB', bytesOf)],
+        growth: ['growth_rate', monthlyBytes],
+        periods: ['projection_months', periods],
+        ...THRESHOLDS,
+      },
+    },
+  ],
+  [
+    'request_rate_growth',
+    {
+      part: 'requests',
+      fields: {
+        current: ['current', rate],
+        growth: ['growth_rate', quarterlyShare],
+        periods: ['projection_quarters', periods],
+        ...THRESHOLDS,
+      },
+    },
+  ],
+]);
+
+const DEFAULTS: CapacityPlan = {
+  storage: { current: 0, growth: undefined, periods: 12, warning: 0.8, critical: 0.9 },
+  requests: { current: 0, growth: undefined, periods: 4, warning: 0.7, critical: 0.85 },
+};
 
 export const capacityPlan: OptionType<CapacityPlan> = {
   label: 'list',
-  schema: documents.schema.transform((given, context) => {
-    const plan = planOf(given);
-    if (typeof plan !== 'string') return plan;
-    context.addIssue({ code: 'custom', message: plan });
-    return z.NEVER;
-  }),
+  read(given) {
+    const items = documents.read(given);
+    if (items instanceof Invalid) return items;
+    const plans: Partial<Record<keyof CapacityPlan, GrowthPlan>> = {};
+    for (const { name, ...values } of items) {
+      const metric = METRICS.get(name);
+      if (metric === undefined) {
+        return new Invalid('name: expected storage_growth or request_rate_growth');
+      }
+      const plan = growthOf(metric, values);
+      if (plan instanceof Invalid) return plan;
+      if (metric.part in plans) return new Invalid(`${String(name)} is there twice`);
+      if (plan.warning > plan.critical) {
+        return new Invalid(`threshold_warning of ${String(name)} is above its threshold_critical`);
+      }
+      plans[metric.part] = plan;
+    }
+    return { ...DEFAULTS, ...plans };
+  },
 };
 
-/** Returns why it is none. */
-function planOf(given: readonly object[]): CapacityPlan | string {
-  const items = new Map<string, Item>();
-  for (const each of given) {
-    const { data, error } = item.safeParse(each);
-    if (error !== undefined) {
-      return error.issues.map(({ path, message }) => [...path, message].join(': ')).join('; ');
-    }
-    if (items.has(data.name)) return `${data.name} is there twice`;
-    if (data.threshold_warning > data.threshold_critical) {
-      return `threshold_warning of ${data.name} is above its threshold_critical`;
-    }
-    items.set(data.name, data);
+function growthOf({ part, fields }: Metric, values: object): GrowthPlan | Invalid {
+  let plan = DEFAULTS[part];
+  for (const [key, given] of Object.entries(values)) {
+    const found = Object.entries(fields).find(([, [name]]) => name === key);
+    if (found === undefined) return new Invalid(`Unrecognized key: "${key}"`);
+    const [member, [, type]] = found;
+    const value = type.read(given);
+    if (value instanceof Invalid) return new Invalid(`${key}: ${value.reason}`);
+    plan = { ...plan, [member]: value };
   }
-  const of = (name: Item['name']): GrowthPlan => growthOf(items.get(name) ?? item.parse({ name }));
-  return { storage: of('storage_growth'), requests: of('request_rate_growth') };
-}
-
-function growthOf(of: Item): GrowthPlan {
-  return {
-    current: of.current,
-    growth: of.growth_rate,
-    periods: of.name === 'storage_growth' ? of.projection_months : of.projection_quarters,
-    warning: of.threshold_warning,
-    critical: of.threshold_critical,
-  };
+  return plan;
 }

@@ -27,7 +27,7 @@ import {
   type ConfigField,
   type OptionRow,
 } from './config-table.ts';
-import { path as pathType } from './option-type.ts';
+import { Invalid, path as pathType } from './option-type.ts';
 import { pathValue, type PathSources } from './path-value.ts';
 import { isOfServiceLink, serviceLinkFault } from './service-links.ts';
 import { refuseUnusedFlags } from './unused-flags.ts';
@@ -126,16 +126,14 @@ function expandPath(value: string, origin: string, sources: ConfigSources): stri
 }
 
 function parse(option: OptionRow<unknown>, setting: Setting, sources: ConfigSources): unknown {
-  const result = option.type.schema.safeParse(setting.value);
-  if (result.success && option.type === pathType) {
-    return expandPath(String(result.data), setting.origin, sources);
+  const value = option.type.read(setting.value);
+  if (!(value instanceof Invalid)) {
+    return option.type === pathType ? expandPath(String(value), setting.origin, sources) : value;
   }
-  if (result.success) return result.data;
   const link = serviceLinkFault(setting.origin, String(setting.value));
   if (link !== undefined) throw startError(link);
-  const reason = result.error.issues[0]?.message ?? 'not valid';
   const shown = option.secret ? 'a wrong value' : `the value ${JSON.stringify(setting.value)}`;
-  throw configurationError(`${setting.origin} has ${shown}: ${reason}`);
+  throw configurationError(`${setting.origin} has ${shown}: ${value.reason}`);
 }
 
 type Flags =

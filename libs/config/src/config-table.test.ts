@@ -1,10 +1,11 @@
 import { configHelp } from './config-help.ts';
 import { configTable, describeConfig } from './config-table.ts';
+import { Invalid } from './option-type.ts';
 
 test('every default is a value that its own option accepts', () => {
   for (const option of Object.values(configTable)) {
     if (option.default === undefined) continue;
-    expect(option.type.schema.safeParse(option.default).success).toBe(true);
+    expect(option.type.read(option.default)).not.toBeInstanceOf(Invalid);
   }
 });
 

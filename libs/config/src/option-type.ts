@@ -1,8 +1,7 @@
 /**
- * The types an option can have: how its text is read (a zod schema, which is also its validation),
+ * The types an option can have: how its value is read and validated,
  * and how the reference describes it. YAML may give numbers where text is expected.
  */
-import * as z from 'zod';
 import { isNodeId, parseHostPort } from '@kvstore/std';
 import { parseByteSize, parseDuration } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
@@ -10,29 +9,34 @@ import { HOST_EXPECTED, hostValue } from './host-value.ts';
 export interface OptionType<T> {
   /** As the reference shows it, e.g. `port` or `size`. */
   readonly label: string;
-  readonly schema: z.ZodType<T>;
+  readonly read: (given: unknown) => T | Invalid;
 }
 
-const scalar = z
-  .union([z.string(), z.number(), z.boolean()], {
-    error: ({ input }) =>
-      // Why the hint: `data_dir: ~` is meant to be the home folder.
-      input === null ? 'it is empty for YAML, as ~ is without quotes' : 'expected one value',
-  })
-  .transform((value) => String(value));
+/** What `read` returns for a value that is not of the type. */
+export class Invalid {
+  readonly reason: string;
+
+  constructor(reason: string) {
+    this.reason = reason;
+  }
+}
 
 export function optionType<T>(
   label: string,
   expected: string,
   parse: (text: string) => T | undefined,
 ): OptionType<T> {
-  const schema = scalar.transform((text, context) => {
-    const value = parse(text);
-    if (value !== undefined) return value;
-    context.addIssue({ code: 'custom', message: `expected ${expected}` });
-    return z.NEVER;
-  });
-  return { label, schema };
+  const read = (given: unknown): T | Invalid => {
+    // Why the hint: `data_dir: ~` is meant to be the home folder.
+    if (given === null) return new Invalid('it is empty for YAML, as ~ is without quotes');
+    if (!isScalar(given)) return new Invalid('expected one value');
+    return parse(String(given)) ?? new Invalid(`expected ${expected}`);
+  };
+  return { label, read };
+}
+
+function isScalar(given: unknown): given is string | number | boolean {
+  return typeof given === 'string' || typeof given === 'boolean' || Number.isFinite(given);
 }
 
 /** One text with commas, or a list of YAML. */
@@ -48,7 +52,7 @@ function listType(
     Array.isArray(value) && value.every((each) => typeof each === 'string')
       ? value.join(',')
       : value;
-  return { label, schema: z.preprocess(joined, whole.schema) };
+  return { label, read: (given) => whole.read(joined(given)) };
 }
 
 export function text(label: string): OptionType<string> {
@@ -58,11 +62,17 @@ export function text(label: string): OptionType<string> {
 /** A list of mappings in YAML, or the same as JSON. */
 export const documents: OptionType<readonly Readonly<Record<string, unknown>>[]> = {
   label: 'list',
-  schema: z.preprocess(
-    (value) => (typeof value === 'string' ? parsedJson(value) : value),
-    z.array(z.record(z.string(), z.unknown()), { error: 'expected a list of mappings' }),
-  ),
+  read: (given) => {
+    const list = typeof given === 'string' ? parsedJson(given) : given;
+    return Array.isArray(list) && list.every(isMapping)
+      ? list
+      : new Invalid('expected a list of mappings');
+  },
 };
+
+function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+  return Object.prototype.toString.call(value) === '[object Object]';
+}
 
 function parsedJson(text: string): unknown {
   try {

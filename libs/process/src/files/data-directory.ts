@@ -23,7 +23,6 @@
  * anything of the new incarnation leaves the process.
  */
 import { randomBytes } from 'node:crypto';
-import * as z from 'zod';
 import type { FrameSecret, MemberHello } from '@kvstore/contract';
 import {
   crc32c,
@@ -38,6 +37,7 @@ import {
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { AtomicFile } from './atomic-file.ts';
+import { decodeIdentity, type StoredIdentity } from './stored-identity.ts';
 
 export interface NodeIdentity {
   readonly cluster: string;
@@ -71,21 +71,6 @@ const SECRET_BYTES = 32;
 /** The same minimum as the option's. */
 const SECRET_BYTES_MIN = 16;
 const DISK_BYTES = 12;
-
-const identitySchema = z.object({
-  format: z.number(),
-  cluster: z.string(),
-  node: z.string(),
-  incarnation: z.number().int().nonnegative().lt(Number.MAX_SAFE_INTEGER),
-  established: z.boolean(),
-  // Absent in directories of the first version, which were of one node each.
-  disk: z.string().optional(),
-  cluster_id: z.string().optional(),
-  founders: z.record(z.string(), z.string()).optional(),
-  cluster_tag: z.number().int().nonnegative().optional(),
-  // Absent in what was written before there was one.
-  checksum: z.number().optional(),
-});
 
 /** `identity.json` of one directory: read once, written at every change. */
 export class DataDirectory {
@@ -185,7 +170,7 @@ export class DataDirectory {
 
   async #replace(): Promise<void> {
     const identity = this.#identity;
-    const stored: z.infer<typeof identitySchema> = {
+    const stored: StoredIdentity = {
       format: identity.format,
       cluster: identity.cluster,
       node: identity.node,
@@ -202,8 +187,6 @@ export class DataDirectory {
     this.#file.reserve();
   }
 }
-
-type StoredIdentity = z.infer<typeof identitySchema>;
 
 /** The cluster's secret: the configured one, else the one in `disk`, generated at first use. */
 export async function clusterSecret(
@@ -254,19 +237,13 @@ async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | 
   if (bytes === undefined) return undefined;
   try {
     const fields: unknown = JSON.parse(decodeText(bytes));
-    const stored = identitySchema.parse(fields);
+    const stored = decodeIdentity(fields);
     if (stored.checksum !== undefined && stored.checksum !== checksumOf(fields as object)) {
       throw new DecodeError('its checksum does not match');
     }
     return stored;
   } catch (error) {
-    if (!(
-      error instanceof SyntaxError ||
-      error instanceof DecodeError ||
-      error instanceof z.ZodError
-    )) {
-      throw error;
-    }
+    if (!(error instanceof SyntaxError || error instanceof DecodeError)) throw error;
     throw new StartError(
       'DATA_DIR_DAMAGED',
       `${path}/${IDENTITY} cannot be read`,

@@ -25,10 +25,10 @@ test('a large machine has the defaults that the reference names', () => {
   const large = budget(16 * 1024);
   const { memtableSize, numMemtables, blockCacheSize, indexCacheSize } = configTable;
   expect(large).toMatchObject({
-    memtableBytes: memtableSize.type.schema.parse(memtableSize.default),
-    numMemtables: numMemtables.type.schema.parse(numMemtables.default),
-    blockCacheBytes: blockCacheSize.type.schema.parse(blockCacheSize.default),
-    indexCacheBytes: indexCacheSize.type.schema.parse(indexCacheSize.default),
+    memtableBytes: memtableSize.type.read(memtableSize.default),
+    numMemtables: numMemtables.type.read(numMemtables.default),
+    blockCacheBytes: blockCacheSize.type.read(blockCacheSize.default),
+    indexCacheBytes: indexCacheSize.type.read(indexCacheSize.default),
     requestBytes: 64 * MIB,
     sentBytes: 64 * MIB,
     proposalBytes: 16 * MIB,

@@ -1,0 +1,53 @@
+/** The fields of `identity.json`. */
+import { DecodeError } from '@kvstore/std';
+
+export interface StoredIdentity {
+  readonly format: number;
+  readonly cluster: string;
+  readonly node: string;
+  readonly incarnation: number;
+  readonly established: boolean;
+  /** Absent in directories of the first version, which were of one node each. */
+  readonly disk?: string | undefined;
+  readonly cluster_id?: string | undefined;
+  readonly founders?: Readonly<Record<string, string>> | undefined;
+  readonly cluster_tag?: number | undefined;
+  /** Absent in what was written before there was one. */
+  readonly checksum?: number | undefined;
+}
+
+type Check = (value: unknown) => boolean;
+
+const isText: Check = (value) => typeof value === 'string';
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value);
+
+const CHECKS: Readonly<Record<keyof StoredIdentity, Check>> = {
+  format: Number.isFinite,
+  cluster: isText,
+  node: isText,
+  // The next start adds one.
+  incarnation: (value) => isCount(value) && value !== Number.MAX_SAFE_INTEGER,
+  established: (value) => typeof value === 'boolean',
+  disk: optional(isText),
+  cluster_id: optional(isText),
+  founders: optional((value) => isMapping(value) && Object.values(value).every(isText)),
+  cluster_tag: optional(isCount),
+  checksum: optional(Number.isFinite),
+};
+
+/** `fields`: parsed JSON, in which a later version may have put more. Throws `DecodeError`. */
+export function decodeIdentity(fields: unknown): StoredIdentity {
+  if (!isMapping(fields)) throw new DecodeError('it is not an object');
+  for (const [name, check] of Object.entries(CHECKS)) {
+    if (!check(fields[name])) throw new DecodeError(`its ${name} is missing or not valid`);
+  }
+  return fields as unknown as StoredIdentity;
+}
+
+function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
