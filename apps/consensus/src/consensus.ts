@@ -7,11 +7,12 @@
  * begins without a configuration, and takes part only if the log admits it.
  */
 import { randomBytes } from 'node:crypto';
+import type { Config } from '@kvstore/config';
 import type { ConsensusStatus, ConsensusUsage, DiskStart, StartMark } from '@kvstore/contract';
 import { openHardState, openSegmentedLog, openStarts, type SegmentedLog } from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { DataEncryption, type NodeContext } from '@kvstore/process';
+import { DataEncryption, type MemoryBudget, type NodeContext } from '@kvstore/process';
 import {
   answerStart,
   type HardStateStore,
@@ -77,8 +78,8 @@ export class Consensus {
     return consensus;
   }
 
-  /** Called by Nest. */
-  onModuleDestroy(): void {
+  /** Ends its background work. The sequencer is stopped by itself. */
+  close(): void {
     this.sealedData.stop();
   }
 
@@ -161,6 +162,20 @@ export class Consensus {
       progress: [],
     };
   }
+}
+
+/** The settings of the sequencer that depend on the configuration and the available memory. */
+export function sequencerConfig(
+  config: Config,
+  { proposalBytes }: MemoryBudget,
+): Partial<SequencerConfig> {
+  return {
+    queueBytesMax: proposalBytes,
+    uncommittedBytesMax: proposalBytes,
+    logReserveBytes: config.logReserve,
+    logLagBytesMax: config.logLagLimit,
+    logBytesMax: config.logLimit,
+  };
 }
 
 /** The configuration with which the log of this member begins. */

@@ -1,6 +1,6 @@
 /** The consensus service, as a composition root imports it. */
+export { ConsensusControl } from './consensus-control.ts';
 export { observeConsensus } from './consensus-metrics.ts';
-export type { Consensus } from './consensus.ts';
-export { CONSENSUS, CONSENSUS_SELF } from './consensus-tokens.ts';
-export { serveConsensus } from './start-consensus.ts';
-export { ConsensusModule, sequencerConfig } from './consensus.module.ts';
+export { ConsensusModule } from './consensus.module.ts';
+export { Consensus, sequencerConfig } from './consensus.ts';
+export { serveConsensus } from './serve-consensus.ts';

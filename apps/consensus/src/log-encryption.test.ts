@@ -30,7 +30,7 @@ afterEach(async () => {
 });
 
 async function stop(): Promise<void> {
-  running?.onModuleDestroy();
+  running?.close();
   await running?.stores.log.close();
   running = undefined;
 }

@@ -1,162 +1,23 @@
-/**
- * Starts the consensus process of a member: bus, data directory, control plane, name, founding. The
- * sequencer comes last, because it may vote. Parts are stopped in the reverse order.
- */
-import type { Lanes, LeaseBoard, StorageLanes } from '@kvstore/contract';
-import { claimName, ControlTransport, type Self, ServiceApp } from '@kvstore/nest-kit';
-import {
-  initialNodes,
-  joinCluster,
-  type NatsLanes,
-  nodeIdOf,
-  openLinks,
-  openMember,
-  PlainLinks,
-  plainToNats,
-  serveMetrics,
-  type ClusterConnection,
-  type ServiceStart,
-  logTornTail,
-  monitorDisk,
-  monitorFrames,
-} from '@kvstore/process';
-import { lastConfigurationOf, renewStart, type Sequencer, takePart } from '@kvstore/sequencer';
-import { startArchiver } from './archive.ts';
-import { type Consensus, foundersOf } from './consensus.ts';
-import { observeConsensus } from './consensus-metrics.ts';
-import { ConsensusModule, sequencerConfig } from './consensus.module.ts';
-import { CONSENSUS, CONSENSUS_SELF } from './consensus-tokens.ts';
-import { foundCluster } from './found-cluster.ts';
-import { monitorRemoval } from './removal-monitor.ts';
-import { logStartNotice } from './logging/start-logging.ts';
-
-const GROUP = 'g0';
-const ROLE = 'consensus';
-/** An older copy of the data is recognised if it was made longer ago than this. */
-const RENEW_MS = 10 * 60_000;
+/** Starts the consensus service in a process of its own: a Nest microservice over NATS. */
+import { ControlTransport, ServiceApp } from '@kvstore/nest-kit';
+import { joinCluster, nodeIdOf, serveMetrics, type ServiceStart } from '@kvstore/process';
+import { ConsensusModule } from './consensus.module.ts';
+import { serveConsensus } from './serve-consensus.ts';
 
 export async function startConsensus(start: ServiceStart): Promise<void> {
-  const name = nodeIdOf(start.config);
-  const connection = await joinCluster(start, { group: GROUP, role: ROLE, name });
+  const { config, log, shutdown } = start;
+  const name = nodeIdOf(config);
+  const connection = await joinCluster(start, { group: 'g0', role: 'consensus', name });
   await serveConsensus(start, {
     connection,
     nats: connection.lanes,
     lanes: connection.lanes,
-    opened: () => serveMetrics(connection.metrics, start.config, start.shutdown),
+    serveControl: (control, options) =>
+      ServiceApp.start(
+        ConsensusModule.register(() => control),
+        new ControlTransport(options),
+        log,
+      ),
+    opened: () => serveMetrics(connection.metrics, config, shutdown),
   });
-}
-
-export interface ConsensusOptions {
-  /** The connection to the other processes. */
-  readonly connection: ClusterConnection & { readonly plainLinks?: PlainLinks };
-  /** Absent: the processes are connected without nats-servers. */
-  readonly nats?: NatsLanes | undefined;
-  /** These lanes also reach the other services in this process. */
-  readonly lanes: Lanes;
-  /** Set if there are gateways in this process. */
-  readonly leaseBoard?: LeaseBoard;
-  /** When there is a storage in this process. */
-  readonly storageLanes?: StorageLanes;
-  /** Called when the data directory belongs to this process. */
-  readonly opened?: () => Promise<unknown>;
-}
-
-/** Runs the consensus in its own process, or in a thread of a node. */
-export async function serveConsensus(
-  start: ServiceStart,
-  { connection, nats, lanes, leaseBoard, storageLanes, opened }: ConsensusOptions,
-): Promise<Sequencer> {
-  const { config, memory, log, shutdown } = start;
-  const nodes = initialNodes(config);
-  const name = nodeIdOf(config);
-  const { secret, metrics, subjects } = connection;
-  const member = await openMember({
-    config,
-    group: GROUP,
-    folder: name,
-    part: ROLE,
-    nodes,
-    secret: () => Promise.resolve(secret),
-    localTag: connection.localTag,
-    lanes,
-    keyring: start.keyring,
-    log,
-    shutdown,
-  });
-  const frames = connection.frames(member.incarnation);
-  const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, name));
-  const linked =
-    nats === undefined
-      ? { lanes, link: undefined }
-      : await openLinks({
-          ...{ config, group: GROUP, node: name, secret, tls: nats.tls, lanes },
-          ...{ plainLinks, frames, metrics, log, shutdown },
-        });
-  const context = {
-    ...member,
-    lanes: linked.lanes,
-    ...(leaseBoard && { leaseBoard }),
-    ...(storageLanes && { storageLanes }),
-  };
-  const bus = lanes.control;
-  const transport = new ControlTransport({
-    bus,
-    subjects,
-    services: { [ROLE]: { name, frames } },
-    log,
-  });
-  const module = ConsensusModule.register(
-    context,
-    sequencerConfig(config, memory),
-    log,
-    linked.link,
-  );
-  const app = await ServiceApp.start(module, transport, log);
-  shutdown.add('control', () => app.close());
-  const consensus = app.get<Consensus>(CONSENSUS);
-  consensus.onFeatureLevel = (level) => void plainLinks.learnLevel(level).catch(context.onFatal);
-  consensus.plainTraffic = () => [
-    ...(nats === undefined ? [] : plainToNats(config.natsUrl, nats.data).map(({ what }) => what)),
-    ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
-  ];
-  const self = app.get<Self>(CONSENSUS_SELF);
-  const codecs = [frames];
-  monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
-  await opened?.();
-
-  await claimName(connection.lanes.control, frames, subjects, self);
-  const clusterId = await foundCluster({ context, bus, frames, subjects, self, log, consensus });
-  const { log: files, hardStates, starts } = consensus.stores;
-  const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
-  await takePart({
-    ...starting,
-    configuration: lastConfigurationOf(files.recovered, foundersOf(context)),
-    nodes,
-    hardStates,
-    timers: context.timers,
-    onNotice: (notice) => logStartNotice(log, notice),
-  });
-  const sequencer = consensus.begin();
-  // Why only now: the sequencer receives nothing before it starts.
-  codecs.push(sequencer.frames);
-  consensus.usage = observeConsensus(metrics, sequencer, GROUP);
-  consensus.encryption.observe(metrics);
-  const writers = [() => sequencer.log.spaceError];
-  monitorDisk({ path: context.dataPath, writers, metrics, log, shutdown });
-  const { cut } = sequencer.log.recovered;
-  if (cut !== undefined) logTornTail(log, cut);
-  await sequencer.start(clusterId);
-  shutdown.add(ROLE, () => sequencer.stop());
-  const renewing = context.timers.every(RENEW_MS, () => {
-    renewStart(starting, sequencer.configuration).catch(context.onFatal);
-  });
-  shutdown.add('starts', async () => renewing.cancel());
-  monitorRemoval({ sequencer, node: name, nodes, bus, frames, subjects, self, log, shutdown });
-  const { eventLogSize } = config;
-  if (nats !== undefined) {
-    const archived = { sequencer, context, frames, lanes: nats, eventLogSize };
-    startArchiver({ ...archived, encryption: consensus.sealedData, metrics, log, shutdown });
-  }
-  log.event('info', 'consensus serves', { node: name, cluster_id: clusterId });
-  return sequencer;
 }

@@ -6,11 +6,11 @@
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
 import { JoinedBus, MemoryBus, PortServer, SigningBus } from '@kvstore/bus';
-import { serveConsensus } from '@kvstore/consensus';
+import { type ConsensusControl, serveConsensus } from '@kvstore/consensus';
 import { frameSigner, type Lanes, LeaseBoard } from '@kvstore/contract';
-import { StreamArchive } from '@kvstore/event-log';
 import { runMain, sharedClock, systemTimers } from '@kvstore/lifecycle';
 import { observeThread } from '@kvstore/metrics';
+import { ControlServer, type ControlServerOptions } from '@kvstore/nest-kit';
 import {
   type NatsLanes,
   stopOn,
@@ -61,9 +61,10 @@ await runMain(async () => {
     new PortServer(ports.data, served.data),
     new PortServer(ports.control, served.control),
   );
+  // Why imported here: without nats-servers, their client is not loaded.
   const archive =
     nats &&
-    new StreamArchive({
+    new (await import('@kvstore/event-log')).StreamArchive({
       ...{ connection: nats.data.connection, cluster: config.cluster, group: GROUP },
       frames: connection.frames(0),
       keyring: start.keyring,
@@ -113,11 +114,21 @@ await runMain(async () => {
     lanes: beside(near),
     leaseBoard,
     storageLanes,
+    serveControl,
   };
   follow(await serveConsensus(start, options));
   // Why here, too: each thread has a cache of its own, and a process that is killed would compile this one again.
   flushCompileCache();
 });
+
+/** Why not as a Nest application: this thread would load a second copy of Nest and RxJS for three handlers. */
+async function serveControl(control: ConsensusControl, options: ControlServerOptions) {
+  const server = new ControlServer(options);
+  for (const operation of ['hello', 'status', 'members'] as const) {
+    server.serve('consensus', operation, control[operation].bind(control));
+  }
+  return server;
+}
 
 function natsState({ data }: NatsLanes) {
   const { version, jetstream, featuresOff } = data.server;

@@ -14,8 +14,8 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import {
-  CONSENSUS,
-  type Consensus,
+  Consensus,
+  ConsensusControl,
   ConsensusModule,
   observeConsensus,
   sequencerConfig,
@@ -77,7 +77,10 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     },
     metrics,
     imports: [
-      ConsensusModule.register(context, sequencerConfig(config, memory), log),
+      ConsensusModule.register(async () => {
+        const opened = await Consensus.open(context, sequencerConfig(config, memory), log);
+        return new ConsensusControl(opened, context);
+      }),
       StorageModule.register(context, { memory, config, metrics }, log),
     ],
     services: {
@@ -85,7 +88,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
       [SenderRole.storage]: controlService(context, SenderRole.storage),
     },
   });
-  const consensus = gateway.http.get<Consensus>(CONSENSUS);
+  const { consensus } = gateway.http.get(ConsensusControl);
   const replica = gateway.http.get<Replica>(REPLICA);
   const sequencer = consensus.begin();
   const isNew = sequencer.log.recovered.last.index === 0;
@@ -99,7 +102,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
   }
   await gateway.listen();
-  shutdown.add('gateway', () => gateway.close());
+  shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
   const source = {
     families: async () => joinMetrics(metrics.families(), (await backups?.families()) ?? []),
   };

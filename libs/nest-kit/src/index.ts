@@ -17,6 +17,7 @@ export type { HotRoutes } from './http/hot-routes.ts';
 export { claimName } from './control/claim-name.ts';
 export { monitorGatewayName } from './control/monitor-name.ts';
 export { controlPattern, ControlTransport } from './control/control-transport.ts';
-export type { ControlService } from './control/control-transport.ts';
+export { ControlServer } from './control/control-server.ts';
+export type { ControlServerOptions, ControlService } from './control/control-server.ts';
 export { Self } from './control/self.ts';
 export { ServiceApp } from './service-app.ts';

@@ -1,0 +1,84 @@
+/** The control plane of a consensus: its identity, its state and the members. */
+import {
+  type ConsensusStatus,
+  decodeDiskStart,
+  type Hello,
+  type HelloRequest,
+  type MemberQuestion,
+  type MemberReply,
+  type StatusRequest,
+} from '@kvstore/contract';
+import { systemClock } from '@kvstore/lifecycle';
+import { Self } from '@kvstore/nest-kit';
+import { dataKeyText, type NodeContext } from '@kvstore/process';
+import { GatewayBoard } from '@kvstore/sequencer';
+import { logIndex } from '@kvstore/std';
+import type { Consensus } from './consensus.ts';
+import { ProtectionBoard } from './protection-board.ts';
+
+export class ConsensusControl {
+  readonly self: Self;
+  readonly consensus: Consensus;
+  readonly #board = new GatewayBoard();
+  readonly #protections = new ProtectionBoard(systemClock);
+
+  /** `link`: where this process listens for direct links, for the others. */
+  constructor(consensus: Consensus, context: NodeContext, link?: string) {
+    this.consensus = consensus;
+    this.self = selfOf(context, consensus, link);
+  }
+
+  async hello(request: HelloRequest): Promise<Hello | undefined> {
+    const hello = this.self.hello(request);
+    if (hello?.member === undefined || request.start === undefined) return hello;
+    const forgotten = await this.consensus.answerStart(decodeDiskStart(request.start));
+    return { ...hello, member: { ...hello.member, ...(forgotten && { forgotten }) } };
+  }
+
+  status(request: StatusRequest): ConsensusStatus {
+    const { sequencer, usage, onFeatureLevel, plainTraffic } = this.consensus;
+    const { timesOf, encryption, protection, flushTo, featureLevel } = request;
+    if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
+    const status = this.consensus.status();
+    if (flushTo !== undefined) {
+      sequencer?.flushStorages(logIndex(flushTo));
+      return status;
+    }
+    if (encryption !== undefined) {
+      return { ...status, encryption: this.consensus.encryption.answer(encryption) };
+    }
+    if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
+    if (protection !== undefined)
+      return { ...status, protections: this.#protections.exchange(protection) };
+    return {
+      ...this.#board.answer(request, status),
+      usage: usage?.(),
+      plainTraffic: plainTraffic?.(),
+    };
+  }
+
+  async members(question: MemberQuestion): Promise<MemberReply> {
+    const { sequencer } = this.consensus;
+    return sequencer?.answerAboutMembers(question) ?? { kind: 'not-leader', leader: undefined };
+  }
+}
+
+function selfOf(
+  { node, directory, keyring }: NodeContext,
+  consensus: Consensus,
+  link: string | undefined,
+): Self {
+  return new Self('consensus', node, () => {
+    const { disk, clusterId, founders } = directory.identity;
+    const { disks = [], removed = [] } = consensus.sequencer?.committedConfiguration ?? {};
+    const admitted = Object.fromEntries(disks.map((each) => [each.node, each.disk]));
+    const { term } = consensus.status();
+    const start = consensus.stores.starts.own;
+    return {
+      ...{ disk, clusterId, founders, admitted, removed, term, start },
+      ...(link !== undefined && { link }),
+      ...(clusterId === undefined && consensus.isAskingMembers && { isStarting: true }),
+      ...(keyring !== undefined && { dataKey: dataKeyText(keyring) }),
+    };
+  });
+}

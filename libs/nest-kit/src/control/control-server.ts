@@ -1,0 +1,71 @@
+/**
+ * Serves the control plane on the subjects of this process over a `Bus`, in frames like everything else. A frame that is
+ * not authentic never reaches a handler; a handler that returns undefined gives no answer.
+ *
+ * It loads nothing of Nest: `ControlTransport` connects it to message patterns.
+ */
+import {
+  type Bus,
+  type BusMessage,
+  type BusSubscription,
+  type ControlOperation,
+  decodeControl,
+  encodeControl,
+  type FrameCodec,
+  FrameKind,
+  type SenderRole,
+  type Subjects,
+} from '@kvstore/contract';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { assert, term } from '@kvstore/std';
+
+export interface ControlServerOptions {
+  readonly bus: Bus;
+  readonly subjects: Subjects;
+  /** One per role that this process plays, with the name it plays it under. */
+  readonly services: Readonly<Partial<Record<SenderRole, ControlService>>>;
+  readonly log: EventLog;
+}
+
+export interface ControlService {
+  readonly name: string;
+  readonly frames: FrameCodec;
+}
+
+/** The request is what the operation takes: its sender is a part of the cluster. */
+type Handler = (request: never) => unknown;
+
+export class ControlServer {
+  readonly #options: ControlServerOptions;
+  readonly #subscriptions: BusSubscription[] = [];
+
+  constructor(options: ControlServerOptions) {
+    this.#options = options;
+  }
+
+  serve(role: SenderRole, operation: ControlOperation, handler: Handler): void {
+    const { bus, subjects, services, log } = this.#options;
+    const service = services[role];
+    assert(service !== undefined, `this process does not play the role ${role}`);
+    const subject = subjects.control(role, service.name, operation);
+    this.#subscriptions.push(
+      bus.subscribe(subject, (message) => {
+        answer(message, service.frames, handler).catch((err: unknown) => {
+          log.event('error', 'control request failed', { operation: `${role}.${operation}`, err });
+        });
+      }),
+    );
+  }
+
+  close(): void {
+    for (const subscription of this.#subscriptions) subscription.unsubscribe();
+  }
+}
+
+async function answer(message: BusMessage, frames: FrameCodec, handler: Handler): Promise<void> {
+  const request = frames.receive(message.payload, FrameKind.controlRequest, decodeControl)?.body;
+  if (request === undefined) return;
+  const reply: unknown = await handler(request as never);
+  if (reply === undefined) return;
+  message.respond(frames.seal(FrameKind.controlReply, term(0), encodeControl(reply)));
+}
