@@ -14,10 +14,11 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 import { copyAddons } from '../apps/supervisor/src/kept-build/copy-build.ts';
 import { bundleOptions, MODULES } from './bundle-options.mjs';
+import { indexFiles } from './direct-imports.mjs';
 import { pagePackages, writePageFiles } from './page-files.mjs';
 
 // esbuild is a Go program: with fewer garbage collections it needs less time and more memory.
@@ -36,6 +37,7 @@ const OTHER_INPUTS = [
   'tsconfig.base.json',
   'scripts/build-package.mjs',
   'scripts/bundle-options.mjs',
+  'scripts/direct-imports.mjs',
   'scripts/page-files.mjs',
 ];
 /** The folder of the package that a module belongs to. */
@@ -64,9 +66,12 @@ export async function buildPackage(root) {
     writeFileSync(join(out, 'package.json'), JSON.stringify({ type: 'module' }));
     writeFileSync(join(out, 'licences.txt'), licences(root, metafiles, prebuilt));
     publish(out, join(root, 'dist'));
+    // For the test of what each thread loads.
+    writeFileSync(join(root, 'dist/chunks.json'), JSON.stringify(packagesByChunk(metafiles[0])));
     const read = [...metafiles.flatMap(({ inputs }) => Object.keys(inputs)), ...copied];
     return [
       ...read.filter((path) => !/^(builtin|empty):|node_modules\//.test(path)),
+      ...indexFiles(root),
       ...OTHER_INPUTS,
     ];
   } finally {
@@ -82,6 +87,18 @@ async function bundle(root, out, options) {
     ...options,
   });
   return metafile;
+}
+
+/** For each file of the services: the packages that have code in it, and our own folders, such as `libs/raft`. */
+function packagesByChunk({ outputs }) {
+  const nameOf = (path) =>
+    PACKAGE.exec(path)?.[0].replace(/^.*node_modules\//, '') ?? path.split('/', 2).join('/');
+  return Object.fromEntries(
+    Object.entries(outputs).map(([file, { inputs }]) => [
+      basename(file),
+      [...new Set(Object.keys(inputs).map(nameOf))],
+    ]),
+  );
 }
 
 /** Replaces the package in `dist`, and links `dist/APP` to its programs. */

@@ -12,6 +12,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { transform } from 'esbuild';
+import { directImports } from './direct-imports.mjs';
 
 /** What `node_modules` is called in the package: npm packs no folder of that name. */
 export const MODULES = 'modules';
@@ -127,6 +128,7 @@ const adaptModules = (root) => ({
   name: 'adapt-modules',
   setup(bundler) {
     const polyfill = join(root, 'node_modules/reflect-metadata/Reflect.js');
+    const withDirectImports = directImports(root);
     bundler.onLoad({ filter: /\.[cm]?[jt]s$/ }, async ({ path }) => {
       // An entry point is a file of the package, and has a true path.
       if (/apps\/[^/]+\/src\/main\.ts$/.test(path) || path === polyfill) return undefined;
@@ -135,7 +137,7 @@ const adaptModules = (root) => ({
         .replace(/^node_modules/, MODULES)
         .replace(/\.ts$/, '.js');
       const [file, folder] = [place, dirname(place)].map((each) => JSON.stringify(each));
-      let contents = source.replaceAll('import.meta.url', `kvUrl(${file})`);
+      let contents = withDirectImports(source).replaceAll('import.meta.url', `kvUrl(${file})`);
       if (/\b__(dirname|filename)\b/.test(source)) {
         contents = `var __filename = kvPath(${file}), __dirname = kvPath(${folder});${contents}`;
       }

@@ -10,31 +10,38 @@ const chunks = new Map(
 const GATEWAY = '"docs/:file"';
 const TYPEORM = '"TypeORMError"';
 
-/** The code that is read before the chunk `entry` of `app` runs. */
-function loadedBy(app: string, entry: string): string {
+const packagesByChunk = JSON.parse(
+  readFileSync(join(import.meta.dirname, '../dist/chunks.json'), 'utf8'),
+) as Record<string, readonly string[]>;
+
+/** The packages that are read before the chunk `entry` of `app` runs. */
+function loadedBy(app: string, entry: string): readonly string[] {
   const main = readFileSync(join(folder, '../../dist', app, 'main.js'), 'utf8');
   const names = new Set(new RegExp(`${entry}-\\w+[.]js`).exec(main));
   for (const name of names) {
     const imports = chunks.get(name)!.matchAll(/(?:from|import)"[.]\/(chunk-\w+[.]js)"/g);
     for (const [, imported] of imports) names.add(imported!);
   }
-  return [...names].map((name) => chunks.get(name)).join('');
+  return [...names].flatMap((name) => packagesByChunk[name]!);
 }
 
 test.each([GATEWAY, TYPEORM])('the module with %s is in one chunk', (text) => {
   expect([...chunks.values()].filter((code) => code.includes(text))).toHaveLength(1);
 });
 
+const LARGE = [
+  ...['@nestjs/core', 'rxjs', 'fastify', 'apps/gateway', 'libs/lsm', 'libs/raft'],
+  ...['@nats-io/nats-core', 'typeorm', 'zod', 'graphql', 'yaml', 'jose', 'ws', 'libs/backup'],
+];
+const NEST = ['@nestjs/core', 'rxjs'];
+
 test.each([
-  ['gateway', 'serve', true],
-  ['consensus', 'serve', false],
-  ['storage', 'serve', false],
-  ['node', 'consensus-thread', false],
-])('%s (%s) loads the gateway: %s; and TypeORM only on demand', (app, entry, hasGateway) => {
-  const code = loadedBy(app, entry);
-  expect(['"NestFactoryStatic"', GATEWAY, TYPEORM].map((text) => code.includes(text))).toEqual([
-    true,
-    hasGateway,
-    false,
-  ]);
+  ['gateway', 'serve', [...NEST, 'fastify', 'apps/gateway']],
+  ['consensus', 'serve', [...NEST, 'libs/raft']],
+  ['storage', 'serve', [...NEST, 'libs/lsm', '@nats-io/nats-core']],
+  ['node', 'serve', [...NEST, 'fastify', 'apps/gateway', 'libs/lsm']],
+  ['node', 'consensus-thread', ['libs/raft']],
+])('%s (%s) imports of the large packages only %j', (app, entry, expected) => {
+  const loaded = loadedBy(app, entry);
+  expect(LARGE.filter((name) => loaded.includes(name))).toEqual(expected);
 });

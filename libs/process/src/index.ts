@@ -13,7 +13,8 @@ export { DataDirectory, clusterSecret, clusterSecrets } from './files/data-direc
 export type { DirectoryOwner } from './files/data-directory.ts';
 export { HealthRegistry, reasonIn } from './monitoring/health-registry.ts';
 export type { CheckResult } from './monitoring/health-registry.ts';
-export { joinCluster, observeProcess, serveMetrics, connectToNats } from './join-cluster.ts';
+export { observeProcess, serveMetrics } from './monitoring/process-metrics.ts';
+export { joinCluster, connectToNats } from './join-cluster.ts';
 export type { NatsClusterConnection, ClusterConnection } from './join-cluster.ts';
 export { connectToMesh } from './network/mesh-connection.ts';
 export type { MeshConnection } from './network/mesh-connection.ts';
@@ -35,12 +36,14 @@ export {
 } from './network/plain-traffic.ts';
 export { openLinks } from './network/open-links.ts';
 export type { LinkedLanes, LinksOptions } from './network/open-links.ts';
-export { openMember, systemRandom } from './open-member.ts';
-export { runService, version } from './run-service.ts';
+export { openMember } from './open-member.ts';
+export { runService } from './run-service.ts';
 export type { ServiceStart } from './run-service.ts';
 export { ServiceThread, threadStart } from './service-thread.ts';
 export type { ThreadAnswer, ThreadData, ToEveryThread } from './service-thread.ts';
 export { stopOn } from './stop-on.ts';
+export { systemRandom } from './system-random.ts';
+export { version } from './version.ts';
 export { logTornTail } from './monitoring/torn-log.ts';
 export { monitorDisk } from './monitoring/disk-monitor.ts';
 export { monitorFrames } from './monitoring/frame-monitor.ts';

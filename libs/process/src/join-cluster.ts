@@ -12,28 +12,11 @@ import {
 } from '@kvstore/contract';
 import type { ReadTls } from '@kvstore/bus';
 import { NodeDisk } from '@kvstore/disk';
-import type { Config } from '@kvstore/config';
-import {
-  type Labels,
-  observeBuild,
-  MetricRegistry,
-  type MetricSource,
-  MetricsServer,
-  monitorOpenFiles,
-  observeRuntime,
-} from '@kvstore/metrics';
-import type { Shutdown } from '@kvstore/lifecycle';
-import type { KvLogger } from '@kvstore/lifecycle/logs';
+import { MetricRegistry } from '@kvstore/metrics';
 import { clusterSecrets } from './files/data-directory.ts';
-import { type HealthRegistry, reasonIn } from './monitoring/health-registry.ts';
-import {
-  connectLanes,
-  type LaneOptions,
-  type NatsLanes,
-  observeLanes,
-} from './network/nats-lanes.ts';
-import { type ServiceStart, version } from './run-service.ts';
-import { monitorStalls } from './monitoring/stall-monitor.ts';
+import { observeProcess } from './monitoring/process-metrics.ts';
+import type { LaneOptions, NatsLanes } from './network/nats-lanes.ts';
+import type { ServiceStart } from './run-service.ts';
 
 export interface ProcessName {
   readonly group: string;
@@ -73,19 +56,13 @@ export async function joinCluster(
   return connection;
 }
 
-/** Registers the metrics and monitors that every process has. */
-export function observeProcess(metrics: MetricRegistry, log: KvLogger, names: Labels): void {
-  observeRuntime(metrics);
-  monitorOpenFiles({ metrics, log });
-  monitorStalls(log);
-  observeBuild(metrics, { ...names, version });
-}
-
 /** Like `joinCluster`, without the process-wide metrics: for one of several threads. */
 export async function connectToNats(
   { config, log, shutdown }: ServiceStart,
   { group, role, name, ...options }: ConnectionOptions,
 ): Promise<NatsClusterConnection> {
+  // Why here: a node without nats-servers does not load their client.
+  const { connectLanes, observeLanes } = await import('./network/nats-lanes.ts');
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
   const metrics = new MetricRegistry();
   const lanes = await connectLanes({ config, group, role, name, log, shutdown, ...options });
@@ -99,25 +76,4 @@ export async function connectToNats(
     frames: (incarnation) =>
       new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } }),
   };
-}
-
-/**
- * Serves `/metrics`, and `/livez` and `/readyz` as `health` has them. Without it the process is ready as long as it
- * answers. Resolves with the bound port.
- */
-export async function serveMetrics(
-  metrics: MetricSource,
-  { host, metricsPort }: Config,
-  shutdown: Shutdown,
-  health?: HealthRegistry,
-): Promise<number> {
-  const probes = health && {
-    notLive: () => reasonIn(health.liveness()),
-    notReady: () => reasonIn(health.readiness()),
-    notCaughtUp: async () => reasonIn(await health.catchUp()),
-  };
-  const server = new MetricsServer(metrics, probes);
-  const port = await server.listen(host, metricsPort);
-  shutdown.add('metrics', () => server.close());
-  return port;
 }

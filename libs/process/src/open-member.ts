@@ -3,11 +3,12 @@
  * the process's `NodeContext` together. The one place where a service meets the machine's clock,
  * timers and randomness.
  */
-import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { FrameSecret, Lanes } from '@kvstore/contract';
-import { type Disk, type NodeId, SeededRandom, shellWord } from '@kvstore/std';
+import { NodeDisk } from '@kvstore/disk';
+import { acquireDirectoryLock, DirectoryInUseError } from '@kvstore/sqlite';
+import { type Disk, type NodeId, shellWord } from '@kvstore/std';
 import { type Config, dataBeside, RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { nodeIdOf } from './node-names.ts';
@@ -15,6 +16,7 @@ import { DataDirectory } from './files/data-directory.ts';
 import type { NodeContext } from './node-context.ts';
 import { type Shutdown, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { stopOn } from './stop-on.ts';
+import { systemRandom } from './system-random.ts';
 
 export interface MemberOptions {
   readonly config: Config;
@@ -36,13 +38,11 @@ export interface MemberOptions {
 /** Throws `StartError`. Releasing the lock is registered with `shutdown`. */
 export async function openMember(options: MemberOptions): Promise<NodeContext> {
   const { config, log, shutdown } = options;
-  // Why here: a gateway has no data directory and loads neither.
-  const { NodeDisk } = await import('@kvstore/disk');
   refuseHalfRecovered(resolve(config.dataDir));
   refuseHalfRestored(resolve(config.dataDir));
   const dataPath = resolve(config.dataDir, options.folder);
   const partPath = join(dataPath, options.part);
-  await lockDirectory(partPath, shutdown);
+  lockDirectory(partPath, shutdown);
   const node = nodeIdOf(config);
   const directory = await DataDirectory.open(new NodeDisk(partPath), partPath, {
     cluster: config.cluster,
@@ -72,11 +72,6 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
   };
 }
 
-/** Seeded once per process; what it decides needs no secrecy. */
-export function systemRandom(): SeededRandom {
-  return new SeededRandom(randomInt(2 ** 47));
-}
-
 /**
  * Why: the old data may be gone from its place already, and the new data not be there yet. A start
  * would begin empty.
@@ -100,8 +95,7 @@ function refuseHalfRestored(dataDir: string): void {
   );
 }
 
-async function lockDirectory(path: string, shutdown: Shutdown): Promise<void> {
-  const { acquireDirectoryLock, DirectoryInUseError } = await import('@kvstore/sqlite');
+function lockDirectory(path: string, shutdown: Shutdown): void {
   try {
     const lock = acquireDirectoryLock(path);
     shutdown.add('lock', async () => lock.release());

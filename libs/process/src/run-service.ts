@@ -1,5 +1,4 @@
 /** What every `main` does: reads the configuration, answers --help and --version, listens to signals. */
-import { readFileSync } from 'node:fs';
 import {
   configHelp,
   loadConfig,
@@ -20,6 +19,7 @@ import { budgetMemory, type MemoryBudget, type ServicePart } from './memory/memo
 import { memoryLimitBytes } from './memory/memory-limit.ts';
 import { withGatewayOfNode } from './node-names.ts';
 import { stopOn } from './stop-on.ts';
+import { version } from './version.ts';
 
 export interface ServiceStart {
   readonly config: Config;
@@ -33,12 +33,6 @@ export interface ServiceStart {
   /** Absent without encryption at rest, and in a gateway, which stores nothing. */
   readonly keyring?: RotatingKeyring | undefined;
 }
-
-export const version = (
-  JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
-    readonly version: string;
-  }
-).version;
 
 /**
  * `command`: how it is started, for the help text, unless the installed package names its own.

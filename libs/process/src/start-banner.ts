@@ -9,7 +9,7 @@ import {
   shellWord,
   tokenOption,
 } from '@kvstore/std';
-import { version } from './run-service.ts';
+import { version } from './version.ts';
 
 export interface Addresses {
   readonly rest: string;

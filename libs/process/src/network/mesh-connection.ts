@@ -20,7 +20,7 @@ import {
 import { clusterSecrets } from '../files/data-directory.ts';
 import type { ClusterConnection } from '../join-cluster.ts';
 import { openNatsTls } from './nats-tls.ts';
-import { BUS_CONNECTED } from './nats-lanes.ts';
+import { BUS_CONNECTED } from '../monitoring/process-metrics.ts';
 import { LINKS_OPEN, listen } from './open-links.ts';
 import { readPeers } from '../files/peers-file.ts';
 import type { ServiceStart } from '../run-service.ts';

@@ -14,6 +14,7 @@ import type { Config } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { type Shutdown, StartError, type StartErrorCode } from '@kvstore/lifecycle';
+import { BUS_CONNECTED } from '../monitoring/process-metrics.ts';
 import { openNatsTls, tlsRemedies } from './nats-tls.ts';
 import { logPlainTraffic, plainToNats } from './plain-traffic.ts';
 import { logBusEvent } from './bus-logging.ts';
@@ -104,10 +105,6 @@ const startErrors: Readonly<
   SERVER_TOO_OLD: ['NATS_UNSUITABLE', 'Use nats-server 2.9.10 or later.'],
   PAYLOAD_LIMIT: ['NATS_UNSUITABLE', 'Set max_payload of the nats-server to 1 MiB or more.'],
 };
-
-/** Help text of `kvstore_bus_connected`. */
-export const BUS_CONNECTED =
-  '1 while the connection to NATS is up; without nats-servers, while more than half of the members can be reached.';
 
 export function observeLanes(metrics: MetricRegistry, lanes: NatsLanes): void {
   for (const lane of ['data', 'control'] as const) {

@@ -1,0 +1,49 @@
+/** The metrics that every process has, and the port that serves them. */
+import type { Config } from '@kvstore/config';
+import type { Shutdown } from '@kvstore/lifecycle';
+import type { KvLogger } from '@kvstore/lifecycle/logs';
+import {
+  type Labels,
+  type MetricRegistry,
+  type MetricSource,
+  MetricsServer,
+  monitorOpenFiles,
+  observeBuild,
+  observeRuntime,
+} from '@kvstore/metrics';
+import { version } from '../version.ts';
+import { type HealthRegistry, reasonIn } from './health-registry.ts';
+import { monitorStalls } from './stall-monitor.ts';
+
+/** Help text of `kvstore_bus_connected`. */
+export const BUS_CONNECTED =
+  '1 while the connection to NATS is up; without nats-servers, while more than half of the members can be reached.';
+
+/** Registers the metrics and monitors that every process has. */
+export function observeProcess(metrics: MetricRegistry, log: KvLogger, names: Labels): void {
+  observeRuntime(metrics);
+  monitorOpenFiles({ metrics, log });
+  monitorStalls(log);
+  observeBuild(metrics, { ...names, version });
+}
+
+/**
+ * Serves `/metrics`, and `/livez` and `/readyz` as `health` has them. Without it the process is ready as long as it
+ * answers. Resolves with the bound port.
+ */
+export async function serveMetrics(
+  metrics: MetricSource,
+  { host, metricsPort }: Config,
+  shutdown: Shutdown,
+  health?: HealthRegistry,
+): Promise<number> {
+  const probes = health && {
+    notLive: () => reasonIn(health.liveness()),
+    notReady: () => reasonIn(health.readiness()),
+    notCaughtUp: async () => reasonIn(await health.catchUp()),
+  };
+  const server = new MetricsServer(metrics, probes);
+  const port = await server.listen(host, metricsPort);
+  shutdown.add('metrics', () => server.close());
+  return port;
+}

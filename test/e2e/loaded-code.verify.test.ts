@@ -1,0 +1,60 @@
+/** What each thread of a running cluster has loaded, also by `import()`: only the packages that it runs. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { root } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+
+const directory = directoryForEachTest();
+
+/** Preloaded in every thread. Writes a line for each module: the app, the thread, the URL. */
+const RECORDER = String.raw`
+const thread = require('node:worker_threads').isMainThread ? 'main' : 'thread';
+const app = /(\w+).main[.]js$/.exec(process.argv[1])?.[1];
+require('node:module').registerHooks({
+  load(url, context, next) {
+    require('node:fs').appendFileSync(__dirname + '/loaded.txt', app + ' ' + thread + ' ' + url + '\n');
+    return next(url, context);
+  },
+});`;
+
+const NEST = '@nestjs/core';
+const NATS = '@nats-io/nats-core';
+const LARGE = [
+  ...[NEST, 'fastify', 'typeorm', NATS, 'zod', 'graphql', 'yaml', 'jose', 'ldapts', 'ws'],
+  ...['@opentelemetry/api', '@aws-sdk/client-s3', 'libs/backup', 'libs/audit'],
+];
+
+test.each([
+  ['nodes', { 'node main': [NEST, 'fastify', 'typeorm'], 'node thread': [] }],
+  [
+    'services',
+    {
+      'gateway main': [NEST, 'fastify', NATS],
+      'consensus main': [NEST, NATS],
+      'storage main': [NEST, 'typeorm', NATS],
+    },
+  ],
+])('in the layout %s, each thread loads only what it runs', async (layout, expected) => {
+  const recorder = join(directory.path, 'recorder.cjs');
+  writeFileSync(recorder, RECORDER);
+  const cluster = await ClusterProcess.start({
+    dataDir: join(directory.path, 'data'),
+    args: ['--layout', layout, '--nodes', '1'],
+    env: { NODE_OPTIONS: `--require ${recorder}` },
+  });
+  const put = await fetch(`${cluster.http[0]}/api/v1/keys/a`, { method: 'PUT', body: 'a' });
+  expect(put.status).toBe(201);
+  const lines = readFileSync(join(directory.path, 'loaded.txt'), 'utf8').split('\n');
+  expect(await cluster.stop()).toBe(0);
+
+  const packagesByChunk = JSON.parse(
+    readFileSync(join(root, 'dist/chunks.json'), 'utf8'),
+  ) as Record<string, readonly string[]>;
+  for (const [thread, packages] of Object.entries(expected)) {
+    const files = lines.filter((line) => line.startsWith(thread)).map((line) => basename(line));
+    const loaded = files.flatMap((file) => packagesByChunk[file] ?? []);
+    expect(loaded).toContain('libs/contract');
+    expect([thread, LARGE.filter((name) => loaded.includes(name))]).toEqual([thread, packages]);
+  }
+});
