@@ -9,11 +9,12 @@ const directory = directoryForEachTest();
 
 /** Preloaded in every thread. Writes a line for each module: the app, the thread, the URL. */
 const RECORDER = String.raw`
+const { appendFileSync } = require('node:fs');
 const thread = require('node:worker_threads').isMainThread ? 'main' : 'thread';
-const app = /(\w+).main[.]js$/.exec(process.argv[1])?.[1];
+const app = /(\w+).main[.]js$/.exec(process.argv[1] ?? '')?.[1];
 require('node:module').registerHooks({
   load(url, context, next) {
-    require('node:fs').appendFileSync(__dirname + '/loaded.txt', app + ' ' + thread + ' ' + url + '\n');
+    appendFileSync(__dirname + '/loaded.txt', app + ' ' + thread + ' ' + url + '\n');
     return next(url, context);
   },
 });`;

@@ -12,6 +12,7 @@ import { runMain, sharedClock, systemTimers } from '@kvstore/lifecycle';
 import { observeThread } from '@kvstore/metrics';
 import { ControlServer, type ControlServerOptions } from '@kvstore/nest-kit';
 import {
+  limitGarbage,
   type NatsLanes,
   stopOn,
   type ThreadAnswer,
@@ -35,6 +36,8 @@ await runMain(async () => {
   const { ports, leases, localTag } = given;
   const start = await threadStart(given);
   const { config, log, shutdown } = start;
+  // Why never as if memory were short: those collections would pause the heartbeats.
+  limitGarbage({ garbageBytes: start.memory.garbageBytes, isShort: false });
   const servers: PortServer[] = [];
   const onStatus = (): void => {
     for (const each of servers) each.publishStatus();

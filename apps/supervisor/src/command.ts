@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assert, assertNever } from '@kvstore/std';
 import { keptByNpm } from '@kvstore/config';
+import { shrinkAfterStart } from '@kvstore/lifecycle';
 import { AdminClient } from './commands/admin-client.ts';
 import { batchScheduled } from './processes/batch-scheduling.ts';
 import {
@@ -298,6 +299,7 @@ async function runInForeground(options: ClusterOptions, env: Environment): Promi
     notice(`this cluster speaks TLS since a start with --tls: ${TLS_ENDS}`);
   }
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
+  shrinkAfterStart();
   return runCluster(file.options, env, findPrograms, terminal);
 }
 

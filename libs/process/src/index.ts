@@ -23,6 +23,7 @@ export type { KnownPeers } from './files/peers-file.ts';
 export { addressesOf, startBanner } from './start-banner.ts';
 export type { Addresses } from './start-banner.ts';
 export { sealSecret, secretReceiver } from './network/sealed-secret.ts';
+export { limitGarbage } from './memory/heap.ts';
 export type { MemoryBudget } from './memory/memory-budget.ts';
 export type { NatsLanes } from './network/nats-lanes.ts';
 export type { NodeContext } from './node-context.ts';

@@ -10,10 +10,16 @@ import {
 } from '@kvstore/config';
 import type { RotatingKeyring } from '@kvstore/encryption';
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { Shutdown, runMain, OWN_LOG_VARIABLE, rotateOwnLog } from '@kvstore/lifecycle';
+import {
+  Shutdown,
+  runMain,
+  OWN_LOG_VARIABLE,
+  rotateOwnLog,
+  shrinkAfterStart,
+} from '@kvstore/lifecycle';
 import { compileEarly } from './compile-early.ts';
 import { openKeyring } from './encryption/open-keyring.ts';
-import { collectEarly, markLate } from './memory/heap.ts';
+import { tuneHeaps } from './memory/heap.ts';
 import { reExecForLowMemory } from './memory/re-exec.ts';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory/memory-budget.ts';
 import { memoryLimitBytes } from './memory/memory-limit.ts';
@@ -62,7 +68,6 @@ export function runService(
     const config = isUnnamed ? withGatewayOfNode(outcome.config) : outcome.config;
     const memory = memoryOf(config, outcome.set, parts);
     if (memory.isShort) reExecForLowMemory();
-    markLate();
     const ownLog = process.env[OWN_LOG_VARIABLE];
     if (ownLog !== undefined) void rotateOwnLog(ownLog);
     const log = new KvLogger(config.logLevel);
@@ -74,13 +79,17 @@ export function runService(
     if (odd !== undefined) log.event('warn', odd);
     for (const unused of unusedFlagWarnings(config, process.argv)) log.event('warn', unused);
     if (memory.warning !== undefined) log.event('warn', memory.warning);
-    if (memory.garbageBytes !== undefined) collectEarly(memory.garbageBytes, memory.isShort);
+    // Why otherwise after the start: see `tuneHeaps`.
+    if (memory.isShort) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });
     shutdown.onSignals();
     const isGateway = parts.includes('gateway') && !isNode;
     const keyring = isGateway ? undefined : await openKeyring(config, log);
     await start({ config, memory, log, shutdown, keyring });
+    if (!memory.isShort) tuneHeaps(memory);
     compileEarly();
+    // Why not a consensus process: its pause would delay heartbeats.
+    if (isNode || !parts.includes('consensus')) shrinkAfterStart();
   });
 }
 

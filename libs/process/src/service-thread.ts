@@ -34,6 +34,8 @@ export interface ThreadAnswer {
 
 /** For requests that the thread answers locally. */
 const REPLY_TIMEOUT_MS = 1_000;
+/** Two semi-spaces of 8 MiB, and as much for large objects. */
+const HEAP_LIMITS = { maxYoungGenerationSizeMb: 24 };
 
 export class ServiceThread<To, From extends { readonly kind: string }> {
   readonly #name: string;
@@ -48,7 +50,11 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
   constructor(name: string, program: URL, data: ThreadData, hear: (message: From) => void) {
     this.#name = name;
     const transferList = Object.values(data.ports).map(({ port }) => port);
-    this.#worker = new Worker(program, { workerData: data, transferList });
+    this.#worker = new Worker(program, {
+      workerData: data,
+      transferList,
+      resourceLimits: HEAP_LIMITS,
+    });
     this.#worker.on('message', (message: From | ThreadAnswer) => {
       if (isAnswer(message)) this.#asked.get(message.id)?.(message.result);
       else hear(message);

@@ -12,10 +12,8 @@ export function freeMemory(): void {
   collect();
 }
 
-/** V8 gives `gc` to contexts that are created while this flag is set. */
+/** V8 gives `gc` to contexts that are created while this flag is set. It stays set: other threads do the same. */
 function collector(): () => void {
   setFlagsFromString('--expose-gc');
-  const gc = runInNewContext('gc') as () => void;
-  setFlagsFromString('--no-expose-gc');
-  return gc;
+  return runInNewContext('gc') as () => void;
 }

@@ -9,7 +9,12 @@ function collections(atEnd: number, later: number, isShort = false): number {
   const time = new VirtualTime();
   let held = 21;
   let count = 0;
-  const collector = { clock: time, timers: time, heldBytes: () => held, collect: () => count++ };
+  const collector = {
+    clock: time,
+    timers: time,
+    heldBytes: () => held,
+    collect: () => void count++,
+  };
   const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, isShort), collector, isShort);
   onScavenge();
   held = atEnd;
@@ -30,4 +35,24 @@ test('those that stay force one', () => {
 
 test('where memory is short, the first look decides', () => {
   expect(collections(51, 27, true)).toBe(1);
+});
+
+test('collections do not overlap, and the last one is followed by exactly one more', async () => {
+  const time = new VirtualTime();
+  let held = 0;
+  const beganMs: number[] = [];
+  const collect = async (): Promise<void> => {
+    beganMs.push(time.nowMs);
+    await new Promise<void>((done) => void time.after(100, done));
+    held = 0;
+  };
+  const collector = { clock: time, timers: time, heldBytes: () => held, collect };
+  const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, false), collector, false);
+  for (let nowMs = 0; nowMs < 20_000; nowMs += 10) {
+    time.goTo(nowMs);
+    await new Promise(setImmediate);
+    if (nowMs === 1_000 || nowMs === 3_000) held = LIMIT;
+    onScavenge();
+  }
+  expect(beganMs).toEqual([1_010, 3_010, 8_010]);
 });

@@ -1,20 +1,24 @@
 /**
- * Forces the collections that `GcMonitor` asks for.
+ * Starts the collections that `GcMonitor` asks for, one at a time.
  *
  * Buffers that a scavenge found dead are freed by another thread, so they still count as held when
  * it ends, and may alone reach the limit. So the size is checked again a moment later, unless
  * memory is short.
+ *
+ * The last collection of a series is followed by one more. What was in use then, such as a memtable
+ * during its flush, would otherwise stay until the next load.
  */
-import type { Clock, Timers } from '@kvstore/std';
+import type { Clock, Timer, Timers } from '@kvstore/std';
 import type { GcMonitor } from './gc-monitor.ts';
 
 const FREED_MS = 10;
+const FOLLOW_UP_MS = 5_000;
 
 export interface Collector {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly heldBytes: () => number;
-  readonly collect: () => void;
+  readonly collect: () => Promise<void> | void;
 }
 
 /** Returns the callback for the end of each scavenge. */
@@ -23,22 +27,32 @@ export function checkAfterScavenge(
   { clock, timers, heldBytes, collect }: Collector,
   isShort: boolean,
 ): () => void {
-  let isWaiting = false;
+  let isBusy = false;
+  let followUp: Timer | undefined;
   const isDue = (): boolean => monitor.isDue(heldBytes(), clock.monotonicMs());
-  const collectNow = (): void => {
+  const run = async (): Promise<void> => {
+    isBusy = true;
     const beganMs = clock.monotonicMs();
-    collect();
+    await collect();
     monitor.collected(beganMs, clock.monotonicMs());
+    isBusy = false;
+  };
+  const start = (): void => {
+    followUp?.cancel();
+    followUp = timers.after(FOLLOW_UP_MS, () => {
+      if (!isBusy) void run();
+    });
+    void run();
   };
   const checkAgain = (): void => {
-    isWaiting = false;
-    if (isDue()) collectNow();
+    isBusy = false;
+    if (isDue()) start();
   };
   return () => {
-    if (isWaiting || !isDue()) return;
-    if (isShort) collectNow();
+    if (isBusy || !isDue()) return;
+    if (isShort) start();
     else {
-      isWaiting = true;
+      isBusy = true;
       timers.after(FREED_MS, checkAgain);
     }
   };

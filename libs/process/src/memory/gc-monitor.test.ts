@@ -24,8 +24,8 @@ test('garbage that comes slowly is collected at its limit', () => {
   expect(Math.round(shareAt(0.02, false).mostBytes)).toBe(GROWTH_BYTES);
 });
 
-test('garbage that comes quickly takes a twentieth of the time', () => {
-  expect(shareAt(1, false).share).toBeCloseTo(1 / 20, 2);
+test('garbage that comes quickly takes a tenth of the time', () => {
+  expect(shareAt(1, false).share).toBeCloseTo(1 / 10, 2);
 });
 
 test('where memory is short, the limit holds whatever it costs', () => {

@@ -1,15 +1,15 @@
 /**
- * Decides when to force a full GC to free off-heap garbage. Has no clock.
+ * Decides when to start a full GC to free old garbage. Has no clock.
  *
- * A forced GC pauses the thread for tens of milliseconds. Large values pass through several buffers
- * each, so one would be due several times a second. If there is enough memory, V8's own collections
- * then take over: they mark concurrently, and tolerate more garbage.
+ * A collection takes tens of milliseconds of CPU. Large values pass through several buffers each, so
+ * one would be due several times a second. If there is enough memory, V8's own collections then take
+ * over, which tolerate more garbage.
  *
- * Invariant: unless memory is short, forced collections take at most 5 % of the time.
+ * Invariant: unless memory is short, these collections run at most a tenth of the time.
  */
 
 /** The cooldown after a collection, as a multiple of its duration. */
-const COOLDOWN_FACTOR = 19;
+const COOLDOWN_FACTOR = 9;
 
 export class GcMonitor {
   readonly #growthBytes: number;

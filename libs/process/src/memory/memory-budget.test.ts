@@ -17,7 +17,7 @@ function heldBytes(of: MemoryBudget): number {
     of.aheadBytes +
     of.bodyBytes +
     of.sentBytes * 6 +
-    (of.garbageBytes ?? 0)
+    of.garbageBytes
   );
 }
 
@@ -40,7 +40,7 @@ test('a large machine has the defaults that the reference names', () => {
 });
 
 test('a gateway alone collects as V8 likes, where there is memory', () => {
-  expect(budget(16 * 1024, ['gateway'])).toMatchObject({ garbageBytes: undefined, isShort: false });
+  expect(budget(16 * 1024, ['gateway'])).toMatchObject({ garbageBytes: 52 * MIB, isShort: false });
   expect(budget(512, ['gateway'])).toMatchObject({
     garbageBytes: Math.floor(51.2 * MIB),
     isShort: true,

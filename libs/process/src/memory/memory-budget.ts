@@ -36,8 +36,8 @@ export interface MemoryBudget extends MemorySettings {
   readonly sentBytes: number;
   /** Proposals that are not committed. */
   readonly proposalBytes: number;
-  /** Garbage allowed before a forced GC; undefined: V8's default. */
-  readonly garbageBytes: number | undefined;
+  /** Garbage allowed before a GC is started. */
+  readonly garbageBytes: number;
   /** Whether the allocator must be told to give memory back. */
   readonly isShort: boolean;
   /** Set if the limit is too low. */
@@ -71,14 +71,11 @@ const NEED_MIB = { process: 80, gateway: 10, consensus: 6, storage: 22 } as cons
 
 /** The share of the limit that the kernel uses for sockets and file reads. */
 const KERNEL_SHARE = 0.05;
-/** The garbage that V8 tolerates by default. Allowed if it is within `GARBAGE_SHARE`. */
+/** The garbage that V8 tolerates by default. Memory is short if that is more than `GARBAGE_SHARE`. */
 const RELAXED_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
-/**
- * The cap for a process with a storage, whatever its limit. Its garbage is whole memtables: without
- * the cap, a node under full write load needs 100 to 200 MB more.
- */
-const STORAGE_GARBAGE_BYTES = 52 * MIB;
+/** Whatever the limit. Without this cap, a node under full write load needs 100 to 200 MB more. */
+const GARBAGE_BYTES_MAX = 52 * MIB;
 const GARBAGE_BYTES_MIN = 16 * MIB;
 
 /** Copies during a flush: the file built from a memtable, and the buffer being written. */
@@ -108,11 +105,7 @@ type Share = keyof typeof WEIGHTS;
 
 export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
   const { limitBytes, set } = options;
-  const garbageBytes = within(
-    GARBAGE_BYTES_MIN,
-    limitBytes * GARBAGE_SHARE,
-    options.parts.includes('storage') ? STORAGE_GARBAGE_BYTES : RELAXED_GARBAGE_BYTES,
-  );
+  const garbageBytes = within(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
   const needBytes = needOf(options) + garbageBytes;
   const setBytes = bytesOf(set);
   const spareBytes = limitBytes * (1 - KERNEL_SHARE) - needBytes;
@@ -132,7 +125,7 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
     requestBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.requestBytes),
     sentBytes: within(PASSING_BYTES_MIN, requests / 2 / SENT_COPIES, DEFAULTS.requestBytes),
     proposalBytes: within(PASSING_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
-    garbageBytes: garbageBytes < RELAXED_GARBAGE_BYTES ? garbageBytes : undefined,
+    garbageBytes,
     isShort: limitBytes * GARBAGE_SHARE < RELAXED_GARBAGE_BYTES,
     warning: spareBytes < setBytes ? warningOf(limitBytes, needBytes, setBytes) : undefined,
   };

@@ -1,0 +1,50 @@
+/** Makes V8 collect the heap of this thread. */
+import { performance } from 'node:perf_hooks';
+import { setFlagsFromString } from 'node:v8';
+import { measureMemory, runInNewContext } from 'node:vm';
+
+const QUIET_MS = 2_000;
+const QUIET_TRIES = 5;
+/** The share of the time in which a quiet thread runs. */
+const QUIET_UTILIZATION = 0.1;
+
+/**
+ * Marks on V8's helper threads, so this thread pauses only for the last step. Resolves when it is done.
+ *
+ * Why a measurement: it is the only call that starts such a collection.
+ */
+export async function collectConcurrently(): Promise<void> {
+  // Node.js calls it experimental, and would print that among the lines of the log.
+  const emitWarning: unknown = Reflect.get(process, 'emitWarning');
+  process.emitWarning = () => undefined;
+  const measured = measureMemory({ execution: 'eager' });
+  Reflect.set(process, 'emitWarning', emitWarning);
+  await measured;
+}
+
+/** Pauses this thread for tens of milliseconds. */
+export function collectNow(): void {
+  exposedGc()();
+}
+
+/**
+ * Returns the memory that the start has needed to the system, as soon as this thread is quiet. That takes several times as
+ * long as `collectNow`, so a thread that is busy from its start keeps it.
+ */
+export function shrinkAfterStart(tries = QUIET_TRIES): void {
+  const before = performance.eventLoopUtilization();
+  setTimeout(() => {
+    const isQuiet = performance.eventLoopUtilization(before).utilization < QUIET_UTILIZATION;
+    if (isQuiet) exposedGc()({ type: 'major', flavor: 'last-resort' });
+    else if (tries > 1) shrinkAfterStart(tries - 1);
+  }, QUIET_MS).unref();
+}
+
+let gc: NodeJS.GCFunction | undefined;
+
+/** V8 gives `gc` to contexts that are created while the flag is set. It stays set: other threads do the same. */
+function exposedGc(): NodeJS.GCFunction {
+  if (gc !== undefined) return gc;
+  setFlagsFromString('--expose-gc');
+  return (gc = runInNewContext('gc') as NodeJS.GCFunction);
+}
