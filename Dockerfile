@@ -23,5 +23,5 @@ USER node
 ENV KVSTORE_DATA_DIR=/data
 # Otherwise glibc keeps the holes between large buffers.
 ENV MALLOC_MMAP_THRESHOLD_=131072 MALLOC_ARENA_MAX=2
-ENTRYPOINT ["node", "--use-largepages=silent"]
+ENTRYPOINT ["node"]
 CMD ["apps/standalone/dist/main.js"]

@@ -70,13 +70,10 @@ case ${npm_lifecycle_script-} in
     trap - INT
     ;;
 esac
-# Large pages make a service faster, and double the time that a command takes to start. `startStore` turns them off.
 case ${1-} in
   start | node | consensus | storage | gateway | backup-service)
     # Otherwise glibc keeps the holes between large buffers.
     export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_-131072}" MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX-2}"
-    set -- "--use-largepages=${KV_LARGE_PAGES-silent}" "$kv_program" "$@"
     ;;
-  *) set -- "$kv_program" "$@" ;;
 esac
-KV_SHELL=$kv_foreground exec "$kv_node" "$@"
+KV_SHELL=$kv_foreground exec "$kv_node" "$kv_program" "$@"

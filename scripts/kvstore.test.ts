@@ -52,12 +52,6 @@ test.each(['v24.15.0', 'v24.21.0', 'v26.0.0'])('Node.js %s of PATH runs it', (ve
   expect(out).toMatch(new RegExp(`^${version} .*/dist/cli/main.js start --data-dir a b$`));
 });
 
-test('large pages, which take time to set up, are for services', () => {
-  script('bin/node', nodeOf('v24.15.0'));
-  expect(kvstore('start').out).toContain('--use-largepages');
-  expect(kvstore('get', 'start').out).toMatch(/^v24.15.0 \/[^-]*main.js get start$/);
-});
-
 /** Installs a Node.js of the version that it is asked for, with `refuse` before it. */
 const npmOf = (refuse = ''): string =>
   `for last; do :; done; ${refuse}

@@ -25,12 +25,11 @@ export async function startKvstoreNode(
   settings: Readonly<Record<string, string>> = {},
 ): Promise<KvstoreNode> {
   const profile = cpuProfiles === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${cpuProfiles}`];
-  const flags = ['--use-largepages=silent', ...profile];
   const child = new Child(
     {
       name: 'node-1',
       command: process.execPath,
-      args: [...flags, MAIN],
+      args: [...profile, MAIN],
       env: {
         KVSTORE_DATA_DIR: join(directory, 'data'),
         KVSTORE_HTTP_PORT: '0',

@@ -312,12 +312,8 @@ function natsServer(find: () => string): readonly [string] {
   }
 }
 
-/**
- * With the program text of Node.js in huge pages where the system offers them: every entry wakes
- * every process, and each finds its code evicted from the caches and the TLB by the others.
- */
 function app(name: string, { node, root }: Build): Program {
-  return [node, '--use-largepages=silent', join(root, 'dist', name, 'main.js')];
+  return [node, join(root, 'dist', name, 'main.js')];
 }
 
 function stackOf(error: unknown): string {

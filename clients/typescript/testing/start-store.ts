@@ -114,8 +114,7 @@ function pageOrigin(): readonly string[] {
 function environment(): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name));
   const PATH = [dirname(process.execPath), process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter);
-  // Why no large pages: each node would copy the code of Node.js into them before it starts.
-  return { ...Object.fromEntries(inherited), PATH, KV_LARGE_PAGES: 'off' };
+  return { ...Object.fromEntries(inherited), PATH };
 }
 
 /** A store that is never closed does not keep its program running. */

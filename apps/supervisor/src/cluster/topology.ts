@@ -243,9 +243,7 @@ function servicePlan(
     app,
     node,
     environment: {
-      // glibc: huge pages for large allocations, because a memtable is read at random all the time.
-      GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1',
-      // As under `npm start`: otherwise it keeps the memory of large values for good.
+      // As under `npm start`: otherwise glibc keeps the memory of large values for good.
       MALLOC_MMAP_THRESHOLD_: '131072',
       MALLOC_ARENA_MAX: '2',
       ...inherited(environment),
