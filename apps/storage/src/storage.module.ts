@@ -117,6 +117,7 @@ async function openReplica(
         indexCacheBytes: memory.indexCacheBytes,
         levelZeroSegments: config.numLevelZeroTables,
         levelSizeMultiplier: config.levelSizeMultiplier,
+        compactors: memory.compactors,
         compression: Compression[config.compression],
         valueThreshold: Math.max(1, config.valueThreshold),
         // Why: the file is built in memory, as that of a flush is.

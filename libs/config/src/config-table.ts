@@ -502,7 +502,7 @@ export const configTable = {
     'num_compactors',
     integer('integer', 1, 16),
     '4',
-    'Compactions that may run at a time, at most. One runs today, whatever the number.',
+    'Threads that work on a large compaction at a time, each on its own range of keys. Unless it is set, there is at most one for every two cores and every 2 GB of memory.',
   ),
   compression: badgerRow(
     'compression',

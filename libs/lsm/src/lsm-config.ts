@@ -24,6 +24,8 @@ export interface LsmConfig {
   readonly levelZeroSegments: number;
   /** `level_size_multiplier`: how much larger a level may be than the one above it. */
   readonly levelSizeMultiplier: number;
+  /** `num_compactors`: into how many parts that run at the same time a large merge is divided. */
+  readonly compactors: number;
   /** A compaction closes a segment when it has this many bytes. */
   readonly segmentBytes: number;
   /** `compression` of the blocks in levels that are rarely rewritten. */
@@ -50,6 +52,7 @@ export const DEFAULT_LSM_CONFIG: LsmConfig = {
   indexCacheBytes: 128 * MIB,
   levelZeroSegments: 5,
   levelSizeMultiplier: 10,
+  compactors: 1,
   segmentBytes: 32 * MIB,
   compression: Compression.zstd,
   valueThreshold: KIB,
@@ -70,6 +73,7 @@ export function lsmConfig(overrides: Partial<LsmConfig> = {}): LsmConfig {
   assert(integer(config.indexCacheBytes, 0, Number.MAX_SAFE_INTEGER), 'index_cache_size');
   assert(integer(config.levelZeroSegments, 1, 64), 'num_level_zero_tables out of range');
   assert(integer(config.levelSizeMultiplier, 2, 100), 'level_size_multiplier out of range');
+  assert(integer(config.compactors, 1, 16), 'num_compactors out of range');
   assert(integer(config.segmentBytes, 1, 1024 * MIB), 'segment size out of range');
   assert(integer(config.valueThreshold, 1, 2 ** 31), 'value_threshold out of range');
   assert(integer(config.valueFileBytes, 1, 1024 * MIB), 'value_log_file_size out of range');

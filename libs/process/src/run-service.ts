@@ -1,4 +1,5 @@
 /** What every `main` does: reads the configuration, answers --help and --version, listens to signals. */
+import { availableParallelism } from 'node:os';
 import {
   configHelp,
   loadConfig,
@@ -101,12 +102,14 @@ function memoryOf(
   const { memoryLimit, memtableSize, numMemtables, blockCacheSize, indexCacheSize } = config;
   return budgetMemory({
     limitBytes: memoryLimit ?? memoryLimitBytes(),
+    cores: availableParallelism(),
     parts,
     set: {
       ...(set.has('memtableSize') && { memtableBytes: memtableSize }),
       ...(set.has('numMemtables') && { numMemtables }),
       ...(set.has('blockCacheSize') && { blockCacheBytes: blockCacheSize }),
       ...(set.has('indexCacheSize') && { indexCacheBytes: indexCacheSize }),
+      ...(set.has('numCompactors') && { compactors: config.numCompactors }),
     },
   });
 }

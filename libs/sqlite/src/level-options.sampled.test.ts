@@ -37,6 +37,7 @@ function randomConfig(random: SeededRandom): Partial<LsmConfig> {
     valueFileBytes: power(8, 18),
     blockCacheBytes: random.below(2) * power(10, 16),
     indexCacheBytes: random.below(2) * power(10, 16),
+    compactors: 1 + random.below(amount(1, 3)),
   };
 }
 

@@ -126,7 +126,7 @@ describe('writing a segment', () => {
   );
 });
 
-test('a merge that is abandoned fails, and the next one does not', async () => {
+test('all parts of a merge that is abandoned fail, and those of the next one do not', async () => {
   const { directory } = open();
   const filled = new Memtable(() => 0);
   for (let i = 0; i < 50_000; i++) filled.put(encodeUtf8(`key ${i}`), new Uint8Array(100));
@@ -137,11 +137,19 @@ test('a merge that is abandoned fails, and the next one does not', async () => {
     ...{ segmentBytes: Infinity, valueFileBytes: Infinity, isLowest: true },
     options: { ...whole, id: 2, level: 6 },
   };
-  const merged = directory.merge(task);
+  const until = encodeUtf8('key 5');
+  const parts = [
+    { ...task, until },
+    { ...task, from: until, part: 1, options: { ...task.options, id: 3 } },
+  ];
+  const abandoned = parts.map((part) => directory.merge(part).catch(String));
   directory.abandonMerge();
-  await expect(merged).rejects.toThrow('given up');
-  const { segments } = await directory.merge(task);
-  expect(segments).toEqual([expect.objectContaining({ entries: 50_000 })]);
+  for (const error of await Promise.all(abandoned)) expect(error).toContain('given up');
+  const merged = await Promise.all(parts.map((part) => directory.merge(part)));
+  expect(merged.flatMap(({ segments }) => segments)).toMatchObject([
+    { entries: 44_445 },
+    { entries: 5_555, firstKey: until },
+  ]);
   await directory.close();
 });
 

@@ -44,9 +44,7 @@ export class SegmentDirectory implements SegmentStore {
   readonly #keys: DataKeys;
   /** Files that `verify` has yet to compare. */
   readonly #unverified = new Set<string>();
-  readonly #merges = new Set<Promise<unknown>>();
-  /** Of the last merge. */
-  #merging: Hurry | undefined;
+  readonly #merges = new Map<Hurry, Promise<unknown>>();
   /** Files that `remove` could not delete. It is tried again before the next file is written. */
   readonly #leftovers = new Set<string>();
   #closed = false;
@@ -101,12 +99,13 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   async merge(task: MergeTask): Promise<MergeResult> {
-    const merged = this.#merge(task);
-    this.#merges.add(merged);
+    const merging = new Hurry();
+    const merged = this.#merge(task, merging);
+    this.#merges.set(merging, merged);
     try {
       return await merged;
     } finally {
-      this.#merges.delete(merged);
+      this.#merges.delete(merging);
     }
   }
 
@@ -127,7 +126,7 @@ export class SegmentDirectory implements SegmentStore {
 
   /** Not those of other directories, which may share the thread. */
   abandonMerge(): void {
-    this.#merging?.giveUp();
+    for (const merging of this.#merges.keys()) merging.giveUp();
   }
 
   async open(segment: SegmentMetadata): Promise<SegmentSource> {
@@ -172,12 +171,10 @@ export class SegmentDirectory implements SegmentStore {
   async close(): Promise<void> {
     this.#closed = true;
     this.abandonMerge();
-    await Promise.allSettled(this.#merges);
+    await Promise.allSettled(this.#merges.values());
   }
 
-  async #merge(task: MergeTask): Promise<MergeResult> {
-    const merging = new Hurry();
-    this.#merging = merging;
+  async #merge(task: MergeTask, merging: Hurry): Promise<MergeResult> {
     const key = this.#keyFor(task.options);
     const inputs = [...task.runs.flat(), ...task.worn].map(
       ({ file, dataKey }) => [file, this.#keys.secretOf(dataKey)] as const,

@@ -2,6 +2,8 @@
  * The main thread's side of the segment worker. Tasks run one at a time: first flushes, on which
  * writes may wait, then merges, then hashes. If the worker dies, its task fails, and the next task
  * starts a new worker. An idle worker does not keep the process alive.
+ *
+ * Each further part of a compaction (`MergeTask.part`) has a worker of its own, from its first task on.
  */
 import { Worker } from 'node:worker_threads';
 import {
@@ -46,6 +48,8 @@ export class SegmentThread {
   #closed = false;
   readonly #hurry = new Hurry();
   readonly #merging = new Set<Hurry>();
+  /** By the part of a compaction, from 1 on. */
+  readonly #helpers = new Map<number, SegmentThread>();
 
   /** Pauses periodically, unless `hurry` is called. With `secret`, the files are encrypted. */
   async build(
@@ -73,7 +77,8 @@ export class SegmentThread {
     this.#merging.add(merging);
     const hurry = merging.shared;
     const task = { kind: 'merge', merge, directory, secrets, hurry } as const;
-    const result = await this.#inTurn(task).finally(() => this.#merging.delete(merging));
+    const thread = this.#threadOf(merge.part ?? 0);
+    const result = await thread.#inTurn(task).finally(() => this.#merging.delete(merging));
     if (result.kind === 'merged') return result.merge;
     throw unexpected(result);
   }
@@ -95,15 +100,26 @@ export class SegmentThread {
   }
 
   /**
-   * Resolves when the worker has ended. Unfinished tasks fail. The worker is asked to end and not
+   * Resolves when the workers have ended. Unfinished tasks fail. A worker is asked to end and not
    * terminated: stopping a thread within a call into SQLite can end the whole process.
    */
   async close(): Promise<void> {
+    this.#hurry.giveUp();
+    for (const merging of this.#merging) merging.giveUp();
+    await Promise.all([this, ...this.#helpers.values()].map((thread) => thread.#end()));
+  }
+
+  #threadOf(part: number): SegmentThread {
+    if (part === 0 || this.#closed) return this;
+    const helper = this.#helpers.get(part) ?? new SegmentThread();
+    this.#helpers.set(part, helper);
+    return helper;
+  }
+
+  async #end(): Promise<void> {
     this.#closed = true;
     const worker = this.#worker;
     if (worker === undefined) return;
-    this.#hurry.giveUp();
-    for (const merging of this.#merging) merging.giveUp();
     const ended = new Promise((resolve) => worker.once('exit', resolve));
     // Why: otherwise the process could end while this waits.
     worker.ref();

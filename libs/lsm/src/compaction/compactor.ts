@@ -1,6 +1,7 @@
 /**
  * Runs one compaction after another, as long as the picking policy finds one. It works beside the
- * flusher; the manifest applies the edits of both to its present state.
+ * flusher; the manifest applies the edits of both to its present state. A large merge is divided by
+ * key range into at most `compactors` parts, which run at the same time and are committed together.
  *
  * Invariant: the inputs of a compaction stay live until one commit replaces them all by the
  * outputs. If anything fails before, the outputs are removed. Once a commit was tried, it is
@@ -27,6 +28,7 @@ import { valueOptions } from '../value-options.ts';
 import { type Levels, LEVELS_MAX } from '../version/levels.ts';
 import { LEVEL_MAX } from '../version/manifest-edit.ts';
 import type { Manifest, ManifestEdit } from '../version/manifest.ts';
+import { type MergePart, mergeParts } from './merge-parts.ts';
 import { type Compaction, pickCompaction, type PickerState } from './picker.ts';
 import type { RewrappedKeys } from './reseal.ts';
 import { unreferred } from './value-wear.ts';
@@ -245,8 +247,9 @@ export class Compactor {
     );
     const isRewrittenSoon = from === 0 && to < LEVEL_MAX;
     const outputs: SegmentReader[] = [];
-    try {
-      let next: Uint8Array | undefined;
+    const failures: unknown[] = [];
+    const mergePart = async ({ from: begin, until }: MergePart, part: number): Promise<void> => {
+      let next = begin;
       do {
         const options: SegmentOptions = {
           formatVersion: SEGMENT_FORMAT_VERSION,
@@ -260,19 +263,24 @@ export class Compactor {
           mayEncrypt: mayEncrypt(),
         };
         const { segmentBytes, valueFileBytes } = config;
-        const limits = { segmentBytes, valueFileBytes };
-        const task = { runs, worn, from: next, ...limits, keys, watermark, isLowest, options };
+        const limits = { from: next, until, part, segmentBytes, valueFileBytes };
+        const task = { runs, worn, ...limits, keys, watermark, isLowest, options };
         if (urgency >= URGENT) segments.hurry();
         const result = await segments.merge(task);
         outputs.push(...(await this.#open(result.segments)));
         next = result.next;
         if (this.#stopping && next !== undefined) throw new Error('the engine is closing');
-      } while (next !== undefined);
-      return outputs;
-    } catch (error) {
-      await this.#giveUp(outputs);
-      throw error;
-    }
+      } while (next !== undefined && failures.length === 0);
+    };
+    // Why all are awaited: a part that still ran would leave files behind, and read removed ones.
+    await Promise.all(
+      mergeParts(runs, keys, config.compactors).map((range, part) =>
+        mergePart(range, part).catch((error: unknown) => void failures.push(error)),
+      ),
+    );
+    if (failures.length === 0) return outputs;
+    await this.#giveUp(outputs);
+    throw failures.find((error) => error instanceof Error && mustStop(error)) ?? failures[0];
   }
 
   async #open(written: readonly SegmentMetadata[]): Promise<readonly SegmentReader[]> {

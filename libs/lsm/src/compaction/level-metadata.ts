@@ -139,10 +139,13 @@ export class LevelMetadata {
   }
 
   #stem(key: Uint8Array): Uint8Array {
-    const { history } = this.#keys;
-    if (history === undefined || key[0] !== history.versions.begins) return key;
-    return key.subarray(0, Math.max(1, key.length - REVISION_BYTES));
+    return stemOf(key, this.#keys);
   }
+}
+
+export function stemOf(key: Uint8Array, { history }: KeyRules): Uint8Array {
+  if (history === undefined || key[0] !== history.versions.begins) return key;
+  return key.subarray(0, Math.max(1, key.length - REVISION_BYTES));
 }
 
 export function hasOnlyChanges(segment: SegmentMetadata, keys: KeyRules): boolean {

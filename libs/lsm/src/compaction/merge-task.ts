@@ -4,8 +4,8 @@ import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentOptions } from '../segment/segment-writer.ts';
 
 /**
- * Merges runs into one segment. A compaction is a sequence of such tasks, each of which begins
- * where the one before has ended. So a flush waits for one task at most.
+ * Merges runs into one segment. Each part of a compaction is a sequence of such tasks, each of which
+ * begins where the one before has ended. So a flush waits for one task at most.
  */
 export interface MergeTask {
   /**
@@ -15,6 +15,10 @@ export interface MergeTask {
   readonly runs: readonly (readonly SegmentMetadata[])[];
   /** The first key that is merged. Undefined: from the beginning. */
   readonly from: Uint8Array | undefined;
+  /** The first key that is not merged, never between two versions of a user key. Undefined: to the end. */
+  readonly until?: Uint8Array | undefined;
+  /** The part of the compaction, by default 0. Tasks of different parts may run at the same time. */
+  readonly part?: number;
   /**
    * The segment is closed when its blocks have this many bytes, as they are stored. It is also
    * closed before the first change (`HistoryRules`): later changes come after it, so a compaction
@@ -42,6 +46,6 @@ export interface MergeTask {
 export interface MergeResult {
   /** The new segment, and perhaps its value file. Empty if nothing was left to write. */
   readonly segments: readonly SegmentMetadata[];
-  /** Where the next task begins. Undefined: the runs are at their end. */
+  /** Where the next task begins. Undefined: the part is at its end. */
   readonly next: Uint8Array | undefined;
 }

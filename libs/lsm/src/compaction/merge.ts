@@ -5,6 +5,7 @@
  */
 import { assert } from '@kvstore/std';
 import { filterPrefixLengthOf } from '../key-rules.ts';
+import { compareSlice } from '../segment/byte-slice.ts';
 import type { SegmentProperties } from '../segment/segment-metadata.ts';
 import type { SegmentSource } from '../segment/segment-store.ts';
 import { SegmentWriter } from '../segment/segment-writer.ts';
@@ -33,7 +34,7 @@ export interface MergedRuns {
    * the sinks were not used.
    */
   readonly properties: readonly SegmentProperties[];
-  /** The first key that is kept after the segment. Undefined: the runs are at their end. */
+  /** The first key that is kept after the segment. Undefined: the part is at its end. */
   readonly next: Uint8Array | undefined;
 }
 
@@ -53,6 +54,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   const finish = (next: Uint8Array | undefined): MergedRuns => {
     return { properties: [writer.finish(), ...separator.finish()], next };
   };
+  const { until } = task;
   let isEmpty = true;
   let isFull = false;
   let hasChanges = false;
@@ -65,6 +67,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
       tree.next();
       continue;
     }
+    if (until !== undefined && compareSlice(top.key, 0, top.keyLength, until) >= 0) break;
     const sharedWithPrevious = sharedOf(top.code);
     if (sharedWithPrevious < shared) shared = sharedWithPrevious;
     const verdict = filter.judge(top, sharedWithPrevious);

@@ -39,7 +39,7 @@ export interface SegmentStore {
   /**
    * Merges runs into one segment in another thread. That segment is durable like one of `write`,
    * and must be committed before the next open. The inputs must stay until this resolves. Writes go
-   * before it unless it has begun.
+   * before it unless it has begun. Tasks of different parts may be given at the same time.
    *
    * Rejects with `SegmentError` if an input is damaged or the process must stop. After other errors
    * it may be called again.
@@ -52,7 +52,7 @@ export interface SegmentStore {
   remove(segments: readonly SegmentMetadata[]): Promise<void>;
   /** Something waits for the present task or the next write. Until then there are no pauses. */
   hurry(): void;
-  /** Nothing waits for the present merge any more. It rejects soon, if there is one. */
+  /** Nothing waits for the present merge any more. Its tasks reject soon, if there are any. */
   abandonMerge(): void;
   /** Opens a segment. Rejects with `SegmentError` if it is missing or has another size. */
   open(segment: SegmentMetadata): Promise<SegmentSource>;

@@ -5,7 +5,7 @@ const MIB = 1024 ** 2;
 const NODE: readonly ServicePart[] = ['gateway', 'consensus', 'storage'];
 
 const budget = (mib: number, parts = NODE, set = {}): MemoryBudget =>
-  budgetMemory({ limitBytes: mib * MIB, parts, set });
+  budgetMemory({ limitBytes: mib * MIB, cores: 8, parts, set });
 
 /** What may be held at a time, with the copies that a flush and a write on its way are made of. */
 function heldBytes(of: MemoryBudget): number {
@@ -37,6 +37,14 @@ test('a large machine has the defaults that the reference names', () => {
     isShort: false,
     warning: undefined,
   });
+});
+
+test('there are fewer compactors with few cores or little memory, unless their number is set', () => {
+  const compactors = (gib: number, cores: number, set = {}): number =>
+    budgetMemory({ limitBytes: gib * 1024 * MIB, cores, parts: NODE, set }).compactors;
+  expect(String(compactors(64, 32))).toBe(configTable.numCompactors.default);
+  expect([compactors(16, 4), compactors(16, 1), compactors(1, 8)]).toEqual([2, 1, 1]);
+  expect(compactors(1, 2, { compactors: 6 })).toBe(6);
 });
 
 test('a gateway alone collects as V8 likes, where there is memory', () => {

@@ -16,6 +16,8 @@ export interface MemorySettings {
   readonly blockCacheBytes: number;
   /** The cache of block indexes and filters. */
   readonly indexCacheBytes: number;
+  /** Threads that merge at a time. Each builds a segment and a value file in memory. */
+  readonly compactors: number;
 }
 
 export interface MemoryBudget extends MemorySettings {
@@ -46,6 +48,7 @@ export interface MemoryBudget extends MemorySettings {
 
 export interface MemoryBudgetOptions {
   readonly limitBytes: number;
+  readonly cores: number;
   readonly parts: readonly ServicePart[];
   /** What the operator has set. */
   readonly set: Partial<MemorySettings>;
@@ -59,6 +62,7 @@ const DEFAULTS = {
   numMemtables: 5,
   blockCacheBytes: 256 * MIB,
   indexCacheBytes: 128 * MIB,
+  compactors: 4,
   openSegments: 512,
   aheadBytes: 16 * MIB,
   bodyBytes: 1024 * MIB,
@@ -87,6 +91,9 @@ const MEMTABLE_BYTES_MIN = 2 * MIB;
 const SENT_COPIES = 6;
 /** The largest value must fit. */
 const PASSING_BYTES_MIN = MIB;
+
+/** For each of these a storage has one compactor. The other cores are left to the requests. */
+const PER_COMPACTOR = { bytes: 2048 * MIB, cores: 2 } as const;
 
 /** Memory of an open segment's SQLite connection. */
 const SEGMENT_BYTES = 300 * 1024;
@@ -119,6 +126,7 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
       set.blockCacheBytes ?? within(MIB, shares.blockCache, DEFAULTS.blockCacheBytes),
     indexCacheBytes:
       set.indexCacheBytes ?? within(MIB, shares.indexCache, DEFAULTS.indexCacheBytes),
+    compactors: set.compactors ?? compactorsOf(options),
     openSegments: within(16, shares.segments / SEGMENT_BYTES, DEFAULTS.openSegments),
     aheadBytes: within(MIB, shares.ahead, DEFAULTS.aheadBytes),
     bodyBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.bodyBytes),
@@ -129,6 +137,11 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
     isShort: limitBytes * GARBAGE_SHARE < RELAXED_GARBAGE_BYTES,
     warning: spareBytes < setBytes ? warningOf(limitBytes, needBytes, setBytes) : undefined,
   };
+}
+
+function compactorsOf({ limitBytes, cores }: MemoryBudgetOptions): number {
+  const affordable = Math.min(limitBytes / PER_COMPACTOR.bytes, cores / PER_COMPACTOR.cores);
+  return within(1, affordable, DEFAULTS.compactors);
 }
 
 function needOf({ parts }: MemoryBudgetOptions): number {

@@ -1,0 +1,38 @@
+/**
+ * Divides a merge into key ranges that can be merged at the same time (subcompactions, as in RocksDB).
+ *
+ * Invariant: all versions of a user key are in one part. A part that saw only the older ones would
+ * keep a version whose removal another part drops.
+ */
+import { compareBytes } from '@kvstore/std';
+import type { KeyRules } from '../key-rules.ts';
+import { type Segments, stemOf } from './level-metadata.ts';
+
+/** Each part ends with a segment that is not full, so smaller parts would leave many small files. */
+const PART_SEGMENTS_MIN = 2;
+
+/** Undefined: without a bound. */
+export interface MergePart {
+  readonly from: Uint8Array | undefined;
+  readonly until: Uint8Array | undefined;
+}
+
+/** In key order, and at least one. Each has about as many segments of the longest run. */
+export function mergeParts(
+  runs: readonly Segments[],
+  keys: KeyRules,
+  partsMax: number,
+): readonly MergePart[] {
+  const longest = runs.reduce((one, other) => (other.length > one.length ? other : one), []);
+  const count = Math.min(partsMax, Math.floor(longest.length / PART_SEGMENTS_MIN));
+  const parts: MergePart[] = [];
+  let from: Uint8Array | undefined;
+  for (let part = 1; part < count; part++) {
+    const { firstKey } = longest[Math.floor((part * longest.length) / count)] as Segments[number];
+    const until = stemOf(firstKey, keys);
+    if (from !== undefined && compareBytes(until, from) <= 0) continue;
+    parts.push({ from, until });
+    from = until;
+  }
+  return [...parts, { from, until: undefined }];
+}
