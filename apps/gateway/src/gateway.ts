@@ -18,7 +18,7 @@ import { credentialsOf } from './http/websocket/socket-credentials.ts';
 import { refuseSocket } from './http/watch/refused-socket.ts';
 import { WatchSocket } from './http/watch/watch-socket.ts';
 import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
-import { GrpcServer } from './grpc/grpc-server.ts';
+import { type GrpcLimits, GrpcServer } from './grpc/grpc-server.ts';
 import { GatewayModule, type GatewayModuleOptions } from './gateway.module.ts';
 import { withJsonRoutes } from './http/json/hot-json-routes.ts';
 import { hotKeyRoutes } from './http/keys/hot-key-routes.ts';
@@ -38,6 +38,7 @@ export interface GatewayOptions
   /** Absent: the store has no other gateways. */
   readonly exchangeProtection?: ExchangeProtection;
   readonly httpLimits?: Partial<HttpLimits>;
+  readonly grpcLimits?: GrpcLimits;
   /** Undefined: both ports speak without TLS. */
   readonly tls?: GatewayTls | undefined;
   /** Origins of pages that may use the REST API. `*`: all. */
@@ -78,7 +79,7 @@ export class Gateway {
     this.#openGateways = openGateways;
     http.serveHot(withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls));
     this.#sockets = serveSockets(http, service, log);
-    this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax);
+    this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits);
     if (tls !== undefined) serveBehind(tls, http, this.#grpc);
     health.addReadiness('cluster', () => service.kv.notReady);
     health.addInquiry('members', () => faultyMembers(service));

@@ -4,7 +4,7 @@
  */
 import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { hasEncryption } from '@kvstore/config';
+import { type Config, hasEncryption } from '@kvstore/config';
 import { type Bus, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
@@ -26,7 +26,7 @@ import {
   observeClient,
   openRequestMonitor,
 } from '@kvstore/service';
-import { Gateway } from './gateway.ts';
+import { Gateway, type GatewayOptions } from './gateway.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
 
 type ControlServices = ConstructorParameters<typeof ControlTransport>[0]['services'];
@@ -70,6 +70,11 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     access,
     heldBytesMax: memory.requestBytes,
     sentBytesMax: memory.sentBytes,
+    batchLimits: {
+      writesMax: config.writeBatchSize,
+      writeBytesMax: config.writeBatchBytes,
+      readsMax: config.readBatchSize,
+    },
     backup: config.backupName,
   });
   const isAudited =
@@ -91,6 +96,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     grpcPort: config.grpcPort,
     corsOrigins: config.corsOrigins,
     bodiesBytesMax: memory.bodyBytes,
+    ...connectionLimits(config),
     identity: { cluster, group, gateway: name, version, plainTraffic, ...host.identity },
     monitor: openRequestMonitor(start, metrics, name),
     authenticator: await openAuthenticator(config, { log, shutdown, access }),
@@ -117,4 +123,19 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     shutdown.add('name monitor', async () => stopMonitor());
   };
   return { gateway, client, health, hasTls: tls !== undefined, claim };
+}
+
+/** What is unset keeps the default of its protocol. */
+function connectionLimits(config: Config): Pick<GatewayOptions, 'httpLimits' | 'grpcLimits'> {
+  const { maxConnections, maxIdleTime, keepAliveTime, keepAliveTimeout } = config;
+  const connections = maxConnections === undefined ? {} : { connectionsMax: maxConnections };
+  return {
+    httpLimits: { ...connections, ...(maxIdleTime && { keepAliveTimeoutMs: maxIdleTime }) },
+    grpcLimits: {
+      ...connections,
+      ...(maxIdleTime && { idleMsMax: maxIdleTime }),
+      keepaliveMs: keepAliveTime,
+      keepaliveTimeoutMs: keepAliveTimeout,
+    },
+  };
 }

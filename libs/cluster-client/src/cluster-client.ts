@@ -33,6 +33,7 @@ import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore
 import { type AccessView, TrustedAccess } from './access-view.ts';
 import { advanceRevision } from './advance-revision.ts';
 import { BackupClient } from './backup-client.ts';
+import { BATCH_LIMITS, type BatchLimits } from './batch-limits.ts';
 import type { CallTracer, WriteRoute } from './call-tracer.ts';
 import type {
   GetRequest,
@@ -87,6 +88,7 @@ export interface ClusterClientOptions {
   readonly heldBytesMax?: number;
   /** Bytes of writes on their way, each of which is in memory in several forms. */
   readonly sentBytesMax?: number;
+  readonly batchLimits?: BatchLimits;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -161,6 +163,7 @@ export class ClusterClient implements KvClient {
     this.#access = options.access ?? new TrustedAccess();
     const shared = {
       access: this.#access,
+      batchLimits: options.batchLimits ?? BATCH_LIMITS,
       bus: lanes.data,
       clock,
       timers,

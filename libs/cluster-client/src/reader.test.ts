@@ -25,6 +25,7 @@ import {
   term,
 } from '@kvstore/std';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { BATCH_LIMITS } from './batch-limits.ts';
 import { ClusterClient } from './cluster-client.ts';
 import type { GetRequest } from './kv-client.ts';
 
@@ -49,6 +50,8 @@ class ScriptedCluster {
   /** How often the leader was asked for an index. */
   rounds = 0;
   areStoragesHealthy = true;
+  /** The most gets that one request has had. */
+  largestBatch = 0;
   /** The index that the last read of a key had to wait for. */
   readonly awaited = new Map<string, LogIndex>();
   /** Keys that each storage was asked for. */
@@ -77,6 +80,7 @@ class ScriptedCluster {
     const codec = frames('storage', node);
     this.bus.subscribe(this.#subjects.storage(node, 'read'), ({ payload, respond }) => {
       const { reads, minIndex } = codec.receive(payload, FrameKind.read, decodeRead)!.body;
+      this.largestBatch = Math.max(this.largestBatch, reads.length);
       for (const { key } of reads) this.awaited.set(decodeUtf8(key), minIndex);
       this.asked.get(node)!.push(...reads.map(({ key }) => decodeUtf8(key)));
       if (this.silent.has(node)) return;
@@ -128,11 +132,10 @@ describe('a reader', () => {
   /** What the lease of a leader in this process allows. */
   let leased: LogIndex | undefined;
 
-  beforeEach(async () => {
-    leased = undefined;
-    cluster = new ScriptedCluster();
+  const startClient = async (batchLimits = BATCH_LIMITS): Promise<void> => {
     client = new ClusterClient({
       ...identity,
+      batchLimits,
       gateway: 'gateway-1',
       incarnation: 1,
       nodes,
@@ -149,12 +152,26 @@ describe('a reader', () => {
       const { kind } = await client.get(get('first'), 1_000);
       return kind === 'not-found';
     });
+  };
+
+  beforeEach(async () => {
+    leased = undefined;
+    cluster = new ScriptedCluster();
+    await startClient();
   });
 
   afterEach(async () => {
     client.stop();
     await cluster.stop();
     expect(failures).toEqual([]);
+  });
+
+  test('cuts its batches at a lower limit', async () => {
+    client.stop();
+    await startClient({ ...BATCH_LIMITS, readsMax: 3 });
+    const answers = Array.from({ length: 10 }, (_, n) => client.get(get(`k${n}`), 60_000));
+    for (const { kind } of await Promise.all(answers)) expect(kind).toBe('not-found');
+    expect(cluster.largestBatch).toBe(3);
   });
 
   test('does not ask the leader in a loop while no storage is healthy', async () => {

@@ -8,6 +8,7 @@ import type { Clock } from '@kvstore/std';
 import type { Query } from '@kvstore/state-machine';
 import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-client.ts';
 import type { AccessView } from './access-view.ts';
+import type { BatchLimits } from './batch-limits.ts';
 import { overloaded, RETRY_AFTER_MS } from './read-results.ts';
 import { ReadRounds, type ReadRoundsOptions } from './read-rounds.ts';
 import { StorageReads } from './storage-reads.ts';
@@ -17,6 +18,7 @@ import { fail, waitingGet, waitingQuery, type WaitingRead } from './waiting-read
 export interface ReaderOptions extends ReadRoundsOptions {
   readonly clock: Clock;
   readonly access: AccessView;
+  readonly batchLimits: BatchLimits;
   readonly waitingReadsMax: number;
   /** How many of them may be queries, whose answers may each fill a frame. */
   readonly waitingQueriesMax: number;

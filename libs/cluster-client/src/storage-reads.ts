@@ -11,7 +11,6 @@ import {
   encodeRead,
   type FrameCodec,
   FrameKind,
-  Limits,
   openAnswer,
   type ReadReply,
   ReadStatus,
@@ -27,6 +26,7 @@ import {
   type Revision,
 } from '@kvstore/std';
 import type { AccessView } from './access-view.ts';
+import type { BatchLimits } from './batch-limits.ts';
 import { getResultOf, overloaded, queryAnswerOf } from './read-results.ts';
 import type { Routing } from './routing.ts';
 import {
@@ -46,6 +46,7 @@ export interface StorageReadsOptions {
   readonly routing: Routing;
   readonly clock: Clock;
   readonly access: AccessView;
+  readonly batchLimits: BatchLimits;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -104,7 +105,7 @@ export class StorageReads {
         continue;
       }
       together.push(read);
-      if (together.length === Limits.readBatchMax) {
+      if (together.length === this.#options.batchLimits.readsMax) {
         this.#sendGets(together, minIndex);
         together = [];
       }

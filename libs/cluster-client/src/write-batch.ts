@@ -1,7 +1,8 @@
 /** Encodes waiting writes into a batch. Pure: `Writer` decides what is sent, when and how often. */
 import { encodeCommand } from '@kvstore/state-machine';
-import { appendCommand, beginBatch, Limits } from '@kvstore/contract';
+import { appendCommand, beginBatch } from '@kvstore/contract';
 import { ByteWriter } from '@kvstore/std';
+import type { BatchLimits } from './batch-limits.ts';
 import type { PendingWrite } from './outstanding-batch.ts';
 import type { Session } from './session.ts';
 
@@ -11,12 +12,16 @@ export function bytesOf(requests: readonly PendingWrite[]): number {
 }
 
 /** How many requests from `start` make the next batch: at least one. */
-export function cutBatch(queue: readonly PendingWrite[], start: number): number {
+export function cutBatch(
+  queue: readonly PendingWrite[],
+  start: number,
+  limits: BatchLimits,
+): number {
   let bytes = 0;
   let count = 0;
-  for (let i = start; i < queue.length && count < Limits.batchCommandsMax; i++) {
+  for (let i = start; i < queue.length && count < limits.writesMax; i++) {
     bytes += (queue[i] as PendingWrite).bytesMax;
-    if (count > 0 && bytes > Limits.batchBytesMax) break;
+    if (count > 0 && bytes > limits.writeBytesMax) break;
     count += 1;
   }
   return count;

@@ -214,6 +214,20 @@ describe('a writer', () => {
       ),
     );
 
+  test.each([
+    { writesMax: 3, writeBytesMax: Limits.batchBytesMax, largest: 3 },
+    { writesMax: 512, writeBytesMax: 2.5 * commandBytesMax(put('k0')), largest: 2 },
+    { writesMax: 512, writeBytesMax: 1, largest: 1 },
+  ])('cuts its batches at lower limits: %j', async ({ largest, ...limits }) => {
+    client.stop();
+    startClient(realClock, realTimers, { batchLimits: { ...limits, readsMax: 1 } });
+    await eventually('ready', () => client.notReady === undefined);
+    const keys = Array.from({ length: 10 }, (_, n) => `k${n}`);
+    await Promise.all(keys.map((key) => client.write(put(key), 60_000)));
+    expect(keysProposed()).toEqual(expect.arrayContaining(keys));
+    expect(Math.max(...scripted.proposed.map(({ commands }) => commands.length))).toBe(largest);
+  });
+
   test('makes one batch of the requests of following turns, while each brings more, of five at most', async () => {
     const answers: Promise<unknown>[] = [];
     await new Promise<void>((resolve) => {

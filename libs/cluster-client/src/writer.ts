@@ -50,6 +50,7 @@ import {
   type RaiseLevelCommand,
   type WriteRequest,
 } from '@kvstore/state-machine';
+import type { BatchLimits } from './batch-limits.ts';
 import type { WriteRoute } from './call-tracer.ts';
 import { Gathering } from './gathering.ts';
 import {
@@ -74,6 +75,7 @@ export interface WriterOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  readonly batchLimits: BatchLimits;
   readonly queuedRequestsMax: number;
   readonly heldBytesMax: number;
   readonly sentBytesMax: number;
@@ -214,7 +216,8 @@ export class Writer {
     }
     let taken = 0;
     while (taken < this.#queue.length && !this.#session.full) {
-      const requests = this.#queue.slice(taken, taken + cutBatch(this.#queue, taken));
+      const count = cutBatch(this.#queue, taken, this.#options.batchLimits);
+      const requests = this.#queue.slice(taken, taken + count);
       const sentBytes = this.#sentBytes + bytesOf(requests);
       // Why at least one: otherwise a value above `sentBytesMax` could never be sent.
       if (this.#sentBytes > 0 && sentBytes > this.#options.sentBytesMax) break;

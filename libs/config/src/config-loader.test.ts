@@ -88,6 +88,11 @@ test('defaults apply when nothing is given', async () => {
     host: '127.0.0.1',
     httpPort: 8080,
     grpcPort: 9090,
+    keepAliveTime: 60_000,
+    keepAliveTimeout: 20_000,
+    writeBatchSize: 512,
+    writeBatchBytes: 256 * 1024,
+    readBatchSize: 512,
     metricsPort: 2112,
     logLevel: 'info',
     logReserve: 256 * 1024 ** 2,
@@ -180,6 +185,28 @@ test('the specification’s whole storage section is read, but for writes that c
   expect(error.message).toBe(
     'badger_config.sync_writes in kvstore.yaml has the value false: expected true: an acknowledged write is never lost, so it is on disk before its answer; remove the option, or set it to true',
   );
+});
+
+test('connections and batches have sections of their own', async () => {
+  const file = `
+connection_pool: { max_connections: 50, max_idle_time: 5m, keep_alive_time: 9s, keep_alive_timeout: 2s }
+batching: { write_batch_size: 8, write_batch_bytes: 4KB, read_batch_size: 16 }
+`;
+  expect(await load({ files: { 'kvstore.yaml': file } })).toMatchObject({
+    ...{ maxConnections: 50, maxIdleTime: 300_000, keepAliveTime: 9_000, keepAliveTimeout: 2_000 },
+    ...{ writeBatchSize: 8, writeBatchBytes: 4_096, readBatchSize: 16 },
+  });
+});
+
+test.each([
+  ['--max-connections=0', 'an integer of 1..1000000'],
+  ['--max-idle-time=500ms', 'a duration from 1s to 1d'],
+  ['--keep-alive-time=2d', 'a duration from 1s to 1d'],
+  ['--write-batch-size=513', 'an integer of 1..512'],
+  ['--write-batch-bytes=1MB', 'from 1KB to 256KB'],
+  ['--read-batch-size=0', 'an integer of 1..512'],
+])('%s is refused with its range', async (flag, range) => {
+  expect((await failure({ argv: [flag] })).message).toContain(range);
 });
 
 test('several values are a list in the file, or one text with commas', async () => {

@@ -6,7 +6,6 @@
 import { capacityPlan } from './capacity-plan.ts';
 import {
   alwaysTrue,
-  anchorInterval,
   auditEvents,
   byteSize,
   CIPHER_SUITES,
@@ -15,6 +14,7 @@ import {
   duration,
   host,
   integer,
+  interval,
   masterKeys,
   name,
   names,
@@ -49,6 +49,7 @@ export interface OptionRow<T> {
   readonly doc: string;
 }
 
+const KiB = 1024;
 const MiB = 1024 ** 2;
 const GiB = 1024 ** 3;
 
@@ -318,6 +319,67 @@ export const configTable = {
     ...within('tls', 'cipher_suites'),
   },
   grpcPort: row('grpc_port', port, '9090', 'Port of the gRPC API; 0 takes a free one.'),
+  maxConnections: {
+    ...optionalRow(
+      'max_connections',
+      integer('integer', 1, 1_000_000),
+      'Connections that a gateway accepts on its REST port, and as many on its gRPC port; further ones are closed. Unset: 20,000 and 10,000.',
+    ),
+    section: 'connection_pool',
+  },
+  maxIdleTime: {
+    ...optionalRow(
+      'max_idle_time',
+      interval,
+      'Time without a request after which a gateway closes a connection, from 1s to 1d. Unset: 75s for REST, 30m for gRPC.',
+    ),
+    section: 'connection_pool',
+  },
+  keepAliveTime: {
+    ...row(
+      'keep_alive_time',
+      interval,
+      '1m',
+      'Time without a byte from a gRPC client after which the gateway sends it a ping, from 1s to 1d.',
+    ),
+    section: 'connection_pool',
+  },
+  keepAliveTimeout: {
+    ...row(
+      'keep_alive_timeout',
+      interval,
+      '20s',
+      'Time that the client has to answer this ping before its connection is closed, from 1s to 1d.',
+    ),
+    section: 'connection_pool',
+  },
+  writeBatchSize: {
+    ...row(
+      'write_batch_size',
+      integer('integer', 1, 512),
+      '512',
+      'Most writes that a gateway proposes as one batch, up to 512. Batches grow with the load up to this.',
+    ),
+    section: 'batching',
+  },
+  writeBatchBytes: {
+    ...row(
+      'write_batch_bytes',
+      byteSize(KiB, 256 * KiB),
+      '256KB',
+      'Largest size of such a batch, from 1KB to 256KB; a larger write is a batch of its own.',
+    ),
+    section: 'batching',
+  },
+  readBatchSize: {
+    ...row(
+      'read_batch_size',
+      integer('integer', 1, 512),
+      '512',
+      'Most gets that a gateway sends to a storage in one message, up to 512.',
+    ),
+    section: 'batching',
+  },
   linkPort: optionalRow(
     'link_port',
     port,
@@ -383,7 +445,7 @@ export const configTable = {
   auditAnchorInterval: {
     ...row(
       'audit_anchor_interval',
-      anchorInterval,
+      interval,
       '1m',
       'How often the last audit record is noted in the store. Only the removal of later records can go unnoticed.',
     ),
@@ -754,6 +816,8 @@ type OptionalField =
   | 'natsTlsCaFile'
   | 'natsTlsCertFile'
   | 'natsTlsKeyFile'
+  | 'maxConnections'
+  | 'maxIdleTime'
   | 'linkPort'
   | 'linkHost'
   | 'linkAddress'

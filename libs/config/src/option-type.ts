@@ -240,7 +240,8 @@ export const auditEvents = listType('event,…', `some of ${AUDIT_EVENTS.join(',
   list.every((each) => AUDIT_EVENTS.some((known) => known === each)) ? list : undefined,
 ) as OptionType<readonly (typeof AUDIT_EVENTS)[number][]>;
 
-export const anchorInterval = optionType('duration', 'a duration from 1s to 1d', (value) => {
+/** In milliseconds. */
+export const interval = optionType('duration', 'a duration from 1s to 1d', (value) => {
   const ms = parseDuration(value) ?? 0;
   return ms >= 1_000 && ms <= 86_400_000 ? ms : undefined;
 });

@@ -25,6 +25,8 @@ const SERVICE_NAME = 'kvstore.v1.KVStore';
 const MESSAGE_BYTES_MAX = 24 * 1024 * 1024;
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
+export type GrpcLimits = NonNullable<ConstructorParameters<typeof RpcServer>[0]['limits']>;
+
 export class GrpcServer {
   readonly #service: Service;
   readonly #health = new HealthService([SERVICE_NAME]);
@@ -32,15 +34,16 @@ export class GrpcServer {
   #listener: TlsListener | undefined;
 
   /** `bodiesBytesMax`: size limit for messages that are arriving or not answered yet. */
-  constructor(service: Service, log: EventLog, bodiesBytesMax = Infinity) {
+  constructor(service: Service, log: EventLog, bodiesBytesMax = Infinity, limits: GrpcLimits = {}) {
     this.#service = service;
     this.#server = new RpcServer({
       refusalOf: (metadata, socket) => this.#refusalOf(metadata, socket),
+      limits,
       messageBytesMax: MESSAGE_BYTES_MAX,
       bufferedBytesMax: Math.min(BUFFERED_BYTES_MAX, bodiesBytesMax),
       onError: (error) => log.event('error', 'call failed', { err: error }),
       onDrop: rarely(() => {
-        const remedy = 'let clients share channels, or add a gateway';
+        const remedy = 'let clients share channels, raise max_connections, or add a gateway';
         log.event('error', 'too many gRPC connections: further ones are closed', { remedy });
       }),
       onTick: () => this.#health.set(service.kv.notReady === undefined),

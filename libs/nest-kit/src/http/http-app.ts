@@ -110,7 +110,7 @@ export class HttpApp {
     server.on(
       'drop',
       rarely(() => {
-        const remedy = 'let clients share connections, or add a gateway';
+        const remedy = 'let clients share connections, raise max_connections, or add a gateway';
         options.log.event('error', full, { remedy });
       }),
     );
