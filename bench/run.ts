@@ -3,6 +3,7 @@ import { benchBackup } from './backup.ts';
 import { benchClient } from './client.ts';
 import { benchCold } from './cold.ts';
 import { benchCompare } from './compare.ts';
+import { benchCount } from './count.ts';
 import { benchEngine } from './engine.ts';
 import { benchIdle } from './idle.ts';
 import { benchLog } from './log.ts';
@@ -22,6 +23,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   spec: benchSpec,
   peers: benchPeers,
   compare: benchCompare,
+  count: benchCount,
   watch: benchWatch,
   client: benchClient,
   idle: benchIdle,

@@ -51,6 +51,8 @@ export interface Dialect {
   rest(operation: Operation, key: string): RestRequest;
   /** Puts the value under at most a hundred keys. */
   putAll(keys: readonly string[]): RestRequest;
+  /** Asks how many keys there are from this one on; the answer has the field `count`. */
+  countFrom(key: string): RestRequest;
   /** A get under the lease of the leader. A system without one gets its usual request. */
   leaseGet?(key: string): RestRequest;
   /** The values in the body of an answer. */

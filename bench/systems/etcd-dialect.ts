@@ -94,6 +94,10 @@ export const etcdDialect: Dialect = {
     const success = keys.map((key) => ({ request_put: requestOf('put', key, base64) }));
     return { method: 'POST', path: PATHS.transaction, body: JSON.stringify({ success }) };
   },
+  countFrom(key) {
+    const range = { key: base64(Buffer.from(key)), range_end: base64(END), count_only: true };
+    return { method: 'POST', path: PATHS.range, body: JSON.stringify(range) };
+  },
   restValues(_operation, body) {
     const reply = JSON.parse(body.toString()) as Range<string> & Transaction<string>;
     return valuesOf(reply).map((value) => Buffer.from(value, 'base64'));

@@ -99,6 +99,11 @@ export const kvstoreDialect: Dialect = {
     const entries = keys.map((key) => ({ key, value: VALUE.toString() }));
     return { method: 'POST', path: '/api/v1/batch/put', body: JSON.stringify({ entries }) };
   },
+  countFrom: (key) => ({
+    method: 'GET',
+    path: `/api/v1/keys?start=${key}&count_only=true&timeout=60s`,
+    body: '',
+  }),
   leaseGet: (key) => ({ method: 'GET', path: `/api/v1/keys/${key}?consistency=lease`, body: '' }),
   restValues,
   grpc: (operation) => methods[operation],
