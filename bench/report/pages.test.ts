@@ -82,6 +82,12 @@ test('a run replaces the figures of the last one, and nothing around them', () =
   for (const name of PAGES) expect(squeezed(name)).not.toMatch(/3,000 . 4,000/);
 });
 
+test('the projection is replaced by a run that has one, and by no other', () => {
+  writePages({ ...run, projection: 'THE TABLE' }, origin, root);
+  writePages(run, { ...origin, commit: 'def5678' }, root);
+  expect(read('docs/benchmarks.md')).toMatch(/<!-- projection -->\s+THE TABLE\s+.*`abc1234`/);
+});
+
 test('when a page lacks its markers, neither page is changed', () => {
   writeFileSync(join(root, 'README.md'), '# KVStore\n');
   const before = PAGES.map(read);

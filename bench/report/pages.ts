@@ -10,7 +10,6 @@ import type { Row, Side } from './pair-summary.ts';
 import { cell, markdownTable, ratioCell } from './table.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const FIGURES = /(?<=<!-- figures -->\n)[\s\S]*?(?=<!-- \/figures -->)/;
 
 export interface Run {
   /** Each has two sides: ours, then etcd's. */
@@ -22,6 +21,8 @@ export interface Run {
     readonly memoryMB: number;
   }[];
   readonly warnings: readonly string[];
+  /** As a table, if the run has the workloads for it. */
+  readonly projection?: string | undefined;
 }
 
 export interface Origin {
@@ -36,14 +37,31 @@ export function originOf(args: readonly string[]): Origin {
 }
 
 export function writePages(run: Run, origin: Origin, root = ROOT): void {
-  const pages = { 'docs/benchmarks.md': fullTable(run, origin), 'README.md': headline(run) };
-  const changed = Object.entries(pages).map(([name, figures]) => {
+  const blocks = [
+    ['docs/benchmarks.md', 'figures', fullTable(run, origin)],
+    ['docs/benchmarks.md', 'projection', projection(run, origin)],
+    ['README.md', 'figures', headline(run)],
+  ] as const;
+  const changed = new Map<string, string>();
+  for (const [name, marker, text] of blocks) {
+    if (text === undefined) continue;
     const path = join(root, name);
-    const page = readFileSync(path, 'utf8');
-    if (!FIGURES.test(page)) throw new Error(`${name} lacks <!-- figures --> … <!-- /figures -->`);
-    return [path, page.replace(FIGURES, () => `\n${figures}\n\n`)] as const;
-  });
+    const page = changed.get(path) ?? readFileSync(path, 'utf8');
+    const block = new RegExp(`(?<=<!-- ${marker} -->\\n)[^]*?(?=<!-- /${marker} -->)`);
+    if (!block.test(page))
+      throw new Error(`${name} lacks <!-- ${marker} --> … <!-- /${marker} -->`);
+    changed.set(
+      path,
+      page.replace(block, () => `\n${text}\n\n`),
+    );
+  }
   for (const [path, page] of changed) writeFileSync(path, page);
+}
+
+/** A run without a projection leaves the last one, which therefore names its own origin. */
+function projection({ projection: table, systems, machine }: Run, { commit }: Origin) {
+  const from = `${systems[0]?.title}, at \`${commit}\`, on ${machine.model ?? 'an unknown CPU'}`;
+  return table && `${table}\n\nProjected from: ${from}.`;
 }
 
 function fullTable({ rows, machine, systems, warnings }: Run, { commit, args }: Origin): string {
@@ -71,8 +89,16 @@ function fullTable({ rows, machine, systems, warnings }: Run, { commit, args }: 
       ({ title, idleMB, memoryMB }) =>
         `- ${title}: ${idleMB} MB of memory when idle, ${memoryMB} MB after the run`,
     ),
+    ...memoryRatio(systems),
     ...warnings.map((warning) => `- Warning: ${warning}`),
   ].join('\n');
+}
+
+function memoryRatio([ours, etcd]: Run['systems']): readonly string[] {
+  if (ours === undefined || etcd === undefined) return [];
+  return [
+    `- After the run, KVStore has ${cell(ours.memoryMB / etcd.memoryMB, 1)} times the memory of etcd`,
+  ];
 }
 
 /** Every workload of the run, so that the README cannot quote only the wins. */

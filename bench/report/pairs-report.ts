@@ -5,11 +5,13 @@
 import { REST_CONNECTIONS } from '../load/works.ts';
 import type { ProcessMemory } from '../measure/process-usage.ts';
 import { round, sum } from '../measure/statistics.ts';
-import type { PairsOptions, SystemRun } from '../pairs.ts';
+import type { ClusterPairOptions } from '../pair-options.ts';
+import type { SystemRun } from '../pairs.ts';
 import { KEYS, VALUE_BYTES } from '../systems/dialect.ts';
 import { type Machine, machine } from './machine.ts';
 import { type Origin, writePages } from './pages.ts';
 import { type Row, type Side, summarize } from './pair-summary.ts';
+import { projectionTable } from './projection.ts';
 import { cell, printTable, ratioCell, warn } from './table.ts';
 import { printThreads } from './thread-table.ts';
 
@@ -19,7 +21,7 @@ export interface PairsReportInput {
   readonly benchmark: string;
   /** Ours first. */
   readonly runs: readonly SystemRun[];
-  readonly options: PairsOptions;
+  readonly options: ClusterPairOptions;
   /** Where the data was. */
   readonly directory: string;
   /** Peers that were not measured, and why. */
@@ -44,10 +46,18 @@ export function pairsReport({
   for (const row of rows) printThreads(row);
   printWorks(rows, names);
   printMemory(runs);
+  const projection = options.atFollower ? undefined : projectionTable(rows);
+  if (projection !== undefined) {
+    process.stderr.write(`A projection for nodes of eight cores:\n\n${projection}\n\n`);
+  }
   const warnings = [...skipped, ...machineWarnings(on), ...rows.flatMap(rowWarnings)];
+  if (options.counts && rows[0]?.sides.get(names[0] ?? '')?.byThread.systemCalls === undefined) {
+    warn('system calls SKIPPED: they need perf, and the permission to read tracepoints');
+  }
   for (const warning of warnings) warn(warning);
   const systems = runs.map(describe);
-  if (origin !== undefined) writePages({ rows, machine: on, systems, warnings }, origin);
+  if (origin !== undefined)
+    writePages({ rows, machine: on, systems, warnings, projection }, origin);
   return {
     benchmark,
     machine: on,
@@ -56,6 +66,7 @@ export function pairsReport({
     rounds: options.rounds,
     secondsPerRound: options.seconds,
     warmUpSeconds: options.warmUpSeconds,
+    layout: options.layout,
     restConnections: REST_CONNECTIONS,
     warnings,
     systems,
