@@ -72,6 +72,7 @@ export class Memtable implements Layer {
   #search = new Int32Array(64);
   #searchBytes = new Uint8Array(this.#search.buffer);
   #searchLength = 0;
+  #prefixLength = 0;
 
   constructor(filterPrefixLength: FilterPrefixLength);
   constructor(shared: SharedMemtable);
@@ -231,11 +232,14 @@ export class Memtable implements Layer {
   }
 
   #firstOfPrefix(hash: number, length: number): number {
-    return this.#index.find(
-      hash,
-      (node) => this.filterPrefixLengthOf(node) === length && this.#sharesPrefix(node, length),
-    );
+    this.#prefixLength = length;
+    return this.#index.find(hash, this.#hasPrefix);
   }
+
+  /** One function for all searches, so that none creates a closure. */
+  readonly #hasPrefix = (node: number): boolean =>
+    this.filterPrefixLengthOf(node) === this.#prefixLength &&
+    this.#sharesPrefix(node, this.#prefixLength);
 
   #findOrInsert(key: Uint8Array): number {
     this.#startSearch(key);
@@ -343,7 +347,8 @@ export class Memtable implements Layer {
       this.#setWord(node, VALUE_LENGTH, TOMBSTONE_LENGTH);
       return;
     }
-    const address = this.#values.allocate(value.length);
+    // Why a multiple of 8: into shared memory, V8 copies byte by byte unless both sides are aligned.
+    const address = this.#values.allocate((value.length + 7) & ~7 || 8);
     const bytes = this.#values.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
     bytes.set(value, (address & WORD_MASK) << 2);
     this.#setWord(node, VALUE_ADDRESS, address);

@@ -48,9 +48,9 @@ export class Block {
   }
 
   /** The first entry at or after `from`, if it shares the first `prefixLength` bytes. */
-  first(from: Uint8Array, prefixLength: number): CursorEntry | undefined {
+  first(from: Uint8Array, prefixLength: number, entry: CursorEntry): CursorEntry | undefined {
     const isFound = this.#seek(from) !== this.#restartsAt && this.#begins(from, prefixLength);
-    return isFound ? this.#describeFound(from, new CursorEntry()) : undefined;
+    return isFound ? this.#describeFound(from, entry) : undefined;
   }
 
   /** The cursor describes its entries in `entry`. */

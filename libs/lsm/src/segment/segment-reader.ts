@@ -27,6 +27,8 @@ import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
 const PART_NAMES = { index: 'index', filter: 'filter', properties: 'properties' } as const;
+/** For `first`, which is done with it when it returns. */
+const firstEntry = new CursorEntry();
 
 export interface SegmentCaches {
   readonly blocks: ByteBoundedCache<Block>;
@@ -102,7 +104,7 @@ export class SegmentReader implements Layer {
     const block = index.blockAtOrAfter(from);
     if (block === index.blocks) return undefined;
     try {
-      const entry = this.block(block).first(from, prefixLength);
+      const entry = this.block(block).first(from, prefixLength, firstEntry);
       if (entry === undefined) return undefined;
       entry.referrer = this;
       return entry.stored();
