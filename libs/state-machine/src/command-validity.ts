@@ -68,7 +68,7 @@ export function invalidContent(content: Content): string | undefined {
   const invalid = invalidTtl(ttlMs);
   if (invalid !== undefined) return invalid;
   if (lease !== undefined && ttlMs !== undefined) return 'a key has a time to live or a lease';
-  if (utf8Length(contentType) > CONTENT_TYPE_BYTES_MAX) {
+  if (isLonger(contentType, CONTENT_TYPE_BYTES_MAX)) {
     return 'a content type has at most 255 bytes';
   }
   if (contentEncoding.length > CONTENT_ENCODING_CHARACTERS_MAX) {
@@ -82,7 +82,12 @@ export function invalidContent(content: Content): string | undefined {
 
 function isTag(tag: Tag): boolean {
   if (tag.name.length > TAG_NAME_BYTES_MAX || !isName(tag.name)) return false;
-  return utf8Length(tag.value) <= TAG_VALUE_BYTES_MAX;
+  return !isLonger(tag.value, TAG_VALUE_BYTES_MAX);
+}
+
+/** Counts only a text that may be too long: a UTF-16 unit takes up to three bytes. */
+function isLonger(text: string, bytes: number): boolean {
+  return 3 * text.length > bytes && utf8Length(text) > bytes;
 }
 
 function isDuration(ms: number): boolean {

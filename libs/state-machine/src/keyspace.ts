@@ -29,9 +29,9 @@ import {
   namespaceEnd,
   namespacePrefix,
   newestVersionKey,
-  newestVersionKeyOf,
   revisionOf,
   setRevision,
+  type UserKey,
   userKeyOf,
   versionPrefixLength,
 } from './ordered-keys.ts';
@@ -41,6 +41,7 @@ import { KeyWalk } from './queries/key-walk.ts';
 import { Slice } from './queries/slice.ts';
 import { QuotaTable } from './quota-table.ts';
 import { Retention } from './retention.ts';
+import { Scratch } from './scratch.ts';
 import { Slab } from './slab.ts';
 import {
   type Chunks,
@@ -87,6 +88,11 @@ export class Keyspace {
   readonly #expiry: ExpiryIndex;
   readonly leases: LeaseTable;
   readonly #slab = new Slab();
+  /** For the four parts of a write. */
+  readonly #versionKey = new Scratch();
+  readonly #record = new Scratch();
+  readonly #changeKey = new Scratch();
+  readonly #identity = new Scratch();
   /** Number of changes in the newest revision while further ones may join it (`atOnce`). */
   #joined: number | undefined;
 
@@ -107,13 +113,12 @@ export class Keyspace {
    * here with its own revision. So no command sees an expired key.
    */
   touch(namespace: string, key: Uint8Array): KeyAtHand {
-    const probe = newestVersionKey(namespace, key);
-    const stored = this.#store.newest(probe, versionPrefixLength(probe));
-    const newest = stored && readVersion(stored);
-    const at = { namespace, probe, keyLength: key.length, live: newest, stored };
-    if (newest?.expiresAt === undefined || newest.expiresAt > this.#state.logTime) return at;
-    this.#remove(at, newest, 'expire');
-    return { ...at, probe: newestVersionKey(namespace, key), live: undefined, stored: undefined };
+    const stored = this.#newest(namespace, key);
+    const live = stored && readVersion(stored);
+    const at = { namespace, key, live, stored };
+    if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return at;
+    this.#remove(at, live, 'expire');
+    return { namespace, key, live: undefined, stored: undefined };
   }
 
   /**
@@ -163,9 +168,9 @@ export class Keyspace {
   }
 
   /** The same version as it is stored: a view, valid until the next write. */
-  #storedOf({ probe, live }: KeyAtHand): Uint8Array | undefined {
+  #storedOf({ namespace, key, live }: KeyAtHand): Uint8Array | undefined {
     if (live === undefined) return undefined;
-    const bytes = this.#store.newest(probe, versionPrefixLength(probe));
+    const bytes = this.#newest(namespace, key);
     assert(bytes !== undefined, 'a live key without a value');
     return bytes;
   }
@@ -179,9 +184,9 @@ export class Keyspace {
     return chunks === undefined ? this.recordOf(at)?.value : this.uploads.begins(chunks, length);
   }
 
-  /** `at` cannot be used afterwards: its bytes are handed to the store. */
+  /** `at` cannot be used afterwards. */
   put(at: KeyAtHand, content: NewValue): PutOutcome {
-    const { probe, live } = at;
+    const { live } = at;
     const { chunks, checksum } = content;
     const now = this.#state.logTime;
     const revision = this.#nextRevision();
@@ -191,7 +196,6 @@ export class Keyspace {
     const version = live === undefined ? 1 : live.version + 1;
     const createRevision = live === undefined ? revision : live.createRevision;
     const createdAt = live === undefined ? now : live.createdAt;
-    const identity = identityOf(probe);
     const record = encodeValueRecord(
       {
         modRevision: revision,
@@ -208,19 +212,20 @@ export class Keyspace {
         checksum,
         chunks,
       },
-      this.#slab,
+      this.#record,
     );
-    this.#write(probe, identity, revision, record);
+    const versionKey = this.#versionKeyOf(at, revision);
+    const identity = this.#write(versionKey, revision, record);
     if (live?.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
     const valueLength = chunks === undefined ? content.value.length : chunks.bytes;
-    if (live === undefined) this.#count(at, 1, at.keyLength + valueLength);
-    else this.#count(at, 0, valueLength - live.valueLength);
+    if (live === undefined) this.#count(at, versionKey, 1, at.key.length + valueLength);
+    else this.#count(at, versionKey, 0, valueLength - live.valueLength);
     this.#moveEnd(identity, live?.expiresAt, expiresAt);
     this.leases.move(identity, live?.lease, lease);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
-  /** `at` cannot be used afterwards: its bytes are handed to the store. */
+  /** `at` cannot be used afterwards. */
   delete(at: KeyAtHand): DeletedOutcome {
     const existed = at.live !== undefined;
     if (at.live !== undefined) this.#remove(at, at.live, 'delete');
@@ -264,7 +269,7 @@ export class Keyspace {
    * `at` cannot be used afterwards.
    */
   setEnd(at: KeyAtHand, ttlMs: number | undefined): PutOutcome | undefined {
-    const { probe, live } = at;
+    const { live } = at;
     const record = this.#storedOf(at);
     if (live === undefined || record === undefined) return undefined;
     const now = this.#state.logTime;
@@ -273,8 +278,11 @@ export class Keyspace {
     const expiresAt = this.#endAfter(now, ttlMs);
     const version = live.version + 1;
     const successor = { modRevision: revision, version, updatedAt: now, expiresAt };
-    const identity = identityOf(probe);
-    this.#write(probe, identity, revision, withEnd(record, successor));
+    const identity = this.#write(
+      this.#versionKeyOf(at, revision),
+      revision,
+      withEnd(record, successor),
+    );
     this.#moveEnd(identity, live.expiresAt, expiresAt);
     this.leases.move(identity, live.lease, undefined);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
@@ -282,24 +290,18 @@ export class Keyspace {
 
   /** Removes the key that is due at `dueAt` by the expiry index. */
   expire(identity: Uint8Array, dueAt: LogTimeMs): void {
-    const probe = newestVersionKeyOf(identity);
-    const newest = this.#newest(probe);
+    const name = decodeIdentity(identity);
+    const newest = this.#live(name);
     assert(newest?.expiresAt === dueAt, 'the expiry index disagrees with the key');
-    const { namespace, key } = decodeIdentity(identity);
-    this.#remove({ namespace, probe, keyLength: key.length }, newest, 'expire');
+    this.#remove(name, newest, 'expire');
   }
 
   /** Removes a key whose lease was removed just before. */
   endWithLease(identity: Uint8Array, lease: number, cause: TombstoneCause): void {
-    const probe = newestVersionKeyOf(identity);
-    const newest = this.#newest(probe);
+    const name = decodeIdentity(identity);
+    const newest = this.#live(name);
     assert(newest?.lease === lease, 'a lease lists a key that is not its own');
-    const { namespace, key } = decodeIdentity(identity);
-    this.#remove(
-      { namespace, probe, keyLength: key.length },
-      { ...newest, lease: undefined },
-      cause,
-    );
+    this.#remove(name, { ...newest, lease: undefined }, cause);
   }
 
   /**
@@ -313,7 +315,7 @@ export class Keyspace {
       return { kind: 'compacted', oldest: watermark };
     }
     if (!isNamespace(namespace) || !isKey(key)) return NOT_FOUND;
-    const probe = newestVersionKey(namespace, key);
+    const probe = newestVersionKey(namespace, key, this.#versionKey);
     if (atRevision !== undefined) setRevision(probe, atRevision);
     const record = this.#store.newest(probe, versionPrefixLength(probe));
     if (record === undefined || !isValueRecord(record)) return NOT_FOUND;
@@ -324,33 +326,52 @@ export class Keyspace {
     return { kind: 'found', record };
   }
 
-  #newest(probe: Uint8Array): Version | undefined {
-    const record = this.#store.newest(probe, versionPrefixLength(probe));
-    return record === undefined ? undefined : readVersion(record);
+  /** The newest record of a key, which may be a tombstone. A view. */
+  #newest(namespace: string, key: Uint8Array): Uint8Array | undefined {
+    const probe = newestVersionKey(namespace, key, this.#versionKey);
+    return this.#store.newest(probe, versionPrefixLength(probe));
   }
 
-  #remove(at: KeyName, live: Version, cause: TombstoneCause): void {
-    const { probe, keyLength } = at;
+  #live({ namespace, key }: UserKey): Version | undefined {
+    const record = this.#newest(namespace, key);
+    return record && readVersion(record);
+  }
+
+  #remove(at: UserKey, live: Version, cause: TombstoneCause): void {
     const revision = this.#nextRevision();
-    const identity = identityOf(probe);
-    this.#write(probe, identity, revision, encodeTombstone(revision, cause, this.#state.logTime));
-    this.#count(at, -1, -(keyLength + live.valueLength));
+    const versionKey = this.#versionKeyOf(at, revision);
+    const identity = this.#write(
+      versionKey,
+      revision,
+      encodeTombstone(revision, cause, this.#state.logTime),
+    );
+    this.#count(at, versionKey, -1, -(at.key.length + live.valueLength));
     assert(this.#state.keys >= 0 && this.#state.bytes >= 0, 'live keys and bytes below zero');
     this.#moveEnd(identity, live.expiresAt, undefined);
     this.leases.move(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
   }
 
-  #count({ namespace, probe }: KeyName, keys: number, bytes: number): void {
+  #count({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
     this.#state.keys += keys;
     this.#state.bytes += bytes;
-    this.quotas.changed(namespace, probe, keys, bytes);
+    this.quotas.changed(namespace, versionKey, keys, bytes);
   }
 
-  #write(probe: Uint8Array, identity: Uint8Array, revision: Revision, record: Uint8Array): void {
-    setRevision(probe, revision);
-    this.#store.put(probe, record);
-    this.#store.put(changeKey(revision, this.#joined === undefined ? 0 : this.#joined++), identity);
+  /** Valid until the next key is looked up or written. */
+  #versionKeyOf({ namespace, key }: UserKey, revision: Revision): Uint8Array {
+    const versionKey = newestVersionKey(namespace, key, this.#versionKey);
+    setRevision(versionKey, revision);
+    return versionKey;
+  }
+
+  /** Stores a version and its change. Returns the key's identity, valid until the next write. */
+  #write(versionKey: Uint8Array, revision: Revision, record: Uint8Array): Uint8Array {
+    const identity = identityOf(versionKey, this.#identity);
+    const n = this.#joined === undefined ? 0 : this.#joined++;
+    this.#store.put(versionKey, record);
+    this.#store.put(changeKey(revision, n, this.#changeKey), identity);
+    return identity;
   }
 
   #nextRevision(): Revision {
@@ -378,17 +399,8 @@ export interface StoredKey {
   readonly record: Uint8Array | undefined;
 }
 
-interface KeyName {
-  readonly namespace: string;
-  /**
-   * The key that sorts before all versions of this key. It becomes the key of the written version.
-   */
-  readonly probe: Uint8Array;
-  readonly keyLength: number;
-}
-
 /** A key that was looked up and may be written next. */
-export interface KeyAtHand extends KeyName {
+export interface KeyAtHand extends UserKey {
   /** The newest version. Undefined if there is none or it is a tombstone. */
   readonly live: Version | undefined;
   /** The record of `live`: a view, valid until the next write of any key. */

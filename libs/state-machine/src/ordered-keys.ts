@@ -32,6 +32,7 @@
  */
 import { DecodeError, encodeUtf8, type Revision } from '@kvstore/std';
 import { readU32, readU64, writeU32, writeU64 } from './fixed-fields.ts';
+import type { Scratch } from './scratch.ts';
 
 export const Space = { system: 0, versions: 1, changes: 2 } as const;
 export const System = {
@@ -96,11 +97,15 @@ export const KEY_RULES = {
 /**
  * The key that sorts before all versions of a user key. `first` finds the newest version from here.
  */
-export function newestVersionKey(namespace: string, key: Uint8Array): Uint8Array {
+export function newestVersionKey(
+  namespace: string,
+  key: Uint8Array,
+  scratch?: Scratch,
+): Uint8Array {
   const length = 1 + asciiTextLength(namespace) + textLength(key) + REVISION_BYTES;
-  const bytes = new Uint8Array(length);
+  const bytes = scratch?.take(length) ?? new Uint8Array(length);
   bytes[0] = Space.versions;
-  writeText(bytes, writeAsciiText(bytes, 1, namespace), key);
+  writeU64(bytes, writeText(bytes, writeAsciiText(bytes, 1, namespace), key), 0);
   return bytes;
 }
 
@@ -191,8 +196,11 @@ export function copyUserKey(
  * A copy: small arrays are cheaper to copy than to view, and a view would keep the whole key in
  * memory.
  */
-export function identityOf(versionKey: Uint8Array): Uint8Array {
-  return versionKey.slice(1, versionKey.length - REVISION_BYTES);
+export function identityOf(versionKey: Uint8Array, scratch?: Scratch): Uint8Array {
+  const length = versionKey.length - REVISION_BYTES - 1;
+  const identity = scratch?.take(length) ?? new Uint8Array(length);
+  for (let at = 0; at < length; at++) identity[at] = versionKey[at + 1] as number;
+  return identity;
 }
 
 export function versionPrefixLength(versionKey: Uint8Array, length = versionKey.length): number {
@@ -216,8 +224,8 @@ export function decodeIdentity(identity: Uint8Array): UserKey {
 }
 
 /** Key of the n-th change of a revision. Its value is the identity of the changed key. */
-export function changeKey(at: Revision, n: number): Uint8Array {
-  const bytes = new Uint8Array(13);
+export function changeKey(at: Revision, n: number, scratch?: Scratch): Uint8Array {
+  const bytes = scratch?.take(13) ?? new Uint8Array(13);
   bytes[0] = Space.changes;
   writeU64(bytes, 1, at);
   writeU32(bytes, 9, n);

@@ -5,7 +5,7 @@
  * next read at once. Between two entries, readers see only whole entries. The store also persists
  * whole entries in order; what a crash loses is applied again.
  *
- * Bytes that the store is given must not be changed afterwards: it may keep them. Bytes that it
+ * The store keeps no bytes that it is given, only copies: the caller may reuse them. Bytes that it
  * returns are views, valid until the next write.
  */
 export interface KeyValue {

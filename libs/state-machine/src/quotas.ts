@@ -20,9 +20,9 @@ const StepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
 const BYTES_PER_KEY = 4_096;
 
 /** Of giving the key a value of this size. Undefined: of deleting it. */
-export function growthOf({ keyLength, live }: KeyAtHand, valueLength: number | undefined): Growth {
-  const before = live === undefined ? 0 : keyLength + live.valueLength;
-  const after = valueLength === undefined ? 0 : keyLength + valueLength;
+export function growthOf({ key, live }: KeyAtHand, valueLength: number | undefined): Growth {
+  const before = live === undefined ? 0 : key.length + live.valueLength;
+  const after = valueLength === undefined ? 0 : key.length + valueLength;
   return { keys: Math.sign(after) - Math.sign(before), bytes: after - before };
 }
 

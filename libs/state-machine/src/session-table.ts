@@ -108,7 +108,7 @@ export class SessionTable {
     return batchNo >= doneBelow + OUTSTANDING_MAX ? WINDOW_EXCEEDED : undefined;
   }
 
-  /** The batch was applied. Its encoded outcomes are handed to the store. */
+  /** The batch was applied. Its encoded outcomes are stored. */
   applied(session: Session, batch: Numbered, outcomes: Uint8Array): void {
     this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);
     this.#forgetBelow(session, doneBelowAfter(session, batch));

@@ -419,7 +419,7 @@ export class StateMachine {
 export class AppliedResult {
   /**
    * Outcomes of the batches in order, as `decodeOutcomes` reads them. The session table stores the
-   * same bytes, so they must not be changed.
+   * same bytes.
    */
   readonly encoded: readonly Uint8Array[];
   /** The revision after the entry. */

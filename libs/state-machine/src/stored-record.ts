@@ -25,8 +25,10 @@ import {
   plainBytes,
   type Revision,
 } from '@kvstore/std';
+import { text } from './commands/wire-fields.ts';
 import type { Tag } from './commands/write.ts';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
+import type { Scratch } from './scratch.ts';
 import type { Slab } from './slab.ts';
 
 const RecordKind = { value: 1, deleted: 2, expired: 3, more: 4 } as const;
@@ -185,16 +187,16 @@ function readRest(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
 
 /**
  * The content type has at most 255 bytes. There are at most 255 tags, with names of at most 255
- * bytes. The caller owns the record, which is cut from `slab` if that is given.
+ * bytes. The caller owns the record, unless it is made in `scratch`.
  */
-export function encodeValueRecord(record: RecordFields, slab?: Slab): Uint8Array {
+export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint8Array {
   const { value, contentType, tags } = record;
   const more = saysMore(record) ? encodeMore(record) : NOTHING;
   const valueOffset = VALUE_OFFSET + more.length;
-  const contentTypeLength = utf8Length(contentType);
-  let length = valueOffset + value.length + 1 + contentTypeLength + 1;
+  const type = text(contentType);
+  let length = valueOffset + value.length + 1 + type.length + 1;
   for (const tag of tags) length += 3 + utf8Length(tag.name) + utf8Length(tag.value);
-  const bytes = slab === undefined ? new Uint8Array(length) : slab.take(length);
+  const bytes = scratch?.take(length) ?? new Uint8Array(length);
   bytes[0] = more.length === 0 ? RecordKind.value : RecordKind.more;
   writeU64(bytes, 1, record.modRevision);
   writeU64(bytes, 9, record.createRevision);
@@ -206,8 +208,9 @@ export function encodeValueRecord(record: RecordFields, slab?: Slab): Uint8Array
   if (more.length > 0) bytes.set(more, VALUE_OFFSET);
   bytes.set(value, valueOffset);
   let at = valueOffset + value.length;
-  bytes[at] = contentTypeLength;
-  at = writeUtf8(bytes, at + 1, contentType, contentTypeLength);
+  bytes[at++] = type.length;
+  bytes.set(type, at);
+  at += type.length;
   bytes[at++] = tags.length;
   for (const tag of tags) at = writeTag(bytes, at, tag);
   return bytes;

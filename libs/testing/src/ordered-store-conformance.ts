@@ -49,6 +49,15 @@ export function orderedStoreConformance<Store extends OrderedStore>(
       expect(keys({ from: NOTHING, reverse: true })).toEqual([]);
     });
 
+    test('the caller may reuse the bytes of a write', async () => {
+      const [key, value] = [bytes('a'), bytes('1')];
+      store.put(key, value);
+      key.fill(0x62);
+      value.fill(0x32);
+      await settle();
+      expect([store.get(bytes('a')), store.get(bytes('b'))]).toEqual([bytes('1'), undefined]);
+    });
+
     test('a write is seen by the next read', async () => {
       fill('a');
       expect(store.get(bytes('a'))).toEqual(bytes('value of a'));
