@@ -86,5 +86,6 @@ export {
   messageOf,
 } from './watch/shown-revision.ts';
 export type { WatchOutput } from './watch/watch-output.ts';
+export { TransactionAnswer } from './operations/transaction-answer.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';

@@ -86,6 +86,7 @@ const OWN_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
     encode: (_call, { revision, existed }) => ({ revision, existed }),
   },
   List: { decode: (call) => call.request(), encode: (_call, page) => page.message() },
+  Transaction: { decode: (call) => call.request(), encode: (_call, answer) => answer.message() },
   Get: {
     decode: (call) => getInputOf(call.request()),
     async encode({ holdValue }, found, { read }, { kv, timeoutMs }) {

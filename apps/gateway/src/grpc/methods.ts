@@ -1,8 +1,9 @@
-/** The unary methods. Put, Get, Delete and List have codecs of their own, all others use the declaration. */
+/** The unary methods. Put, Get, Delete, List and Transaction have codecs of their own, all others use the declaration. */
 import {
   type Consistency,
   decodeMessage,
   encodeMessage,
+  type MessageSchema,
   type OperationName,
   operationOf,
   type ReplyOf,
@@ -27,7 +28,6 @@ import type { GrpcCall } from './grpc-call.ts';
 import { ConsistencyNumber, readDelete, readGet, readPut } from './messages.ts';
 
 const fail = (call: GrpcCall, why: Failure): void => call.fail(why);
-const readList = (message: Buffer) => decodeMessage(operationOf('List').request, message);
 
 export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCall> {
   if (name === 'Put') {
@@ -44,10 +44,12 @@ export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCal
       fail,
     });
   }
-  if (name === 'List') {
+  if (name === 'List' || name === 'Transaction') {
+    const request: MessageSchema<InputOf<typeof name>> = operationOf(name).request;
+    const decode = (message: Buffer) => decodeMessage(request, message);
     return calls.endpoint('grpc', name, {
-      decode: (call: GrpcCall) => call.read(readList),
-      encode: (call, page) => call.respond(page.protobuf()),
+      decode: (call: GrpcCall) => call.read(decode),
+      encode: (call, answer) => call.respond(answer.protobuf()),
       fail,
     });
   }

@@ -63,15 +63,16 @@ export class ProtoWriter {
     return this.close(start);
   }
 
-  /** Begins a nested message; `close` takes what it returns. */
-  open(field: number): number {
+  /** Begins a nested message; `close` takes what it returns, and the same `room`: the bytes left for its length. */
+  open(field: number, room = 1): number {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
-    return this.#at++;
+    this.#at += room;
+    return this.#at - room;
   }
 
-  close(start: number): this {
-    return this.#close(start, 1);
+  close(start: number, room = 1): this {
+    return this.#close(start, room);
   }
 
   /** The message, owned by the caller; the writer starts again empty. */

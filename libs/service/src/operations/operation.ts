@@ -19,6 +19,7 @@ import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { PutAttributes } from '../values/upload.ts';
 import type { IncomingValue } from '../values/value-parts.ts';
 import type { ListPage } from './list-page.ts';
+import type { TransactionAnswer } from './transaction-answer.ts';
 
 export interface Call extends RequestFacts {
   readonly credentials: Credentials;
@@ -81,6 +82,7 @@ interface Signatures {
   readonly Get: [GetInput, Found];
   readonly Delete: [DeleteInput, DeletedOutcome];
   readonly List: [RequestOf<'List'>, ListPage];
+  readonly Transaction: [RequestOf<'Transaction'>, TransactionAnswer];
   /** `List` without pages. */
   readonly ListAll: [RequestOf<'List'>, WholeListing];
 }

@@ -15,8 +15,9 @@ import { keyState } from '../kv/rejection.ts';
 import { bytesOf, contentOf, namespaceOf, refuseField } from './fields.ts';
 import type { Handler } from './operation.ts';
 import { TimeLeft } from './time-left.ts';
+import { TransactionAnswer } from './transaction-answer.ts';
 import { checkForm } from './transaction-form.ts';
-import { transactionResults } from './transaction-results.ts';
+import { doneOperations, readLargeValues, unreadAt } from './transaction-results.ts';
 
 export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
@@ -40,9 +41,9 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   }
   const { succeeded, revision } = outcome;
   if (!succeeded && !isBranching) return conflict(outcome, conditions);
-  const carriedOut = succeeded ? onSuccess : request.failure;
-  const known = transactionResults(carriedOut, outcome, command.namespace, kv, time);
-  return { succeeded, revision, results: known instanceof Promise ? await known : known };
+  const done = doneOperations(succeeded ? onSuccess : request.failure, outcome);
+  if (done.some(unreadAt)) await readLargeValues(done, revision, command.namespace, kv, time);
+  return new TransactionAnswer(command.namespace, outcome, done);
 };
 
 const CONFLICT = 409;

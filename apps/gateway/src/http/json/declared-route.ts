@@ -2,7 +2,13 @@
 import { jsonParts, type MessageSchema, operationOf, type Route } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import { writeProblem } from '@kvstore/nest-kit';
-import type { Calls, DeclaredName, Endpoint, InputOf } from '@kvstore/service';
+import {
+  type Calls,
+  type DeclaredName,
+  type Endpoint,
+  type InputOf,
+  TransactionAnswer,
+} from '@kvstore/service';
 import { requireJson } from '../accept.ts';
 import { explainCondition, presentTag } from '../conditions.ts';
 import type { HttpCall } from '../http-call.ts';
@@ -12,7 +18,7 @@ import { requestDecoder } from './request.ts';
 
 const OF_ONE_KEY = '/api/v1/keys/{key=**}';
 
-export function declaredRoute<Name extends DeclaredName>(
+export function declaredRoute<Name extends DeclaredName | 'Transaction'>(
   calls: Calls,
   name: Name,
   route: Route,
@@ -26,7 +32,7 @@ export function declaredRoute<Name extends DeclaredName>(
       return decode(call);
     },
     async encode({ request, reply }, output) {
-      const document = await joinInTurns(documentOf(replySchema, output, route));
+      const document = await documentOf(replySchema, output, route);
       answerJson(request, reply, document, fieldsOf(output, route));
     },
     fail,
@@ -48,10 +54,15 @@ export function answerProblem(call: HttpCall, why: Failure, { path }: Route): vo
   );
 }
 
-function documentOf(schema: MessageSchema, reply: object, { answer }: Route): Iterable<string> {
-  if (answer === '') return jsonParts(schema, reply);
+export function documentOf(
+  schema: MessageSchema,
+  reply: object,
+  { answer }: Route,
+): Promise<Uint8Array> {
+  if (reply instanceof TransactionAnswer) return reply.json();
+  if (answer === '') return joinInTurns(jsonParts(schema, reply));
   const inner = schema.byName.get(answer)?.type as MessageSchema;
-  return jsonParts(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {});
+  return joinInTurns(jsonParts(inner, (reply as Readonly<Record<string, object>>)[answer] ?? {}));
 }
 
 function fieldsOf(reply: object, { path }: Route): Readonly<Record<string, string | number>> {

@@ -2,13 +2,13 @@
  * Transactions, batches and pages of listings as hot routes of `HttpApp`. They are decoded, run and
  * encoded as by `declaredRoute` and `listRoute`, without Nest and Fastify.
  */
-import { jsonParts, operationOf, type Route } from '@kvstore/api';
+import { operationOf, type Route } from '@kvstore/api';
 import { type HotRoutes, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { Calls, Endpoint, InputOf, OutputOf } from '@kvstore/service';
 import { requireJson } from '../accept.ts';
 import { HotExchange } from '../keys/key-exchange.ts';
 import { answerProblem } from '../keys/key-replies.ts';
-import { joinInTurns } from './join-in-turns.ts';
+import { documentOf } from './declared-route.ts';
 import { wantsStream } from './list-route.ts';
 import { hotRequestDecoder } from './request.ts';
 
@@ -21,8 +21,8 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
   const posted = new Map(
     OPERATIONS.map((name) => {
       const { reply, routes } = operationOf(name);
-      const write = (output: object) => joinInTurns(jsonParts<unknown>(reply, output));
-      return [(routes[0] as Route).path, hotRoute(calls, name, write)];
+      const route = routes[0] as Route;
+      return [route.path, hotRoute(calls, name, (output) => documentOf(reply, output, route))];
     }),
   );
   const list = hotRoute(calls, 'List', (page) => page.json());
