@@ -3,6 +3,7 @@
  * result, in the same order. If one fails, the others are not affected.
  */
 import type { BatchPutEntry } from '@kvstore/api';
+import type { PutRequest } from '@kvstore/cluster-client';
 import { errorRow, type Failure, FailureException, Limits, refuse } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import { checkIdempotencyKey } from '../kv/kv-input.ts';
@@ -11,7 +12,6 @@ import { bytesOf, conditionsOf, contentOf, knownNamespace, readOptionsOf } from 
 import { partKey } from './idempotency.ts';
 import type { Handler } from './operation.ts';
 import { TimeLeft } from './time-left.ts';
-import { writtenReply } from './written.ts';
 
 /** Number of keys that are read at a time, because their values are in memory. */
 const READS_AT_ONCE = 64;
@@ -23,21 +23,53 @@ export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, ti
   const together = new Together();
   const results = await Promise.all(
     entries.map(async (entry, n) => {
-      const write = { namespace, principal, idempotencyKey: partKey(idempotencyKey, n) };
-      const put = { kind: 'put' as const, ...write, ...onKeyOf(entry), ...contentOf(entry) };
+      const put = putOf(entry, namespace, principal, partKey(idempotencyKey, n));
       const done = await kv.put(put, timeoutMs);
       if (done.kind === 'failure') return together.refused(entry.key, done);
       together.done(done.revision);
-      const { revision, namespace: _, ...written } = writtenReply(namespace, entry.key, done);
-      return { ...written, mod_revision: revision, status: 'ok' };
+      return {
+        key: entry.key,
+        version: done.version,
+        create_revision: done.createRevision,
+        created_at: done.createdAt,
+        updated_at: done.updatedAt,
+        expires_at: done.expiresAt,
+        mod_revision: done.revision,
+        status: 'ok',
+      };
     }),
   );
   return together.reply(results);
 };
 
-function onKeyOf({ key, if_version: version }: BatchPutEntry) {
-  const conditions = { exists: undefined, version, mod_revision_in: [], mod_revision_not_in: [] };
-  return { key: bytesOf(key), conditions: conditionsOf(conditions) };
+/** Why field by field: spreads cost several times as much, for each of up to a thousand entries. */
+function putOf(
+  entry: BatchPutEntry,
+  namespace: string,
+  principal: string,
+  idempotencyKey: string | undefined,
+): PutRequest {
+  const { if_version: version } = entry;
+  const conditions = conditionsOf(
+    version === undefined
+      ? undefined
+      : { exists: undefined, version, mod_revision_in: [], mod_revision_not_in: [] },
+  );
+  const { value, contentType, tags, ttlMs, contentEncoding, lease } = contentOf(entry);
+  return {
+    kind: 'put',
+    namespace,
+    key: bytesOf(entry.key),
+    conditions,
+    principal,
+    idempotencyKey,
+    value,
+    contentType,
+    tags,
+    ttlMs,
+    contentEncoding,
+    lease,
+  };
 }
 
 export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
@@ -48,9 +80,15 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   const together = new Together();
   const results = await Promise.all(
     keys.map(async (key, n) => {
-      const write = { namespace, principal, idempotencyKey: partKey(idempotencyKey, n) };
-      const onKey = { key: bytesOf(key), conditions: [] };
-      const done = await kv.delete({ kind: 'delete', ...write, ...onKey }, timeoutMs);
+      const command = {
+        kind: 'delete' as const,
+        namespace,
+        key: bytesOf(key),
+        conditions: [],
+        principal,
+        idempotencyKey: partKey(idempotencyKey, n),
+      };
+      const done = await kv.delete(command, timeoutMs);
       if (done.kind === 'failure') return together.refused(key, done);
       together.done(done.revision);
       return { key, status: 'ok', existed: done.existed };
@@ -68,7 +106,8 @@ export const batchGet: Handler<'BatchGet'> = async (request, { kv, timeoutMs }) 
   let options = readOptionsOf(request);
   let bytes = 0;
   const read = async (key: string) => {
-    const get = { namespace, key: bytesOf(key), ...options, atRevision: undefined };
+    const { consistency, minRevision } = options;
+    const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
     const found = await kv.get(get, Math.max(time.ms, 1));
     if (found.kind === 'failure') return together.refused(key, found);
     together.done(found.revision);
