@@ -165,7 +165,14 @@ async function rawRequest(
 function wholeAnswer(method: string): (chunk: Buffer) => boolean {
   let head = Buffer.alloc(0);
   let left: number | undefined;
+  /** The last bytes of a listing in lines, which has no length. */
+  let tail: string | undefined;
+  const isLastChunk = (more: Buffer): boolean => {
+    tail = `${tail ?? '\n'}${more.subarray(-6).toString('latin1')}`.slice(-6);
+    return tail === '\n0\r\n\r\n';
+  };
   return (chunk) => {
+    if (tail !== undefined) return isLastChunk(chunk);
     if (left !== undefined) {
       left -= chunk.length;
       return left <= 0;
@@ -173,6 +180,9 @@ function wholeAnswer(method: string): (chunk: Buffer) => boolean {
     head = Buffer.concat([head, chunk]);
     if (!head.includes('\r\n\r\n')) return false;
     const { headers, body } = parseAnswer(head);
+    if (method !== 'HEAD' && headers['content-type'] === 'application/x-ndjson') {
+      return isLastChunk(body);
+    }
     left = (method === 'HEAD' ? 0 : Number(headers['content-length'] ?? 0)) - body.length;
     return left <= 0;
   };
