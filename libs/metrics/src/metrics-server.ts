@@ -44,16 +44,13 @@ export class MetricsServer {
 
   /** Resolves with the bound port; throws `StartError` when it cannot be had. */
   async listen(host: string, port: number): Promise<number> {
-    // Why here: loading it takes longer than starting the server, and a test may never ask for it.
-    const prometheus = await import('@opentelemetry/exporter-prometheus');
-    const serializer = new prometheus.PrometheusSerializer('', false, undefined, true, true);
     const server = createServer((request, response) => {
       const [path = '', query] = request.url?.split('?') ?? [];
       if (!PATHS.includes(path)) response.writeHead(404).end();
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
       else if (path === '/readyz') void this.#answerReadiness(response, query);
-      else void answer(response, async () => serialize(serializer, await this.#source.families()));
+      else void answer(response, async () => serialize(await this.#source.families()));
     });
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));
@@ -106,7 +103,10 @@ const CUMULATIVE = 1;
 const DOUBLE = 1;
 const UNTIMED: [number, number] = [0, 0];
 
-function serialize(serializer: PrometheusSerializer, families: readonly MetricFamily[]): string {
+async function serialize(families: readonly MetricFamily[]): Promise<string> {
+  // Why here: it would delay every start, and many processes are never scraped.
+  const prometheus = await import('@opentelemetry/exporter-prometheus');
+  const serializer = new prometheus.PrometheusSerializer('', false, undefined, true, true);
   const metrics = families.map(toMetric);
   const resource = { attributes: {} };
   // Why the cast: `Resource` is an interface with methods that the serializer never calls.
