@@ -5,11 +5,12 @@ import { measureMemory, runInNewContext } from 'node:vm';
 
 const QUIET_MS = 2_000;
 const QUIET_TRIES = 5;
-/** The share of the time in which a quiet thread runs. */
-const QUIET_UTILIZATION = 0.1;
+/** The share of the time in which a quiet thread runs: less than a few dozen requests a second take. */
+const QUIET_UTILIZATION = 0.02;
 
 /**
  * Marks on V8's helper threads, so this thread pauses only for the last step. Resolves when it is done.
+ * If V8 is marking already, it does all the rest in one pause.
  *
  * Why a measurement: it is the only call that starts such a collection.
  */

@@ -8,7 +8,7 @@
  * Off the heap, where requests, frames and blocks live, V8 tolerates about 130 MiB of garbage, and
  * on it several times what is live. So collections are started earlier (ADR 26).
  */
-import { PerformanceObserver } from 'node:perf_hooks';
+import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import {
   getHeapSpaceStatistics,
   getHeapStatistics,
@@ -20,6 +20,7 @@ import { checkAfterScavenge } from './forced-gc.ts';
 import { GcMonitor } from './gc-monitor.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 
+type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
 type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'isShort'>;
 
 /** Percent of the headroom between the last collection and the limit. */
@@ -62,13 +63,23 @@ export function tuneHeaps(budget: GarbageBudget): void {
  */
 export function limitGarbage({ garbageBytes, isShort }: GarbageBudget): void {
   const monitor = new GcMonitor(garbageBytes / 2, isShort);
-  const collect = isShort ? collectNow : collectConcurrently;
+  let isMarking = false;
+  const collectUnlessMarking = () => (isMarking ? undefined : collectConcurrently());
+  const collect = isShort ? collectNow : collectUnlessMarking;
   const collector = { clock: systemClock, timers: systemTimers, heldBytes, collect };
-  afterEachGc(checkAfterScavenge(monitor, collector, isShort));
+  const check = checkAfterScavenge(monitor, collector, isShort);
+  afterEachGc((kind) => {
+    if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) isMarking = true;
+    else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) isMarking = false;
+    check();
+  });
 }
 
-function afterEachGc(callback: () => void): void {
-  new PerformanceObserver(callback).observe({ entryTypes: ['gc'] });
+function afterEachGc(callback: (kind: number) => void): void {
+  const observer = new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) callback((entry as GcEntry).detail.kind);
+  });
+  observer.observe({ entryTypes: ['gc'] });
 }
 
 /** Excludes shared memory: a growing memtable is not garbage. */
