@@ -15,6 +15,7 @@ import { assert, type NodeId } from '@kvstore/std';
 import { SenderRole } from './frame.ts';
 
 const TOKEN = /^[a-z0-9][a-z0-9-]{0,62}$/;
+const KNOWN_NODES_MAX = 256;
 
 export function isSubjectToken(text: string): boolean {
   return TOKEN.test(text);
@@ -59,6 +60,8 @@ export class Subjects {
   readonly logs: string;
   readonly #cluster: string;
   readonly #prefix: string;
+  /** Why cached: a new string is flattened and hashed at its first lookup, which is once for each message. */
+  readonly #known = new Map<string, Map<string, string>>();
 
   constructor(cluster: string, group: string) {
     assert(isSubjectToken(cluster), 'cluster name must match [a-z0-9][a-z0-9-]{0,62}');
@@ -77,7 +80,7 @@ export class Subjects {
   }
 
   consensus(node: NodeId, operation: ConsensusOperation): string {
-    return `${this.#prefix}.consensus.${node}.${operation}`;
+    return this.#subject('consensus', node, operation);
   }
 
   /** Finds the node whose consensus alone hears a subject for this operation; undefined for all other subjects. */
@@ -90,7 +93,7 @@ export class Subjects {
   }
 
   storage(node: NodeId, operation: StorageOperation): string {
-    return `${this.#prefix}.storage.${node}.${operation}`;
+    return this.#subject('storage', node, operation);
   }
 
   /** Where a storage sends the outcomes of this gateway's batches. */
@@ -113,6 +116,16 @@ export class Subjects {
   inbox(role: SenderRole, name: string): string {
     assert(isSubjectToken(name), 'name must match [a-z0-9][a-z0-9-]{0,62}');
     return inbox(this.#cluster, role, name);
+  }
+
+  /** Consensus and storage have no operation in common, so the role is no part of the key. */
+  #subject(role: string, node: NodeId, operation: string): string {
+    const known = this.#known.get(node)?.get(operation);
+    if (known !== undefined) return known;
+    if (this.#known.size >= KNOWN_NODES_MAX) this.#known.clear();
+    const subject = `${this.#prefix}.${role}.${node}.${operation}`;
+    this.#known.set(node, (this.#known.get(node) ?? new Map<string, string>()).set(operation, subject));
+    return subject;
   }
 }
 
