@@ -124,7 +124,10 @@ export class Subjects {
     if (known !== undefined) return known;
     if (this.#known.size >= KNOWN_NODES_MAX) this.#known.clear();
     const subject = `${this.#prefix}.${role}.${node}.${operation}`;
-    this.#known.set(node, (this.#known.get(node) ?? new Map<string, string>()).set(operation, subject));
+    this.#known.set(
+      node,
+      (this.#known.get(node) ?? new Map<string, string>()).set(operation, subject),
+    );
     return subject;
   }
 }

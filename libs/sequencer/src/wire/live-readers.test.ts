@@ -1,5 +1,11 @@
 import { MemoryBus } from '@kvstore/bus';
-import { ConsensusOperation, encodePull, FrameCodec, FrameKind, SenderRole } from '@kvstore/contract';
+import {
+  ConsensusOperation,
+  encodePull,
+  FrameCodec,
+  FrameKind,
+  SenderRole,
+} from '@kvstore/contract';
 import { chain, logIndex, nodeId, term } from '@kvstore/std';
 import { eventually, VirtualTime } from '@kvstore/testing';
 import { CLUSTER, identity, subjects } from '../sequencer.test-support.ts';
