@@ -49,6 +49,7 @@ export const bundleOptions = (root) => [
       ...Object.fromEntries(SERVICES.map((app) => [`dist/${app}/main`, `apps/${app}/src/main.ts`])),
       'dist/restore/main': 'apps/recover/src/restore/main.ts',
       'dist/tracing/export-thread': 'libs/tracing/src/export-thread.ts',
+      'libs/audit/src/chain-worker': 'libs/audit/src/chain-worker.ts',
       'libs/sqlite/src/segment-worker': 'libs/sqlite/src/segment-worker.ts',
     },
     splitting: true,

@@ -8,9 +8,10 @@
  */
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import type { Anchor } from './anchors.ts';
+import { Chainer } from './chainer.ts';
 import type { Configured } from './destinations/configured.ts';
 import type { Destination } from './destinations/destination.ts';
-import { type AuditKey, type ChainName, chainRecords, encodeEntry, NO_RECORD } from './record.ts';
+import { type AuditKey, type ChainName, encodeEntry, NO_RECORD } from './record.ts';
 
 /** Entries wait this long for others, unless a request waits for them. */
 const GATHER_MS = 25;
@@ -28,7 +29,7 @@ export class Delivery {
   failing: string | undefined;
   readonly #destination: Destination;
   readonly #queueBytesMax: number;
-  readonly #key: AuditKey;
+  readonly #chainer: Chainer;
   readonly #log: EventLog;
   readonly #startedMs = Date.now();
   readonly #queue: string[] = [];
@@ -48,7 +49,7 @@ export class Delivery {
     this.name = { gateway, destination: configured.name, chain: key.newChainId() };
     this.#destination = configured.destination;
     this.#queueBytesMax = configured.queueBytesMax;
-    this.#key = key;
+    this.#chainer = new Chainer(key, this.name);
     this.#log = log;
   }
 
@@ -95,7 +96,7 @@ export class Delivery {
     clearTimeout(this.#timer);
     const lost = this.#queue.length + this.dropped - this.#droppedOnRecord;
     if (lost > 0) this.#log.event('error', `${lost} audit records did not reach ${this.#place}`);
-    await this.#destination.close();
+    await Promise.all([this.#chainer.close(), this.#destination.close()]);
   }
 
   get #place(): string {
@@ -149,7 +150,7 @@ export class Delivery {
     // Why: it proves that nothing was removed from the beginning of the file.
     if (offset !== undefined)
       entries.unshift(encodeEntry({ event: 'audit', operation: 'open', offset }));
-    const { lines, head } = chainRecords(this.#key, this.name, this.#head, entries);
+    const { lines, head } = await this.#chainer.chain(this.#head, entries);
     await this.#destination.write(lines);
     this.#head = head;
     this.#queue.splice(0, count);

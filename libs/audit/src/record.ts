@@ -30,6 +30,12 @@ export interface ChainName {
   readonly chain: string;
 }
 
+export interface Chained {
+  /** Each ends with a line feed. */
+  readonly lines: Uint8Array<ArrayBuffer>;
+  readonly head: Head;
+}
+
 export const NO_RECORD: Head = { seq: 0, mac: '' };
 export const RECORD_START = '{"time":"';
 export const KEY_ID_LENGTH = 8;
@@ -43,18 +49,25 @@ const DIGEST_BYTES = 32;
 
 export class AuditKey {
   readonly id: string;
+  readonly #secret: string;
   /** The padded keys of RFC 2104, each with room for what is hashed after it. */
   #inner = Buffer.alloc(BLOCK_BYTES);
   readonly #outer = Buffer.alloc(BLOCK_BYTES + DIGEST_BYTES);
 
   /** The key is derived, so `secret` may have other uses. */
   constructor(secret: string) {
+    this.#secret = secret;
     const key = createHmac('sha256', secret).update('kvstore audit').digest();
     for (let i = 0; i < BLOCK_BYTES; i++) {
       this.#inner[i] = (key[i] ?? 0) ^ 0x36;
       this.#outer[i] = (key[i] ?? 0) ^ 0x5c;
     }
     this.id = this.mac('id').slice(0, KEY_ID_LENGTH);
+  }
+
+  /** For the same key in another thread. */
+  get secret(): string {
+    return this.#secret;
   }
 
   /** `text` has one byte in each character. Why not `createHmac`: its object costs more than the hashing. */
@@ -97,15 +110,15 @@ export function chainRecords(
   { gateway, destination, chain }: ChainName,
   after: Head,
   entries: readonly string[],
-): { readonly lines: readonly string[]; readonly head: Head } {
+): Chained {
   const name = `,${JSON.stringify({ gateway, destination, chain }).slice(1, -1)},"seq":`;
   let { seq, mac } = after;
   const lines = entries.map((entry) => {
     const signed = `${entry}${name}${++seq},"prev":"${mac}"`;
     mac = key.mac(signed);
-    return `${signed},"mac":"${mac}"}`;
+    return `${signed},"mac":"${mac}"}\n`;
   });
-  return { lines, head: { seq, mac } };
+  return { lines: new TextEncoder().encode(lines.join('')), head: { seq, mac } };
 }
 
 /** Why ASCII: no text of a client can then act on a terminal, or be changed by a syslog server. */

@@ -48,16 +48,15 @@ export class FileDestination implements Destination {
     return this.#isJustOpened ? this.#bytes : undefined;
   }
 
-  async write(lines: readonly string[]): Promise<void> {
+  async write(lines: Uint8Array): Promise<void> {
     const file = this.#file as FileHandle;
-    const bytes = Buffer.from(`${lines.join('\n')}\n`, 'latin1');
     try {
-      await file.appendFile(bytes);
+      await file.appendFile(lines);
     } catch (error) {
       await file.truncate(this.#bytes);
       throw error;
     }
-    this.#bytes += bytes.length;
+    this.#bytes += lines.length;
     this.#isJustOpened = false;
   }
 

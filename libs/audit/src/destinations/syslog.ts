@@ -42,9 +42,10 @@ export class SyslogDestination implements Destination {
     this.#options = options;
   }
 
-  write(lines: readonly string[]): Promise<void> {
+  write(lines: Uint8Array): Promise<void> {
     const { transport, priority } = this.#options;
-    const messages = lines.map((line) => {
+    const texts = Buffer.from(lines).toString('latin1').split('\n').slice(0, -1);
+    const messages = texts.map((line) => {
       const time = line.slice(RECORD_START.length, RECORD_START.length + TIME_LENGTH);
       return `<${priority}>1 ${time} ${this.#sender} ${line}`;
     });

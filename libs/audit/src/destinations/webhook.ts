@@ -27,7 +27,7 @@ export class WebhookDestination implements Destination {
     this.#agent = new this.#protocol.Agent({ keepAlive: true, lookup, ...options.tls });
   }
 
-  async write(lines: readonly string[]): Promise<void> {
+  async write(lines: Uint8Array): Promise<void> {
     const request = this.#protocol.request(this.#options.url, {
       method: 'POST',
       agent: this.#agent,
@@ -35,7 +35,7 @@ export class WebhookDestination implements Destination {
     });
     const late = setTimeout(() => request.destroy(new Error('it does not answer')), SEND_MS_MAX);
     request.on('error', () => undefined).on('close', () => clearTimeout(late));
-    request.end(Buffer.from(`${lines.join('\n')}\n`, 'latin1'));
+    request.end(lines);
     const [answer] = (await once(request, 'response')) as [http.IncomingMessage];
     await new Promise((resolve) => answer.on('close', resolve).resume());
     const { statusCode = 0 } = answer;

@@ -1,0 +1,57 @@
+/**
+ * Chains the batches of one destination, one at a time. Large ones go to a thread: under load the
+ * HMACs are most of the cost of a record, and the main thread limits the rate of requests.
+ */
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import { type AuditKey, type Chained, type ChainName, chainRecords, type Head } from './record.ts';
+
+export interface ChainerData {
+  readonly secret: string;
+  readonly name: ChainName;
+}
+
+export interface ChainTask {
+  readonly after: Head;
+  /** One on each line. Why not a list: one string is copied much faster. */
+  readonly entries: string;
+}
+
+/** A store that is not busy never starts the thread. */
+const THREAD_ENTRIES_MIN = 128;
+
+export class Chainer {
+  readonly #key: AuditKey;
+  readonly #name: ChainName;
+  #worker: Worker | undefined;
+
+  constructor(key: AuditKey, name: ChainName) {
+    this.#key = key;
+    this.#name = name;
+  }
+
+  /** Rejects if the thread fails. The next call starts another one. */
+  async chain(after: Head, entries: readonly string[]): Promise<Chained> {
+    if (entries.length < THREAD_ENTRIES_MIN) {
+      return chainRecords(this.#key, this.#name, after, entries);
+    }
+    const worker = (this.#worker ??= this.#start());
+    const task: ChainTask = { after, entries: entries.join('\n') };
+    worker.postMessage(task, []);
+    const [chained] = (await once(worker, 'message')) as [Chained];
+    return chained;
+  }
+
+  async close(): Promise<void> {
+    await this.#worker?.terminate();
+  }
+
+  #start(): Worker {
+    const isSource = import.meta.url.endsWith('.ts');
+    const program = new URL(`./chain-worker.${isSource ? 'ts' : 'js'}`, import.meta.url);
+    const workerData: ChainerData = { secret: this.#key.secret, name: this.#name };
+    const worker = new Worker(program, { workerData, execArgv: [] });
+    worker.on('error', () => (this.#worker = undefined));
+    return worker;
+  }
+}
