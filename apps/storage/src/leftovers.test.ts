@@ -6,8 +6,12 @@ import { leftoversOf } from './leftovers.ts';
 const dataDir = mkdtempSync(join(tmpdir(), 'kvstore-leftovers-'));
 afterAll(() => rmSync(dataDir, { recursive: true }));
 
-test('folders that a rebuild or a recovery has set aside are leftovers, and live data is not', () => {
-  const leftovers = ['node-1/storage/g0.aside-20260102T030405Z', 'before-recovery-2'];
+test('folders that a rebuild, a recovery or a removal has set aside are leftovers, and live data is not', () => {
+  const leftovers = [
+    'node-1/storage/g0.aside-20260102T030405Z',
+    'before-recovery-2',
+    'removed/node-3-2026',
+  ];
   for (const folder of [...leftovers, 'node-1/storage/g0', 'node-2/storage/g0.aside-1']) {
     mkdirSync(join(dataDir, folder), { recursive: true });
   }

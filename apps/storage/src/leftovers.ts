@@ -1,10 +1,10 @@
 /** Folders with old data of a storage. Nothing reads them, and a reseal does not encrypt them. */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { BEFORE_RECOVERY } from '@kvstore/config';
+import { BEFORE_RECOVERY, REMOVED } from '@kvstore/config';
 import type { NodeContext } from '@kvstore/process';
 
-/** Absolute paths: what a rebuild or `kvstore recover` has set aside. */
+/** Absolute paths: what a rebuild, `kvstore recover` or `kvstore cluster remove` has set aside. */
 export function leftoversOf({
   dataPath,
   group,
@@ -12,10 +12,12 @@ export function leftoversOf({
   return [
     ...beginningWith(join(dataPath, 'storage'), `${group}.aside-`),
     ...beginningWith(dirname(dataPath), BEFORE_RECOVERY),
+    ...beginningWith(join(dirname(dataPath), REMOVED), ''),
   ];
 }
 
 function beginningWith(folder: string, prefix: string): string[] {
+  if (!existsSync(folder)) return [];
   const names = readdirSync(folder).filter((name) => name.startsWith(prefix));
   return names.map((name) => join(folder, name));
 }

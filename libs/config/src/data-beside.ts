@@ -14,6 +14,8 @@ export const RECOVERED = 'recovery.ready';
 export const RESTORING = 'restore.new';
 /** The folders in which `kvstore recover` keeps the old data begin with this. */
 export const BEFORE_RECOVERY = 'before-recovery';
+/** Where `kvstore cluster` keeps the data of removed nodes. */
+export const REMOVED = 'removed';
 
 /** One line about data that the process in `folder` does not serve. `dataDir` is absolute. */
 export function dataBeside(dataDir: string, folder: string): string | undefined {

@@ -20,7 +20,7 @@ export { oddFolderNotice } from './path-value.ts';
 export { parseByteSize, parseDuration } from './units.ts';
 export { flagOf } from './config-table.ts';
 export { variableOf } from './config-table.ts';
-export { BEFORE_RECOVERY, dataBeside, RECOVERED, RESTORING } from './data-beside.ts';
+export { BEFORE_RECOVERY, dataBeside, RECOVERED, REMOVED, RESTORING } from './data-beside.ts';
 export { STANDALONE } from './data-beside.ts';
 export { HOST_EXPECTED } from './host-value.ts';
 export { hostValue } from './host-value.ts';

@@ -9,6 +9,7 @@
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { REMOVED } from '@kvstore/config';
 import { logSize } from '@kvstore/lifecycle';
 import { App } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
@@ -291,7 +292,7 @@ function numberOf(name: string): number {
 function setAside(dataDir: string, node: string): string {
   const from = join(dataDir, node);
   if (!existsSync(from)) return 'it had no data directory any more';
-  const removed = join(dataDir, 'removed');
+  const removed = join(dataDir, REMOVED);
   const time = new Date().toISOString().replaceAll(/[:.]/g, '-');
   try {
     mkdirSync(removed, { recursive: true, mode: 0o700 });
