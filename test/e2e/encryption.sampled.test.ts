@@ -245,9 +245,9 @@ longTest()(
     const other = newKeyFile(directory.path, 'other.key');
     for (const args of [[], ['--encryption-key-file', other]]) {
       const { code, output } = await NodeProcess.startFails(joining(...args));
-      expect([code, output]).toEqual([1, expect.stringContaining('node-2 cannot join')]);
+      expect([code, output]).toEqual([1, expect.stringContaining('this node cannot join')]);
       expect((await kvstore(first.rest, 'member', 'list')).output).not.toContain('node-2');
-      expect(filesWithMarker(dataDir)).toEqual([]);
+      expect(readdirSync(dataDir)).toEqual([]);
     }
     const second = await NodeProcess.start(joining('--encryption-key-file', key));
     await eventually('it votes', () => second.output.includes('and votes'), 60_000);

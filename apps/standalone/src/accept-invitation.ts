@@ -10,7 +10,7 @@ import { NodeDisk } from '@kvstore/disk';
 import { askGateway } from '@kvstore/gateway';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { secretReceiver, writePeers } from '@kvstore/process';
+import { requireMasterKey, secretReceiver, type ServiceStart, writePeers } from '@kvstore/process';
 import { isLoopback, isNodeId, parseHostPort, reachableHost, withoutBrackets } from '@kvstore/std';
 import { ownEndpoint } from './own-endpoint.ts';
 
@@ -22,7 +22,10 @@ interface Invitation {
   readonly sealed_secret: string;
 }
 
+export type Joining = Pick<ServiceStart, 'config' | 'log' | 'keyring'>;
+
 const ROUTE = '/api/v1/admin/invitations';
+const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
 /** Long enough for a standalone node to restart as a member. */
 const JOIN_TIMEOUT_MS = 60_000;
 const PAUSE_MS = 500;
@@ -35,13 +38,13 @@ const NAME_THE_TOKEN = 'Name the file with the token of the cluster by --auth-to
 
 /** Throws `StartError`. */
 export async function acceptInvitation(
-  config: Config,
+  { config, log, keyring }: Joining,
   address: string,
-  log: KvLogger,
 ): Promise<void> {
   const dataDir = resolve(config.dataDir);
   refuseOtherData(dataDir);
   refuseLoopback(config, address);
+  await refuseOtherKey(config, address, keyring);
   const receiver = secretReceiver();
   log.event('info', `asks ${address} to let this node in`);
   const invitation = await invitationFrom(config, address, receiver.publicKey, log);
@@ -84,6 +87,31 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
     `this node listens on ${own} only, where those of other machines cannot reach it`,
     'Name an address of this machine by --host, or by --link-host if clients shall not reach it there.',
   );
+}
+
+/**
+ * Refuses early, so that a wrong key costs no name and leaves no file. Without an answer the consensus
+ * makes the check, before the node is added.
+ */
+async function refuseOtherKey(
+  config: Config,
+  address: string,
+  keyring: Joining['keyring'],
+): Promise<void> {
+  const { status, body } = await askGateway(config, new URL(ENCRYPTION_ROUTE, address));
+  if (status !== 200) return;
+  for (const { node: member, master_key: masterKey } of processesIn(body)) {
+    if (masterKey) requireMasterKey(keyring, { node: 'this node', member, masterKey });
+  }
+}
+
+/** None if it is not the answer of a gateway. The request for the invitation then says so. */
+function processesIn(body: string): readonly { node: string; master_key?: string | null }[] {
+  try {
+    return [...(JSON.parse(body) as { processes: [] }).processes];
+  } catch {
+    return [];
+  }
 }
 
 async function invitationFrom(

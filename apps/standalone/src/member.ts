@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { gatewayNameOf, type ServiceStart } from '@kvstore/process';
+import { gatewayNameOf } from '@kvstore/process';
 import { hostPort, parseHostPort, STARTED_VARIABLES } from '@kvstore/std';
-import { acceptInvitation } from './accept-invitation.ts';
+import { acceptInvitation, type Joining } from './accept-invitation.ts';
 import { grow } from './grow.ts';
 import { type NodeData, nodeDataIn } from './node-data.ts';
 import { withOptions } from './with-options.ts';
@@ -21,15 +21,13 @@ import { withOptions } from './with-options.ts';
 const GROWS = 'KV_GROWS';
 
 /** Returns if this node is alone. Throws `StartError`. */
-export async function runMember({
-  config,
-  log,
-}: Pick<ServiceStart, 'config' | 'log'>): Promise<void> {
+export async function runMember(start: Joining): Promise<void> {
+  const { config, log } = start;
   const dataDir = resolve(config.dataDir);
   if (process.env[GROWS] !== undefined) await tryToGrow(config, log);
   let data = await nodeDataIn(dataDir);
   if (data === undefined && config.join !== undefined) {
-    await acceptInvitation(config, config.join, log);
+    await acceptInvitation(start, config.join);
     data = await nodeDataIn(dataDir);
   }
   if (data === undefined) {

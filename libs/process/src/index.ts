@@ -5,7 +5,7 @@
 export { BackupThread, hasBackups } from './backup-thread.ts';
 export type { BackupThreadData, FromBackupThread, ToBackupThread } from './backup-thread.ts';
 export { DataEncryption } from './encryption/data-encryption.ts';
-export { dataKeyText, requireKeysOf } from './encryption/key-check.ts';
+export { dataKeyText, requireKeysOf, requireMasterKey } from './encryption/key-check.ts';
 export { openKeyring } from './encryption/open-keyring.ts';
 export { followFiles } from './files/file-reload.ts';
 export { STANDALONE } from '@kvstore/config';

@@ -17,6 +17,13 @@ import { StartError } from '@kvstore/lifecycle';
 import type { NodeId } from '@kvstore/std';
 import type { NodeContext } from '../node-context.ts';
 
+interface Names {
+  /** The one that wants to join. */
+  readonly node: string;
+  readonly member: string;
+  readonly masterKey: string;
+}
+
 /** For `MemberHello`. */
 export function dataKeyText(keyring: Keyring): string {
   return Buffer.from(encodeWrappedKey(keyring.current().wrapped)).toString('base64');
@@ -30,19 +37,26 @@ export async function requireKeysOf(
   for (const [member, { dataKey }] of members) {
     if (dataKey === undefined) continue;
     const key = decodeWrappedKey(Buffer.from(dataKey, 'base64'));
-    const refusal = (cause: string): StartError =>
-      new StartError(
-        'KEY_UNAVAILABLE',
-        `${node} cannot join: ${member} encrypts its data with the master key ${key.masterKey}, and ${cause}`,
-        'Start it again with the key of the cluster: --encryption-key-file, encryption.vault or encryption.kms. It has stored no data.',
-      );
-    if (keyring === undefined) throw refusal('this process has no encryption key');
-    if (!keyring.prefixes.some((prefix) => key.masterKey.startsWith(prefix))) {
-      throw refusal(`this process has ${keyring.current().wrapped.masterKey}`);
-    }
+    const names = { node, member, masterKey: key.masterKey };
+    requireMasterKey(keyring, names);
     // Why also this: two key services may each have a key of that name.
-    await keyring.open(key).catch((error: unknown) => {
-      throw error instanceof KeyUnavailableError ? refusal(error.message) : error;
+    await keyring?.open(key).catch((error: unknown) => {
+      throw error instanceof KeyUnavailableError ? refusal(names, error.message) : error;
     });
   }
+}
+
+/** Like `requireKeysOf`, but only by the name of the key. */
+export function requireMasterKey(keyring: NodeContext['keyring'], names: Names): void {
+  if (keyring === undefined) throw refusal(names, 'this process has no encryption key');
+  if (keyring.prefixes.some((prefix) => names.masterKey.startsWith(prefix))) return;
+  throw refusal(names, `this process has ${keyring.current().wrapped.masterKey}`);
+}
+
+function refusal({ node, member, masterKey }: Names, cause: string): StartError {
+  return new StartError(
+    'KEY_UNAVAILABLE',
+    `${node} cannot join: ${member} encrypts its data with the master key ${masterKey}, and ${cause}`,
+    'Start it again with the key of the cluster: --encryption-key-file, encryption.vault or encryption.kms. It has stored no data.',
+  );
 }
