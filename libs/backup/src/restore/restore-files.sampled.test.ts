@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
 import { openLsmStore } from '@kvstore/sqlite';
-import { decodeResult, KEY_RULES, StateMachine } from '@kvstore/state-machine';
+import { decodeResult, KEY_RULES, type RangeResult, StateMachine } from '@kvstore/state-machine';
 import { SeededRandom } from '@kvstore/std';
 import { amount, filesMatching, longTest, MemoryKeyring, realTimers } from '@kvstore/testing';
 import { backupManifest } from '../capture/backup-manifest.ts';
@@ -75,11 +75,14 @@ async function fromFiles(
     expect(store.applied).toEqual(restored.position);
     expect(machine.appliedIndex).toBe(restored.position.index);
     expect([machine.leases, machine.liveSessions(1)]).toEqual([0, []]);
-    const ask: ScratchStore['ask'] = (query) =>
-      decodeResult(
-        query.kind,
-        machine.query(query, () => false),
-      ) as never;
+    const first = { modRevision: restored.newRevision, version: 1, createdAt: nowMs };
+    const ask: ScratchStore['ask'] = (query) => {
+      const answer = machine.query(query, () => false);
+      const result: object = decodeResult(query.kind, answer);
+      const { entries = [] } = result as Partial<RangeResult>;
+      for (const { record } of entries) expect(record).toMatchObject(first);
+      return result as never;
+    };
     const keys = new LiveKeys({ machine, ask } as ScratchStore, restored.newRevision);
     return { restored, folder, lines: await linesOf(keys) };
   } finally {
