@@ -67,7 +67,7 @@ export interface IncomingSnapshot {
   readonly position: LogPosition;
   /** `received`: bytes that were here already from an earlier attempt. */
   readonly files: readonly { readonly bytes: number; readonly received: number }[];
-  /** Called in the order of offsets. The bytes belong to the store until the call resolves. */
+  /** Called in the order of offsets. The bytes belong to the store from then on. */
   write(file: number, offset: number, bytes: Uint8Array): Promise<void>;
   /** Makes the file durable and verifies it. False: it does not match the manifest and must be sent again. */
   finish(file: number): Promise<boolean>;

@@ -3,8 +3,7 @@
  * told to end.
  */
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { pipeline } from 'node:stream/promises';
+import { open } from 'node:fs/promises';
 import { parentPort } from 'node:worker_threads';
 import {
   SegmentError,
@@ -105,8 +104,22 @@ async function run(task: Exclude<SegmentTask, { kind: 'end' }>): Promise<Segment
     const { merge, directory, hurry, secrets } = task;
     return { kind: 'merged', merge: mergeSegments(merge, directory, hurry, secrets) };
   }
+  return { kind: 'hashed', sha256: await hashOf(task.path) };
+}
+
+/** Why one buffer: a new one for each read costs page faults, and forces full garbage collections. */
+async function hashOf(path: string): Promise<string> {
   const hash = createHash('sha256');
-  const file = createReadStream(task.path, { highWaterMark: 1024 * 1024 });
-  await pipeline(file, hash, { signal: ending.signal });
-  return { kind: 'hashed', sha256: hash.digest('hex') };
+  const bytes = Buffer.allocUnsafe(1024 * 1024);
+  const file = await open(path);
+  try {
+    for (;;) {
+      ending.signal.throwIfAborted();
+      const { bytesRead } = await file.read(bytes, 0, bytes.length);
+      if (bytesRead === 0) return hash.digest('hex');
+      hash.update(bytes.subarray(0, bytesRead));
+    }
+  } finally {
+    await file.close();
+  }
 }

@@ -16,11 +16,11 @@ export class Handoff implements AsyncIterable<Uint8Array> {
   #wakeReader: () => void = () => undefined;
   #wakeWriter: () => void = () => undefined;
 
-  /** One at a time. It waits while the buffer is full. `bytes` are copied. */
+  /** One at a time. It waits while the buffer is full. `bytes` must not be changed afterwards. */
   async write(bytes: Uint8Array): Promise<void> {
     assert(this.#parts.length < PARTS_MAX && !this.#isEnded, 'a write beside another one');
     if (this.#isLeft) return;
-    this.#parts.push(Buffer.from(bytes));
+    this.#parts.push(bytes);
     this.#wakeReader();
     if (this.#parts.length < PARTS_MAX) return;
     await new Promise<void>((resolve) => (this.#wakeWriter = resolve));

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { Compression, decodeSnapshotManifest, encodeSnapshotManifest } from '@kvstore/lsm';
 import { eventually } from '@kvstore/testing';
-import { wholeOf } from '../objects/parts.ts';
+import { readAhead } from '../objects/read-ahead.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { CLUSTER } from '../repository/records.test-support.ts';
 import { Repository } from '../repository/repository.ts';
@@ -44,7 +45,7 @@ test('a large file is compressed unless its blocks are, and comes back from many
   const history = await TestHistory.begin(6);
   const state = decodeSnapshotManifest((await history.backup()).manifest);
   await history.close();
-  const content = Buffer.alloc(1_500_000, 'a pattern');
+  const content = Buffer.alloc(3_500_000, 'a pattern');
   const sha256 = createHash('sha256').update(content).digest('hex');
   for (const compression of [Compression.none, Compression.zstd]) {
     const segment = { ...state.segments[0]!, compression, sha256, bytes: content.length };
@@ -58,7 +59,13 @@ test('a large file is compressed unless its blocks are, and comes back from many
     expect(await snapshot.finish(0)).toBe(true);
     const { length } = target.objects.get(`${CLUSTER}/files/${sha256}`)!;
     expect(length < content.length).toBe(compression === Compression.none);
-    expect(content.equals(await wholeOf(repository.files.get(sha256)))).toBe(true);
+    const hash = createHash('sha256');
+    for await (const part of readAhead(repository.files.getSegment(sha256, 0))) {
+      // The next frame is read meanwhile.
+      await setImmediate();
+      hash.update(part);
+    }
+    expect(hash.digest('hex')).toBe(sha256);
   }
 });
 

@@ -32,6 +32,8 @@ export interface OpenOptions {
    * Not needed if the SHA-256 of the content is known.
    */
   readonly mustBeEncrypted?: boolean;
+  /** Gives the memory for a frame, of which the yielded part may be a view. Default: new memory. */
+  readonly allocate?: (bytes: number) => Uint8Array;
 }
 
 export async function* open(
@@ -43,7 +45,7 @@ export async function* open(
   try {
     const { compression, guard } = await beginningOf(reader, options);
     for (let number = 0, isLast = false; !isLast; number++) {
-      const frame = await readFrame(reader, guard, number, path);
+      const frame = await readFrame(reader, guard, number, options);
       isLast = frame.isLast;
       const plain =
         compression === ObjectCompression.none
@@ -100,15 +102,16 @@ async function readFrame(
   reader: PartReader,
   guard: FrameGuard,
   number: number,
-  path: string,
+  { path, allocate = (bytes) => Buffer.allocUnsafe(bytes) }: OpenOptions,
 ): Promise<{ readonly bytes: Uint8Array; readonly isLast: boolean }> {
   const cut = (): BackupError => damaged(path, `is truncated: frame ${number} is incomplete`);
   const prefix = await reader.read(LENGTH_BYTES);
   if (prefix.length < LENGTH_BYTES) throw cut();
   const { bytes: length, isLast } = decodeLength(prefix);
   if (length > COMPRESSED_BYTES_MAX) throw damaged(path, `fails its checksum in frame ${number}`);
-  const sealed = await reader.read(length + guard.tagBytes, prefix);
-  if (sealed.length < LENGTH_BYTES + length + guard.tagBytes) throw cut();
+  const sealed = allocate(LENGTH_BYTES + length + guard.tagBytes);
+  sealed.set(prefix);
+  if ((await reader.readInto(sealed, LENGTH_BYTES)).length < sealed.length) throw cut();
   const bytes = guard.open(number, sealed);
   if (bytes === undefined) throw damaged(path, `fails its checksum in frame ${number}`);
   return { bytes, isLast };

@@ -1,4 +1,4 @@
-/** Reads a stream in pieces of requested lengths. Buffers at most one part and one piece. */
+/** Reads a stream in pieces of requested lengths. A part is copied before the next one is asked for. */
 
 const NOTHING = new Uint8Array(0);
 
@@ -11,17 +11,21 @@ export class PartReader {
     this.#parts = parts[Symbol.asyncIterator]();
   }
 
-  /** The next `length` bytes, or fewer at the end. They follow `before`, if that is given. */
-  async read(length: number, before?: Uint8Array): Promise<Uint8Array> {
-    const pieces: Uint8Array[] = before === undefined ? [] : [before];
-    let missing = length;
-    while (missing > 0 && (await this.#fill())) {
-      const piece = this.#left.subarray(0, missing);
+  /** The next `length` bytes, or fewer at the end. */
+  read(length: number): Promise<Uint8Array> {
+    return this.readInto(Buffer.allocUnsafe(length), 0);
+  }
+
+  /** Fills `into` from the offset `from` on. Returns it, or its beginning if the stream ends. */
+  async readInto(into: Uint8Array, from: number): Promise<Uint8Array> {
+    let filled = from;
+    while (filled < into.length && (await this.#fill())) {
+      const piece = this.#left.subarray(0, into.length - filled);
       this.#left = this.#left.subarray(piece.length);
-      missing -= piece.length;
-      pieces.push(piece);
+      into.set(piece, filled);
+      filled += piece.length;
     }
-    return pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces);
+    return into.subarray(0, filled);
   }
 
   async isAtEnd(): Promise<boolean> {

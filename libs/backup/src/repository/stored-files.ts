@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { BackupError } from '../backup-error.ts';
 import { damaged } from '../objects/damage.ts';
+import { FRAME_BYTES } from '../objects/frame-compression.ts';
 import type { ObjectCompression } from '../objects/object-header.ts';
 import { keyIdOf, open } from '../objects/open.ts';
 import { readAhead } from '../objects/read-ahead.ts';
@@ -65,16 +66,22 @@ export class StoredFiles {
 
   /** Throws `BackupError` at the end if the content does not have this SHA-256. */
   get(sha256: string): AsyncIterable<Uint8Array> {
-    return compared(this.getSegment(sha256, 0), sha256, this.#folder.pathOf(fileName(sha256)));
+    const path = this.#folder.pathOf(fileName(sha256));
+    const opened = open(this.#folder.target.get(path), { path, keys: this.#folder.keys });
+    return compared(opened, sha256, path);
   }
 
   /**
    * From the byte `from` on, and only the checksums of the frames are verified. The store that receives a
    * segment compares its SHA-256, in another thread and as it is on the disk.
+   *
+   * A part is valid while the next one is read, and no longer. Why: new memory for each costs page faults, and
+   * forces full garbage collections.
    */
   getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
-    return skipped(open(this.#folder.target.get(path), { path, keys: this.#folder.keys }), from);
+    const parts = this.#folder.target.get(path, 0, Buffer.allocUnsafe(FRAME_BYTES));
+    return skipped(open(parts, { path, keys: this.#folder.keys, allocate: twoBuffers() }), from);
   }
 
   /** Those of `files` that are not in the target, by its list. */
@@ -83,6 +90,15 @@ export class StoredFiles {
     for await (const name of this.#folder.list('files/')) left.delete(sha256OfName(name) ?? '');
     return [...left];
   }
+}
+
+/** Hands them out in turn. */
+function twoBuffers(): (bytes: number) => Uint8Array {
+  let [last, next] = [Buffer.alloc(0), Buffer.alloc(0)];
+  return (bytes) => {
+    [last, next] = [next.length < bytes ? Buffer.allocUnsafe(bytes) : next, last];
+    return last.subarray(0, bytes);
+  };
 }
 
 async function* skipped(

@@ -8,7 +8,7 @@ import { readAhead } from '../objects/read-ahead.ts';
 
 export type Incoming = Pick<ReceivedSnapshot, 'files' | 'write' | 'finish'>;
 
-/** Gives the bytes of the file with this SHA-256, from the offset `from` on. */
+/** Gives the bytes of the file with this SHA-256, from the offset `from` on. A part stays valid while the next one is read. */
 export type ReadFile = (sha256: string, from: number) => AsyncIterable<Uint8Array>;
 
 /**

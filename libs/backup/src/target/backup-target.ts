@@ -14,8 +14,11 @@ export interface BackupTarget {
    * `bytes` is about how many will come.
    */
   put(path: string, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void>;
-  /** From `offset` on. The stream throws `BackupError`, also NOT_FOUND. */
-  get(path: string, offset?: number): AsyncIterable<Uint8Array>;
+  /**
+   * From `offset` on. The stream throws `BackupError`, also NOT_FOUND. It may read each part into `buffer`,
+   * over the one before.
+   */
+  get(path: string, offset?: number, buffer?: Uint8Array): AsyncIterable<Uint8Array>;
   /** All objects whose path begins with `prefix`, in the order of their paths. */
   list(prefix: string): AsyncIterable<StoredObject>;
   /** No error if there is no such object. */

@@ -22,7 +22,7 @@ import { MountGuard, type MountGuardOptions } from './mount-guard.ts';
 import { checkObjectPath, checkPathPrefix, isSegment } from './object-path.ts';
 import { makeDirectory, UnfinishedFiles } from './unfinished-files.ts';
 
-const READ_BYTES = 1024 * 1024;
+const READ_BYTES = 256 * 1024;
 /**
  * A file is synced so often while it is written. Otherwise the system collects gigabytes, and the
  * syncs of the database wait for them.
@@ -62,14 +62,14 @@ export class FolderTarget implements BackupTarget {
     }
   }
 
-  async *get(path: string, offset = 0): AsyncGenerator<Uint8Array> {
+  async *get(path: string, offset = 0, buffer?: Uint8Array): AsyncGenerator<Uint8Array> {
     checkObjectPath(path);
     const file = (await this.#hasDirectory(dirname(path))) ? await this.#open(path) : undefined;
     if (file === undefined) throw this.#notFound(path);
     try {
       for (let at = offset; ;) {
-        const bytes = new Uint8Array(READ_BYTES);
-        const { bytesRead } = await this.#try('read', () => file.read(bytes, 0, READ_BYTES, at));
+        const bytes = buffer ?? new Uint8Array(READ_BYTES);
+        const { bytesRead } = await this.#try('read', () => file.read(bytes, 0, bytes.length, at));
         if (bytesRead === 0) return;
         at += bytesRead;
         yield bytes.subarray(0, bytesRead);
