@@ -1,6 +1,9 @@
 /**
  * Sends reads to storages: to the home first, and to another one when that does not answer or is behind. Reads of keys travel
  * together, queries each alone.
+ *
+ * Only a few ranges are at storages at a time. Otherwise a busy gateway would fill the queue of its home until attempts time
+ * out there, and would then leave a healthy home for a remote one.
  */
 import {
   type Bus,
@@ -68,6 +71,8 @@ interface Exchange<Answer extends Reply> {
   readonly answers: typeof FrameKind.readReply | typeof FrameKind.queryReply;
   /** It asks for the access rules, so its answer cannot wait for them. */
   readonly isAboutRules?: boolean;
+  /** It counts for `RANGES_SENT_MAX`. */
+  readonly takesTurns?: boolean;
   encode(awaited: Awaited): Uint8Array;
   /** Throws `DecodeError`. */
   decode(body: Uint8Array): Answer;
@@ -79,25 +84,32 @@ interface Exchange<Answer extends Reply> {
 const ATTEMPT_MS_MAX = 250;
 /** Added to the time that a storage waits, for the way of its answer. */
 const REPLY_MS = 20;
+/** Enough to keep a storage busy, and few enough that the slowest pages are all read within an attempt. */
+const RANGES_SENT_MAX = 32;
 
 export class StorageReads {
   readonly #options: StorageReadsOptions;
   readonly #retryLater: (reads: readonly WaitingRead[]) => void;
   /** The newest revision that a storage has answered with. */
   #seenRevision: Revision = revision(0);
+  /** In order. `Reader` limits their number, and answers those whose time is up. */
+  #ranges: { readonly read: WaitingQuery; readonly minIndex: LogIndex }[] = [];
+  #rangesSent = 0;
 
   constructor(options: StorageReadsOptions, retryLater: (reads: readonly WaitingRead[]) => void) {
     this.#options = options;
     this.#retryLater = retryLater;
   }
 
-  /** A get that waits for a revision above any seen so far goes alone, so that it delays no other. */
+  /** A read that waits for a revision above any seen so far goes alone, so that it delays no other. */
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void {
     let together: WaitingGet[] = [];
     for (const read of reads) {
       if (read.settled) continue;
       if (read.kind === 'query') {
-        this.#sendQuery(read, minIndex);
+        const takesTurns = read.query.kind === 'range' && read.minRevision <= this.#seenRevision;
+        if (takesTurns) this.#ranges.push({ read, minIndex });
+        else this.#sendQuery(read, minIndex, false);
         continue;
       }
       if (read.minRevision > this.#seenRevision) {
@@ -111,6 +123,18 @@ export class StorageReads {
       }
     }
     if (together.length > 0) this.#sendGets(together, minIndex);
+    if (this.#ranges[0]?.read.settled)
+      this.#ranges = this.#ranges.filter(({ read }) => !read.settled);
+    this.#sendRanges();
+  }
+
+  #sendRanges(): void {
+    while (this.#rangesSent < RANGES_SENT_MAX) {
+      const next = this.#ranges.shift();
+      if (next === undefined) return;
+      if (next.read.settled) continue;
+      this.#sendQuery(next.read, next.minIndex, true);
+    }
   }
 
   #sendGets(gets: readonly WaitingGet[], minIndex: LogIndex): void {
@@ -133,12 +157,13 @@ export class StorageReads {
     if (reply.answers.length < gets.length) this.send(gets.slice(reply.answers.length), minIndex);
   }
 
-  #sendQuery(read: WaitingQuery, minIndex: LogIndex): void {
+  #sendQuery(read: WaitingQuery, minIndex: LogIndex, takesTurns: boolean): void {
     const { query } = read;
     this.#exchange([read], minIndex, {
       asks: FrameKind.query,
       answers: FrameKind.queryReply,
       isAboutRules: query.kind === 'access',
+      takesTurns,
       encode: (awaited) => encodeQueryRequest({ ...awaited, query }),
       decode: (body) => {
         const reply = decodeQueryReply(body);
@@ -164,11 +189,15 @@ export class StorageReads {
       this.#retryLater(reads);
       return;
     }
+    if (exchange.takesTurns) this.#rangesSent += 1;
     this.#request(storage, this.#awaitedBy(reads, minIndex), exchange).then((answer) => {
       if (answer === undefined) routing.failed(storage);
       else routing.answered(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
-        noteTried(reads, storage, storages.length);
+        // Ranges that wait for their turn would fare no better there.
+        const waiting = exchange.takesTurns ? this.#ranges.map(({ read }) => read) : [];
+        const unaware = waiting.filter(({ tried }) => !tried.includes(storage));
+        noteTried([...reads, ...unaware], storage, storages.length);
         this.#retryLater(reads);
       } else if (answer.status === ReadStatus.overloaded) {
         for (const read of reads) fail(read, overloaded());
@@ -176,6 +205,9 @@ export class StorageReads {
         if (answer.revision > this.#seenRevision) this.#seenRevision = answer.revision;
         exchange.resolve(answer);
       }
+      if (!exchange.takesTurns) return;
+      this.#rangesSent -= 1;
+      this.#sendRanges();
     }, onFatal);
   }
 

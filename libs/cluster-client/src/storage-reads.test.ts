@@ -1,0 +1,94 @@
+/** How many ranges are at storages at a time. The test decides when each request is answered. */
+import {
+  type Bus,
+  encodeQueryReply,
+  FrameCodec,
+  FrameKind,
+  ReadStatus,
+  Subjects,
+} from '@kvstore/contract';
+import type { Query } from '@kvstore/state-machine';
+import { logIndex, nodeId, revision, term } from '@kvstore/std';
+import { eventually, range, VirtualTime } from '@kvstore/testing';
+import type { AccessView } from './access-view.ts';
+import type { Routing } from './routing.ts';
+import { StorageReads, type StorageReadsOptions } from './storage-reads.ts';
+import { waitingQuery } from './waiting-read.ts';
+
+const [home, other] = [nodeId('node-1'), nodeId('node-2')];
+const subjects = new Subjects('test', 'g0');
+const codec = (role: 'gateway' | 'storage'): FrameCodec =>
+  new FrameCodec({
+    ...{ cluster: 'test', group: 'g0', secret: new Uint8Array(32) },
+    sender: { role, name: home, incarnation: 1 },
+  });
+/** The shortest result: the revision does not exist yet. */
+const FUTURE = Uint8Array.of(5);
+
+function start() {
+  const sent: { readonly subject: string; answer(status: ReadStatus): void }[] = [];
+  const request = (subject: string) =>
+    new Promise((resolve) => {
+      const answer = (status: ReadStatus): void => {
+        const body = encodeQueryReply({ status, revision: revision(1), result: FUTURE });
+        resolve(codec('storage').seal(FrameKind.queryReply, term(0), body));
+      };
+      sent.push({ subject, answer });
+    });
+  const routing = { term: term(1), storages: () => [home, other], answered() {}, failed() {} };
+  const reads = new StorageReads(
+    {
+      bus: { request } as unknown as Bus,
+      frames: codec('gateway'),
+      subjects,
+      batchLimits: { readsMax: 1 } as StorageReadsOptions['batchLimits'],
+      routing: routing as unknown as Routing,
+      clock: new VirtualTime(),
+      access: { revision: 0 } as AccessView,
+      onFatal: (error) => {
+        throw error;
+      },
+    },
+    () => undefined,
+  );
+  const ask = (query: Query, count = 1) => {
+    const options = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
+    const waiting = Array.from({ length: count }, () =>
+      waitingQuery(query, options, 5_000, () => {}),
+    );
+    reads.send(waiting, logIndex(0));
+    return waiting;
+  };
+  return { sent, ask };
+}
+
+test('32 ranges are sent at a time, and each answer makes room for one that still waits', async () => {
+  const { sent, ask } = start();
+  const ranges = ask(range(), 40);
+  expect(sent).toHaveLength(32);
+  for (const late of ranges.slice(32, 35)) late.settled = true;
+  for (let n = 0; n < 37; n++) {
+    await eventually('a range is sent', () => sent.length === Math.min(37, 32 + n));
+    sent[n]!.answer(ReadStatus.served);
+  }
+  await eventually('all are answered', () => ranges.every(({ settled }) => settled));
+  expect(sent).toHaveLength(37);
+});
+
+test('other queries, and a range that waits for a future revision, do not wait for their turn', () => {
+  const { sent, ask } = start();
+  ask(range({ at: { revision: revision(9), logTime: undefined } }), 40);
+  ask(range(), 40);
+  ask({ kind: 'access' });
+  expect(sent).toHaveLength(40 + 32 + 1);
+});
+
+test('ranges that wait are not sent to a storage that was behind for another one', async () => {
+  const { sent, ask } = start();
+  ask(range(), 34);
+  sent[0]!.answer(ReadStatus.behind);
+  sent[1]!.answer(ReadStatus.behind);
+  await eventually('the rest is sent', () => sent.length === 34);
+  const elsewhere = subjects.storage(other, 'read');
+  expect(sent.slice(32).map(({ subject }) => subject)).toEqual([elsewhere, elsewhere]);
+});
