@@ -37,11 +37,11 @@ export class CursorEntry implements PlacedEntry {
     this.keyLength = kept + length;
   }
 
-  /** Orders this key and `other[0, length)` by their bytes. */
-  compareKey(other: Uint8Array, length: number): number {
+  /** Orders this key and `other[0, length)` by their bytes. Those before `start` are known to be equal. */
+  compareKey(other: Uint8Array, length: number, start = 0): number {
     const { key, keyLength } = this;
     const common = Math.min(keyLength, length);
-    for (let i = 0; i < common; i++) {
+    for (let i = start; i < common; i++) {
       const difference = (key[i] as number) - (other[i] as number);
       if (difference !== 0) return difference;
     }

@@ -232,7 +232,7 @@ export class LsmEngine {
     const { levels } = this.#version;
     const writes = this.#writes;
     this.#live.hold(levels);
-    return new PairCursor(merged, bounds, {
+    return new PairCursor(merged, {
       isCurrent: () => this.#writes === writes,
       release: () => this.#live.release(levels),
     });

@@ -14,12 +14,14 @@ const value: fc.Arbitrary<Stored> = fc.oneof(
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 describe('MergeCursor', () => {
-  test('gives every key once, in order, from the newest layer that has it', () => {
+  test('gives every key within the bounds once, in order, from the newest layer that has it', () => {
     fc.assert(
       fc.property(
         fc.array(fc.array(fc.tuple(key, value), { maxLength: 20 }), { maxLength: 7 }),
         fc.boolean(),
-        (layers, reverse) => {
+        key,
+        fc.option(key, { nil: undefined }),
+        (layers, reverse, from, to) => {
           const model = new Map<string, Stored>();
           for (const layer of layers.toReversed()) {
             for (const [at, stored] of layer) model.set(hex(at), stored);
@@ -30,19 +32,23 @@ describe('MergeCursor', () => {
             return memtable;
           });
           const cursors = memtables.map((memtable) =>
-            reverse ? memtable.descend(undefined) : memtable.ascend(new Uint8Array(0)),
+            reverse ? memtable.descend(to) : memtable.ascend(from),
           );
           const found: [string, Stored][] = [];
-          for (const merged = new MergeCursor(cursors, reverse); !merged.done; merged.next()) {
+          for (
+            const merged = new MergeCursor(cursors, { from, to, reverse });
+            !merged.done;
+            merged.next()
+          ) {
             const stored = merged.entry.stored();
             found.push([
               hex(merged.entry.copyKey()),
               stored === TOMBSTONE ? stored : Uint8Array.from(stored),
             ]);
           }
-          const expected = [...model].sort(([a], [b]) =>
-            compareBytes(Buffer.from(a, 'hex'), Buffer.from(b, 'hex')),
-          );
+          const expected = [...model]
+            .filter(([at]) => at >= hex(from) && (to === undefined || at < hex(to)))
+            .sort(([a], [b]) => compareBytes(Buffer.from(a, 'hex'), Buffer.from(b, 'hex')));
           expect(found).toEqual(reverse ? expected.reverse() : expected);
         },
       ),
@@ -51,6 +57,8 @@ describe('MergeCursor', () => {
   });
 
   test('of nothing is done', () => {
-    expect(new MergeCursor([], false).done).toBe(true);
+    expect(new MergeCursor([], { from: Uint8Array.of(), to: undefined, reverse: false }).done).toBe(
+      true,
+    );
   });
 });

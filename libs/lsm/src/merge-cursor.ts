@@ -1,9 +1,20 @@
 /**
  * Merges sorted cursors with a binary heap on (key, age). Of several entries with the same key,
  * only the newest is returned. Tombstones are returned, too; the reader hides them.
+ *
+ * A cursor leaves the heap when it leaves the bounds. So all keys in the heap begin with what the
+ * bounds have in common, and comparisons start after that.
  */
 import type { CursorEntry } from './cursor-entry.ts';
 import type { Cursor } from './cursor.ts';
+
+export interface MergeBounds {
+  /** Inclusive. */
+  readonly from: Uint8Array;
+  /** Excluded. Undefined: no bound. */
+  readonly to: Uint8Array | undefined;
+  readonly reverse: boolean;
+}
 
 interface Run {
   /** Has the same `entry` from its first key to its last. */
@@ -15,14 +26,23 @@ interface Run {
 
 export class MergeCursor implements Cursor {
   readonly #heap: Run[] = [];
-  readonly #sign: 1 | -1;
+  readonly #reverse: boolean;
+  /** The bound towards which the cursors move. */
+  readonly #end: Uint8Array | undefined;
+  /** Length of the common prefix of the bounds. */
+  readonly #common: number;
 
-  /** `cursors` are ordered from the newest layer to the oldest. All move in the same direction. */
-  constructor(cursors: readonly Cursor[], reverse: boolean) {
-    this.#sign = reverse ? -1 : 1;
+  /** `cursors` are ordered from the newest layer to the oldest. All have begun at the other bound. */
+  constructor(cursors: readonly Cursor[], { from, to, reverse }: MergeBounds) {
+    this.#reverse = reverse;
+    this.#end = reverse ? from : to;
+    let common = 0;
+    while (common < from.length && from[common] === to?.[common]) common++;
+    this.#common = common;
     for (let age = 0; age < cursors.length; age++) {
       const cursor = cursors[age] as Cursor;
-      if (!cursor.done) this.#heap.push({ cursor, entry: cursor.entry, age });
+      const run = { cursor, entry: cursor.entry, age };
+      if (this.#isWithin(run)) this.#heap.push(run);
     }
     for (let i = (this.#heap.length >>> 1) - 1; i >= 0; i--) this.#siftDown(i);
   }
@@ -36,7 +56,7 @@ export class MergeCursor implements Cursor {
   }
 
   next(sharing = 0): void {
-    const passed = this.#sign === 1 ? sharing : 0;
+    const passed = this.#reverse ? 0 : sharing;
     // The top moves last, because the others are compared with its key. If any of them has to move,
     // a child of the top has to.
     for (;;) {
@@ -59,14 +79,20 @@ export class MergeCursor implements Cursor {
   /** `place` is the top or one of its children. */
   #advance(place: number, sharing: number): void {
     const heap = this.#heap;
-    const { cursor } = heap[place] as Run;
-    cursor.next(sharing);
-    if (cursor.done) {
+    const run = heap[place] as Run;
+    run.cursor.next(sharing);
+    if (!this.#isWithin(run)) {
       const last = heap.pop() as Run;
       if (place === heap.length) return;
       heap[place] = last;
     }
     this.#siftDown(place);
+  }
+
+  #isWithin({ cursor, entry }: Run): boolean {
+    if (cursor.done) return false;
+    const end = this.#end;
+    return end === undefined || entry.compareKey(end, end.length) < 0 !== this.#reverse;
   }
 
   #siftDown(start: number): void {
@@ -86,7 +112,7 @@ export class MergeCursor implements Cursor {
   }
 
   #before(a: Run, b: Run): boolean {
-    const order = a.entry.compareKey(b.entry.key, b.entry.keyLength);
-    return order === 0 ? a.age < b.age : order * this.#sign < 0;
+    const order = a.entry.compareKey(b.entry.key, b.entry.keyLength, this.#common);
+    return order === 0 ? a.age < b.age : order < 0 !== this.#reverse;
   }
 }

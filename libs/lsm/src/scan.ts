@@ -36,17 +36,12 @@ export interface CursorLease {
 
 export class PairCursor {
   readonly #merged: Cursor;
-  /** The bound towards which it moves. */
-  readonly #end: Uint8Array | undefined;
-  readonly #reverse: boolean;
   readonly #lease: CursorLease;
   #hasBegun = false;
   #isClosed = false;
 
-  constructor(merged: Cursor, { from, to, reverse = false }: KeyBounds, lease: CursorLease) {
+  constructor(merged: Cursor, lease: CursorLease) {
     this.#merged = merged;
-    this.#end = reverse ? from : to;
-    this.#reverse = reverse;
     this.#lease = lease;
   }
 
@@ -59,8 +54,6 @@ export class PairCursor {
     this.#hasBegun = true;
     for (; !merged.done; merged.next()) {
       const { entry } = merged;
-      const end = this.#end;
-      if (end !== undefined && entry.compareKey(end, end.length) < 0 === this.#reverse) break;
       if (entry.valueLength >= 0) return entry;
     }
     this.close();

@@ -9,6 +9,7 @@
 import { assert, compareBytes, prefixEnd } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor } from '../cursor.ts';
+import type { MergeBounds } from '../merge-cursor.ts';
 import type { PrefixHash } from '../segment/bloom-filter.ts';
 import { VALUE_LEVEL } from '../segment/segment-metadata.ts';
 import type { SegmentReader } from '../segment/segment-reader.ts';
@@ -90,12 +91,7 @@ function placeBelow(run: Run, key: Uint8Array): number {
   return begins ? place : place - 1;
 }
 
-export interface CursorBounds {
-  /** Inclusive. */
-  readonly from: Uint8Array;
-  /** Excluded. Undefined: no bound. */
-  readonly to: Uint8Array | undefined;
-  readonly reverse: boolean;
+export interface CursorBounds extends MergeBounds {
   /** The hash of the filter prefix, if all keys within the bounds have the same one. */
   readonly prefix: PrefixHash | undefined;
 }

@@ -107,7 +107,7 @@ export class SuperVersion {
       cursors.push(reverse ? segment.descend(to) : segment.ascend(from));
     }
     for (const run of this.levels.runs) cursors.push(new RunCursor(run, bounds));
-    return new MergeCursor(cursors, reverse);
+    return new MergeCursor(cursors, bounds);
   }
 }
 
