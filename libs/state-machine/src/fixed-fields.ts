@@ -19,8 +19,12 @@ export function writeU32(bytes: Uint8Array, at: number, value: number): void {
 /** Throws `DecodeError` if the bytes are too short. */
 export function readU32(bytes: Uint8Array, at: number): number {
   if (at + 4 > bytes.length) throw new DecodeError('truncated');
-  const high = ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
-  return high * 0x1_0000 + (((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number));
+  return int32At(bytes, at) >>> 0;
+}
+
+function int32At(bytes: Uint8Array, at: number): number {
+  const high = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
+  return high | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
 }
 
 export function writeU64(bytes: Uint8Array, at: number, value: number): void {
@@ -39,7 +43,8 @@ export function u64Bytes(value: number): Uint8Array {
 export function readU64(bytes: Uint8Array, at: number): number {
   const high = readU32(bytes, at);
   if (high > 0x1f_ffff) throw new DecodeError('integer above 2^53-1');
-  return high * TWO_32 + readU32(bytes, at + 4);
+  const low = readU32(bytes, at + 4);
+  return high === 0 ? low : high * TWO_32 + low;
 }
 
 /** Length of `text` in UTF-8. A lone surrogate counts as U+FFFD, as which it is encoded. */

@@ -28,8 +28,6 @@ export interface WalkBounds {
   readonly from: Uint8Array;
   readonly to: Uint8Array;
   readonly reverse: boolean;
-  /** The caller uses no record. Then values in value files are read only if they may have expired. */
-  readonly onlyCounts?: boolean;
 }
 
 export class KeyWalk {
@@ -49,7 +47,6 @@ export class KeyWalk {
   readonly #revision: Revision;
   readonly #logTime: LogTimeMs | undefined;
   readonly #bounds: WalkBounds;
-  readonly #needsRecords: boolean;
   #cursor: PairCursor | undefined;
   /** The first pair of the next key. */
   #ahead: PlacedPair | undefined;
@@ -60,7 +57,6 @@ export class KeyWalk {
     this.#revision = at.revision;
     this.#logTime = at.logTime;
     this.#bounds = bounds;
-    this.#needsRecords = bounds.onlyCounts !== true || at.logTime !== undefined;
     this.#seek(bounds.from, bounds.to);
   }
 
@@ -96,6 +92,23 @@ export class KeyWalk {
     return true;
   }
 
+  /**
+   * Calls `next` until it is false, and returns how often it was true. When ascending at a point
+   * without a log time, it copies no key, and reads only the first byte of a record.
+   */
+  count(): number {
+    const isSimple = !this.#bounds.reverse && this.#logTime === undefined;
+    let count = 0;
+    for (let pair = this.#ahead; pair !== undefined && !this.#slice.isSpent; pair = this.#ahead) {
+      if (isSimple && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
+        if (isValueRecord(pair.bytes, pair.valueAt)) count += 1;
+        this.#step(versionPrefixLength(pair.key, pair.keyLength));
+        this.#slice.progress();
+      } else if (this.nextStored() && this.isLive) count += 1;
+    }
+    return count;
+  }
+
   /** Must be called after the last use: the store keeps the files that an open cursor reads. */
   close(): void {
     this.#cursor?.close();
@@ -126,7 +139,7 @@ export class KeyWalk {
       // Of the versions at or below the point, the newest comes first when ascending, and last
       // when descending.
       if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
-        lacksRecord = pair.isSeparated && this.#needsRecords;
+        lacksRecord = pair.isSeparated;
         if (lacksRecord && !reverse) pair.load();
         this.#takeRecord(pair.bytes, pair.valueAt, pair.valueLength);
         if (!reverse) {

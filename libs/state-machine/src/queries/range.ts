@@ -181,9 +181,8 @@ class RangePage {
 
   /** Returns where the next page begins. */
   #walk(store: OrderedStore, slice: Slice): Uint8Array | undefined {
-    const { reverse, give } = this.#query;
     const { from, to } = boundsOf(this.#query);
-    const bounds = { from, to, reverse, onlyCounts: give === 'count' };
+    const bounds = { from, to, reverse: this.#query.reverse };
     const walk = new KeyWalk(store, bounds, this.#at, slice);
     try {
       return this.#fillFrom(walk);
@@ -195,7 +194,7 @@ class RangePage {
   #fillFrom(walk: KeyWalk): Uint8Array | undefined {
     const { give, delimiter = NONE } = this.#query;
     if (give === 'count' && delimiter.length === 0) {
-      while (walk.next()) this.#count += 1;
+      this.#count = walk.count();
     } else {
       while (walk.next()) {
         if (walk.keyLength > this.#key.length) this.#key = new Uint8Array(walk.key.length);
