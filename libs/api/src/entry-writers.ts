@@ -63,11 +63,11 @@ export function writeEntryJson(
   record: EntryRecord,
 ): void {
   const { value, chunks, contentEncoding, expiresAt, lease } = record;
-  beginJson(to, key).literal(NAMESPACE).text(namespace);
+  beginJson(to, key).literal(NAMESPACE).name(namespace);
   if (chunks !== undefined) to.literal(OMITTED_BYTES).int(chunks.bytes);
   else if (to.literal(VALUE).utf8(value, 0, value.length)) to.literal(AS_UTF8);
   else to.base64(value).literal(AS_BASE64);
-  to.literal(CONTENT_TYPE).text(record.contentType);
+  to.literal(CONTENT_TYPE).name(record.contentType);
   if (contentEncoding !== undefined) to.literal(CONTENT_ENCODING).text(contentEncoding);
   to.literal(VERSION).int(record.version);
   to.literal(CREATE_REVISION).int(record.createRevision);

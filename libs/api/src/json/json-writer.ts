@@ -18,6 +18,9 @@ const SCRATCH_BYTES = 16 * 1024;
 const KEPT_BYTES_MAX = 256 * 1024;
 /** Longer texts are converted faster by the runtime. */
 const ASCII_LOOP_MAX = 64;
+/** Longer bytes are copied as a whole, and then checked four at a time. */
+const LOOP_BYTES_MAX = 32;
+const NAMES_MAX = 256;
 const ESCAPE_BYTES_MAX = '\\u0000'.length;
 const INT32_MAX = 0x7fff_ffff;
 const DAY_MS = 86_400_000;
@@ -40,6 +43,7 @@ export class JsonWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #view = viewOf(this.#bytes);
   #at = 0;
+  readonly #names = new Map<string, JsonLiteral>();
 
   get length(): number {
     return this.#at;
@@ -81,15 +85,27 @@ export class JsonWriter {
     return this;
   }
 
+  /** As `text`, for names of which the same few come repeatedly. */
+  name(text: string): this {
+    let known = this.#names.get(text);
+    if (known === undefined) {
+      if (this.#names.size === NAMES_MAX || text.length > ASCII_LOOP_MAX) return this.text(text);
+      known = jsonLiteral(JSON.stringify(text));
+      this.#names.set(text, known);
+    }
+    return this.literal(known);
+  }
+
   /** `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8. */
   utf8(bytes: Uint8Array, from: number, to: number): boolean {
     const start = this.#at;
     this.#reserve(to - from + 2);
     let into = this.#bytes;
-    let at = start;
     let isChecked = false;
-    into[at++] = QUOTE;
-    for (let i = from; i < to; i++) {
+    into[start] = QUOTE;
+    const plain = to - from > LOOP_BYTES_MAX ? this.#copyPlain(bytes, from, to, start + 1) : 0;
+    let at = start + 1 + plain;
+    for (let i = from + plain; i < to; i++) {
       const byte = bytes[i] as number;
       if (isPlain(byte)) {
         into[at++] = byte;
@@ -169,6 +185,16 @@ export class JsonWriter {
     return this;
   }
 
+  /** Copies all to `at`, and returns how many of the first bytes are sure to stand for themselves. */
+  #copyPlain(bytes: Uint8Array, from: number, to: number, at: number): number {
+    const length = to - from;
+    this.#bytes.set(length === bytes.length ? bytes : bytes.subarray(from, to), at);
+    const view = this.#view;
+    let plain = 0;
+    while (plain + 4 <= length && isPlainWord(view.getInt32(at + plain, true))) plain += 4;
+    return plain;
+  }
+
   #reserve(count: number): void {
     if (this.#at + count > this.#bytes.length) this.#grow(this.#at + count);
   }
@@ -193,6 +219,14 @@ const ESCAPES = Array.from({ length: BACKSLASH + 1 }, (_, code) =>
 /** ASCII that stands for itself in a string. */
 function isPlain(code: number): boolean {
   return code >= 0x20 && code < 0x80 && code !== QUOTE && code !== BACKSLASH;
+}
+
+/** As `isPlain` for four bytes. Each subtraction sets the high bit of a byte that is below its bound. */
+function isPlainWord(word: number): boolean {
+  const control = word - 0x2020_2020;
+  const quote = (word ^ 0x2222_2222) - 0x0101_0101;
+  const backslash = (word ^ 0x5c5c_5c5c) - 0x0101_0101;
+  return ((word | control | quote | backslash) & 0x8080_8080) === 0;
 }
 
 /** Writes the digits of a 31-bit number so that they end before `end`. */

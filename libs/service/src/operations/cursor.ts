@@ -5,7 +5,7 @@
  *
  *   8 bytes digest of the listing and the position · the position, as base64url
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { failure, FailureException } from '@kvstore/contract';
 import { DecodeError } from '@kvstore/std';
 
@@ -37,8 +37,8 @@ export function decodeCursor<Position>(
 }
 
 function digestOf(listing: Listing, position: Uint8Array): Buffer {
-  const hash = createHash('sha256').update(JSON.stringify(listing)).update(position);
-  return hash.digest().subarray(0, DIGEST_BYTES);
+  const signed = Buffer.concat([Buffer.from(JSON.stringify(listing)), position]);
+  return hash('sha256', signed, 'buffer').subarray(0, DIGEST_BYTES);
 }
 
 function invalid(): FailureException {
