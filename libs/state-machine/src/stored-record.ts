@@ -36,6 +36,7 @@ const MoreFlag = { contentEncoding: 1, lease: 2, checksum: 4, chunks: 8 } as con
 const MORE_FLAGS = 15;
 
 const NOTHING = new Uint8Array(0);
+const NO_VIEW = new DataView(NOTHING.buffer);
 const NO_TAGS: readonly Tag[] = [];
 const VALUE_OFFSET = 53;
 const TOMBSTONE_BYTES = 17;
@@ -308,6 +309,9 @@ export class RecordView {
   checksum: number | undefined;
   chunks: Chunks | undefined;
   #bytes: Uint8Array = NOTHING;
+  #view: DataView = NO_VIEW;
+  /** Where the length of `contentType` is, or -1. */
+  #typeAt = -1;
   #valueAt = 0;
   #valueEnd = 0;
   /** What is not read yet. */
@@ -319,25 +323,29 @@ export class RecordView {
     return this.#bytes.subarray(this.#valueAt, this.#valueEnd);
   }
 
-  /** Decodes `bytes[from, to)`. Throws `DecodeError`, also for a tombstone. */
+  /** Decodes `bytes[from, to)`. The bytes must never change. Throws `DecodeError`, also for a tombstone. */
   read(bytes: Uint8Array, from: number, to: number): this {
     if (from === to || to > bytes.length) throw new DecodeError('truncated');
-    this.#bytes = bytes;
+    if (bytes !== this.#bytes) {
+      this.#bytes = bytes;
+      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+      this.#typeAt = -1;
+    }
     this.#at = from;
     this.#end = to;
     if (!isValueRecord(bytes, from)) throw new DecodeError('a removal among live keys');
     this.#take(VALUE_OFFSET);
-    this.modRevision = readU64(bytes, from + 1) as Revision;
-    this.createRevision = readU64(bytes, from + 9) as Revision;
-    this.version = readU64(bytes, from + 17);
-    this.createdAt = readU64(bytes, from + 25) as LogTimeMs;
-    this.updatedAt = readU64(bytes, from + 33) as LogTimeMs;
-    this.expiresAt = readExpiresAt(bytes, from);
+    this.modRevision = this.#u64(from + 1) as Revision;
+    this.createRevision = this.#u64(from + 9) as Revision;
+    this.version = this.#u64(from + 17);
+    this.createdAt = this.#u64(from + 25) as LogTimeMs;
+    this.updatedAt = this.#u64(from + 33) as LogTimeMs;
+    this.expiresAt = (this.#u64(from + 41) || undefined) as LogTimeMs | undefined;
     this.contentEncoding = this.lease = this.checksum = this.chunks = undefined;
-    const whole = readValueLength(bytes, from);
+    const whole = this.#view.getUint32(from + 49);
     this.#valueAt = this.#take(bytes[from] === RecordKind.more ? this.#readMore(whole) : whole);
     this.#valueEnd = this.#at;
-    this.contentType = this.#name();
+    this.#readContentType();
     const tags = this.#u8();
     this.tags = tags === 0 ? NO_TAGS : this.#readTags(tags);
     expectEnd(this.#at, to);
@@ -394,6 +402,29 @@ export class RecordView {
       tags.push({ name, value: decodeName(this.#bytes, this.#take(length), length) });
     }
     return tags;
+  }
+
+  /** Neighbours mostly have the same one, so it is first compared with that of the record before. */
+  #readContentType(): void {
+    const view = this.#view;
+    const before = this.#typeAt;
+    const at = this.#at;
+    const length = this.#u8();
+    this.#take(length);
+    let isSame = before >= 0 && length >= 3 && view.getUint8(before) === length;
+    for (let n = 0; isSame && n <= length; n += 4) {
+      const word = Math.min(n, length - 3);
+      isSame = view.getInt32(at + word, true) === view.getInt32(before + word, true);
+    }
+    if (isSame) return;
+    this.contentType = decodeName(this.#bytes, at + 1, length);
+    this.#typeAt = at;
+  }
+
+  #u64(at: number): number {
+    const high = this.#view.getUint32(at);
+    if (high > 0x1f_ffff) throw new DecodeError('integer above 2^53-1');
+    return high * 0x1_0000_0000 + this.#view.getUint32(at + 4);
   }
 
   #name(): string {
