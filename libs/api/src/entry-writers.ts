@@ -5,7 +5,8 @@
  */
 import { crc32c } from '@kvstore/std';
 import { textOfBytes } from './json/encoding.ts';
-import { jsonLiteral, type JsonWriter } from './json/json-writer.ts';
+import type { JsonWriter } from './json/json-writer.ts';
+import { literal } from './literal.ts';
 import type { ProtoWriter } from './protobuf/proto-writer.ts';
 
 /** Text, or the UTF-8 in `bytes[from, to)`. */
@@ -35,11 +36,11 @@ export interface EntryRecord extends EntryVersion {
   readonly chunks?: { readonly bytes: number } | undefined;
 }
 
-const KEY = jsonLiteral('{"key":');
+const KEY = literal('{"key":');
 const NAMESPACE = member('namespace');
 const VALUE = member('value');
-const AS_UTF8 = jsonLiteral(',"encoding":"utf8"');
-const AS_BASE64 = jsonLiteral(',"encoding":"base64"');
+const AS_UTF8 = literal(',"encoding":"utf8"');
+const AS_BASE64 = literal(',"encoding":"base64"');
 const OMITTED_BYTES = member('omitted_bytes');
 const CONTENT_TYPE = member('content_type');
 const CONTENT_ENCODING = member('content_encoding');
@@ -50,10 +51,12 @@ const CREATED_AT = member('created_at');
 const UPDATED_AT = member('updated_at');
 const EXPIRES_AT = member('expires_at');
 const TAGS = member('tags');
-const NO_TAGS = jsonLiteral(',"tags":{}');
-const CHECKSUM = member('checksum');
+const NO_TAGS = literal(',"tags":{}');
+const CHECKSUM = literal(',"checksum":"crc32c:');
+const CRC32C = literal('crc32c:');
+const QUOTE = literal('"');
 const LEASE = member('lease');
-const END = jsonLiteral('}');
+const END = literal('}');
 
 /** A whole object. */
 export function writeEntryJson(
@@ -77,7 +80,7 @@ export function writeEntryJson(
   if (expiresAt !== undefined) to.literal(EXPIRES_AT).time(expiresAt);
   if (record.tags.length === 0) to.literal(NO_TAGS);
   else to.literal(TAGS).raw(JSON.stringify(tagsOf(record)));
-  to.literal(CHECKSUM).utf8(checksumOf(record, value), 0, checksum.length);
+  to.literal(CHECKSUM).hex(checksumOf(record, value)).literal(QUOTE);
   if (lease !== undefined) to.literal(LEASE).int(lease);
   to.literal(END);
 }
@@ -103,15 +106,15 @@ export function writeEntryFields(
   record: EntryRecord,
 ): void {
   const { value, chunks, contentEncoding, expiresAt, lease } = record;
-  keyField(to.text(1, namespace), key);
+  keyField(to.name(1, namespace), key);
   if (chunks === undefined) to.bytes(3, value);
-  to.text(4, record.contentType);
+  to.name(4, record.contentType);
   if (record.tags.length > 0) to.entryTexts(5, tagsOf(record));
   to.uint(6, record.version).uint(7, record.createRevision).uint(8, record.modRevision);
   to.entryTime(10, record.createdAt).entryTime(11, record.updatedAt);
   if (expiresAt !== undefined) to.entryTime(12, expiresAt);
   if (contentEncoding !== undefined) to.text(13, contentEncoding);
-  to.shortBytes(14, checksumOf(record, value), 0, checksum.length);
+  to.hexText(14, CRC32C, checksumOf(record, value));
   if (lease !== undefined) to.entryInt(16, lease);
   if (chunks !== undefined) to.entryInt(17, chunks.bytes);
 }
@@ -125,16 +128,8 @@ function keyField(to: ProtoWriter, key: EntryKey): ProtoWriter {
   return typeof key === 'string' ? to.text(2, key) : to.shortBytes(2, key.bytes, key.from, key.to);
 }
 
-const checksum = new TextEncoder().encode('crc32c:00000000');
-const HEX_DIGITS = new TextEncoder().encode('0123456789abcdef');
-
-/** Valid until the next call. */
-function checksumOf(record: EntryRecord, value: Uint8Array): Uint8Array {
-  let rest = (record.chunks === undefined ? crc32c(value) : (record.checksum ?? 0)) | 0;
-  for (let digit = 1; digit <= 8; digit++, rest >>= 4) {
-    checksum[checksum.length - digit] = HEX_DIGITS[rest & 15] as number;
-  }
-  return checksum;
+function checksumOf(record: EntryRecord, value: Uint8Array): number {
+  return (record.chunks === undefined ? crc32c(value) : (record.checksum ?? 0)) | 0;
 }
 
 function tagsOf({ tags }: EntryRecord): Readonly<Record<string, string>> {
@@ -142,5 +137,5 @@ function tagsOf({ tags }: EntryRecord): Readonly<Record<string, string>> {
 }
 
 function member(name: string) {
-  return jsonLiteral(`,"${name}":`);
+  return literal(`,"${name}":`);
 }

@@ -4,14 +4,9 @@
  * large. The caller writes the punctuation, as `literal`s.
  */
 import { isUtf8 } from 'node:buffer';
+import { KnownNames, type Literal, literal, putHex, putLiteral, viewOf } from '../literal.ts';
 import { textOfBytes } from './encoding.ts';
 import { isoTime } from './iso-time.ts';
-
-/** Constant text, prepared to be copied four bytes at a time. */
-export interface JsonLiteral {
-  readonly words: Int32Array;
-  readonly length: number;
-}
 
 const SCRATCH_BYTES = 16 * 1024;
 /** A page of a hundred entries fits into a scratch that is kept. */
@@ -20,7 +15,6 @@ const KEPT_BYTES_MAX = 256 * 1024;
 const ASCII_LOOP_MAX = 64;
 /** Longer bytes are copied as a whole, and then checked four at a time. */
 const LOOP_BYTES_MAX = 32;
-const NAMES_MAX = 256;
 const ESCAPE_BYTES_MAX = '\\u0000'.length;
 const INT32_MAX = 0x7fff_ffff;
 const DAY_MS = 86_400_000;
@@ -29,34 +23,28 @@ const YEAR_10000_MS = Date.UTC(10_000, 0);
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const ZERO = 0x30;
-const TIME = jsonLiteral('"0000-00-00T00:00:00.000Z"');
-
-export function jsonLiteral(text: string): JsonLiteral {
-  const bytes = Buffer.from(text);
-  const padded = Buffer.concat([bytes, Buffer.alloc(3)]);
-  const count = Math.ceil(bytes.length / 4);
-  const words = Int32Array.from({ length: count }, (_, word) => padded.readInt32LE(4 * word));
-  return { words, length: bytes.length };
-}
+const TIME = literal('"0000-00-00T00:00:00.000Z"');
 
 export class JsonWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #view = viewOf(this.#bytes);
   #at = 0;
-  readonly #names = new Map<string, JsonLiteral>();
+  readonly #names = new KnownNames((name) => JSON.stringify(name));
 
   get length(): number {
     return this.#at;
   }
 
-  literal({ words, length }: JsonLiteral): this {
-    this.#reserve(length + 3);
-    const view = this.#view;
-    const at = this.#at;
-    for (let word = 0; word < words.length; word++) {
-      view.setInt32(at + 4 * word, words[word] as number, true);
-    }
-    this.#at = at + length;
+  literal(text: Literal): this {
+    this.#reserve(text.length + 3);
+    this.#at = putLiteral(this.#view, this.#at, text);
+    return this;
+  }
+
+  /** Eight hexadecimal digits, within a string. */
+  hex(value: number): this {
+    this.#reserve(8);
+    this.#at = putHex(this.#view, this.#at, value);
     return this;
   }
 
@@ -87,13 +75,8 @@ export class JsonWriter {
 
   /** As `text`, for names of which the same few come repeatedly. */
   name(text: string): this {
-    let known = this.#names.get(text);
-    if (known === undefined) {
-      if (this.#names.size === NAMES_MAX || text.length > ASCII_LOOP_MAX) return this.text(text);
-      known = jsonLiteral(JSON.stringify(text));
-      this.#names.set(text, known);
-    }
-    return this.literal(known);
+    const known = this.#names.get(text);
+    return known === undefined ? this.text(text) : this.literal(known);
   }
 
   /** `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8. */
@@ -254,8 +237,4 @@ function putDate(into: Uint8Array, at: number, day: number): void {
   putDigits(into, at + 4, 400 * ((sinceYear0 / 146_097) | 0) + year + (month < 10 ? 0 : 1));
   putDigits(into, at + 7, month < 10 ? month + 3 : month - 9);
   putDigits(into, at + 10, ofYear - (((153 * month + 2) / 5) | 0) + 1);
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }

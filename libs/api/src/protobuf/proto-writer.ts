@@ -2,6 +2,8 @@
  * Writes protobuf messages (proto3: a value that is the default is not written). One message at a time into
  * a scratch buffer that is kept; `finish` hands out a copy, or the scratch itself when it has become large.
  */
+import { KnownNames, type Literal, putHex, putLiteral, viewOf } from '../literal.ts';
+
 const SCRATCH_BYTES = 16 * 1024;
 /** A page of a hundred entries fits into a scratch that is kept. */
 const KEPT_BYTES_MAX = 256 * 1024;
@@ -11,8 +13,11 @@ const VARINT_BYTES_MAX = 10;
 const VARINT = 0;
 const BYTES = 2;
 
+const names = new KnownNames((name) => name);
+
 export class ProtoWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
+  #view = viewOf(this.#bytes);
   #at = 0;
   /** What the length of the last message took: the next one will be similar. */
   #room = 1;
@@ -52,6 +57,22 @@ export class ProtoWriter {
     return value === '' ? this : this.entryText(field, value);
   }
 
+  /** As `text`, for names of which the same few come repeatedly. */
+  name(field: number, value: string): this {
+    const known = value === '' ? undefined : names.get(value);
+    if (known === undefined) return this.text(field, value);
+    this.#begin(field, known.length);
+    this.#at = putLiteral(this.#view, this.#at, known);
+    return this;
+  }
+
+  /** Text of `prefix` and eight hexadecimal digits. */
+  hexText(field: number, prefix: Literal, value: number): this {
+    this.#begin(field, prefix.length + 8);
+    this.#at = putHex(this.#view, putLiteral(this.#view, this.#at, prefix), value);
+    return this;
+  }
+
   bytes(field: number, value: Uint8Array): this {
     return value.length === 0 ? this : this.entryBytes(field, value);
   }
@@ -82,6 +103,7 @@ export class ProtoWriter {
     const scratch = this.#bytes;
     if (scratch.length > KEPT_BYTES_MAX) {
       this.#bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
+      this.#view = viewOf(this.#bytes);
       return scratch.subarray(0, length);
     }
     const message = Buffer.allocUnsafe(length);
@@ -119,9 +141,7 @@ export class ProtoWriter {
 
   /** Bytes that are written when there are none, too. */
   entryBytes(field: number, value: Uint8Array): this {
-    this.#reserve(VARINT_BYTES_MAX * 2 + value.length);
-    this.#varint((field << 3) | BYTES);
-    this.#varint(value.length);
+    this.#begin(field, value.length);
     this.#bytes.set(value, this.#at);
     this.#at += value.length;
     return this;
@@ -130,9 +150,7 @@ export class ProtoWriter {
   /** As `bytes`, for `bytes[from, to)`. For a few bytes, a loop is faster than a view. */
   shortBytes(field: number, bytes: Uint8Array, from: number, to: number): this {
     if (from === to) return this;
-    this.#reserve(VARINT_BYTES_MAX * 2 + to - from);
-    this.#varint((field << 3) | BYTES);
-    this.#varint(to - from);
+    this.#begin(field, to - from);
     const into = this.#bytes;
     let at = this.#at;
     for (let i = from; i < to; i++) into[at++] = bytes[i] as number;
@@ -161,10 +179,20 @@ export class ProtoWriter {
     let seconds = Math.floor(time / 1_000);
     // Why: far from 1970 the quotient may be rounded up to the next second.
     if (seconds * 1_000 > time) seconds--;
-    const start = this.open(field);
-    if (seconds !== 0) this.entryInt(1, seconds);
-    this.uint(2, (time - seconds * 1_000) * 1_000_000);
-    this.#bytes[start] = this.#at - start - 1;
+    const nanos = ((time - seconds * 1_000) * 1_000_000) | 0;
+    this.#reserve(VARINT_BYTES_MAX * 3);
+    const bytes = this.#bytes;
+    const start = putVarint(bytes, this.#at, (field << 3) | BYTES);
+    let at = start + 1;
+    if (seconds !== 0) bytes[at++] = (1 << 3) | VARINT;
+    this.#at = at;
+    if (seconds > 0) this.#varint(seconds);
+    else if (seconds < 0) this.#negative(seconds);
+    if (nanos !== 0) {
+      bytes[this.#at] = (2 << 3) | VARINT;
+      this.#at = putVarint(bytes, this.#at + 1, nanos);
+    }
+    bytes[start] = this.#at - start - 1;
     return this;
   }
 
@@ -203,14 +231,19 @@ export class ProtoWriter {
     return this;
   }
 
-  #varint(value: number): void {
+  /** Writes the head of a field of `length` bytes, and reserves these and a few more. */
+  #begin(field: number, length: number): void {
+    this.#reserve(VARINT_BYTES_MAX * 2 + length);
     const bytes = this.#bytes;
-    let at = this.#at;
+    this.#at = putVarint(bytes, putVarint(bytes, this.#at, (field << 3) | BYTES), length);
+  }
+
+  #varint(value: number): void {
     let rest = value;
-    for (; rest >= TWO_31; rest = Math.floor(rest / 0x80)) bytes[at++] = (rest % 0x80) | 0x80;
-    for (; rest >= 0x80; rest >>>= 7) bytes[at++] = (rest & 0x7f) | 0x80;
-    bytes[at++] = rest;
-    this.#at = at;
+    for (; rest >= TWO_31; rest = Math.floor(rest / 0x80)) {
+      this.#bytes[this.#at++] = (rest % 0x80) | 0x80;
+    }
+    this.#at = putVarint(this.#bytes, this.#at, rest | 0);
   }
 
   /** Two's complement in 64 bits. */
@@ -226,6 +259,7 @@ export class ProtoWriter {
     const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#bytes.length * 2));
     this.#bytes.copy(grown, 0, 0, this.#at);
     this.#bytes = grown;
+    this.#view = viewOf(grown);
   }
 }
 
@@ -233,4 +267,13 @@ function varintBytes(value: number): number {
   let count = 1;
   for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) count++;
   return count;
+}
+
+/** Of a 31-bit number. Returns where it ends. */
+function putVarint(bytes: Uint8Array, offset: number, value: number): number {
+  let at = offset;
+  let rest = value;
+  for (; rest >= 0x80; rest >>= 7) bytes[at++] = (rest & 0x7f) | 0x80;
+  bytes[at] = rest;
+  return at + 1;
 }

@@ -18,6 +18,8 @@ const PIECES = [
   '😀',
 ];
 const TAG_NAMES = ['b', 'a', '10', '2', '__proto__', 'é"'];
+/** Some differ in one byte only. */
+const TYPES = ['a/b', 'a/c', 'text/plain', 'next/plain', 'text/plaid', 'text-plain'];
 const NUMBERS = [1, 9, 10, 127, 128, 999_999_999, 2 ** 31 - 1, 2 ** 31, 2 ** 53 - 1];
 const TIMES = [1, 999, 1_000, Date.UTC(2000, 1, 29), Date.UTC(2100, 2) - 1, Date.UTC(10_000, 0)];
 
@@ -51,7 +53,7 @@ export function randomRecord(random: Random): ValueRecord {
     createdAt: time(),
     updatedAt: time(),
     expiresAt: sometimes() ? time() : undefined,
-    contentType: randomText(random, 40),
+    contentType: sometimes() ? randomText(random, 40) : pick(random, TYPES),
     tags: TAG_NAMES.filter(() => random.below(8) === 0).map((name) => ({
       name,
       value: randomText(random, 5),

@@ -10,8 +10,8 @@ import {
   encodeJson,
   encodeMessage,
   type Entry,
-  jsonLiteral,
   JsonWriter,
+  literal,
   operationOf,
   type ProtoWriter,
   type ReplyOf,
@@ -30,9 +30,9 @@ const REPLY = operationOf('List').reply;
 const ENTRIES_FIELD = 1;
 /** JSON that is written without a pause, in which other requests are served. */
 const PIECE_BYTES = 96 * 1024;
-const BEGIN = jsonLiteral('{"entries":[');
-const COMMA = jsonLiteral(',');
-const NEWLINE = jsonLiteral('\n');
+const BEGIN = literal('{"entries":[');
+const COMMA = literal(',');
+const NEWLINE = literal('\n');
 
 /** Shared: it is finished before each pause. */
 const json = new JsonWriter();

@@ -7,8 +7,8 @@
 import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
 import {
   type Draft,
-  jsonLiteral,
   JsonWriter,
+  literal,
   ProtoWriter,
   type ReplyOf,
   type TransactionResult,
@@ -30,19 +30,19 @@ export interface DoneOperation {
 const TYPES = { put: 'put', added: 'add', deleted: 'delete', got: 'get' } as const;
 /** JSON that is written without a pause, in which other requests are served. */
 const PIECE_BYTES = 96 * 1024;
-const SUCCEEDED = jsonLiteral('{"succeeded":true,"revision":');
-const FAILED = jsonLiteral('{"succeeded":false,"revision":');
-const RESULTS = jsonLiteral(',"results":[');
-const TYPE = jsonLiteral('{"type":');
-const NEXT_TYPE = jsonLiteral(',{"type":');
-const KEY = jsonLiteral(',"key":');
-const VERSION = jsonLiteral(',"version":');
-const NUMBER = jsonLiteral(',"number":');
-const EXISTED = jsonLiteral(',"existed":true');
-const DID_NOT_EXIST = jsonLiteral(',"existed":false');
-const ENTRY = jsonLiteral(',"entry":');
-const RESULT_END = jsonLiteral('}');
-const END = jsonLiteral(']}');
+const SUCCEEDED = literal('{"succeeded":true,"revision":');
+const FAILED = literal('{"succeeded":false,"revision":');
+const RESULTS = literal(',"results":[');
+const TYPE = literal('{"type":');
+const NEXT_TYPE = literal(',{"type":');
+const KEY = literal(',"key":');
+const VERSION = literal(',"version":');
+const NUMBER = literal(',"number":');
+const EXISTED = literal(',"existed":true');
+const DID_NOT_EXIST = literal(',"existed":false');
+const ENTRY = literal(',"entry":');
+const RESULT_END = literal('}');
+const END = literal(']}');
 
 /** Shared: they are finished before each pause. */
 const json = new JsonWriter();
