@@ -88,7 +88,7 @@ export type {
 export { decodeQuery, decodeResult, encodeQuery, revisionNeededBy } from './queries/query.ts';
 export type { Query, ResultOf } from './queries/query.ts';
 export { RangeItems } from './queries/range-result.ts';
-export type { RangeEntry, RangeResult } from './queries/range-result.ts';
+export type { RangeResult } from './queries/range-result.ts';
 export type { RangeGive, RangeQuery } from './queries/range.ts';
 export type { ReadPoint, Unreadable } from './queries/read-point.ts';
 export { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId, usedPercent } from './quota-table.ts';

@@ -5,7 +5,7 @@
  *   query:  u64 upload · u32 n
  *   result: u8 exists · then: u32+bytes
  */
-import { ByteWriter, type ByteReader } from '@kvstore/std';
+import type { ByteReader, ByteWriter } from '@kvstore/std';
 import type { UploadTable } from '../upload-table.ts';
 
 export interface ChunkQuery {
