@@ -11,7 +11,8 @@ const directory = directoryForEachTest();
 const RECORDER = String.raw`
 const { appendFileSync } = require('node:fs');
 const thread = require('node:worker_threads').isMainThread ? 'main' : 'thread';
-const app = /(\w+).main[.]js$/.exec(process.argv[1] ?? '')?.[1];
+if (thread === 'main') process.env.APP = /(\w+).main[.]js$/.exec(process.argv[1])?.[1];
+const app = process.env.APP;
 require('node:module').registerHooks({
   load(url, context, next) {
     appendFileSync(__dirname + '/loaded.txt', app + ' ' + thread + ' ' + url + '\n');

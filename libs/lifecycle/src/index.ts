@@ -1,4 +1,4 @@
-/** lifecycle: how a process starts and stops: errors of a start as one line with a remedy, an orderly shutdown, its clock. */
+/** lifecycle: how a process starts and stops: errors of a start as one line with a remedy, an orderly shutdown, its clock and its GC. */
 export { collectConcurrently, collectNow, shrinkAfterStart } from './collect-garbage.ts';
 export { Shutdown } from './shutdown.ts';
 export { StartError, asStartError, listenError, runMain } from './start-error.ts';
