@@ -58,9 +58,9 @@ test(
 );
 
 test(
-  'seed 798272366: a member is paused after a synced write and killed, and that record is damaged',
+  'seed 39: a member is killed after a synced write, and that record is damaged',
   async () => {
-    const { status, result } = await simulate('--seed', '798272366');
+    const { status, result } = await simulate('--seed', '39');
     expect(result.failure?.message).toBeUndefined();
     expect(status).toBe(0);
     // If this fails, the seed no longer reaches that moment: take one of `--last-group` that does.
