@@ -8,7 +8,7 @@
  */
 const { readlinkSync, rmSync } = require('node:fs');
 const { createServer } = require('node:net');
-const { basename, join, parse } = require('node:path');
+const paths = require('node:path');
 
 /** @param {import('node:net').Socket} socket */
 function countAllocations(socket) {
@@ -29,10 +29,10 @@ function countAllocations(socket) {
 
 // Why later: a worker learns its program after the preloads have run.
 setImmediate(() => {
-  const tid = basename(readlinkSync('/proc/thread-self'));
-  const { dir, name } = parse(process.argv[1] ?? '');
-  const program = name === 'main' ? basename(dir) : name;
-  const path = join(process.env['BENCH_PROBE_DIR'] ?? '', `${tid}.${program}`);
+  const tid = paths.basename(readlinkSync('/proc/thread-self'));
+  const { dir, name } = paths.parse(process.argv[1] ?? '');
+  const program = name === 'main' ? paths.basename(dir) : name;
+  const path = paths.join(process.env['BENCH_PROBE_DIR'] ?? '', `${tid}.${program}`);
   // A process that re-executes itself keeps its id.
   rmSync(path, { force: true });
   createServer({ allowHalfOpen: true }, countAllocations).listen(path).unref();

@@ -172,7 +172,7 @@ test('over a bus that loses and doubles, a listing has all that was acknowledged
     let next = range({ limit: 20, give: 'keys' });
     do {
       pages.push(answered(await gateways[round % 2]!.query(next, LINEARIZABLE, 20_000)));
-      next = { ...next, ...pages.at(-1)! };
+      next = Object.assign({}, next, pages.at(-1));
     } while (next.resumeAt !== undefined);
     const found = new Map(
       pages.flatMap(({ entries }) => entries.map((each) => [decodeUtf8(each.key), each])),
