@@ -13,6 +13,8 @@ import {
 import type { KeyRules } from '../key-rules.ts';
 import { lsmConfig } from '../lsm-config.ts';
 import { LsmEngine } from '../lsm-engine.ts';
+import type { SegmentMetadata } from '../segment/segment-metadata.ts';
+import { mergeParts } from './merge-parts.ts';
 
 const VERSIONS = 1;
 const CHANGES = 2;
@@ -98,6 +100,26 @@ function expectModel(engine: LsmEngine, model: readonly Write[]): void {
   expect(readable(versions, watermark)).toEqual(readable(applied, watermark));
   expect(changes).toEqual(applied.slice(watermark).map(({ key }) => key));
 }
+
+test('a part begins before all versions of a key, also where segments begin among them', () => {
+  const run = [1, 1, 4, 4, 4, 4, 7, 8].map((key, older) => {
+    const firstKey = new ByteWriter(10).u8(VERSIONS).u8(key).u64(older).finish();
+    return { firstKey } as SegmentMetadata;
+  });
+  const bounds = (parts: number) =>
+    mergeParts([run.slice(0, 1), run], KEYS, parts).map(({ from, until }) =>
+      [from, until].map((key) => key && [...key]),
+    );
+  expect(bounds(1)).toEqual([[undefined, undefined]]);
+  expect(bounds(16)).toEqual([
+    [undefined, [VERSIONS, 4]],
+    [
+      [VERSIONS, 4],
+      [VERSIONS, 7],
+    ],
+    [[VERSIONS, 7], undefined],
+  ]);
+});
 
 const turn = (): Promise<void> => new Promise(setImmediate);
 
