@@ -12,19 +12,36 @@ const paths = require('node:path');
 
 /** @param {import('node:net').Socket} socket */
 function countAllocations(socket) {
-  const { GCProfiler, getHeapStatistics } = require('node:v8');
+  const { GCProfiler, getHeapSpaceStatistics } = require('node:v8');
+  const usedNow = () => getHeapSpaceStatistics().map((space) => space.space_used_size);
   const profiler = new GCProfiler();
   profiler.start();
-  const usedBefore = getHeapStatistics().used_heap_size;
+  let used = usedNow();
   socket.write(' ');
   socket.on('error', () => profiler.stop());
   socket.resume().on('end', () => {
-    let bytes = getHeapStatistics().used_heap_size - usedBefore;
+    const last = usedNow();
+    let bytes = 0;
     for (const { beforeGC, afterGC } of profiler.stop().statistics) {
-      bytes += beforeGC.heapStatistics.usedHeapSize - afterGC.heapStatistics.usedHeapSize;
+      bytes += growth(used, usedAt(beforeGC));
+      used = usedAt(afterGC);
     }
-    socket.end(String(bytes));
+    socket.end(String(bytes + growth(used, last)));
   });
+}
+
+/** @param {import('node:v8').GCProfilerResult['statistics'][number]['afterGC']} moment */
+function usedAt(moment) {
+  return moment.heapSpaceStatistics.map((space) => space.spaceUsedSize);
+}
+
+/**
+ * Space by space, because the old one also shrinks between two collections, while it is swept.
+ * @param {number[]} before
+ * @param {number[]} after
+ */
+function growth(before, after) {
+  return after.reduce((sum, size, space) => sum + Math.max(0, size - (before[space] ?? 0)), 0);
 }
 
 // Why later: a worker learns its program after the preloads have run.
