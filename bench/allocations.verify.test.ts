@@ -1,0 +1,67 @@
+/**
+ * Guards the bytes that a request allocates on the heaps of a real node. One client sends one request
+ * at a time, so every batch has one request however busy the machine is. Timers and code that is not
+ * compiled yet only add to a sample, so the smallest one counts.
+ *
+ * The bounds are about one and a half times what a new process needs. Raise one only for a known reason.
+ */
+import { join } from 'node:path';
+import { killLeftovers, NodeProcess } from '../test/support/node-process.ts';
+import { temporaryDirectory } from '../test/support/temporary-directory.ts';
+import { grpcCaller, restCaller } from './load/calls.ts';
+import { prefill } from './load/prefill.ts';
+import { Probes } from './measure/probes.ts';
+import { sum } from './measure/statistics.ts';
+import { threadsOf } from './measure/threads.ts';
+import { type Operation, Operations, randomKey } from './systems/dialect.ts';
+import { kvstoreDialect } from './systems/kvstore-dialect.ts';
+import type { System } from './systems/system.ts';
+
+const KIB_MAX: Readonly<Record<'REST' | 'gRPC', Readonly<Record<Operation, number>>>> = {
+  REST: { put: 80, get: 45, range: 115, 'rewritten-range': 115, transaction: 120 },
+  gRPC: { put: 45, get: 45, range: 105, 'rewritten-range': 105, transaction: 105 },
+};
+const REQUESTS_PER_SAMPLE = 20;
+const SAMPLES_MAX = 30;
+
+const directory = temporaryDirectory();
+const probes = new Probes(join(directory.path, 'probes'));
+let system: System;
+
+beforeAll(async () => {
+  const node = await NodeProcess.start({ dataDir: directory.path, env: probes.environment() });
+  system = {
+    ...{ name: 'kvstore', title: 'one node', dialect: kvstoreDialect, probes },
+    processes: () => [{ name: 'node', pid: node.pid }],
+    endpoints: () => Promise.resolve({ http: node.rest, grpc: node.grpc }),
+    metricsUrls: () => [node.metrics],
+  };
+  await prefill(system, Operations);
+});
+afterAll(() => {
+  killLeftovers();
+  directory.remove();
+});
+
+describe.each(['REST', 'gRPC'] as const)('over %s', (protocol) => {
+  test.each(Operations)('a %s allocates no more than its bound', async (operation) => {
+    const caller = await (protocol === 'REST' ? restCaller(system, 1) : grpcCaller(system));
+    const bound = KIB_MAX[protocol][operation];
+    let least = Infinity;
+    try {
+      for (let sample = 0; sample < SAMPLES_MAX && least > bound; sample++) {
+        const stop = await probes.countAllocations(
+          new Set(threadsOf(system).map(({ tid }) => tid)),
+        );
+        for (let n = 0; n < REQUESTS_PER_SAMPLE; n++) {
+          caller.check(operation, await caller.call(operation, randomKey()));
+        }
+        least = Math.min(least, sum((await stop()).values()) / REQUESTS_PER_SAMPLE / 1024);
+      }
+    } finally {
+      caller.close();
+    }
+    expect(least).toBeGreaterThan(0);
+    expect(least).toBeLessThanOrEqual(bound);
+  });
+});
