@@ -6,7 +6,7 @@
  * starts marking after every second scavenge (ADR 16).
  *
  * Off the heap, where requests, frames and blocks live, V8 tolerates about 130 MiB of garbage, and
- * on it several times what is live. So collections are started earlier (ADR 26).
+ * on it several times what is live. So collections are started earlier (ADR 28).
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import {
