@@ -16,8 +16,7 @@ import { round, sum } from './measure/statistics.ts';
 import { parseOptions, positiveInteger } from './options.ts';
 import { machine } from './report/machine.ts';
 import { cell, printTable, progress, warn } from './report/table.ts';
-import { etcdDialect } from './systems/etcd-dialect.ts';
-import { type EtcdBinary, findEtcd, startSingleEtcd } from './systems/etcd.ts';
+import { type EtcdBinary, findEtcd, singleEtcdSystem } from './systems/etcd.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
 import type { System } from './systems/system.ts';
 import { Teardown } from './teardown.ts';
@@ -118,7 +117,7 @@ async function ofEtcd(
   size: Size,
   teardown: Teardown,
 ): Promise<Result> {
-  const system = await etcdIn(etcd, directory, teardown);
+  const system = await singleEtcdSystem(etcd, directory, teardown);
   const { http: address } = await system.endpoints();
   const snapshot = join(directory, 'etcd.snapshot');
   const program = (name: string): string => join(dirname(etcd.path), name);
@@ -128,25 +127,13 @@ async function ofEtcd(
     const second = join(directory, 'etcd-restored');
     const restore = (place: readonly string[]) =>
       run(program('etcdutl'), ['snapshot', 'restore', snapshot, ...place]);
-    await expectSmallKey(await etcdIn(etcd, second, teardown, restore));
+    await expectSmallKey(await singleEtcdSystem(etcd, second, teardown, restore));
   });
   return {
     title: system.title,
     ...backup,
     restoreSeconds,
     targetMB: megabytes(directory, snapshot),
-  };
-}
-
-async function etcdIn(...place: Parameters<typeof startSingleEtcd>): Promise<System> {
-  const { title, address, process: member } = await startSingleEtcd(...place);
-  return {
-    name: 'etcd',
-    title,
-    dialect: etcdDialect,
-    processes: () => [member()],
-    endpoints: () => Promise.resolve({ http: address, grpc: new URL(address).host }),
-    metricsUrls: () => [],
   };
 }
 

@@ -11,8 +11,7 @@ import { parseOptions, positiveInteger, UsageError } from './options.ts';
 import { machine } from './report/machine.ts';
 import { ratioOf } from './report/pair-summary.ts';
 import { cell, printTable, progress, ratioCell, warn } from './report/table.ts';
-import { etcdDialect } from './systems/etcd-dialect.ts';
-import { type EtcdBinary, findEtcd, startSingleEtcd } from './systems/etcd.ts';
+import { findEtcd, singleEtcdSystem } from './systems/etcd.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
 import type { System } from './systems/system.ts';
 import { Teardown } from './teardown.ts';
@@ -34,7 +33,7 @@ export async function benchCount(args: readonly string[]): Promise<unknown> {
     const directory = teardown.temporaryDirectory();
     const systems = await Promise.all([
       startKvstoreNode(directory, undefined, teardown),
-      ...(etcd === undefined ? [] : [etcdMember(etcd, directory, teardown)]),
+      ...(etcd === undefined ? [] : [singleEtcdSystem(etcd, directory, teardown)]),
     ]);
     progress(`putting ${keys} keys`);
     await Promise.all(systems.map((system) => putKeys(system, keys, keyAt)));
@@ -53,22 +52,6 @@ export async function benchCount(args: readonly string[]): Promise<unknown> {
 
 function keyAt(index: number): string {
   return `key-${String(index).padStart(KEY_DIGITS, '0')}`;
-}
-
-async function etcdMember(
-  etcd: EtcdBinary,
-  directory: string,
-  teardown: Teardown,
-): Promise<System> {
-  const { title, address, process: member } = await startSingleEtcd(etcd, directory, teardown);
-  return {
-    name: 'etcd',
-    title,
-    dialect: etcdDialect,
-    processes: () => [member()],
-    endpoints: () => Promise.resolve({ http: address, grpc: new URL(address).host }),
-    metricsUrls: () => [],
-  };
 }
 
 /** In milliseconds. Throws unless the count is the expected one. */

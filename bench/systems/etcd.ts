@@ -103,6 +103,21 @@ export async function startSingleEtcd(
   };
 }
 
+/** The same member, for the loads and measurements that take a `System`. */
+export async function singleEtcdSystem(
+  ...place: Parameters<typeof startSingleEtcd>
+): Promise<System> {
+  const { title, address, process: member } = await startSingleEtcd(...place);
+  return {
+    name: 'etcd',
+    title,
+    dialect: etcdDialect,
+    processes: () => [member()],
+    endpoints: () => Promise.resolve({ http: address, grpc: new URL(address).host }),
+    metricsUrls: () => [],
+  };
+}
+
 function memberArgs(
   { name, client, peer }: Omit<Member, 'child'>,
   cluster: string,
