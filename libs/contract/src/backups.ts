@@ -139,3 +139,6 @@ export interface BackupReport {
   /** The request asked for a restore, which was refused. Nothing was changed. */
   readonly refused?: BackupTrouble | undefined;
 }
+
+/** The form of a backup's id: its time, and the index of its last entry. */
+export const BACKUP_ID = /^\d{8}T\d{6}Z-\d{1,16}$/;

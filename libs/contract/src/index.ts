@@ -195,3 +195,4 @@ export type {
   StorageUsage,
 } from './usage.ts';
 export type { EncryptionRequest, EncryptionState } from './encryption.ts';
+export { BACKUP_ID } from './backups.ts';

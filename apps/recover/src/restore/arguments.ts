@@ -1,6 +1,6 @@
 /** The command line of `kvstore restore`. */
 import { checkWords, type Options, readArguments, UsageError } from '@kvstore/config';
-import type { RestoreRequest } from '@kvstore/contract';
+import { BACKUP_ID, type RestoreRequest } from '@kvstore/contract';
 
 export const HELP = `Usage: kvstore restore [--data-dir DIR] [--time TIME | --revision N | --backup ID]
 
@@ -32,7 +32,6 @@ const OPTIONS: Options = {
   help: { short: 'h' },
 };
 const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
-const BACKUP_ID = /^\d{8}T\d{6}Z-\d{1,16}$/;
 
 export type RestorePoint = Pick<RestoreRequest, 'time' | 'revision' | 'backup' | 'from'>;
 

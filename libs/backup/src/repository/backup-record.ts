@@ -5,6 +5,7 @@
  * does not know are kept.
  */
 import * as z from 'zod';
+import { BACKUP_ID } from '@kvstore/contract';
 import { chain, type LogPosition, logIndex, revision, type Revision, term } from '@kvstore/std';
 
 export interface BackupFile {
@@ -42,13 +43,12 @@ export interface BackupRecord {
   readonly verified?: Verification | undefined;
 }
 
-const ID = /^\d{8}T\d{6}Z-\d{1,16}$/;
 const count = z.int().nonnegative();
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const time = z.iso.datetime();
 
 export const recordSchema: z.ZodType<BackupRecord> = z.looseObject({
-  id: z.string().regex(ID),
+  id: z.string().regex(BACKUP_ID),
   cluster: z.looseObject({ id: z.string(), name: z.string() }),
   version: z.string(),
   position: z.looseObject({
@@ -72,7 +72,7 @@ export function backupIdOf(timeMs: number, at: Revision): string {
 }
 
 export function isBackupId(text: string): boolean {
-  return ID.test(text);
+  return BACKUP_ID.test(text);
 }
 
 /** SHA-256 of every file that a backup needs. */

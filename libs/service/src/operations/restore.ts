@@ -1,6 +1,7 @@
 /** `Restore`: checks what is asked for, and has the backup service begin it. */
 import type { Draft, RequestOf, RestoreState as Shown } from '@kvstore/api';
 import {
+  BACKUP_ID,
   type BackupTrouble,
   type ErrorCode,
   failure,
@@ -47,9 +48,6 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
     replace,
   };
 }
-
-/** As the ids are that the service gives. */
-const BACKUP_ID = /^\d{8}T\d{6}Z-\d{1,16}$/;
 
 export function backupIdOf(id: string, field: string): string {
   return BACKUP_ID.test(id) ? id : refuseField(`${field} is "${id}", and not the id of a backup`);
