@@ -72,7 +72,7 @@ interface Exchange<Answer extends Reply> {
   /** It asks for the access rules, so its answer cannot wait for them. */
   readonly isAboutRules?: boolean;
   /** It counts for `RANGES_SENT_MAX`. */
-  readonly takesTurns?: boolean;
+  readonly isLimited?: boolean;
   encode(awaited: Awaited): Uint8Array;
   /** Throws `DecodeError`. */
   decode(body: Uint8Array): Answer;
@@ -107,8 +107,8 @@ export class StorageReads {
     for (const read of reads) {
       if (read.settled) continue;
       if (read.kind === 'query') {
-        const takesTurns = read.query.kind === 'range' && read.minRevision <= this.#seenRevision;
-        if (takesTurns) this.#ranges.push({ read, minIndex });
+        const isLimited = read.query.kind === 'range' && read.minRevision <= this.#seenRevision;
+        if (isLimited) this.#ranges.push({ read, minIndex });
         else this.#sendQuery(read, minIndex, false);
         continue;
       }
@@ -157,13 +157,13 @@ export class StorageReads {
     if (reply.answers.length < gets.length) this.send(gets.slice(reply.answers.length), minIndex);
   }
 
-  #sendQuery(read: WaitingQuery, minIndex: LogIndex, takesTurns: boolean): void {
+  #sendQuery(read: WaitingQuery, minIndex: LogIndex, isLimited: boolean): void {
     const { query } = read;
     this.#exchange([read], minIndex, {
       asks: FrameKind.query,
       answers: FrameKind.queryReply,
       isAboutRules: query.kind === 'access',
-      takesTurns,
+      isLimited,
       encode: (awaited) => encodeQueryRequest({ ...awaited, query }),
       decode: (body) => {
         const reply = decodeQueryReply(body);
@@ -189,13 +189,13 @@ export class StorageReads {
       this.#retryLater(reads);
       return;
     }
-    if (exchange.takesTurns) this.#rangesSent += 1;
+    if (exchange.isLimited) this.#rangesSent += 1;
     this.#request(storage, this.#awaitedBy(reads, minIndex), exchange).then((answer) => {
       if (answer === undefined) routing.failed(storage);
       else routing.answered(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
         // Ranges that wait for their turn would fare no better there.
-        const waiting = exchange.takesTurns ? this.#ranges.map(({ read }) => read) : [];
+        const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
         const unaware = waiting.filter(({ tried }) => !tried.includes(storage));
         noteTried([...reads, ...unaware], storage, storages.length);
         this.#retryLater(reads);
@@ -205,7 +205,7 @@ export class StorageReads {
         if (answer.revision > this.#seenRevision) this.#seenRevision = answer.revision;
         exchange.resolve(answer);
       }
-      if (!exchange.takesTurns) return;
+      if (!exchange.isLimited) return;
       this.#rangesSent -= 1;
       this.#sendRanges();
     }, onFatal);

@@ -154,7 +154,7 @@ export class ByteWriter {
     return bytes;
   }
 
-  /** Forgets what was written, and keeps the buffer. */
+  /** Discards what was written, and keeps the buffer. */
   clear(): this {
     this.#length = 0;
     return this;

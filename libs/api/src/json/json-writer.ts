@@ -162,7 +162,7 @@ export class JsonWriter {
     return document;
   }
 
-  /** Forgets what was written: whoever wrote it failed. */
+  /** Discards what a failed write has left. */
   clear(): this {
     this.#at = 0;
     return this;
