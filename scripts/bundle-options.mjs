@@ -107,9 +107,9 @@ const kvPath = (path) => require('url').fileURLToPath(kvUrl(path));`,
 const NEEDS_NAMES = /\bclass (\w+ extends [\w.]*(Error|Exception)|Sequence)\b/;
 
 /** Libraries that run for every request. They log none of their objects. */
-const HOT_LIBRARIES =
+export const HOT_LIBRARIES =
   /^libs\/(std|raft|lsm|state-machine|contract|api|sequencer|replica|cluster-client|disk|bus|grpc|http1|metrics)\//;
-const PRIVATE_NAME = /(?<=\.|^ +(?:(?:static|readonly|async|get|set) )*\*?)#(?=[a-z])/gm;
+export const PRIVATE_NAME = /(?<=\.|^ +(?:(?:static|readonly|async|get|set) )*\*?)#(?=[a-z])/gm;
 
 /**
  * Turns `#name` into the property `$name`. Why: Maglev, which compiles most of a request's code, writes private fields through
