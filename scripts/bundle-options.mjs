@@ -101,10 +101,11 @@ const kvPath = (path) => require('url').fileURLToPath(kvUrl(path));`,
 };
 
 /**
- * Modules of packages whose classes are recognized by `constructor.name`: errors, and the `Sequence` of ASN.1. Why not
- * `keepNames` for all: it calls `Object.defineProperty` each time a closure is created.
+ * Modules of packages whose classes are recognized by `constructor.name`: errors, and the `Sequence` of ASN.1. Also those
+ * that read `SomeClass.name`, as Nest does for the context of its log lines. Why not `keepNames` for all:
+ * it calls `Object.defineProperty` each time a closure is created.
  */
-const NEEDS_NAMES = /\bclass (\w+ extends [\w.]*(Error|Exception)|Sequence)\b/;
+const NEEDS_NAMES = /\bclass (\w+ extends [\w.]*(Error|Exception)|Sequence)\b|\b[A-Z]\w+\.name\b/;
 
 /** Libraries that run for every request. They log none of their objects. */
 export const HOT_LIBRARIES =
