@@ -39,6 +39,7 @@ const OTHER_INPUTS = [
   'scripts/bundle-options.mjs',
   'scripts/direct-imports.mjs',
   'scripts/page-files.mjs',
+  'scripts/private-names.mjs',
 ];
 /** The folder of the package that a module belongs to. */
 const PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/;

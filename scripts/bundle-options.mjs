@@ -13,6 +13,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { transform } from 'esbuild';
 import { directImports } from './direct-imports.mjs';
+import { HOT_LIBRARIES, withoutPrivateNames } from './private-names.mjs';
 
 /** What `node_modules` is called in the package: npm packs no folder of that name. */
 export const MODULES = 'modules';
@@ -106,22 +107,6 @@ const kvPath = (path) => require('url').fileURLToPath(kvUrl(path));`,
  * it calls `Object.defineProperty` each time a closure is created.
  */
 const NEEDS_NAMES = /\bclass (\w+ extends [\w.]*(Error|Exception)|Sequence)\b|\b[A-Z]\w+\.name\b/;
-
-/** Libraries that run for every request. They log none of their objects. */
-export const HOT_LIBRARIES =
-  /^libs\/(std|raft|lsm|state-machine|contract|api|sequencer|replica|cluster-client|disk|bus|grpc|http1|metrics)\//;
-export const PRIVATE_NAME = /(?<=\.|^ +(?:(?:static|readonly|async|get|set) )*\*?)#(?=[a-z])/gm;
-
-/**
- * Turns `#name` into the property `$name`. Why: Maglev, which compiles most of a request's code, writes private fields through
- * a generic inline cache and calls private getters through the runtime. A subclass keeps its private names, so that they
- * cannot collide with those of its base.
- * @param {string} source
- */
-function withoutPrivateNames(source) {
-  if (/\bclass \w+(<[^{]*>)?\s+extends\b/.test(source)) return source;
-  return source.replace(PRIVATE_NAME, '$$');
-}
 
 const USES_METADATA = /\bReflect\.((define|get|has|delete)(Own)?Metadata|metadata\b)/;
 

@@ -2,7 +2,7 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { transform } from 'esbuild';
-import { HOT_LIBRARIES, PRIVATE_NAME } from './bundle-options.mjs';
+import { HOT_LIBRARIES, PRIVATE_NAME } from './private-names.mjs';
 
 const folder = join(import.meta.dirname, '../dist/package/modules/kvstore');
 const chunks = new Map(

@@ -1,0 +1,2 @@
+export const HOT_LIBRARIES: RegExp;
+export const PRIVATE_NAME: RegExp;
