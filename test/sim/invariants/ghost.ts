@@ -28,6 +28,7 @@ export class NodeLog {
   #lost: readonly HeldEntry[] = [];
   #writes = 0;
   #finished = 0;
+  readonly #founding: Configuration;
   #configurations: ConfigurationAt[];
   readonly #writeEnds: (readonly Entry[])[] = [];
   /** For each of those appends: what was durable when it began, and so is in an earlier group. */
@@ -47,6 +48,7 @@ export class NodeLog {
   /** `founding`: in force before any entry; empty for who has to be admitted. */
   constructor(node: NodeId, initial: HardState, founding: Configuration) {
     this.node = node;
+    this.#founding = founding;
     this.#configurations = [{ index: logIndex(0), configuration: founding }];
     this.hardState = initial;
     this.durableHardState = initial;
@@ -133,10 +135,9 @@ export class NodeLog {
    * `entries`: all of them, those below the base of a log that was cut included; `founding`: what that base
    * rests on, if there is one.
    */
-  restart(entries: readonly Entry[], state: HardState, founding?: Configuration): void {
-    if (founding !== undefined) {
-      this.#configurations = [{ index: logIndex(0), configuration: founding }];
-    }
+  restart(entries: readonly Entry[], state: HardState, founding = this.#founding): void {
+    // Why also without a base: a crash may have undone the installation of one.
+    this.#configurations = [{ index: logIndex(0), configuration: founding }];
     this.#writes = 0;
     this.#finished = 0;
     this.#writeEnds.length = 0;
