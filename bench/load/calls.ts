@@ -5,6 +5,7 @@ import { getCACertificates } from 'node:tls';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { type Operation, RANGE_KEYS, type RestRequest, VALUE } from '../systems/dialect.ts';
 import type { System } from '../systems/system.ts';
+import type { LoadResult, ToolResult } from './load.ts';
 
 /** Rejects when the call fails; `check` verifies the answer. */
 export interface Caller {
@@ -91,6 +92,21 @@ const VALUES_IN: Readonly<Record<Operation, number>> = {
   'rewritten-range': RANGE_KEYS,
   transaction: 2,
 };
+
+/** Answers under load that the received bytes cannot have filled with their values count as errors. */
+export function checkReceived(operation: Operation, result: ToolResult): LoadResult {
+  const { receivedBytes, succeeded, errors, perSecond, latencyMs } = result;
+  const least = VALUES_IN[operation] * VALUE.length;
+  if (receivedBytes >= succeeded * least) return { succeeded, errors, perSecond, latencyMs };
+  const whole = Math.floor(receivedBytes / least);
+  const lacking = succeeded - whole;
+  return {
+    succeeded: whole,
+    errors: errors + lacking,
+    perSecond: (perSecond * whole) / succeeded,
+    latencyMs,
+  };
+}
 
 function assertValues(
   system: System,

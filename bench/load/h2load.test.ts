@@ -12,6 +12,7 @@ test('only answers of 200 count as succeeded, everything else as an error', () =
     errors: 28,
     perSecond: 23_841.67,
     latencyMs: undefined,
+    receivedBytes: 2_486_867,
   });
 });
 

@@ -10,12 +10,12 @@ import { percentiles } from '../measure/statistics.ts';
 import { type Dialect, keyName, KEYS, type Operation } from '../systems/dialect.ts';
 import { headerOptions } from '../systems/security.ts';
 import type { Teardown } from '../teardown.ts';
-import type { LoadResult } from './load.ts';
+import type { ToolResult } from './load.ts';
 import { runTool } from './tool.ts';
 
 const CONNECTIONS = 8;
 const STREAMS = 32;
-const HOT_KEY = keyName(KEYS / 2);
+export const HOT_KEY = keyName(KEYS / 2);
 
 /** Writes the framed message of one work; returns its path. */
 export function grpcBody(
@@ -46,7 +46,7 @@ export interface H2loadRun {
   readonly shown?: Readonly<Record<string, string>> | undefined;
 }
 
-export async function runH2load(run: H2loadRun, teardown: Teardown): Promise<LoadResult> {
+export async function runH2load(run: H2loadRun, teardown: Teardown): Promise<ToolResult> {
   const { body, url, seconds, withLatencies, shown } = run;
   const log = `${body}.log`;
   const args = [
@@ -62,7 +62,7 @@ export async function runH2load(run: H2loadRun, teardown: Teardown): Promise<Loa
   return { ...result, latencyMs: percentiles(latencies) };
 }
 
-export function parseH2load(output: string): LoadResult {
+export function parseH2load(output: string): ToolResult {
   const number = (pattern: RegExp): number => {
     const found = pattern.exec(output)?.[1];
     if (found === undefined) throw new Error(`h2load gave no result: ${output}`);
@@ -74,6 +74,7 @@ export function parseH2load(output: string): LoadResult {
     errors: number(/(\d+) failed/) + number(/(\d+) 3xx/),
     perSecond: number(/finished in [^,]+, ([\d.]+) req\/s/),
     latencyMs: undefined,
+    receivedBytes: number(/\((\d+)\) data/),
   };
 }
 

@@ -11,5 +11,10 @@ export interface LoadResult {
   readonly latencyMs: Percentiles | undefined;
 }
 
+/** Of wrk and h2load, which do not look into answers. */
+export interface ToolResult extends LoadResult {
+  readonly receivedBytes: number;
+}
+
 /** Makes load for the given time. */
 export type Load = (seconds: number) => Promise<LoadResult>;

@@ -9,6 +9,7 @@ import {
 } from '../systems/dialect.ts';
 import type { System } from '../systems/system.ts';
 import { grpcCaller, restCaller, restSender } from './calls.ts';
+import { HOT_KEY } from './h2load.ts';
 
 const IN_FLIGHT = 8;
 const KEYS_PER_REQUEST = 100;
@@ -50,7 +51,8 @@ export async function checkSample(system: System, operations: readonly Operation
     try {
       for (let call = 0; call < SAMPLE; call++) {
         for (const operation of new Set<Operation>([...operations, 'get'])) {
-          caller.check(operation, await caller.call(operation, randomKey()));
+          const key = call === 0 ? HOT_KEY : randomKey();
+          caller.check(operation, await caller.call(operation, key));
         }
       }
     } finally {

@@ -6,7 +6,7 @@ import type { Operation } from '../systems/dialect.ts';
 import { Operations } from '../systems/dialect.ts';
 import type { System } from '../systems/system.ts';
 import type { Teardown } from '../teardown.ts';
-import { type Caller, grpcCaller, restCaller } from './calls.ts';
+import { type Caller, checkReceived, grpcCaller, restCaller } from './calls.ts';
 import { grpcBody, runH2load } from './h2load.ts';
 import type { Load } from './load.ts';
 import { runSingleClient } from './single-client.ts';
@@ -89,7 +89,8 @@ export function workLoad(
       const scheme = system.shown === undefined ? 'http' : 'https';
       const url = `${scheme}://${grpc}${system.dialect.grpc(work.operation).path}`;
       const shown = system.shown?.grpc;
-      return runH2load({ body, url, seconds, withLatencies, shown }, teardown);
+      const result = await runH2load({ body, url, seconds, withLatencies, shown }, teardown);
+      return checkReceived(work.operation, result);
     };
   return { load: h2load(false), latencies: h2load(true) };
 }
@@ -105,7 +106,8 @@ export function restLoad(
   return async (seconds) => {
     const { http: url } = await system.endpoints();
     const shown = system.shown?.rest;
-    return runWrk({ script, url, connections, seconds, shown }, teardown);
+    const result = await runWrk({ script, url, connections, seconds, shown }, teardown);
+    return checkReceived(operation, result);
   };
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type Dialect, keyName, KEYS, type Operation } from '../systems/dialect.ts';
 import { headerOptions } from '../systems/security.ts';
 import type { Teardown } from '../teardown.ts';
-import type { LoadResult } from './load.ts';
+import type { ToolResult } from './load.ts';
 import { runTool } from './tool.ts';
 
 /** Writes the script of one work; returns its path. */
@@ -33,7 +33,7 @@ export interface WrkRun {
   readonly shown?: Readonly<Record<string, string>> | undefined;
 }
 
-export async function runWrk(run: WrkRun, teardown: Teardown): Promise<LoadResult> {
+export async function runWrk(run: WrkRun, teardown: Teardown): Promise<ToolResult> {
   const { script, url, connections, seconds, shown } = run;
   const fields = headerOptions(shown);
   const args = ['-t1', `-c${connections}`, `-d${seconds}s`, ...fields, '-s', script, url];
@@ -58,8 +58,8 @@ end
 function done(summary, latency)
   local errors = summary.errors
   io.write(string.format(
-    '${RESULT}{"requests":%d,"micros":%d,"errors":%d,"status":%d,"p50":%d,"p95":%d,"p99":%d}\\n',
-    summary.requests, summary.duration,
+    '${RESULT}{"requests":%d,"bytes":%d,"micros":%d,"errors":%d,"status":%d,"p50":%d,"p95":%d,"p99":%d}\\n',
+    summary.requests, summary.bytes, summary.duration,
     errors.connect + errors.read + errors.write + errors.timeout, errors.status,
     latency:percentile(50), latency:percentile(95), latency:percentile(99)))
 end
@@ -68,6 +68,7 @@ end
 
 interface Summary {
   readonly requests: number;
+  readonly bytes: number;
   readonly micros: number;
   /** Of connections: no answer. */
   readonly errors: number;
@@ -78,7 +79,7 @@ interface Summary {
   readonly p99: number;
 }
 
-export function parseWrk(output: string): LoadResult {
+export function parseWrk(output: string): ToolResult {
   const line = output.split('\n').find((each) => each.startsWith(RESULT));
   if (line === undefined) throw new Error(`wrk gave no result: ${output}`);
   const summary = JSON.parse(line.slice(RESULT.length)) as Summary;
@@ -88,5 +89,6 @@ export function parseWrk(output: string): LoadResult {
     errors: summary.errors + summary.status,
     perSecond: (succeeded / summary.micros) * 1e6,
     latencyMs: { p50: summary.p50 / 1000, p95: summary.p95 / 1000, p99: summary.p99 / 1000 },
+    receivedBytes: summary.bytes,
   };
 }
