@@ -6,7 +6,22 @@
 import { crc32c } from '@kvstore/std';
 import { textOfBytes } from './json/encoding.ts';
 import type { JsonWriter } from './json/json-writer.ts';
-import { literal } from './literal.ts';
+import { INT_BYTES_MAX, putInt, putTime, TIME_BYTES_MAX } from './json/json-numbers.ts';
+import {
+  KnownNames,
+  type Literal,
+  literal,
+  LITERAL_SLACK_BYTES,
+  putHex,
+  putLiteral,
+} from './literal.ts';
+import {
+  BYTES,
+  putTimestamp,
+  putVarint,
+  VARINT,
+  VARINT_BYTES_MAX,
+} from './protobuf/proto-numbers.ts';
 import type { ProtoWriter } from './protobuf/proto-writer.ts';
 
 /** Text, or the UTF-8 in `bytes[from, to)`. */
@@ -37,12 +52,10 @@ export interface EntryRecord extends EntryVersion {
 }
 
 const KEY = literal('{"key":');
-const NAMESPACE = member('namespace');
 const VALUE = member('value');
-const AS_UTF8 = literal(',"encoding":"utf8"');
-const AS_BASE64 = literal(',"encoding":"base64"');
 const OMITTED_BYTES = member('omitted_bytes');
-const CONTENT_TYPE = member('content_type');
+const AS_BASE64 = literal(',"encoding":"base64"');
+const AS_UTF8 = literal(',"encoding":"utf8"');
 const CONTENT_ENCODING = member('content_encoding');
 const VERSION = member('version');
 const CREATE_REVISION = member('create_revision');
@@ -54,9 +67,21 @@ const TAGS = member('tags');
 const NO_TAGS = literal(',"tags":{}');
 const CHECKSUM = literal(',"checksum":"crc32c:');
 const CRC32C = literal('crc32c:');
-const QUOTE = literal('"');
 const LEASE = member('lease');
 const END = literal('}');
+const QUOTE = 0x22;
+
+/** Enough for the name of any member, and for the checksum. */
+const NAME_BYTES_MAX = 32;
+const JSON_NUMBERS_BYTES_MAX = 6 * NAME_BYTES_MAX + 3 * (INT_BYTES_MAX + TIME_BYTES_MAX);
+const JSON_END_BYTES_MAX = 3 * NAME_BYTES_MAX + INT_BYTES_MAX;
+/** Three integers and three times, each with its tag. */
+const PROTO_NUMBERS_BYTES_MAX = 15 * VARINT_BYTES_MAX;
+
+const jsonNamespaces = new KnownNames((name) => `,"namespace":${JSON.stringify(name)}`);
+const jsonTypes = new KnownNames((name) => `,"content_type":${JSON.stringify(name)}`);
+const protoNamespaces = new KnownNames((name) => name);
+const protoTypes = new KnownNames((name) => name);
 
 /** A whole object. */
 export function writeEntryJson(
@@ -65,24 +90,40 @@ export function writeEntryJson(
   key: EntryKey,
   record: EntryRecord,
 ): void {
-  const { value, chunks, contentEncoding, expiresAt, lease } = record;
-  beginJson(to, key).literal(NAMESPACE).name(namespace);
+  const { value, chunks, contentEncoding } = record;
+  beginJson(to, key).literal(jsonNamespaces.get(namespace));
   if (chunks !== undefined) to.literal(OMITTED_BYTES).int(chunks.bytes);
   else if (to.literal(VALUE).utf8(value, 0, value.length)) to.literal(AS_UTF8);
   else to.base64(value).literal(AS_BASE64);
-  to.literal(CONTENT_TYPE).name(record.contentType);
+  to.literal(jsonTypes.get(record.contentType));
   if (contentEncoding !== undefined) to.literal(CONTENT_ENCODING).text(contentEncoding);
-  to.literal(VERSION).int(record.version);
-  to.literal(CREATE_REVISION).int(record.createRevision);
-  to.literal(MOD_REVISION).int(record.modRevision);
-  to.literal(CREATED_AT).time(record.createdAt);
-  to.literal(UPDATED_AT).time(record.updatedAt);
-  if (expiresAt !== undefined) to.literal(EXPIRES_AT).time(expiresAt);
+  to.commit(putJsonNumbers(to.reserve(JSON_NUMBERS_BYTES_MAX), to.length, record));
   if (record.tags.length === 0) to.literal(NO_TAGS);
   else to.literal(TAGS).raw(JSON.stringify(tagsOf(record)));
-  to.literal(CHECKSUM).hex(checksumOf(record, value)).literal(QUOTE);
-  if (lease !== undefined) to.literal(LEASE).int(lease);
-  to.literal(END);
+  const checksum = checksumOf(record, value);
+  to.commit(putJsonEnd(to.reserve(JSON_END_BYTES_MAX), to.length, checksum, record.lease));
+}
+
+function putJsonNumbers(view: DataView, start: number, record: EntryRecord): number {
+  let at = putInt(view, putLiteral(view, start, VERSION), record.version);
+  at = putInt(view, putLiteral(view, at, CREATE_REVISION), record.createRevision);
+  at = putInt(view, putLiteral(view, at, MOD_REVISION), record.modRevision);
+  at = putTime(view, putLiteral(view, at, CREATED_AT), record.createdAt);
+  at = putTime(view, putLiteral(view, at, UPDATED_AT), record.updatedAt);
+  const { expiresAt } = record;
+  return expiresAt === undefined ? at : putTime(view, putLiteral(view, at, EXPIRES_AT), expiresAt);
+}
+
+function putJsonEnd(
+  view: DataView,
+  start: number,
+  checksum: number,
+  lease: number | undefined,
+): number {
+  let at = putHex(view, putLiteral(view, start, CHECKSUM), checksum);
+  view.setUint8(at++, QUOTE);
+  if (lease !== undefined) at = putInt(view, putLiteral(view, at, LEASE), lease);
+  return putLiteral(view, at, END);
 }
 
 /** A whole object. */
@@ -105,18 +146,51 @@ export function writeEntryFields(
   key: EntryKey,
   record: EntryRecord,
 ): void {
-  const { value, chunks, contentEncoding, expiresAt, lease } = record;
-  keyField(to.name(1, namespace), key);
+  const { value, chunks, contentEncoding, lease } = record;
+  nameField(to, 1, protoNamespaces.get(namespace));
+  keyField(to, key);
   if (chunks === undefined) to.bytes(3, value);
-  to.name(4, record.contentType);
+  nameField(to, 4, protoTypes.get(record.contentType));
   if (record.tags.length > 0) to.entryTexts(5, tagsOf(record));
-  to.uint(6, record.version).uint(7, record.createRevision).uint(8, record.modRevision);
-  to.entryTime(10, record.createdAt).entryTime(11, record.updatedAt);
-  if (expiresAt !== undefined) to.entryTime(12, expiresAt);
+  to.commit(putNumberFields(to.reserve(PROTO_NUMBERS_BYTES_MAX), to.length, record));
   if (contentEncoding !== undefined) to.text(13, contentEncoding);
-  to.hexText(14, CRC32C, checksumOf(record, value));
+  const checksum = checksumOf(record, value);
+  to.commit(putChecksumField(to.reserve(NAME_BYTES_MAX), to.length, checksum));
   if (lease !== undefined) to.entryInt(16, lease);
   if (chunks !== undefined) to.entryInt(17, chunks.bytes);
+}
+
+function nameField(to: ProtoWriter, field: number, name: Literal): void {
+  if (name.length === 0) return;
+  const view = to.reserve(1 + VARINT_BYTES_MAX + name.length + LITERAL_SLACK_BYTES);
+  const at = putVarint(view, putTag(view, to.length, field, BYTES), name.length);
+  to.commit(putLiteral(view, at, name));
+}
+
+function putNumberFields(view: DataView, start: number, record: EntryRecord): number {
+  let at = putUintField(view, start, 6, record.version);
+  at = putUintField(view, at, 7, record.createRevision);
+  at = putUintField(view, at, 8, record.modRevision);
+  at = putTimestamp(view, putTag(view, at, 10, BYTES), record.createdAt);
+  at = putTimestamp(view, putTag(view, at, 11, BYTES), record.updatedAt);
+  const { expiresAt } = record;
+  return expiresAt === undefined ? at : putTimestamp(view, putTag(view, at, 12, BYTES), expiresAt);
+}
+
+function putChecksumField(view: DataView, start: number, checksum: number): number {
+  const at = putTag(view, start, 14, BYTES);
+  view.setUint8(at, CRC32C.length + 8);
+  return putHex(view, putLiteral(view, at + 1, CRC32C), checksum);
+}
+
+function putUintField(view: DataView, at: number, field: number, value: number): number {
+  return value === 0 ? at : putVarint(view, putTag(view, at, field, VARINT), value);
+}
+
+/** Of a field below 16. */
+function putTag(view: DataView, at: number, field: number, type: number): number {
+  view.setUint8(at, (field << 3) | type);
+  return at + 1;
 }
 
 /** The fields of the message, without its length. */

@@ -1,9 +1,16 @@
-/** Text that the writers of JSON and protobuf copy four bytes at a time, instead of encoding it again. */
+/**
+ * Text that the writers of JSON and protobuf copy eight bytes at a time, instead of encoding it again.
+ *
+ * Why floats are safe: only a NaN may change its bits on the way, and no eight bytes of UTF-8 are one.
+ */
 export interface Literal {
-  readonly words: Int32Array;
+  readonly words: Float64Array;
   /** In UTF-8. */
   readonly length: number;
 }
+
+/** `putLiteral` may overwrite so many bytes after the text. */
+export const LITERAL_SLACK_BYTES = 7;
 
 const NAMES_MAX = 256;
 const NAME_LENGTH_MAX = 64;
@@ -15,44 +22,56 @@ const HEX = Uint16Array.from({ length: 256 }, (_, byte) => {
 
 export function literal(text: string): Literal {
   const bytes = Buffer.from(text);
-  const padded = Buffer.concat([bytes, Buffer.alloc(3)]);
-  const count = Math.ceil(bytes.length / 4);
-  const words = Int32Array.from({ length: count }, (_, word) => padded.readInt32LE(4 * word));
+  const padded = Buffer.concat([bytes, Buffer.alloc(LITERAL_SLACK_BYTES)]);
+  const count = Math.ceil(bytes.length / 8);
+  const words = Float64Array.from({ length: count }, (_, word) => padded.readDoubleLE(8 * word));
   return { words, length: bytes.length };
 }
 
-/** Overwrites up to three more bytes. Returns where the text ends. */
+/** Returns where the text ends. */
 export function putLiteral(view: DataView, at: number, { words, length }: Literal): number {
-  for (let word = 0; word < words.length; word++) {
-    view.setInt32(at + 4 * word, words[word] as number, true);
+  for (let done = 0; done < length; done += 8) {
+    view.setFloat64(at + done, words[done >> 3] as number, true);
   }
   return at + length;
 }
 
 /** Eight hexadecimal digits. Returns where they end. */
 export function putHex(view: DataView, at: number, value: number): number {
-  for (let byte = 0; byte < 4; byte++) {
-    view.setUint16(at + 2 * byte, HEX[(value >>> (24 - 8 * byte)) & 0xff] as number, true);
-  }
+  const high = (HEX[value >>> 24] as number) | ((HEX[(value >> 16) & 0xff] as number) << 16);
+  const low = (HEX[(value >> 8) & 0xff] as number) | ((HEX[value & 0xff] as number) << 16);
+  view.setInt32(at, high, true);
+  view.setInt32(at + 4, low, true);
   return at + 8;
 }
 
-/** The literals of the first short names that are asked for, such as namespaces and content types. */
+/**
+ * The literals of names of which the same few come repeatedly, such as namespaces and content types. Those of the first short
+ * ones are kept, and the last one.
+ */
 export class KnownNames {
   readonly #known = new Map<string, Literal>();
   readonly #encode: (name: string) => string;
+  #lastName = '';
+  #last: Literal;
 
   constructor(encode: (name: string) => string) {
     this.#encode = encode;
+    this.#last = literal(encode(''));
   }
 
-  get(name: string): Literal | undefined {
-    let known = this.#known.get(name);
-    if (known === undefined && this.#known.size < NAMES_MAX && name.length <= NAME_LENGTH_MAX) {
-      known = literal(this.#encode(name));
-      this.#known.set(name, known);
+  get(name: string): Literal {
+    if (name !== this.#lastName) {
+      this.#last = this.#known.get(name) ?? this.#add(name);
+      this.#lastName = name;
     }
-    return known;
+    return this.#last;
+  }
+
+  #add(name: string): Literal {
+    const made = literal(this.#encode(name));
+    if (this.#known.size < NAMES_MAX && name.length <= NAME_LENGTH_MAX) this.#known.set(name, made);
+    return made;
   }
 }
 

@@ -2,18 +2,21 @@
  * Writes protobuf messages (proto3: a value that is the default is not written). One message at a time into
  * a scratch buffer that is kept; `finish` hands out a copy, or the scratch itself when it has become large.
  */
-import { KnownNames, type Literal, putHex, putLiteral, viewOf } from '../literal.ts';
+import { viewOf } from '../literal.ts';
+import {
+  BYTES,
+  putNegative,
+  putTimestamp,
+  putVarint,
+  TIME_BYTES_MAX,
+  VARINT,
+  VARINT_BYTES_MAX,
+} from './proto-numbers.ts';
 
 const SCRATCH_BYTES = 16 * 1024;
 /** A page of a hundred entries fits into a scratch that is kept. */
 const KEPT_BYTES_MAX = 256 * 1024;
 const ASCII_LOOP_MAX = 64;
-const TWO_31 = 0x8000_0000;
-const VARINT_BYTES_MAX = 10;
-const VARINT = 0;
-const BYTES = 2;
-
-const names = new KnownNames((name) => name);
 
 export class ProtoWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
@@ -21,6 +24,21 @@ export class ProtoWriter {
   #at = 0;
   /** What the length of the last message took: the next one will be similar. */
   #room = 1;
+
+  get length(): number {
+    return this.#at;
+  }
+
+  /** For a caller that puts up to `count` bytes from `length` on by itself, and then calls `commit`. */
+  reserve(count: number): DataView {
+    this.#reserve(count);
+    return this.#view;
+  }
+
+  commit(end: number): this {
+    this.#at = end;
+    return this;
+  }
 
   /** An integer of 0..2^53-1. */
   uint(field: number, value: number): this {
@@ -36,7 +54,7 @@ export class ProtoWriter {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | VARINT);
     if (value >= 0) this.#varint(value);
-    else this.#negative(value);
+    else this.#at = putNegative(this.#view, this.#at, value);
     return this;
   }
 
@@ -55,22 +73,6 @@ export class ProtoWriter {
 
   text(field: number, value: string): this {
     return value === '' ? this : this.entryText(field, value);
-  }
-
-  /** As `text`, for names of which the same few come repeatedly. */
-  name(field: number, value: string): this {
-    const known = value === '' ? undefined : names.get(value);
-    if (known === undefined) return this.text(field, value);
-    this.#begin(field, known.length);
-    this.#at = putLiteral(this.#view, this.#at, known);
-    return this;
-  }
-
-  /** Text of `prefix` and eight hexadecimal digits. */
-  hexText(field: number, prefix: Literal, value: number): this {
-    this.#begin(field, prefix.length + 8);
-    this.#at = putHex(this.#view, putLiteral(this.#view, this.#at, prefix), value);
-    return this;
   }
 
   bytes(field: number, value: Uint8Array): this {
@@ -176,24 +178,8 @@ export class ProtoWriter {
 
   /** google.protobuf.Timestamp of milliseconds since 1970, any integer within 2^53-1 of 0. */
   entryTime(field: number, time: number): this {
-    let seconds = Math.floor(time / 1_000);
-    // Why: far from 1970 the quotient may be rounded up to the next second.
-    if (seconds * 1_000 > time) seconds--;
-    const nanos = ((time - seconds * 1_000) * 1_000_000) | 0;
-    this.#reserve(VARINT_BYTES_MAX * 3);
-    const bytes = this.#bytes;
-    const start = putVarint(bytes, this.#at, (field << 3) | BYTES);
-    let at = start + 1;
-    if (seconds !== 0) bytes[at++] = (1 << 3) | VARINT;
-    this.#at = at;
-    if (seconds > 0) this.#varint(seconds);
-    else if (seconds < 0) this.#negative(seconds);
-    if (nanos !== 0) {
-      bytes[this.#at] = (2 << 3) | VARINT;
-      this.#at = putVarint(bytes, this.#at + 1, nanos);
-    }
-    bytes[start] = this.#at - start - 1;
-    return this;
+    const view = this.reserve(VARINT_BYTES_MAX + TIME_BYTES_MAX);
+    return this.commit(putTimestamp(view, putVarint(view, this.#at, (field << 3) | BYTES), time));
   }
 
   /** A map of texts by text. */
@@ -225,32 +211,25 @@ export class ProtoWriter {
       this.#bytes.copyWithin(start + needed, start + room, this.#at);
       this.#room = needed;
     }
-    this.#at = start;
-    this.#varint(length);
-    this.#at += length;
+    // Why not `putVarint`: it would overwrite the first bytes of the message.
+    const bytes = this.#bytes;
+    let at = start;
+    let rest = length;
+    for (; rest >= 0x80; rest >>>= 7) bytes[at++] = rest | 0x80;
+    bytes[at] = rest;
+    this.#at = at + 1 + length;
     return this;
   }
 
   /** Writes the head of a field of `length` bytes, and reserves these and a few more. */
   #begin(field: number, length: number): void {
     this.#reserve(VARINT_BYTES_MAX * 2 + length);
-    const bytes = this.#bytes;
-    this.#at = putVarint(bytes, putVarint(bytes, this.#at, (field << 3) | BYTES), length);
+    const view = this.#view;
+    this.#at = putVarint(view, putVarint(view, this.#at, (field << 3) | BYTES), length);
   }
 
   #varint(value: number): void {
-    let rest = value;
-    for (; rest >= TWO_31; rest = Math.floor(rest / 0x80)) {
-      this.#bytes[this.#at++] = (rest % 0x80) | 0x80;
-    }
-    this.#at = putVarint(this.#bytes, this.#at, rest | 0);
-  }
-
-  /** Two's complement in 64 bits. */
-  #negative(value: number): void {
-    let rest = BigInt.asUintN(64, BigInt(value));
-    for (; rest >= 0x80n; rest >>= 7n) this.#bytes[this.#at++] = Number(rest & 0x7fn) | 0x80;
-    this.#bytes[this.#at++] = Number(rest);
+    this.#at = putVarint(this.#view, this.#at, value);
   }
 
   #reserve(count: number): void {
@@ -267,13 +246,4 @@ function varintBytes(value: number): number {
   let count = 1;
   for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) count++;
   return count;
-}
-
-/** Of a 31-bit number. Returns where it ends. */
-function putVarint(bytes: Uint8Array, offset: number, value: number): number {
-  let at = offset;
-  let rest = value;
-  for (; rest >= 0x80; rest >>= 7) bytes[at++] = (rest & 0x7f) | 0x80;
-  bytes[at] = rest;
-  return at + 1;
 }

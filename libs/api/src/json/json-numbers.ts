@@ -1,0 +1,86 @@
+/** Puts integers and times as JSON into reserved bytes. Each function returns where its text ends. */
+import { literal, LITERAL_SLACK_BYTES, putLiteral } from '../literal.ts';
+import { isoTime } from './iso-time.ts';
+
+export const INT_BYTES_MAX = String(Number.MIN_SAFE_INTEGER).length;
+export const TIME_BYTES_MAX = '"+000000-00-00T00:00:00.000Z"'.length + LITERAL_SLACK_BYTES;
+
+const INT32_MAX = 0x7fff_ffff;
+const DAY_MS = 86_400_000;
+/** From then on, years have more than four digits. */
+const YEAR_10000_MS = Date.UTC(10_000, 0);
+const ZERO = 0x30;
+const TIME = literal('"0000-00-00T00:00:00.000Z"');
+/** The two digits of each number below a hundred, the first one in the low half. */
+const PAIRS = Uint16Array.from(
+  { length: 100 },
+  (_, n) => (ZERO + Math.floor(n / 10)) | ((ZERO + (n % 10)) << 8),
+);
+
+/** An integer within 2^53-1 of 0. */
+export function putInt(view: DataView, at: number, value: number): number {
+  if (value < 0 || value > INT32_MAX) return putAscii(view, at, String(value));
+  let end = at + 1;
+  for (let bound = 10; bound <= value; bound *= 10) end++;
+  let rest = value | 0;
+  for (let next = end; rest >= 100; rest = (rest / 100) | 0) putPair(view, (next -= 2), rest % 100);
+  if (rest >= 10) putPair(view, at, rest);
+  else view.setUint8(at, ZERO + rest);
+  return end;
+}
+
+/** Milliseconds since 1970, as a string in ISO 8601. */
+export function putTime(view: DataView, at: number, timeMs: number): number {
+  if (timeMs < 0 || timeMs >= YEAR_10000_MS) return putAscii(view, at, `"${isoTime(timeMs)}"`);
+  const end = putLiteral(view, at, TIME);
+  const day = (timeMs / DAY_MS) | 0;
+  const ms = (timeMs - day * DAY_MS) | 0;
+  const seconds = (ms / 1_000) | 0;
+  const minutes = (seconds / 60) | 0;
+  const hours = (minutes / 60) | 0;
+  const tenths = (ms / 100) | 0;
+  const date = dateOf(day);
+  putPair(view, at + 1, date >> 24);
+  putPair(view, at + 3, (date >> 16) & 0xff);
+  putPair(view, at + 6, (date >> 8) & 0xff);
+  putPair(view, at + 9, date & 0xff);
+  putPair(view, at + 12, hours);
+  putPair(view, at + 15, minutes - 60 * hours);
+  putPair(view, at + 18, seconds - 60 * minutes);
+  view.setUint8(at + 21, ZERO + tenths - 10 * seconds);
+  putPair(view, at + 22, ms - 100 * tenths);
+  return end;
+}
+
+function putPair(view: DataView, at: number, value: number): void {
+  view.setUint16(at, PAIRS[value] as number, true);
+}
+
+function putAscii(view: DataView, at: number, text: string): number {
+  for (let i = 0; i < text.length; i++) view.setUint8(at + i, text.charCodeAt(i));
+  return at + text.length;
+}
+
+/** The dates of days that were asked for, by the day's lowest bits. */
+const KNOWN_DAYS = 1_024;
+const knownDays = new Int32Array(KNOWN_DAYS).fill(-1);
+const knownDates = new Int32Array(KNOWN_DAYS);
+
+/** Century, year of the century, month and day, a byte each, of a day since 1970. */
+function dateOf(day: number): number {
+  const place = day & (KNOWN_DAYS - 1);
+  if (knownDays[place] !== day) {
+    knownDays[place] = day;
+    knownDates[place] = computeDate(day);
+  }
+  return knownDates[place] as number;
+}
+
+function computeDate(day: number): number {
+  const date = new Date(day * DAY_MS);
+  const year = date.getUTCFullYear();
+  const century = Math.floor(year / 100);
+  return (
+    (century << 24) | ((year % 100) << 16) | ((date.getUTCMonth() + 1) << 8) | date.getUTCDate()
+  );
+}

@@ -1,0 +1,59 @@
+/**
+ * Puts varints and times into reserved bytes. Each function returns where its bytes end, and may overwrite three more within
+ * its maximum.
+ */
+export const VARINT = 0;
+export const BYTES = 2;
+export const VARINT_BYTES_MAX = 10;
+export const TIME_BYTES_MAX = 1 + 2 * (1 + VARINT_BYTES_MAX);
+
+const TWO_28 = 0x1000_0000;
+const CONTINUED = 0x8080_8080 | 0;
+
+/** An integer of 0..2^53-1. */
+export function putVarint(view: DataView, at: number, value: number): number {
+  if (value < TWO_28) return putShort(view, at, value | 0);
+  view.setInt32(at, spread(value | 0) | CONTINUED, true);
+  return putShort(view, at + 4, (value / TWO_28) | 0);
+}
+
+/** Two's complement in 64 bits. */
+export function putNegative(view: DataView, offset: number, value: number): number {
+  let at = offset;
+  let rest = BigInt.asUintN(64, BigInt(value));
+  for (; rest >= 0x80n; rest >>= 7n) view.setUint8(at++, Number(rest & 0x7fn) | 0x80);
+  view.setUint8(at, Number(rest));
+  return at + 1;
+}
+
+/** A google.protobuf.Timestamp with its length, of milliseconds since 1970: any integer within 2^53-1 of 0. */
+export function putTimestamp(view: DataView, start: number, time: number): number {
+  let seconds = Math.floor(time / 1_000);
+  // Why: far from 1970 the quotient may be rounded up to the next second.
+  if (seconds * 1_000 > time) seconds--;
+  const nanos = ((time - seconds * 1_000) * 1_000_000) | 0;
+  let at = start + 1;
+  if (seconds !== 0) {
+    view.setUint8(at, (1 << 3) | VARINT);
+    at = seconds > 0 ? putVarint(view, at + 1, seconds) : putNegative(view, at + 1, seconds);
+  }
+  if (nanos !== 0) {
+    view.setUint8(at, (2 << 3) | VARINT);
+    at = putVarint(view, at + 1, nanos);
+  }
+  view.setUint8(start, at - start - 1);
+  return at;
+}
+
+/** An integer below 2^28, in one store. */
+function putShort(view: DataView, at: number, value: number): number {
+  const length = ((38 - Math.clz32(value | 1)) / 7) | 0;
+  view.setInt32(at, spread(value) | (0x80_8080 >> (32 - 8 * length)), true);
+  return at + length;
+}
+
+/** The lowest 28 bits, seven in each byte. */
+function spread(value: number): number {
+  const halves = (value & 0x3fff) | ((value & 0xfff_c000) << 2);
+  return (halves & 0x007f_007f) | ((halves & 0x3f80_3f80) << 1);
+}
