@@ -6,10 +6,18 @@
 import { randomInt } from 'node:crypto';
 import { BusError, type BusErrorCode } from '@kvstore/contract';
 
-interface Pending {
+interface Caller {
   readonly subject: string;
   readonly resolve: (answer: Uint8Array) => void;
   readonly reject: (error: BusError) => void;
+}
+
+interface Pending {
+  /**
+   * Cleared when the request is settled. The tables that a long-lived `Map` has outgrown keep their
+   * entries until the next full collection, and would keep the answers with them.
+   */
+  caller: Caller | undefined;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
 }
@@ -36,7 +44,7 @@ export class PendingRequests {
       }
       const nowMs = performance.now();
       const deadlineMs = nowMs + timeoutMs;
-      this.#pending.set(id, { subject, resolve, reject, timeoutMs, deadlineMs });
+      this.#pending.set(id, { caller: { subject, resolve, reject }, timeoutMs, deadlineMs });
       if (deadlineMs < this.#dueMs) this.#checkAt(deadlineMs, nowMs);
       else this.#timer?.ref();
     });
@@ -47,8 +55,8 @@ export class PendingRequests {
   }
 
   failed(id: number, code: BusErrorCode, why: string): void {
-    const pending = this.#take(id);
-    pending?.reject(new BusError(code, `${pending.subject}: ${why}`));
+    const caller = this.#take(id);
+    caller?.reject(new BusError(code, `${caller.subject}: ${why}`));
   }
 
   /**
@@ -58,12 +66,14 @@ export class PendingRequests {
     for (const id of [...this.#pending.keys()]) this.failed(id, 'TIMEOUT', why);
   }
 
-  #take(id: number): Pending | undefined {
+  #take(id: number): Caller | undefined {
     const pending = this.#pending.get(id);
     if (pending === undefined) return undefined;
     this.#pending.delete(id);
     if (this.#pending.size === 0) this.#timer?.unref();
-    return pending;
+    const { caller } = pending;
+    pending.caller = undefined;
+    return caller;
   }
 
   #checkAt(dueMs: number, nowMs: number): void {

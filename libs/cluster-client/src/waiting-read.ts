@@ -20,14 +20,14 @@ interface Waiting {
 export interface WaitingGet extends Waiting {
   readonly kind: 'get';
   readonly request: GetRequest;
-  readonly resolve: (result: GetResult) => void;
+  resolve: (result: GetResult) => void;
 }
 
 /** Travels alone: its page may fill a frame, and takes as long as many keys. */
 export interface WaitingQuery extends Waiting {
   readonly kind: 'query';
   readonly query: Query;
-  readonly resolve: (answer: QueryAnswer<Query>) => void;
+  resolve: (answer: QueryAnswer<Query>) => void;
 }
 
 export type WaitingRead = WaitingGet | WaitingQuery;
@@ -73,17 +73,25 @@ export function waitingQuery(
   };
 }
 
+/**
+ * Replaces `resolve` after an answer. The tables that the reader's `Set` has outgrown keep their reads
+ * until the next full collection, and would keep the answers with them.
+ */
+const ignore = (): void => undefined;
+
 /** No effect the second time. */
 export function settleGet(read: WaitingGet, result: GetResult): void {
   if (read.settled) return;
   read.settled = true;
   read.resolve(result);
+  read.resolve = ignore;
 }
 
 export function settleQuery(read: WaitingQuery, answer: QueryAnswer<Query>): void {
   if (read.settled) return;
   read.settled = true;
   read.resolve(answer);
+  read.resolve = ignore;
 }
 
 export function fail(read: WaitingRead, why: Failure): void {

@@ -239,11 +239,12 @@ export class Http1Connection implements AnswerSink {
         return;
       }
       const next: Http1Request | undefined = first.next;
-      // Why: an old request must not keep alive all that came later.
+      // Why: an old request must not keep alive all that came later, nor its payload.
       first.next = undefined;
       this.#unanswered--;
       this.#first = next;
       this.#write(first);
+      first.payload = '';
       first = next;
     }
     if (first === undefined) this.#last = undefined;

@@ -49,22 +49,34 @@ test('a page has the same bytes as its message, also while others are written', 
       record: dice.below(8) === 0 ? undefined : randomRecord(dice),
     });
     const parts = dice.list(3, () => dice.list(dice.below(8) === 0 ? 300 : 10, item));
-    const results = parts.map((items) => resultOf(items, keysOnly));
+    const results = () => parts.map((items) => resultOf(items, keysOnly));
     const summary = { next_cursor: dice.pick(['next', undefined]), revision: 7, prefixes: ['a/'] };
     const message = { entries: entriesOf(parts.flat(), keysOnly), ...summary };
-    const page = new ListPage('space', results, summary);
+    const page = () => new ListPage('space', results(), summary);
 
     const expected = encodeJson(REPLY, message);
-    expect(encodeJson(REPLY, page.message())).toBe(expected);
-    const documents = await Promise.all([page.json(), page.json()]);
+    expect(encodeJson(REPLY, page().message())).toBe(expected);
+    const documents = await Promise.all([page().json(), page().json()]);
     expect(documents.map(String)).toEqual([expected, expected]);
-    expect(page.protobuf().equals(encodeMessage(REPLY, message))).toBe(true);
+    expect(page().protobuf().equals(encodeMessage(REPLY, message))).toBe(true);
 
-    for (const [n, items] of parts.entries()) {
+    for (const items of parts) {
       const limit = dice.pick([Infinity, 3]);
       const lines = entriesOf(items, keysOnly).map((entry) => `${encodeJson(ENTRY, entry)}\n`);
-      const written = Buffer.concat([...linesOf('space', results[n]!, limit)]);
+      const written = Buffer.concat([...linesOf('space', resultOf(items, keysOnly), limit)]);
       expect(written.toString()).toBe(lines.slice(0, limit).join(''));
+    }
+  });
+});
+
+test('a page that was written has released its parts, and cannot be written again', async () => {
+  await forSeeds(1, async (dice) => {
+    for (const format of ['json', 'protobuf'] as const) {
+      const part = resultOf([{ key: 'k', record: randomRecord(dice) }], false);
+      const page = new ListPage('space', [part], { revision: 7 });
+      await page[format]();
+      expect(() => part.items).toThrow('released');
+      await expect(page.json()).rejects.toThrow('released');
     }
   });
 });

@@ -1,6 +1,6 @@
 /**
  * The answer to `List`. Its entries stay in the bytes that the storages sent, and are written from
- * there as JSON or protobuf.
+ * there as JSON or protobuf, once: that releases them.
  *
  * Invariant: both are what the general codecs make of `message()`.
  */
@@ -77,6 +77,7 @@ export class ListPage {
         if (count++ > 0) json.literal(COMMA);
         writeJson(this.#namespace, items);
       }
+      part.release();
     }
     const last = json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
     return pieces.length === 0 ? last : Buffer.concat([...pieces, last]);
@@ -92,6 +93,7 @@ export class ListPage {
         for (const items = new RangeItems(part.items); items.nextEntry();) {
           to.entryMessage(ENTRIES_FIELD, writeFields, items);
         }
+        part.release();
       }
     });
   }

@@ -5,7 +5,7 @@
  *   result: point · u32 count · u32 items × item · u16+resume at (empty: none)
  *   item:   1 · u16+key · u32+stored record   2 · u16+key · u64 mod revision · u64 version   3 · u16+prefix
  */
-import { type ByteReader, DecodeError, type Revision } from '@kvstore/std';
+import { assert, type ByteReader, DecodeError, type Revision } from '@kvstore/std';
 import { readU32, readU64 } from '../fixed-fields.ts';
 import { RecordView, type ValueRecord } from '../stored-record.ts';
 import { type ReadPoint, readReadPoint } from './read-point.ts';
@@ -25,12 +25,11 @@ export class RangeResult {
   readonly at: ReadPoint;
   /** Number of keys and common prefixes in this page. */
   readonly count: number;
-  /** For `RangeItems`. */
-  readonly items: Uint8Array;
   /** In the order of the range, like the entries. */
   readonly prefixes: readonly Uint8Array[];
   /** Where the next page begins. Undefined: there is none. */
   readonly resumeAt: Uint8Array | undefined;
+  #items: Uint8Array | undefined;
   #entries: RangeEntry[] | undefined;
 
   /** Throws `DecodeError`. */
@@ -44,12 +43,26 @@ export class RangeResult {
     const prefixes: Uint8Array[] = [];
     for (let n = 0; n < count; n++) {
       if (!items.next()) throw new DecodeError('truncated');
-      if (items.isPrefix) prefixes.push(items.key);
+      if (items.isPrefix) prefixes.push(new Uint8Array(items.key));
     }
-    this.items = reader.raw(items.end);
+    this.#items = reader.raw(items.end);
     this.prefixes = prefixes;
     const resumeAt = reader.bytes16();
-    this.resumeAt = resumeAt.length === 0 ? undefined : resumeAt;
+    this.resumeAt = resumeAt.length === 0 ? undefined : new Uint8Array(resumeAt);
+  }
+
+  /** For `RangeItems`. */
+  get items(): Uint8Array {
+    assert(this.#items !== undefined, 'the items of a range were released');
+    return this.#items;
+  }
+
+  /**
+   * Lets go of the storage's frame after its last use. A request that waited long has moved to the
+   * old generation. Until the next full collection it would keep its frame alive, and so cause one.
+   */
+  release(): void {
+    this.#items = this.#entries = undefined;
   }
 
   /** The entries as objects, which are made at the first use. */
