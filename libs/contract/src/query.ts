@@ -33,7 +33,7 @@ export interface QueryReply {
 
 export function encodeQueryRequest(request: QueryRequest): Uint8Array {
   const query = encodeQuery(request.query);
-  return new ByteWriter(20 + query.length)
+  return ByteWriter.pooled(20 + query.length)
     .u64(request.minIndex)
     .u64(request.minRevision)
     .u32(request.waitMs)

@@ -2,7 +2,7 @@
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import { ByteReader, ByteWriter, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
 import { textsOf } from './entry.ts';
 import {
@@ -122,7 +122,7 @@ export function rangeOf(request: ListRequest): RangeQuery {
 }
 
 function boundOf(request: ListRequest, name: 'prefix' | 'start' | 'end' | 'delimiter'): Uint8Array {
-  const bytes = bytesOf(request[name]);
+  const bytes = encodeUtf8(request[name]);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(
     `${name} has ${bytes.length} bytes: no key has more than ${Limits.keyBytesMax}`,
@@ -136,7 +136,7 @@ function listingOf(request: ListRequest): Listing {
 
 /** u64 revision (0: the present) · u64 log time (0: none) · u16+key to resume at */
 function writePosition(at: RangeQuery['at'], resumeAt: Uint8Array): Uint8Array {
-  const writer = new ByteWriter(resumeAt.length + 18);
+  const writer = ByteWriter.pooled(resumeAt.length + 18);
   writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);
   return writer.bytes16(resumeAt).finish();
 }

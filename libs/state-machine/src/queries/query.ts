@@ -113,6 +113,8 @@ const QueryKind = {
   definitions: 11,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
+/** Enough for most queries. */
+const QUERY_BYTES = 192;
 
 /** The revision that the store must have reached before it can answer. Undefined: none. */
 export function revisionNeededBy(query: Query): Revision | undefined {
@@ -132,7 +134,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
 }
 
 export function encodeQuery(query: Query): Uint8Array {
-  const writer = new ByteWriter().u8(QueryKind[query.kind]);
+  const writer = ByteWriter.pooled(QUERY_BYTES).u8(QueryKind[query.kind]);
   switch (query.kind) {
     case 'range':
       writeRangeQuery(writer, query);
