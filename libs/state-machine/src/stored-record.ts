@@ -165,11 +165,6 @@ export function readValueLength(record: Uint8Array, at = 0): number {
   return readU32(record, at + 49);
 }
 
-/** Appends u64 mod revision · u64 version. The record must be a value. */
-export function writeVersionOf(writer: ByteWriter, record: Uint8Array, at: number): void {
-  writer.part(record, at + 1, at + 9).part(record, at + 17, at + 25);
-}
-
 const PLAIN: Pick<Version, 'lease' | 'chunks'> = { lease: undefined, chunks: undefined };
 
 /** What does not have a fixed offset. The record must be of kind `more`. */

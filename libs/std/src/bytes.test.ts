@@ -120,11 +120,10 @@ describe('reader and writer', () => {
     expect(() => new ByteReader(new Uint8Array([2, 0x61])).name8()).toThrow('truncated');
   });
 
-  test('a part of bytes is written as its view is, whether short or long', () => {
-    const bytes = Uint8Array.from({ length: 200 }, (_, n) => n);
-    for (const to of [3, 4, 51, 52, 200]) {
-      expect(new ByteWriter(1).part(bytes, 3, to).finish()).toEqual(bytes.subarray(3, to));
-    }
+  test('bytes that the caller sets by itself follow those before, also when the buffer grows', () => {
+    const writer = new ByteWriter(1).u8(7);
+    writer.extend(2).set([8, 9], 1);
+    expect(writer.u8(10).finish()).toEqual(Uint8Array.of(7, 8, 9, 10));
   });
 
   test('a slice of what was read is a copy, also from a Buffer', () => {

@@ -42,8 +42,6 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 
 const TWO_32 = 0x1_0000_0000;
 const CAPACITY_MIN = 64;
-/** Up to this length a loop is faster than a view and `set`. */
-const LOOP_BYTES_MAX = 48;
 const EMPTY: Uint8Array = new Uint8Array(0);
 
 /** Appends to a growing buffer. `finish()` returns the bytes and leaves the writer empty. */
@@ -103,15 +101,11 @@ export class ByteWriter {
     return this;
   }
 
-  /** `bytes[from, to)`. */
-  part(bytes: Uint8Array, from: number, to: number): this {
-    if (to - from > LOOP_BYTES_MAX) return this.raw(bytes.subarray(from, to));
-    this.#reserve(to - from);
-    const into = this.#bytes;
-    let at = this.#length;
-    for (let i = from; i < to; i++) into[at++] = bytes[i] as number;
-    this.#length = at;
-    return this;
+  /** Appends `count` bytes, all of which the caller must set in the returned buffer before its next call. */
+  extend(count: number): Uint8Array {
+    this.#reserve(count);
+    this.#length += count;
+    return this.#bytes;
   }
 
   /** One length byte, then at most 255 bytes. */

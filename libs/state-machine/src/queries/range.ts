@@ -25,10 +25,9 @@ import {
   userKeyOf,
 } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import { writeVersionOf } from '../stored-record.ts';
+import { ItemWriter } from './item-writer.ts';
 import { KeyWalk } from './key-walk.ts';
 import { knownCounts } from './known-counts.ts';
-import { ItemKind } from './range-result.ts';
 import {
   mayHaveExpired,
   type ReadPoint,
@@ -154,6 +153,7 @@ function isCountOfAll({ give, prefix, from, to, delimiter, at, resumeAt }: Range
 class RangePage {
   readonly #query: RangeQuery;
   readonly #writer: ByteWriter;
+  readonly #itemWriter: ItemWriter;
   readonly #at: ReadPoint;
   readonly #keyAt: number;
   /** Begins with the present key. */
@@ -165,6 +165,7 @@ class RangePage {
   constructor(query: RangeQuery, writer: ByteWriter, at: ReadPoint) {
     this.#query = query;
     this.#writer = writer;
+    this.#itemWriter = new ItemWriter(writer);
     this.#at = at;
     this.#keyAt = namespacePrefix(query.namespace).length;
   }
@@ -224,18 +225,16 @@ class RangePage {
     const { give, limit, bytesMax } = this.#query;
     if (give !== 'count') {
       if (this.#count >= Math.max(1, limit)) return false;
-      const kind = common > 0 ? ItemKind.prefix : give === 'keys' ? ItemKind.key : ItemKind.entry;
-      const length = common > 0 ? common : keyLength;
-      const size = ITEM_BYTES + length + (kind === ItemKind.entry ? recordLength : 0);
+      const hasRecord = common === 0 && give === 'entries';
+      const size = ITEM_BYTES + (common || keyLength) + (hasRecord ? recordLength : 0);
       const isOver = this.#bytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
       if (isOver && this.#count > 0) return false;
       this.#bytes += size;
       this.#items += 1;
-      const writer = this.#writer.u8(kind).u16(length).part(this.#key, 0, length);
-      if (kind === ItemKind.key) writeVersionOf(writer, bytes, recordAt);
-      if (kind === ItemKind.entry) {
-        writer.u32(recordLength).part(bytes, recordAt, recordAt + recordLength);
-      }
+      const items = this.#itemWriter;
+      if (hasRecord) items.entry(this.#key, keyLength, bytes, recordAt, recordLength);
+      else if (common > 0) items.prefix(this.#key, common);
+      else items.key(this.#key, keyLength, bytes, recordAt);
     }
     this.#count += 1;
     return true;

@@ -1,0 +1,76 @@
+/**
+ * Writes the items of a range (`range-result.ts`) from the buffers of the store.
+ *
+ * Why records are copied word by word: `set` needs a view object for each, and out of a memtable,
+ * which is shared memory, V8 copies byte by byte.
+ */
+import type { ByteWriter } from '@kvstore/std';
+import { ItemKind } from './range-result.ts';
+
+/** Longer records are copied faster by `set`. */
+const LOOP_BYTES_MAX = 512;
+const MOD_REVISION_AT = 1;
+const VERSION_AT = 17;
+const NOTHING: Uint8Array = new Uint8Array(0);
+const NO_VIEW = viewOf(NOTHING);
+
+export class ItemWriter {
+  readonly #writer: ByteWriter;
+  #source = NOTHING;
+  #sourceView = NO_VIEW;
+  #target = NOTHING;
+  #targetView = NO_VIEW;
+
+  constructor(writer: ByteWriter) {
+    this.#writer = writer;
+  }
+
+  prefix(key: Uint8Array, keyLength: number): void {
+    this.#begin(ItemKind.prefix, key, keyLength, 0);
+  }
+
+  /** The record at `from` must be a value. */
+  key(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
+    const at = this.#begin(ItemKind.key, key, keyLength, 16);
+    this.#copy(bytes, from + MOD_REVISION_AT, at, 8);
+    this.#copy(bytes, from + VERSION_AT, at + 8, 8);
+  }
+
+  entry(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number, length: number): void {
+    const at = this.#begin(ItemKind.entry, key, keyLength, 4 + length);
+    this.#targetView.setUint32(at, length);
+    this.#copy(bytes, from, at + 4, length);
+  }
+
+  /** Writes kind and key. Returns where `more` bytes must follow. */
+  #begin(kind: number, key: Uint8Array, keyLength: number, more: number): number {
+    const start = this.#writer.length;
+    const target = this.#writer.extend(3 + keyLength + more);
+    if (target !== this.#target) this.#targetView = viewOf((this.#target = target));
+    target[start] = kind;
+    this.#targetView.setUint16(start + 1, keyLength);
+    for (let i = 0; i < keyLength; i++) target[start + 3 + i] = key[i] as number;
+    return start + 3 + keyLength;
+  }
+
+  #copy(bytes: Uint8Array, from: number, at: number, length: number): void {
+    if (length < 8 || length > LOOP_BYTES_MAX) {
+      this.#target.set(bytes.subarray(from, from + length), at);
+      return;
+    }
+    if (bytes !== this.#source) this.#sourceView = viewOf((this.#source = bytes));
+    const [source, target] = [this.#sourceView, this.#targetView];
+    const last = length - 8;
+    for (let i = 0; i < last; i += 8) copyEight(source, from + i, target, at + i);
+    copyEight(source, from + last, target, at + last);
+  }
+}
+
+function copyEight(source: DataView, from: number, target: DataView, at: number): void {
+  target.setInt32(at, source.getInt32(from, true), true);
+  target.setInt32(at + 4, source.getInt32(from + 4, true), true);
+}
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
