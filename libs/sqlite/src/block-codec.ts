@@ -92,8 +92,7 @@ const compressOptions = (length: number) => ({
 const ZSTD_WINDOW_LOG_MAX = 20;
 
 const decompressOptions = (rawLength: number) => ({
-  // Why one more: after a chunk that is full, zlib allocates another one and runs again.
-  ...chunk(rawLength + 1),
+  ...chunk(rawLength),
   maxOutputLength: Math.max(1, rawLength),
   params: { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX },
 });
