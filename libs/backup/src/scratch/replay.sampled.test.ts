@@ -157,9 +157,9 @@ longTest()('a point outside of backup and log names what there is', async () => 
       at(revision - 1),
       `revision ${revision - 1} is before this backup, which begins with ${revision}`,
     ],
-    [at(end.revision + 1), `reaches from revision ${revision} to ${end.revision}`],
+    [at(end.revision + 1), `ends at revision ${end.revision}`],
     [atTime(logTime - 1), `before this backup, which begins with ${iso(logTime)}`],
-    [atTime(end.logTime + 1), `reaches from ${iso(logTime)} to ${iso(end.logTime)}`],
+    [atTime(end.logTime + 1), `ends at time ${iso(end.logTime)}`],
   ] as const;
   await within(last(), async (scratch) => {
     for (const [point, message] of cases) {

@@ -48,16 +48,16 @@ export function expectNotSkipped(
  * it wrote. So the operator decides to take the last state.
  */
 export function afterTheEnd(
-  { machine, origin }: ScratchStore,
+  { machine }: ScratchStore,
   point: Exclude<RestorePoint, { kind: 'end' }>,
 ): BackupError {
   const { kind } = point;
-  const [wanted, first, last] =
+  const [wanted, last] =
     kind === 'time'
-      ? [iso(point.time), iso(origin.logTime), iso(machine.logTime)]
-      : [`revision ${point.revision}`, `revision ${origin.revision}`, `${machine.revision}`];
+      ? [iso(point.time), iso(machine.logTime)]
+      : [`revision ${point.revision}`, `${machine.revision}`];
   return outOfRange(
-    `${wanted} is after the end of the archived log, which reaches from ${first} to ${last}`,
+    `${wanted} is after the end of the archived log, which ends at ${kind} ${last}`,
     `Restore the last state that was archived: with \`--${kind} ${last}\`, or without a ${kind}. If anything was written later, it is not in the archive.`,
   );
 }
