@@ -66,6 +66,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       ...{ ...counts, settings, newRevision, logTime, position: scratch.applied },
       source: { clusterId: source.id, cluster: source.name, backup: backup.id, revision: at, time },
       warnings: [
+        ...rebuilt.warnings,
         ...accessWarnings(settings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),
       ],

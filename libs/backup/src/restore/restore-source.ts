@@ -30,6 +30,8 @@ export interface SourceCluster {
   readonly repository: Repository;
   /** The newest first. At least one. */
   readonly backups: readonly BackupRecord[];
+  /** Records that are damaged, or that a later version wrote. */
+  readonly unreadable: readonly BackupError[];
 }
 
 const LISTED_MAX = 10;
@@ -74,7 +76,7 @@ async function clusterOf(
   const [newest] = backups;
   if (newest !== undefined) {
     const writer = (await readWriter(repository.folder))?.location;
-    return { id, name: newest.cluster.name, writer, repository, backups };
+    return { id, name: newest.cluster.name, writer, repository, backups, unreadable };
   }
   if (unreadable[0] !== undefined) throw unreadable[0];
   return undefined;

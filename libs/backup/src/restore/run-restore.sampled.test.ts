@@ -165,7 +165,34 @@ longTest()('a backup with a missing part is passed over, and alone it is an erro
   });
   const { state } = await restore({}, undefined, damaged);
   expect(state.source?.backup).toBe(records[1]!.id);
+  expect(state.warnings).toContainEqual(
+    expect.stringMatching(`^The backup ${records[2]!.id} was skipped: .* have the same data`),
+  );
   expect(await cluster.lines()).toEqual(history.at(history.revision));
+});
+
+longTest()('a restore warns of the writes that only a damaged backup has', async () => {
+  const damaged = new MemoryTarget();
+  const older = new Set(records.slice(0, 2).flatMap(({ files }) => files.map((f) => f.sha256)));
+  const part = records[2]!.files.find(({ sha256 }) => !older.has(sha256))!.sha256;
+  for (const [path, bytes] of target.objects) {
+    if (!path.includes('/log/') && !path.endsWith(part)) damaged.objects.set(path, bytes);
+  }
+  const { state } = await restore({}, undefined, damaged);
+  expect(state.source?.revision).toBe(records[1]!.revision);
+  expect(state.warnings).toContainEqual(
+    expect.stringContaining(`to revision ${records[2]!.revision} are missing`),
+  );
+});
+
+longTest()('a restore warns of a backup whose record is damaged', async () => {
+  const damaged = new MemoryTarget();
+  for (const [path, bytes] of target.objects) damaged.objects.set(path, bytes);
+  damaged.objects.set(`${OLD.id}/backups/${records[2]!.id}.json`, Buffer.from('{'));
+  const { state } = await restore({}, undefined, damaged);
+  expect(state.warnings).toContainEqual(
+    expect.stringMatching(`cannot be read was skipped: .*${records[2]!.id}`),
+  );
 });
 
 longTest()('a point outside of the archive is refused before anything changes', async () => {

@@ -62,7 +62,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     const { id, name: cluster } = source;
     const time = new Date(rebuilt.logTime).toISOString();
     const { backup, revision: at } = rebuilt;
-    warnings.push(...encryptionWarnings(backup, options.isEncrypted));
+    warnings.push(...rebuilt.warnings, ...encryptionWarnings(backup, options.isEncrypted));
     const keys = countLive(scratch, at, range);
     if (keys === 0) await expectNoOtherSource();
     progress.update({

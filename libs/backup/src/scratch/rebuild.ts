@@ -17,6 +17,13 @@ import type { SourceCluster } from '../restore/restore-source.ts';
 
 export interface Rebuilt extends Replayed {
   readonly backup: BackupRecord;
+  /** About the backups that could not be used. */
+  readonly warnings: readonly string[];
+}
+
+interface Skipped {
+  readonly backup: BackupRecord;
+  readonly error: BackupError;
 }
 
 export interface RebuildOptions {
@@ -36,7 +43,7 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   const point = pointOf(request);
   const backups = await backupsBefore(source, request, point);
   let failure: unknown;
-  let failures = 0;
+  const skipped: Skipped[] = [];
   for (const backup of backups) {
     try {
       await take(scratch, backup, options);
@@ -46,13 +53,27 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
       if (!isOfThis) throw error;
       failure ??= error;
       // Why some do not count: the record of an empty cluster that skipped revisions has a lower one.
-      if (error.code !== 'OUT_OF_RANGE' && ++failures === BACKUPS_MAX) break;
+      if (error.code !== 'OUT_OF_RANGE' && skipped.push({ backup, error }) === BACKUPS_MAX) break;
       continue;
     }
     const entries = request.backup === undefined ? entriesAfter(backup, options) : NO_ENTRIES;
-    return { backup, ...(await replay(scratch, await entries, point)) };
+    const replayed = await replay(scratch, await entries, point);
+    const unreadable = request.backup === undefined ? source.unreadable.slice(0, BACKUPS_MAX) : [];
+    const warnings = [
+      ...skipped.map((each) => skippedWarning(each, replayed)),
+      ...unreadable.map(({ message }) => `A backup that cannot be read was skipped: ${message}.`),
+    ];
+    return { backup, warnings, ...replayed };
   }
   throw failure;
+}
+
+function skippedWarning({ backup, error }: Skipped, { revision: reached }: Replayed): string {
+  const result =
+    reached < backup.revision
+      ? `The log after an earlier backup ends at revision ${reached}: the writes from there to revision ${backup.revision} are missing.`
+      : 'An earlier backup and the log after it have the same data.';
+  return `The backup ${backup.id} was skipped: ${error.message}. ${result}`;
 }
 
 function pointOf({ time, revision: at }: RebuildOptions['request']): RestorePoint {
