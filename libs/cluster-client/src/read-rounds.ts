@@ -6,6 +6,9 @@
  * at or above that index. While a round is open, new reads wait for the next one. Session and eventual reads skip the round.
  * So do `lease` reads while the leader's lease can be read in this process.
  *
+ * No round starts while all its reads would only queue behind the ranges of an earlier one. It starts when those are sent, and
+ * so serves more reads.
+ *
  * Invariants
  *   1. A round answers only reads that arrived before it started. The index of a lease is taken after they arrived, too. That
  *      is enough: it was right at a moment between their arrival and their answer, so the lease may expire meanwhile.
@@ -36,13 +39,21 @@ export interface ReadRoundsOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
+/** Where reads go. */
+export interface ReadSink {
+  /** These may be sent now, for a state that has applied `minIndex`. */
+  send(reads: readonly WaitingRead[], minIndex: LogIndex): void;
+  /** If true, `resume` is called when that has changed, or the next sweep notices it. */
+  wouldQueue(reads: readonly WaitingRead[]): boolean;
+}
+
 const ROUND_TIMEOUT_MS = 100;
 const NO_INDEX = logIndex(0);
 const EMPTY = new Uint8Array(0);
 
 export class ReadRounds {
   readonly #options: ReadRoundsOptions;
-  readonly #onReadable: (reads: readonly WaitingRead[], minIndex: LogIndex) => void;
+  readonly #sink: ReadSink;
   /** Reads that wait for a round. */
   #linearizable: WaitingRead[] = [];
   /** Reads that need no round and are about to be sent. */
@@ -54,13 +65,9 @@ export class ReadRounds {
   readonly #gathering: Gathering;
   #stopped = false;
 
-  /** `onReadable` gets reads that may be sent now, for a state that has applied `minIndex`. */
-  constructor(
-    options: ReadRoundsOptions,
-    onReadable: (reads: readonly WaitingRead[], minIndex: LogIndex) => void,
-  ) {
+  constructor(options: ReadRoundsOptions, sink: ReadSink) {
     this.#options = options;
-    this.#onReadable = onReadable;
+    this.#sink = sink;
     this.#gathering = new Gathering(
       options.timers,
       () => this.#linearizable.length + this.#direct.length + this.#leased.length,
@@ -80,6 +87,11 @@ export class ReadRounds {
   /** Reads that no storage answered. Linearizable ones get a fresh round. The next sweep sends them. */
   retryLater(reads: readonly WaitingRead[]): void {
     for (const read of reads) if (!read.settled) this.#put(read);
+  }
+
+  /** Starts a round that was put off. */
+  resume(): void {
+    this.#startRound();
   }
 
   /** Drops settled reads and sends waiting ones. */
@@ -104,7 +116,7 @@ export class ReadRounds {
     if (this.#stopped) return;
     const direct = this.#direct;
     this.#direct = [];
-    this.#onReadable(direct, NO_INDEX);
+    this.#sink.send(direct, NO_INDEX);
     if (this.#leased.length > 0) this.#sendLeased();
     this.#startRound();
   }
@@ -114,11 +126,12 @@ export class ReadRounds {
     this.#leased = [];
     const index = this.#options.lease?.();
     if (index === undefined) this.#linearizable.push(...reads);
-    else this.#onReadable(reads, index);
+    else this.#sink.send(reads, index);
   }
 
   #startRound(): void {
     if (this.#round !== undefined || this.#linearizable.length === 0 || this.#stopped) return;
+    if (this.#sink.wouldQueue(this.#linearizable)) return;
     const { leader, home } = this.#options.routing;
     // Why not without a storage: its reads would come back at once, and start the next round.
     if (leader === undefined || home === undefined) {
@@ -136,7 +149,7 @@ export class ReadRounds {
           return;
         }
         this.#round = undefined;
-        this.#onReadable(round.reads, index);
+        this.#sink.send(round.reads, index);
         this.#startRound();
       },
       (error: unknown) => this.#options.onFatal(error),

@@ -37,8 +37,11 @@ export class Reader {
 
   constructor(options: ReaderOptions) {
     this.#options = options;
-    const storages = new StorageReads(options, (reads) => this.#rounds.retryLater(reads));
-    this.#rounds = new ReadRounds(options, (reads, minIndex) => storages.send(reads, minIndex));
+    const storages = new StorageReads(options, {
+      retryLater: (reads) => this.#rounds.retryLater(reads),
+      onBacklogSent: () => this.#rounds.resume(),
+    });
+    this.#rounds = new ReadRounds(options, storages);
     this.#sweeper = new Sweeper(options.timers, SWEEP_MS, NEVER, () => this.#sweep());
   }
 

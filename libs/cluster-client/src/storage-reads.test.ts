@@ -1,7 +1,10 @@
 /** How many ranges are at storages at a time. The test decides when each request is answered. */
+import { setImmediate } from 'node:timers/promises';
 import {
   type Bus,
+  ConsensusOperation,
   encodeQueryReply,
+  encodeReadIndexReply,
   FrameCodec,
   FrameKind,
   ReadStatus,
@@ -11,13 +14,14 @@ import type { Query } from '@kvstore/state-machine';
 import { logIndex, nodeId, revision, term } from '@kvstore/std';
 import { eventually, range, VirtualTime } from '@kvstore/testing';
 import type { AccessView } from './access-view.ts';
+import { Reader, type ReaderOptions } from './reader.ts';
 import type { Routing } from './routing.ts';
 import { StorageReads, type StorageReadsOptions } from './storage-reads.ts';
 import { waitingQuery } from './waiting-read.ts';
 
 const [home, other] = [nodeId('node-1'), nodeId('node-2')];
 const subjects = new Subjects('test', 'g0');
-const codec = (role: 'gateway' | 'storage'): FrameCodec =>
+const codec = (role: 'gateway' | 'storage' | 'consensus'): FrameCodec =>
   new FrameCodec({
     ...{ cluster: 'test', group: 'g0', secret: new Uint8Array(32) },
     sender: { role, name: home, incarnation: 1 },
@@ -25,37 +29,52 @@ const codec = (role: 'gateway' | 'storage'): FrameCodec =>
 /** The shortest result: the revision does not exist yet. */
 const FUTURE = Uint8Array.of(5);
 
-function start() {
+function startBus() {
   const sent: { readonly subject: string; answer(status: ReadStatus): void }[] = [];
+  const rounds = { count: 0 };
   const request = (subject: string) =>
     new Promise((resolve) => {
+      if (subject === subjects.consensus(home, ConsensusOperation.readIndex)) {
+        rounds.count += 1;
+        const body = encodeReadIndexReply({ kind: 'granted', index: logIndex(1) });
+        resolve(codec('consensus').seal(FrameKind.readIndexReply, term(1), body));
+        return;
+      }
       const answer = (status: ReadStatus): void => {
         const body = encodeQueryReply({ status, revision: revision(1), result: FUTURE });
         resolve(codec('storage').seal(FrameKind.queryReply, term(0), body));
       };
       sent.push({ subject, answer });
     });
-  const routing = { term: term(1), storages: () => [home, other], answered() {}, failed() {} };
-  const reads = new StorageReads(
-    {
-      bus: { request } as unknown as Bus,
-      frames: codec('gateway'),
-      subjects,
-      batchLimits: { readsMax: 1 } as StorageReadsOptions['batchLimits'],
-      routing: routing as unknown as Routing,
-      clock: new VirtualTime(),
-      access: { revision: 0 } as AccessView,
-      onFatal: (error) => {
-        throw error;
-      },
+  const routing = {
+    term: term(1),
+    leader: home,
+    home,
+    storages: () => [home, other],
+    answered() {},
+    failed() {},
+  };
+  const options: StorageReadsOptions = {
+    bus: { request } as unknown as Bus,
+    frames: codec('gateway'),
+    subjects,
+    batchLimits: { readsMax: 1 } as StorageReadsOptions['batchLimits'],
+    routing: routing as unknown as Routing,
+    clock: new VirtualTime(),
+    access: { revision: 0 } as AccessView,
+    onFatal: (error) => {
+      throw error;
     },
-    () => undefined,
-  );
+  };
+  return { sent, rounds, options };
+}
+
+function start() {
+  const { sent, options } = startBus();
+  const reads = new StorageReads(options, { retryLater() {}, onBacklogSent() {} });
   const ask = (query: Query, count = 1) => {
-    const options = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
-    const waiting = Array.from({ length: count }, () =>
-      waitingQuery(query, options, 5_000, () => {}),
-    );
+    const how = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
+    const waiting = Array.from({ length: count }, () => waitingQuery(query, how, 5_000, () => {}));
     reads.send(waiting, logIndex(0));
     return waiting;
   };
@@ -91,4 +110,44 @@ test('ranges that wait are not sent to a storage that was behind for another one
   await eventually('the rest is sent', () => sent.length === 34);
   const elsewhere = subjects.storage(other, 'read');
   expect(sent.slice(32).map(({ subject }) => subject)).toEqual([elsewhere, elsewhere]);
+});
+
+test('ranges share the round that starts when those of the round before are sent', async () => {
+  const { sent, rounds, options } = startBus();
+  // No sweep runs.
+  const timers = {
+    endOfTurn: (run: () => void) => queueMicrotask(run),
+    after: () => ({ cancel() {} }),
+  };
+  const limits = { waitingReadsMax: 100, waitingQueriesMax: 100 };
+  const reader = new Reader({ ...options, ...limits, timers } as unknown as ReaderOptions);
+  const ask = async (
+    query: Query,
+    count: number,
+    kind: 'linearizable' | 'eventual' = 'linearizable',
+  ) => {
+    const how = { consistency: { kind }, minRevision: undefined };
+    for (let n = 0; n < count; n++) void reader.query(query, how, 5_000);
+    await setImmediate();
+  };
+  const answer = async (place: number) => {
+    sent[place]!.answer(ReadStatus.served);
+    await setImmediate();
+  };
+
+  await ask(range(), 34);
+  await ask(range(), 1);
+  expect([rounds.count, sent.length]).toEqual([1, 32]);
+  await ask({ kind: 'access' }, 1);
+  expect([rounds.count, sent.length]).toEqual([2, 33]);
+
+  await ask(range(), 1);
+  await ask(range(), 5, 'eventual');
+  await ask(range(), 1);
+  await answer(0);
+  await answer(1);
+  expect(rounds.count).toBe(2);
+  await answer(2);
+  expect(rounds.count).toBe(3);
+  reader.stop();
 });

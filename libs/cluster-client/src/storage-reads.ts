@@ -53,6 +53,14 @@ export interface StorageReadsOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
+/** Where reads come from. */
+export interface ReadSource {
+  /** Takes back reads that no storage has answered. */
+  retryLater(reads: readonly WaitingRead[]): void;
+  /** No range of a round waits for its turn any more. */
+  onBacklogSent(): void;
+}
+
 /** What a storage waits for, and how long. */
 interface Awaited {
   readonly minIndex: LogIndex;
@@ -89,16 +97,21 @@ const RANGES_SENT_MAX = 32;
 
 export class StorageReads {
   readonly #options: StorageReadsOptions;
-  readonly #retryLater: (reads: readonly WaitingRead[]) => void;
+  readonly #source: ReadSource;
   /** The newest revision that a storage has answered with. */
   #seenRevision: Revision = revision(0);
   /** In order. `Reader` limits their number, and answers those whose time is up. */
   #ranges: { readonly read: WaitingQuery; readonly minIndex: LogIndex }[] = [];
   #rangesSent = 0;
 
-  constructor(options: StorageReadsOptions, retryLater: (reads: readonly WaitingRead[]) => void) {
+  constructor(options: StorageReadsOptions, source: ReadSource) {
     this.#options = options;
-    this.#retryLater = retryLater;
+    this.#source = source;
+  }
+
+  /** Whether all of these would only wait behind the ranges of an earlier round if they were sent now. */
+  wouldQueue(reads: readonly WaitingRead[]): boolean {
+    return this.#hasBacklog && reads.every((read) => this.#isLimited(read));
   }
 
   /** A read that waits for a revision above any seen so far goes alone, so that it delays no other. */
@@ -107,8 +120,7 @@ export class StorageReads {
     for (const read of reads) {
       if (read.settled) continue;
       if (read.kind === 'query') {
-        const isLimited = read.query.kind === 'range' && read.minRevision <= this.#seenRevision;
-        if (isLimited) this.#ranges.push({ read, minIndex });
+        if (this.#isLimited(read)) this.#ranges.push({ read, minIndex });
         else this.#sendQuery(read, minIndex, false);
         continue;
       }
@@ -126,6 +138,16 @@ export class StorageReads {
     if (this.#ranges[0]?.read.settled)
       this.#ranges = this.#ranges.filter(({ read }) => !read.settled);
     this.#sendRanges();
+  }
+
+  /** Why only those of rounds: others may come without end, and would put off the next round forever. */
+  get #hasBacklog(): boolean {
+    return this.#ranges.some(({ read }) => read.isLinearizable && !read.mayUseLease);
+  }
+
+  #isLimited(read: WaitingRead): boolean {
+    const isRange = read.kind === 'query' && read.query.kind === 'range';
+    return isRange && read.minRevision <= this.#seenRevision;
   }
 
   #sendRanges(): void {
@@ -186,7 +208,7 @@ export class StorageReads {
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
     const storage = untried ?? storages[0];
     if (storage === undefined) {
-      this.#retryLater(reads);
+      this.#source.retryLater(reads);
       return;
     }
     if (exchange.isLimited) this.#rangesSent += 1;
@@ -198,7 +220,7 @@ export class StorageReads {
         const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
         const unaware = waiting.filter(({ tried }) => !tried.includes(storage));
         noteTried([...reads, ...unaware], storage, storages.length);
-        this.#retryLater(reads);
+        this.#source.retryLater(reads);
       } else if (answer.status === ReadStatus.overloaded) {
         for (const read of reads) fail(read, overloaded());
       } else {
@@ -207,7 +229,9 @@ export class StorageReads {
       }
       if (!exchange.isLimited) return;
       this.#rangesSent -= 1;
+      if (this.#ranges.length === 0) return;
       this.#sendRanges();
+      if (!this.#hasBacklog) this.#source.onBacklogSent();
     }, onFatal);
   }
 
