@@ -185,6 +185,19 @@ longTest()('a restore warns of the writes that only a damaged backup has', async
   );
 });
 
+longTest()('a damaged end of the log is refused with the last revision that works', async () => {
+  const damaged = new MemoryTarget();
+  for (const [path, bytes] of target.objects) damaged.objects.set(path, bytes);
+  const pieces = [...target.objects].filter(([path]) => path.includes('/log/'));
+  const [path, bytes] = pieces.sort(([a], [b]) => a.localeCompare(b)).at(-1)!;
+  damaged.objects.set(path, bytes.subarray(0, bytes.length >> 1));
+  const refusal = (await restore({}, undefined, damaged).catch((e: unknown) => e)) as BackupError;
+  expect(refusal.code).toBe('DAMAGED');
+  const intact = Number(/`--revision (\d+)`/.exec(refusal.remedy)?.[1]);
+  await restore({ revision: intact }, undefined, damaged);
+  expect(await cluster.lines()).toEqual(history.at(intact));
+});
+
 longTest()('a restore warns of a backup whose record is damaged', async () => {
   const damaged = new MemoryTarget();
   for (const [path, bytes] of target.objects) damaged.objects.set(path, bytes);

@@ -36,7 +36,7 @@ const ENTRIES_PER_TURN = 64;
 
 /**
  * `entries` are committed ones in order. They may begin before the backup. Rejects with `BackupError`
- * OUT_OF_RANGE, also for a gap, or FOREIGN_LOG.
+ * OUT_OF_RANGE, also for a gap, DAMAGED or FOREIGN_LOG.
  */
 export async function replay(
   scratch: ScratchStore,
@@ -45,7 +45,9 @@ export async function replay(
 ): Promise<Replayed> {
   expectNotBefore(scratch, point);
   let revision = reached(scratch, point);
-  if (revision === undefined) revision = await applyUpTo(scratch, entries, point);
+  revision ??= await applyUpTo(scratch, entries, point).catch((error: unknown) => {
+    throw withLastIntactRevision(error, scratch);
+  });
   // Why: the copy of the keys may take long, and be interrupted.
   await scratch.flush();
   return { revision, index: scratch.applied.index, logTime: scratch.machine.logTime };
@@ -75,6 +77,12 @@ async function applyUpTo(
   if (point.kind === 'end') return machine.revision;
   if (point.kind === 'time' && machine.logTime === point.time) return machine.revision;
   throw afterTheEnd(scratch, point);
+}
+
+function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unknown {
+  if (!(error instanceof BackupError && error.code === 'DAMAGED')) return error;
+  const remedy = `The log is intact up to revision ${machine.revision}: restore with \`--revision ${machine.revision}\`, or from a backup that was made after the damaged part.`;
+  return new BackupError(error.code, error.message, remedy, error);
 }
 
 /** The revision of the point, if the store has passed it in an earlier attempt. */
