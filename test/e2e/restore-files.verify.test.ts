@@ -94,7 +94,11 @@ test('a point after the backup equals its restore through the log, also on nodes
     0,
     expect.stringMatching(/Left out 1 key.*retention, quotas.*without users/s),
   ]);
+  const flags = `--data-dir=${path('files', 'data')} --backup-folder=${path('backups')}`;
+  expect(output).toContain(`kvstore start ${flags}\n`);
   expect((await restore('files')).output).toContain('(NOT_EMPTY)');
+  const onFile = await kvstore('', 'restore', '--data-dir', import.meta.filename, ...destination());
+  expect(onFile.output).toContain('is a file');
   const byLog = await start('log', ...destination());
   expect(await kvstore(byLog.rest, 'backup', 'restore', ...point)).toMatchObject({ code: 0 });
   const { expiries, ...expected } = await contentOf(byLog.rest);

@@ -2,12 +2,14 @@
 import type { RestoredFiles, RestoreFilesOptions } from '@kvstore/backup';
 import { shellWord } from '@kvstore/std';
 
-export function resultText(restored: RestoredFiles, dataDir: string): string {
+/** `nodeFlags`: the options of the new node that the command was given. */
+export function resultText(restored: RestoredFiles, nodeFlags: readonly string[]): string {
   const { source, keys, expiredKeys, leasedKeys, settings, newRevision } = restored;
   const named = (outcome: string): string =>
     Object.entries(settings)
       .flatMap(([name, each]) => (each === outcome ? [name] : []))
       .join(', ');
+  const start = ['kvstore', 'start', ...nodeFlags].map(shellWord).join(' ');
   const lines = [
     `Restored ${keysOf(keys)} as of ${source.time}, revision ${source.revision}.`,
     `They come from the cluster ${source.cluster} (${source.clusterId}), and its backup ${source.backup}.`,
@@ -15,7 +17,8 @@ export function resultText(restored: RestoredFiles, dataDir: string): string {
     leasedKeys > 0 && `Left out ${keysOf(leasedKeys)}: they expire with leases of the old cluster.`,
     named('restored') && `Restored from the backup: ${named('restored')}.`,
     named('none') && `Not set in the backup: ${named('none')}.`,
-    `The store is at revision ${newRevision}. Start it with the same configuration: kvstore start --data-dir ${shellWord(dataDir)}`,
+    `The store is at revision ${newRevision}. Start it with the same configuration: ${start}`,
+    'To serve it with `kvstore cluster` or `kvstore node`, run `kvstore cluster adopt` first.',
   ];
   return `${lines.filter(Boolean).join('\n')}\n`;
 }

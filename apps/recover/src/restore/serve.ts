@@ -1,4 +1,5 @@
 /** Runs the command once, and exits. */
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupError, destinationOf, openTarget } from '@kvstore/backup';
 import { type Config, loadConfig, processSources, UsageError } from '@kvstore/config';
@@ -19,7 +20,7 @@ await runMain(async () => {
     if (options === 'help') return void process.stdout.write(HELP);
     const outcome = await loadConfig({ ...processSources(), argv: options.nodeFlags });
     assert(outcome.kind === 'config', 'only flags with a value are passed on');
-    await run(outcome.config, options.point);
+    await run(outcome.config, options.point, options.nodeFlags);
   } catch (error) {
     if (error instanceof UsageError) {
       notice(`${error.message}. kvstore restore --help shows how it is used`);
@@ -32,13 +33,21 @@ await runMain(async () => {
 });
 clearInterval(awake);
 
-async function run(config: Config, point: RestorePoint): Promise<void> {
+async function run(
+  config: Config,
+  point: RestorePoint,
+  nodeFlags: readonly string[],
+): Promise<void> {
   const destination = destinationOf(config, false);
   if (destination === undefined) {
     const remedy = 'Set backup_folder or backup_bucket as the old cluster had it.';
     throw new StartError('CONFIGURATION', 'no backup destination is configured', remedy);
   }
   const dataDir = resolve(config.dataDir);
+  if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() === false) {
+    const remedy = 'Name a directory with --data-dir.';
+    throw new StartError('CONFIGURATION', `the data directory ${dataDir} is a file`, remedy);
+  }
   const node = nodeIdOf(config);
   const keyring = await openKeyring(config, { event: (_level, message) => notice(message) });
   const target = await openTarget(destination.target);
@@ -50,7 +59,7 @@ async function run(config: Config, point: RestorePoint): Promise<void> {
       progress,
     }).finally(() => progress.end());
     for (const warning of restored.warnings) notice(`warning: ${warning}`);
-    process.stdout.write(resultText(restored, dataDir));
+    process.stdout.write(resultText(restored, nodeFlags));
   } catch (error) {
     throw error instanceof BackupError ? error : explainError(error, dataDir);
   } finally {
