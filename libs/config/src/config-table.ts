@@ -323,7 +323,7 @@ export const configTable = {
     ...optionalRow(
       'max_connections',
       integer('integer', 1, 1_000_000),
-      'Connections that a gateway accepts on its REST port, and as many on its gRPC port; further ones are closed. Unset: 20,000 and 10,000.',
+      'Connections that a gateway accepts on its REST port, and as many on its gRPC port; further ones are closed. At most 1,000,000. Unset: 20,000 and 10,000.',
     ),
     section: 'connection_pool',
   },
@@ -564,7 +564,7 @@ export const configTable = {
     'num_compactors',
     integer('integer', 1, 16),
     '4',
-    'Threads that work on a large compaction at a time, each on its own range of keys. Unless it is set, there is at most one for every two cores and every 2 GB of memory.',
+    'Threads that work on a large compaction at a time, each on its own range of keys: 1 to 16. Unless it is set, there is at most one for every two cores and every 2 GB of memory.',
   ),
   compression: badgerRow(
     'compression',
