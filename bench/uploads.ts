@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Caller, restCaller } from './load/calls.ts';
 import { memory } from './measure/process-usage.ts';
 import { SMALL_KEY, type SmallRequests, smallRequests } from './measure/small-requests.ts';
-import { sum } from './measure/statistics.ts';
-import { parseOptions, positiveInteger } from './options.ts';
+import { round, sum } from './measure/statistics.ts';
+import { layoutOption, parseOptions, positiveInteger } from './options.ts';
 import { machine } from './report/machine.ts';
 import { cell, printTable } from './report/table.ts';
 import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
@@ -16,8 +16,7 @@ import { Teardown } from './teardown.ts';
 
 const PROGRAM = join(import.meta.dirname, 'load/upload-program.ts');
 const MIB = 1024 * 1024;
-const WARM_UP_MS = 10_000;
-const ALONE_MS = 30_000;
+const WARM_UP_MS_MAX = 10_000;
 
 interface Phase extends SmallRequests {
   readonly residentMB: number;
@@ -28,24 +27,29 @@ export async function benchUploads(args: readonly string[]): Promise<unknown> {
   const given = parseOptions(args, {
     values: { type: 'string', default: '50' },
     mib: { type: 'string', default: '16' },
+    layout: { type: 'string', default: 'services' },
+    'alone-seconds': { type: 'string', default: '30' },
   });
   const values = positiveInteger('values', given.values);
   const mib = positiveInteger('mib', given.mib);
+  const layout = layoutOption(given.layout);
+  const aloneMs = 1_000 * positiveInteger('alone-seconds', given['alone-seconds']);
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
-    const cluster = await startKvstoreCluster(directory, teardown);
+    const cluster = await startKvstoreCluster(directory, teardown, { layout });
     const caller = await restCaller(cluster, 64);
     teardown.add(() => caller.close());
     await caller.call('put', SMALL_KEY);
-    await measure(cluster, caller, 'warm-up', sleep(WARM_UP_MS));
-    const phases = [
-      await measure(cluster, caller, 'before', sleep(ALONE_MS)),
-      await measure(cluster, caller, 'uploads', upload(cluster, values, mib * MIB, teardown)),
-      await measure(cluster, caller, 'after', sleep(ALONE_MS)),
-    ];
-    print(phases);
-    return { benchmark: 'uploads', machine: machine(directory), values, mib, phases };
+    const phase = (name: string, until: Promise<unknown>) => measure(cluster, caller, name, until);
+    await phase('warm-up', sleep(Math.min(aloneMs, WARM_UP_MS_MAX)));
+    const before = await phase('before', sleep(aloneMs));
+    const beside = await phase('uploads', upload(cluster, values, mib * MIB, teardown));
+    const phases = [before, beside, await phase('after', sleep(aloneMs))];
+    print(phases, before);
+    const putP99Ratio = round(beside.put.p99 / before.put.p99);
+    const options = { layout, values, mib };
+    return { benchmark: 'uploads', machine: machine(directory), ...options, putP99Ratio, phases };
   } finally {
     await teardown.run();
   }
@@ -80,14 +84,24 @@ async function measure(
   return { ...requests, residentMB: sum(Object.values(residentMBOf)), residentMBOf };
 }
 
-function print(phases: readonly Phase[]): void {
+function print(phases: readonly Phase[], usual: Phase): void {
   printTable(
-    ['', 'seconds', 'put p50 ms', 'put p99 ms', 'get p50 ms', 'get p99 ms', 'resident MB'],
+    [
+      '',
+      'seconds',
+      'put p50 ms',
+      'put p99 ms',
+      '× usual',
+      'get p50 ms',
+      'get p99 ms',
+      'resident MB',
+    ],
     phases.map(({ name, seconds, put, get, residentMB }) => [
       name,
       cell(seconds, 1),
       cell(put.p50, 1),
       cell(put.p99, 1),
+      cell(put.p99 / usual.put.p99, 1),
       cell(get.p50, 1),
       cell(get.p99, 1),
       cell(residentMB),
