@@ -35,6 +35,7 @@ const samples = [
   ['a value of a megabyte', records(1_000_000)],
   ['one byte again and again', new Uint8Array(70_000).fill(7)],
   ['a pattern of three bytes', utf8('abc'.repeat(1_000))],
+  ['a large block of which most is noise', Buffer.concat([records(82_000), noise(180_000)])],
   [
     'long literals between matches',
     Uint8Array.from([...records(900), ...noise(300), ...records(900)]),
@@ -61,7 +62,7 @@ describe.each(codecs)('%s', (_name, codec) => {
   });
 
   test('leaves alone what would not shrink by an eighth', () => {
-    for (const length of [0, 1, 12, 100, 16_384, 100_000]) {
+    for (const length of [0, 1, 12, 100, 16_384, 100_000, 262_144]) {
       expect(compress(codec, noise(length))).toBeUndefined();
     }
   });

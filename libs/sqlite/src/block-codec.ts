@@ -16,12 +16,30 @@ import {
 /** A block that would save less than this part of its size is not worth its decompression. */
 const SAVING_MIN = 1 / 8;
 
+/** From this size on, samples decide whether a block is compressed. Such a block holds a large value. */
+const SAMPLED_BYTES_MIN = 128 * 1024;
+const SAMPLES = 8;
+const SAMPLE_BYTES = 2 * 1024;
+
 /** Undefined: the block does not shrink by an eighth, so it is better stored as it is. */
 export function compress(compression: Compression, bytes: Uint8Array): Uint8Array | undefined {
+  if (compression === Compression.none || looksRandom(compression, bytes)) return undefined;
   const compressed = encode(compression, bytes);
   const isWorthIt =
     compressed !== undefined && compressed.length <= bytes.length * (1 - SAVING_MIN);
   return isWorthIt ? withOwnMemory(compressed) : undefined;
+}
+
+/** Large values are often compressed or encrypted already. Their samples do not shrink at all. */
+function looksRandom(compression: Compression, bytes: Uint8Array): boolean {
+  if (bytes.length < SAMPLED_BYTES_MIN) return false;
+  const samples = new Uint8Array(SAMPLES * SAMPLE_BYTES);
+  for (let n = 0; n < SAMPLES; n++) {
+    // Why the middle of each part: a block begins with a key.
+    const at = Math.floor(((n + 0.5) * bytes.length) / SAMPLES);
+    samples.set(bytes.subarray(at, at + SAMPLE_BYTES), n * SAMPLE_BYTES);
+  }
+  return (encode(compression, samples) ?? samples).length >= samples.length;
 }
 
 /** Throws `DiskError` if the codec cannot be loaded. */
