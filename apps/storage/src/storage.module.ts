@@ -7,7 +7,7 @@ import { type DynamicModule, Module } from '@nestjs/common';
 import { clusterTagOf } from '@kvstore/contract';
 import { KeyUnavailableError, type SealedData } from '@kvstore/encryption';
 import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
-import { StartError } from '@kvstore/lifecycle';
+import { collectConcurrently, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { Self } from '@kvstore/nest-kit';
@@ -107,6 +107,7 @@ async function openReplica(
       clock,
       // Why not for a single node: no other one has the data to rebuild it from.
       setsAside: nodes.length > 1,
+      onBurstFlushed: () => void collectConcurrently(),
       keys: KEY_RULES,
       keyring,
       config: {

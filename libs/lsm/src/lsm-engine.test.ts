@@ -28,6 +28,7 @@ class Bench {
   readonly manifest = new MemoryManifest();
   readonly timers = new ManualTimers();
   readonly fatal: Error[] = [];
+  flushedBursts = 0;
   #release: (() => void) | undefined;
 
   open(config: Partial<LsmConfig> = {}): Promise<LsmEngine> {
@@ -39,6 +40,7 @@ class Bench {
       timers: this.timers,
       label: 'test',
       keys: UNLEVELED_KEYS,
+      onBurstFlushed: () => void this.flushedBursts++,
       onFatal: (error) => void this.fatal.push(error),
     });
   }
@@ -72,6 +74,31 @@ const keysOf = (engine: LsmEngine): string[] =>
   );
 
 describe('sealing', () => {
+  test('follows a burst of large values, which is reported when they are durable', async () => {
+    const bench = new Bench();
+    const engine = await bench.open();
+    const writeLarge = (from: number, to: number): void => {
+      for (let n = from; n < to; n++) writeEntry(engine, `large-${n}`, 256 * 1024);
+    };
+    writeLarge(0, 63);
+    expect(bench.timers.pending).toEqual([5 * MINUTE_MS]);
+    writeLarge(63, 66);
+    const last = writeEntry(engine, 'small');
+    expect(bench.timers.pending).toEqual([5 * MINUTE_MS, 3_000]);
+    bench.holdFlushes();
+    bench.timers.fire(3_000);
+    await turns();
+    expect([engine.statistics.sealedMemtables, bench.flushedBursts]).toEqual([1, 0]);
+    bench.releaseFlushes();
+    await turns();
+    expect([engine.durable, bench.flushedBursts]).toEqual([last, 1]);
+    writeLarge(66, 67);
+    expect(bench.timers.pending).toEqual([5 * MINUTE_MS]);
+    writeLarge(67, 130);
+    await engine.discard();
+    expect(bench.timers.pending).toEqual([]);
+  });
+
   test('happens between entries only, however much one entry writes', async () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1_000 });

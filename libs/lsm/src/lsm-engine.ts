@@ -16,6 +16,7 @@ import { assert, type LogPosition, prefixEnd, type Timer, type Timers } from '@k
 import { isPlain, type Rewrap, RewrappedKeys } from './compaction/reseal.ts';
 import { Flusher, type SealedMemtable } from './flusher.ts';
 import { filterPrefixLengthOf, type KeyRules } from './key-rules.ts';
+import { LargeValueBurst } from './large-value-burst.ts';
 import type { LsmConfig } from './lsm-config.ts';
 import { levelSizes, type LsmStatistics, valueFileStatistics } from './lsm-statistics.ts';
 import { ownerState, type OwnerState } from './owner-state.ts';
@@ -43,6 +44,8 @@ export interface LsmOptions {
   /** Names the cluster, group and node. Stored in every segment. */
   readonly label: string;
   readonly keys: KeyRules;
+  /** Called when a burst of large values is flushed. Their memtables are garbage then. */
+  readonly onBurstFlushed?: (() => void) | undefined;
   /** Called once. The process must stop after this failure. */
   readonly onFatal: (error: Error) => void;
 }
@@ -59,6 +62,7 @@ export class LsmEngine {
   readonly #options: LsmOptions;
   readonly #caches: SegmentCaches;
   readonly #flusher: Flusher;
+  readonly #burst: LargeValueBurst;
   readonly #live: LiveSegments;
   readonly #filterPrefixLength: FilterPrefixLength;
   #version: SuperVersion;
@@ -82,6 +86,7 @@ export class LsmEngine {
     this.#filterPrefixLength = filterPrefixLengthOf(options.keys);
     this.#version = new SuperVersion(this.#freshMemtable(), [], live.levels);
     this.#applied = live.state.position;
+    this.#burst = new LargeValueBurst(options.timers, () => this.#flushBurst());
     this.#flusher = new Flusher({
       segments: options.segments,
       manifest: options.manifest,
@@ -242,6 +247,7 @@ export class LsmEngine {
     this.#withinEntry = true;
     this.#writes += 1;
     this.#version.active.put(key, value);
+    this.#burst.wrote(value.length);
   }
 
   delete(key: Uint8Array): void {
@@ -343,6 +349,17 @@ export class LsmEngine {
     return (this.#lastSealed ?? this.durable).index < this.#applied.index;
   }
 
+  /** Unlike `flush`, it does not hurry: nothing waits for it. */
+  #flushBurst(): void {
+    const target = this.#applied.index;
+    this.#sealWhenPossible();
+    // Why no rejection is reported: the engine was closed, or `onFatal` has the error.
+    this.#wait(() => this.durable.index >= target).then(
+      this.#options.onBurstFlushed,
+      () => undefined,
+    );
+  }
+
   #sealWhenPossible(): void {
     this.#sealWanted = true;
     if (this.#withinEntry || this.stalled || this.#ended !== undefined) return;
@@ -394,6 +411,7 @@ export class LsmEngine {
 
   #end(error: Error): void {
     this.#ended ??= error;
+    this.#burst.stop();
     this.#settle();
   }
 

@@ -39,6 +39,8 @@ export interface LsmStoreOptions {
   readonly keys: KeyRules;
   /** Whether data that is found damaged at open is set aside. If not, open rejects. */
   readonly setsAside: boolean;
+  /** Called when a burst of large values is flushed. Their memtables are garbage then. */
+  readonly onBurstFlushed?: (() => void) | undefined;
   /**
    * Called after a failure. The process must stop, unless `isDamage` is true and the data can be
    * rebuilt.
@@ -397,7 +399,7 @@ async function openSound(
  * `onFatal`.
  */
 async function openEngine(
-  { files, config, timers, label, keys }: LsmStoreOptions,
+  { files, config, timers, label, keys, onBurstFlushed }: LsmStoreOptions,
   onFatal: (error: Error) => void,
 ): Promise<Pick<Opened, 'open' | 'engine'>> {
   let early: Error | undefined;
@@ -411,6 +413,7 @@ async function openEngine(
       timers,
       label,
       keys,
+      onBurstFlushed,
       onFatal: heard,
     });
     if (early !== undefined) {
