@@ -83,10 +83,12 @@ export async function upload(
   };
   /** Of a chunk. Those after it can never be stored, and end with it too. */
   let refusal: Failure | undefined;
+  /** Why reused: a chunk lives long enough that only a full garbage collection would free it. */
+  const spare: Uint8Array[] = [];
   let checksum = 0;
   let [count, bytes] = [0, 0];
   try {
-    for await (const chunk of inChunks(parts)) {
+    for await (const chunk of inChunks(parts, spare)) {
       bytes += chunk.length;
       if (bytes > Limits.valueBytesMax) throw new FailureException(valueTooLarge(undefined));
       checksum = crc32c(chunk, checksum);
@@ -99,7 +101,8 @@ export async function upload(
         if (done.kind === 'failure' && !PASSING.has(done.code)) refusal = done;
         return done;
       };
-      sent.push(slots.run(() => insist(send, isThere, timeoutMs)));
+      const stored = slots.run(() => insist(send, isThere, timeoutMs));
+      sent.push(stored.finally(() => spare.push(chunk)));
       count += 1;
     }
     await settle(0);
@@ -143,9 +146,15 @@ const TOO_LATE = failure(
   'A part of the value was not stored in time. Nothing was changed.',
 );
 
-/** Joins and cuts parts to chunks of the largest size. The last one may be shorter. */
-async function* inChunks(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let chunk = new Uint8Array(CHUNK_BYTES_MAX);
+/**
+ * Joins and cuts parts to chunks of the largest size. The last one may be shorter. `spare` has earlier
+ * chunks that may be overwritten.
+ */
+async function* inChunks(
+  parts: AsyncIterable<Uint8Array>,
+  spare: Uint8Array[],
+): AsyncGenerator<Uint8Array> {
+  let chunk: Uint8Array = new Uint8Array(CHUNK_BYTES_MAX);
   let used = 0;
   for await (const part of parts) {
     for (let at = 0; at < part.length;) {
@@ -155,8 +164,7 @@ async function* inChunks(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
       at += piece.length;
       if (used < CHUNK_BYTES_MAX) continue;
       yield chunk;
-      // Why a new one: the last one is still on its way.
-      chunk = new Uint8Array(CHUNK_BYTES_MAX);
+      chunk = spare.pop() ?? new Uint8Array(CHUNK_BYTES_MAX);
       used = 0;
     }
   }
