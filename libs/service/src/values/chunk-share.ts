@@ -1,13 +1,13 @@
 /**
  * How many chunks of large values may be on their way while small writes go on: as many as leave these
- * about as fast as without chunks. Additive increase and multiplicative decrease, as in TCP (Chiu and
- * Jain 1989).
+ * about as fast as without chunks, on average and at their slowest. The number grows slowly and shrinks
+ * quickly, so it settles where one window in ten is too slow.
  *
  * Why the small writes are measured, and not the chunks: in every process and on every disk of the
  * cluster a small write waits behind the chunk before it, and only its own time shows how long.
  *
  * Invariants
- *   1. Chunks have at least half of the time, so an upload always goes on.
+ *   1. Chunks have at least a quarter of the time, so an upload always goes on.
  *   2. Without small writes there is no limit but `max`.
  *
  * Has no clock: all times come from its callers, by one monotonic clock.
@@ -19,24 +19,33 @@ import { assert } from '@kvstore/std';
 /** Small writes are judged together, because single ones differ much. */
 const WINDOW_MS = 250;
 /** What chunks may make of the usual mean time. */
-const SLOWER_MAX = 2;
-const STEP = 0.1;
+const MEAN_FACTOR_MAX = 2;
+/** … and of the usual time of a window's slowest write. */
+const SLOWEST_FACTOR_MAX = 3;
+const GROWTH = 1.04;
 const BACK_OFF = 0.7;
-const WIDTH_MIN = 0.5;
+const WIDTH_MIN = 0.25;
 /** Weight of a window without chunks in the usual time. */
 const NEWS = 1 / 8;
 /** After so long without small writes there are none. */
 const SILENCE_MS = 1_000;
 
+interface Latency {
+  meanMs: number;
+  slowestMs: number;
+}
+
 export class ChunkShare {
+  /** Called after each small write. */
+  onWrite: (() => void) | undefined;
   readonly #max: number;
   #width: number;
   #underWay = 0;
   /** The most chunks that were under way at a time in this window. */
   #most = 0;
-  #window = { fromMs: -Infinity, writes: 0, sumMs: 0 };
-  /** Mean time of small writes without chunks. */
-  #usualMs: number | undefined;
+  #window = { fromMs: -Infinity, writes: 0, sumMs: 0, slowestMs: 0 };
+  /** Of small writes without chunks. */
+  #usual: Latency | undefined;
   #heardMs = -Infinity;
 
   constructor(max: number) {
@@ -66,22 +75,30 @@ export class ChunkShare {
     const window = this.#window;
     window.writes += 1;
     window.sumMs += answeredMs - sentMs;
-    if (answeredMs - window.fromMs < WINDOW_MS) return;
-    this.#judge(window.sumMs / window.writes);
-    this.#begin(answeredMs);
+    window.slowestMs = Math.max(window.slowestMs, answeredMs - sentMs);
+    if (answeredMs - window.fromMs >= WINDOW_MS) {
+      this.#judge({ meanMs: window.sumMs / window.writes, slowestMs: window.slowestMs });
+      this.#begin(answeredMs);
+    }
+    this.onWrite?.();
   }
 
   #begin(fromMs: number): void {
-    this.#window = { fromMs, writes: 0, sumMs: 0 };
+    this.#window = { fromMs, writes: 0, sumMs: 0, slowestMs: 0 };
     this.#most = this.#underWay;
   }
 
-  #judge(meanMs: number): void {
-    if (this.#most === 0 || this.#usualMs === undefined) {
-      this.#usualMs ??= meanMs;
-      this.#usualMs += (meanMs - this.#usualMs) * NEWS;
-    } else if (meanMs <= SLOWER_MAX * this.#usualMs) {
-      this.#width = Math.min(this.#max, this.#width + STEP);
+  #judge({ meanMs, slowestMs }: Latency): void {
+    const usual = this.#usual;
+    if (usual === undefined) this.#usual = { meanMs, slowestMs };
+    else if (this.#most === 0) {
+      usual.meanMs += (meanMs - usual.meanMs) * NEWS;
+      usual.slowestMs += (slowestMs - usual.slowestMs) * NEWS;
+    } else if (
+      meanMs <= MEAN_FACTOR_MAX * usual.meanMs &&
+      slowestMs <= SLOWEST_FACTOR_MAX * usual.slowestMs
+    ) {
+      this.#width = Math.min(this.#max, this.#width * GROWTH);
     } else {
       // Why not of the width alone: it may be more than the uploads have used.
       this.#width = Math.max(WIDTH_MIN, BACK_OFF * Math.min(this.#width, this.#most));

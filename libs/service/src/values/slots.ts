@@ -4,6 +4,10 @@
  * Small writes wait behind the chunks on the same way. So there is more than one chunk only while that
  * makes none of them slower: the way has room then, and otherwise they would only queue (as in TCP
  * Vegas, Brakmo and Peterson 1995). A `ChunkShare` limits them further, down to one with pauses.
+ * After a pause, the next chunk starts when a small write has just been answered: it then competes with
+ * none that is under way, and a client that writes at intervals is furthest from its next one.
+ *
+ * Invariant: the share delays no upload beyond one chunk in `TURN_MS`, on average.
  */
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { Clock, Timers } from '@kvstore/std';
@@ -12,14 +16,14 @@ import type { ChunkShare } from './chunk-share.ts';
 export interface SlotsOptions {
   readonly share?: ChunkShare;
   readonly clock?: Pick<Clock, 'monotonicMs'>;
-  readonly timers?: Pick<Timers, 'after'>;
+  readonly timers?: Timers;
 }
 
 export class Slots {
   readonly #max: number;
   readonly #share: ChunkShare | undefined;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  readonly #timers: Pick<Timers, 'after'>;
+  readonly #timers: Timers;
   readonly #waiting: (() => void)[] = [];
   /** Also by those that pause after their end. */
   #taken = 0;
@@ -27,6 +31,8 @@ export class Slots {
   #width = 1;
   /** Time of a chunk that waits for no other. */
   #aloneMs = Infinity;
+  /** Time of recent chunks. */
+  #meanMs = 0;
 
   constructor(max: number, { share, clock, timers }: SlotsOptions = {}) {
     this.#max = max;
@@ -51,14 +57,13 @@ export class Slots {
       this.#share?.ended();
       const tookMs = this.#clock.monotonicMs() - startMs;
       this.#learn(tookMs);
-      const pauseMs = this.#pauseMs(tookMs);
-      if (pauseMs === 0) this.#leave();
-      else this.#timers.after(pauseMs, () => this.#leave());
+      this.#giveWay(tookMs);
     }
   }
 
   get #room(): number {
-    return Math.max(1, Math.floor(Math.min(this.#width, this.#shared)));
+    const needed = Math.ceil((this.#waiting.length * this.#meanMs) / TURN_MS);
+    return Math.floor(Math.min(this.#width, Math.max(1, needed, this.#shared)));
   }
 
   get #shared(): number {
@@ -66,11 +71,28 @@ export class Slots {
   }
 
   /** Keeps the place free for a while, if less than one chunk at a time may be under way. */
-  #pauseMs(tookMs: number): number {
+  #giveWay(tookMs: number): void {
+    const share = this.#share;
     const shared = this.#shared;
-    if (shared >= 1) return 0;
-    const turnMs = TURN_MS / (this.#waiting.length + 1);
-    return Math.max(0, Math.min(tookMs / shared, turnMs) - tookMs);
+    const spareMs = TURN_MS / (this.#waiting.length + 1) - this.#meanMs;
+    if (share === undefined || shared >= 1 || spareMs <= 0 || this.#taken > 1) {
+      this.#leave();
+      return;
+    }
+    const pauseMs = Math.min(tookMs / shared - tookMs, spareMs);
+    // The pause ends with the first small write of this period around its end.
+    const periodMs = Math.min(pauseMs, FOLLOW_MS);
+    const latestMs = Math.min(pauseMs + periodMs / 2, spareMs);
+    const end = (): void => {
+      share.onWrite = undefined;
+      for (const timer of timers) timer.cancel();
+      // Why not at once: the answers to the small writes are sent first.
+      this.#timers.endOfTurn(() => this.#leave());
+    };
+    const timers = [
+      this.#timers.after(latestMs - periodMs, () => (share.onWrite = end)),
+      this.#timers.after(latestMs, end),
+    ];
   }
 
   #leave(): void {
@@ -84,6 +106,7 @@ export class Slots {
   }
 
   #learn(tookMs: number): void {
+    this.#meanMs += (tookMs - this.#meanMs) * NEWS;
     // Why it grows: the way may have become slower for good.
     this.#aloneMs = Math.min(tookMs, this.#aloneMs * FORGETTING);
     const queued = this.#taken * (1 - this.#aloneMs / tookMs);
@@ -93,11 +116,14 @@ export class Slots {
 }
 
 const FORGETTING = 1.02;
+/** Weight of a chunk in the mean. */
+const NEWS = 1 / 16;
 /** Of the chunks on their way, how many wait for others. */
 const QUEUED_MAX = 0.6;
 const STEP = 0.25;
+const FOLLOW_MS = 25;
 /**
- * Pauses end early if an upload would have its turn less often. 64 chunks, as many as a value can have,
- * are sent within the five minutes that the body of a request may take.
+ * An upload has its turn at least this often. 64 chunks, as many as a value can have, are then
+ * sent within the five minutes that the body of a request may take.
  */
-const TURN_MS = 4_000;
+const TURN_MS = 3_500;
