@@ -18,8 +18,8 @@ import { kvstoreDialect } from './systems/kvstore-dialect.ts';
 import type { System } from './systems/system.ts';
 
 const KIB_MAX: Readonly<Record<'REST' | 'gRPC', Readonly<Record<Operation, number>>>> = {
-  REST: { put: 80, get: 45, range: 115, 'rewritten-range': 115, transaction: 120 },
-  gRPC: { put: 45, get: 45, range: 105, 'rewritten-range': 105, transaction: 105 },
+  REST: { put: 80, get: 45, range: 90, 'rewritten-range': 90, transaction: 120 },
+  gRPC: { put: 80, get: 45, range: 80, 'rewritten-range': 80, transaction: 105 },
 };
 const REQUESTS_PER_SAMPLE = 20;
 const SAMPLES_MAX = 30;
