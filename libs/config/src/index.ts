@@ -15,6 +15,8 @@ export type { ConfigOutcome } from './config-loader.ts';
 export { configTable, describeConfig } from './config-table.ts';
 export type { Config, ConfigField } from './config-table.ts';
 export { hasEncryption } from './encryption-options.ts';
+export { Fields, TLS_FIELDS } from './fields.ts';
+export type { TlsFiles } from './fields.ts';
 export { keptByNpm } from './kept-by-npm.ts';
 export { oddFolderNotice } from './path-value.ts';
 export { parseByteSize, parseDuration } from './units.ts';

@@ -16,10 +16,3 @@ export interface Destination {
 
 /** Time limit for a server to accept one batch. */
 export const SEND_MS_MAX = 10_000;
-
-/** PEM. */
-export interface TlsFiles {
-  readonly ca?: Buffer | undefined;
-  readonly cert?: Buffer | undefined;
-  readonly key?: Buffer | undefined;
-}

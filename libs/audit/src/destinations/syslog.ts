@@ -10,10 +10,11 @@ import { connect, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
+import type { TlsFiles } from '@kvstore/config';
 import { judgedAddresses, judgedLookup } from '@kvstore/identity';
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
-import { type Destination, SEND_MS_MAX, type TlsFiles } from './destination.ts';
+import { type Destination, SEND_MS_MAX } from './destination.ts';
 
 export interface SyslogOptions {
   readonly transport: 'udp' | 'tcp' | 'tls';

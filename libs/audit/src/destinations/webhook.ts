@@ -2,8 +2,9 @@
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
+import type { TlsFiles } from '@kvstore/config';
 import { judgedLookup } from '@kvstore/identity';
-import { type Destination, SEND_MS_MAX, type TlsFiles } from './destination.ts';
+import { type Destination, SEND_MS_MAX } from './destination.ts';
 
 export interface WebhookOptions {
   readonly url: URL;

@@ -1,0 +1,129 @@
+/**
+ * Reads one mapping of a list in the configuration, such as a destination of the audit log or of
+ * sinks. `${NAME}` in its values is the environment variable.
+ *
+ * Every method throws `StartError`, whose message has no value but a path: values may be secrets.
+ */
+import { readFileSync } from 'node:fs';
+import { createSecureContext } from 'node:tls';
+import { errorCode, StartError } from '@kvstore/lifecycle';
+import { nearestName } from '@kvstore/std';
+import { type PathSources, pathValue } from './path-value.ts';
+import { parseByteSize } from './units.ts';
+
+/** PEM. */
+export interface TlsFiles {
+  readonly ca?: Buffer | undefined;
+  readonly cert?: Buffer | undefined;
+  readonly key?: Buffer | undefined;
+}
+
+type Mapping = Readonly<Record<string, unknown>>;
+
+/** What `Fields.tlsFiles` reads. */
+export const TLS_FIELDS = ['ca_file', 'cert_file', 'key_file'];
+const SIZE_MIN = 64 * 1024;
+/** RFC 9110, sections 5.1 and 5.5. */
+const HEADER = { name: /^[\w!#$%&'*+.^`|~-]+$/, value: /^[\t\x20-\x7e\x80-\xff]*$/ };
+
+export class Fields {
+  readonly names: readonly string[];
+  readonly #values: Mapping;
+  readonly #origin: string;
+  readonly #manual: string;
+  readonly #sources: PathSources;
+
+  /** `origin` names the mapping in messages, and `manual` the page that describes its fields. */
+  constructor(values: Mapping, origin: string, manual: string, sources: PathSources) {
+    this.names = Object.keys(values);
+    this.#values = values;
+    this.#origin = origin;
+    this.#manual = manual;
+    this.#sources = sources;
+  }
+
+  refuse(cause: string, remedy = `See ${this.#manual} for its fields.`): never {
+    throw new StartError('CONFIGURATION', `${this.#origin}: ${cause}`, remedy);
+  }
+
+  allowOnly(known: readonly string[]): void {
+    const unknown = this.names.find((name) => !known.includes(name));
+    if (unknown === undefined) return;
+    const nearest = nearestName(unknown, known);
+    const remedy = nearest ? `The nearest is ${nearest}.` : `It has ${known.join(', ')}.`;
+    this.refuse(`there is no field ${JSON.stringify(unknown)}`, remedy);
+  }
+
+  text(field: string, unset?: string): string {
+    const value = this.names.includes(field) ? this.#values[field] : unset;
+    if (value === undefined) return this.refuse(`${field} is missing`);
+    if (typeof value === 'number') return String(value);
+    if (typeof value !== 'string' || value === '') return this.refuse(`${field} needs some text`);
+    return value.replaceAll(/\$\{(\w+)\}/g, (_, variable: string) => {
+      const cause = `${field} needs the environment variable ${variable}, which is not set`;
+      return this.#sources.env[variable] || this.refuse(cause, 'Set it for every gateway.');
+    });
+  }
+
+  choice<const T extends string>(field: string, choices: readonly T[], unset?: T): T {
+    const given = this.names.includes(field) ? this.#values[field] : unset;
+    const found = choices.find((choice) => choice === given);
+    return found ?? this.refuse(`${field} must be ${choices.join(' or ')}`);
+  }
+
+  size(field: string, unset: string): number {
+    const bytes = parseByteSize(this.text(field, unset)) ?? 0;
+    return bytes >= SIZE_MIN ? bytes : this.refuse(`${field} is not a size from 64KB, as ${unset}`);
+  }
+
+  path(field: string): string {
+    const path = pathValue(this.text(field), field, this.#sources);
+    return typeof path === 'string' ? path : this.refuse(path.message, path.remedy);
+  }
+
+  mapping(field: string): Fields {
+    const value = this.#values[field] ?? {};
+    if (typeof value !== 'object' || Array.isArray(value)) this.refuse(`${field} is not a mapping`);
+    const origin = `${field} of ${this.#origin}`;
+    return new Fields(value as Mapping, origin, this.#manual, this.#sources);
+  }
+
+  /** HTTP header fields, with their names in lower case. */
+  headers(field: string): Readonly<Record<string, string>> {
+    const given = this.mapping(field);
+    const headers = given.names.map((name) => {
+      const value = given.text(name);
+      if (!HEADER.name.test(name) || !HEADER.value.test(value)) {
+        given.refuse(`${JSON.stringify(name)} has a character that HTTP does not allow there`);
+      }
+      if (/^(content-length|transfer-encoding)$/i.test(name)) given.refuse(`${name} cannot be set`);
+      return [name.toLowerCase(), value] as const;
+    });
+    return Object.fromEntries(headers);
+  }
+
+  /** `hasTls`: whether the address of the mapping is an encrypted one. */
+  tlsFiles(hasTls: boolean): TlsFiles {
+    const [ca, cert, key] = TLS_FIELDS.map((field) => {
+      if (!this.names.includes(field)) return undefined;
+      if (!hasTls) this.refuse(`${field} has no effect, because the address has no TLS`);
+      const path = this.path(field);
+      let pem: Buffer;
+      try {
+        pem = readFileSync(path);
+      } catch (error) {
+        return this.refuse(`${field} ${path} cannot be read (${errorCode(error)})`);
+      }
+      return pem.includes('-----BEGIN ') ? pem : this.refuse(`${field} ${path} is not in PEM`);
+    });
+    if ((cert === undefined) !== (key === undefined)) {
+      this.refuse('cert_file and key_file are needed together');
+    }
+    try {
+      if (cert !== undefined) createSecureContext({ cert, key });
+    } catch (error) {
+      this.refuse(`cert_file and key_file cannot be used (${errorCode(error)})`);
+    }
+    return { ca, cert, key };
+  }
+}
