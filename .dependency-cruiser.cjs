@@ -9,7 +9,7 @@ const layers = [
   ['http1'],
   ['lifecycle'],
   ['config', 'identity', 'metrics', 'tls', 'tracing'],
-  ['process', 'audit'],
+  ['process', 'audit', 'sinks'],
   ['nest-kit', 'service'],
 ];
 const above = (layer) =>

@@ -451,6 +451,14 @@ export const configTable = {
     ),
     ...within('audit', 'anchor_interval'),
   },
+  sinkDestinations: {
+    ...optionalRow(
+      'sink_destinations',
+      documents,
+      'Where sinks may deliver changes: a list of `{name, type, …}`. A sink picks one by its name.',
+    ),
+    ...within('sinks', 'destinations'),
+  },
   tracingEndpoint: {
     ...optionalRow(
       'tracing_endpoint',
@@ -845,6 +853,7 @@ type OptionalField =
   | 'auditEnabled'
   | 'auditDestinations'
   | 'auditKey'
+  | 'sinkDestinations'
   | 'tracingEndpoint'
   | 'memoryLimit'
   | 'encryptionKeyFile'

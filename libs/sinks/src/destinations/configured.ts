@@ -1,0 +1,29 @@
+/** Makes the destinations of `sinks.destinations`. A type is loaded only if an entry has it. */
+import { existsSync } from 'node:fs';
+import { type Config, Fields } from '@kvstore/config';
+import { isNodeId } from '@kvstore/std';
+import type { Destination, DestinationType } from './destination.ts';
+
+const TYPES = {
+  webhook: async () => (await import('./webhook.ts')).webhook,
+} satisfies Record<string, () => Promise<DestinationType>>;
+
+/** By name. Throws `StartError`. */
+export async function configuredDestinations(
+  list: NonNullable<Config['sinkDestinations']>,
+  env: NodeJS.ProcessEnv,
+): Promise<ReadonlyMap<string, Destination>> {
+  const destinations = new Map<string, Destination>();
+  for (const [index, mapping] of list.entries()) {
+    const origin = `entry ${index + 1} of sinks.destinations`;
+    const fields = new Fields(mapping, origin, 'docs/sinks.md', { env, exists: existsSync });
+    const type = await TYPES[fields.choice('type', Object.keys(TYPES) as (keyof typeof TYPES)[])]();
+    fields.allowOnly(['name', 'type', ...type.fields]);
+    const name = fields.text('name');
+    if (!isNodeId(name)) fields.refuse('name does not match [a-z0-9][a-z0-9-]{0,31}');
+    if (name === 'pull') fields.refuse('the name pull is for sinks without a destination');
+    if (destinations.has(name)) fields.refuse(`an earlier entry has the name ${name}, too`);
+    destinations.set(name, type.make(fields));
+  }
+  return destinations;
+}

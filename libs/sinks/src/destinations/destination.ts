@@ -1,0 +1,65 @@
+/**
+ * The port of a sink to its receiver. A destination only sends. Retries, backoff, time limits and the
+ * cursor belong to the delivery, which closes a connection after any failure and opens another.
+ *
+ * Invariants of every implementation
+ *   1. `deliver` resolves only when the receiver has acknowledged every event of the batch.
+ *   2. The receiver never gets an event without the earlier events of the same key in its batch, even
+ *      if `deliver` fails halfway. A retry may repeat events.
+ *   3. No message of an error has a credential: `kvstore sink list` shows it.
+ */
+import type { Fields } from '@kvstore/config';
+
+export interface SinkEvent {
+  /** The `id` of the envelope, in ASCII. The same in each delivery, and unique across clusters. */
+  readonly id: string;
+  /** `reset`: the receiver drops its copy of the sink's range, and the present keys follow. */
+  readonly type: 'put' | 'delete' | 'expire' | 'reset';
+  /** Of a `reset`: that of the sink, which is empty if it has all namespaces. */
+  readonly namespace: string;
+  /** Of a `reset`: the prefix of the sink. */
+  readonly key: string;
+  /** The CloudEvents 1.0 envelope in structured mode, `application/cloudevents+json`. */
+  readonly json: string;
+}
+
+export interface Destination {
+  /** For messages. It has no secret. */
+  readonly place: string;
+  /** Events leave this machine in plain text. */
+  readonly isPlain?: boolean;
+  /** Each sink has a connection of its own. `signal` concerns only this call. */
+  open(sink: string, signal: AbortSignal): Promise<Connection>;
+}
+
+export interface Connection {
+  /** Limit for the UTF-8 bytes of `json`. A larger event comes without its value, with `omitted_bytes`. */
+  readonly eventBytesMax: number;
+  /** One call at a time, with 1 to 1,000 events. It rejects soon after `signal` aborts. */
+  deliver(events: readonly SinkEvent[], signal: AbortSignal): Promise<void>;
+  /** Does not wait for the peer, and does not reject. */
+  close(): Promise<void>;
+}
+
+/** One `type` of `sinks.destinations`. */
+export interface DestinationType {
+  /** Its fields besides `name` and `type`. */
+  readonly fields: readonly string[];
+  /** Checks the fields, and connects to nothing. Throws `StartError`, by `fields.refuse`. */
+  make(fields: Fields): Destination;
+}
+
+/**
+ * The receiver has answered, and would answer a retry the same. Any other error counts as temporary.
+ * The delivery then sends smaller batches, to find the event. If that is `too-large`, it is sent
+ * without its value. Otherwise the sink is `blocked` there, and skips nothing.
+ */
+export class RefusedError extends Error {
+  override readonly name = 'RefusedError';
+  readonly code: 'refused' | 'too-large';
+
+  constructor(code: RefusedError['code'], message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+}

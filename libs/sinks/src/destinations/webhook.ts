@@ -1,0 +1,81 @@
+/**
+ * POSTs batches of CloudEvents, signed as Standard Webhooks has it. Any status of 2xx acknowledges a
+ * batch. Redirects are not followed: they could lead anywhere, past the check of the address.
+ */
+import { createHash, createHmac } from 'node:crypto';
+import { once } from 'node:events';
+import * as http from 'node:http';
+import * as https from 'node:https';
+import { TLS_FIELDS } from '@kvstore/config';
+import { judgedLookup, refusedAddress } from '@kvstore/identity';
+import { type DestinationType, RefusedError } from './destination.ts';
+
+const SECRET = /^whsec_((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
+const OWN_HEADER = /^(content-type|webhook-(id|timestamp|signature))$/;
+
+export const webhook: DestinationType = {
+  fields: ['url', 'secret', 'headers', 'max_event_size', ...TLS_FIELDS],
+  make(fields) {
+    const address = fields.text('url');
+    const refusal = refusedAddress(address, ['https', 'http']);
+    if (refusal !== undefined) fields.refuse(`url ${refusal}`);
+    const secret =
+      SECRET.exec(fields.text('secret'))?.[1] ??
+      fields.refuse(
+        'secret is not whsec_ and at least 24 bytes in base64',
+        'Make one with: echo whsec_$(openssl rand -base64 32)',
+      );
+    const key = Buffer.from(secret, 'base64');
+    const given = fields.headers('headers');
+    const own = Object.keys(given).find((name) => OWN_HEADER.test(name));
+    if (own !== undefined) fields.refuse(`the header ${own} cannot be set`);
+    const url = new URL(address);
+    const isLocal = url.protocol === 'http:';
+    const protocol = isLocal ? http : https;
+    const options = { keepAlive: true, lookup: judgedLookup({ isLocal }) };
+    const tls = fields.tlsFiles(!isLocal);
+    const eventBytesMax = fields.size('max_event_size', '1MB');
+    return {
+      // Why only the origin: path and query may hold a token.
+      place: url.origin,
+      async open() {
+        const agent = new protocol.Agent({ ...options, ...tls });
+        return {
+          eventBytesMax,
+          async deliver(events, signal) {
+            const body = Buffer.from(`[${events.map(({ json }) => json).join(',')}]`);
+            const headers = { ...given, ...signedHeaders(key, body) };
+            const request = protocol.request(url, { method: 'POST', agent, headers, signal });
+            request.on('error', () => undefined).end(body);
+            const [answer] = (await once(request, 'response')) as [http.IncomingMessage];
+            await new Promise((resolve) => answer.on('close', resolve).resume());
+            checkStatus(answer.statusCode ?? 0);
+          },
+          close: async () => agent.destroy(),
+        };
+      },
+    };
+  },
+};
+
+function signedHeaders(key: Buffer, body: Buffer): http.OutgoingHttpHeaders {
+  // Why of the body: receivers drop a request whose id they know, and a retry may have more events.
+  const id = createHash('sha256').update(body).digest('base64url');
+  const seconds = Math.floor(Date.now() / 1_000);
+  const mac = createHmac('sha256', key).update(`${id}.${seconds}.`).update(body);
+  return {
+    'content-type': 'application/cloudevents-batch+json',
+    'webhook-id': id,
+    'webhook-timestamp': seconds,
+    'webhook-signature': `v1,${mac.digest('base64')}`,
+  };
+}
+
+function checkStatus(status: number): void {
+  if (status >= 200 && status < 300) return;
+  const message = `it answers with ${status}`;
+  if (status === 413) throw new RefusedError('too-large', message);
+  if (status >= 500 || status === 408 || status === 429) throw new Error(message);
+  const hint = status < 400 ? ', and redirects are not followed: configure the final url' : '';
+  throw new RefusedError('refused', message + hint);
+}
