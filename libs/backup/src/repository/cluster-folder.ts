@@ -48,10 +48,13 @@ export class ClusterFolder {
     return `${this.clusterId}/${name}`;
   }
 
-  /** Objects whose names begin with `prefix`, in the order of their names. */
-  async *list(prefix: string): AsyncGenerator<string, void, undefined> {
+  /** Objects whose names begin with `prefix` and sort after `after`, in the order of their names. */
+  async *list(prefix: string, after?: string): AsyncGenerator<string, void, undefined> {
     const skipped = this.pathOf('').length;
-    const objects: AsyncIterable<StoredObject> = this.target.list(this.pathOf(prefix));
+    const objects: AsyncIterable<StoredObject> = this.target.list(
+      this.pathOf(prefix),
+      after && this.pathOf(after),
+    );
     for await (const { path } of objects) yield path.slice(skipped);
   }
 

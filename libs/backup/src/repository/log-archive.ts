@@ -58,12 +58,22 @@ export class LogArchive {
     await this.#folder.remove(pieces.map(pieceName));
   }
 
-  /** By their first entry. */
-  async *pieces(): AsyncGenerator<LogPiece, void, undefined> {
-    for await (const name of this.#folder.list('log/')) {
+  /** By their first entry, which is `from` or a later one. */
+  async *pieces(from = 0): AsyncGenerator<LogPiece, void, undefined> {
+    for await (const name of this.#folder.list(
+      'log/',
+      from > 0 ? `log/${digits(from)}` : undefined,
+    )) {
       const piece = pieceOfName(name);
       if (piece !== undefined) yield piece;
     }
+  }
+
+  /** `pieces`, all at once. */
+  async list(from: number): Promise<LogPiece[]> {
+    const pieces: LogPiece[] = [];
+    for await (const piece of this.pieces(from)) pieces.push(piece);
+    return pieces;
   }
 
   /**
@@ -102,6 +112,6 @@ export class LogArchive {
   }
 }
 
-function digits(index: LogIndex): string {
+function digits(index: number): string {
   return String(index).padStart(DIGITS, '0');
 }

@@ -19,8 +19,8 @@ export interface BackupTarget {
    * over the one before.
    */
   get(path: string, offset?: number, buffer?: Uint8Array): AsyncIterable<Uint8Array>;
-  /** All objects whose path begins with `prefix`, in the order of their paths. */
-  list(prefix: string): AsyncIterable<StoredObject>;
+  /** All objects whose path begins with `prefix` and sorts after `after`, in the order of their paths. */
+  list(prefix: string, after?: string): AsyncIterable<StoredObject>;
   /** No error if there is no such object. */
   remove(path: string): Promise<void>;
   close(): Promise<void>;

@@ -79,11 +79,12 @@ export class FolderTarget implements BackupTarget {
     }
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject> {
+  async *list(prefix: string, after = ''): AsyncGenerator<StoredObject> {
     checkPathPrefix(prefix);
     const name = prefix.lastIndexOf('/') + 1;
     const directory = prefix.slice(0, name);
-    if (await this.#hasDirectory(directory)) yield* this.#list(directory, prefix.slice(name));
+    if (await this.#hasDirectory(directory))
+      yield* this.#list(directory, prefix.slice(name), after);
   }
 
   async remove(path: string): Promise<void> {
@@ -103,7 +104,7 @@ export class FolderTarget implements BackupTarget {
   async close(): Promise<void> {}
 
   /** `directory` is empty or ends with a slash. */
-  async *#list(directory: string, start: string): AsyncGenerator<StoredObject> {
+  async *#list(directory: string, start: string, after: string): AsyncGenerator<StoredObject> {
     const absolute = join(this.#root, directory);
     const entries = await this.#try('list', () => readdir(absolute, { withFileTypes: true }));
     // Why the slash before sorting: `a-b` comes before `a/b`.
@@ -116,10 +117,10 @@ export class FolderTarget implements BackupTarget {
     for (const name of names) {
       const path = directory + name;
       if (name.endsWith('/')) {
-        yield* this.#list(path, '');
+        yield* this.#list(path, '', after);
         continue;
       }
-      const bytes = await this.#size(path);
+      const bytes = path > after ? await this.#size(path) : undefined;
       if (bytes !== undefined) yield { path, bytes };
     }
   }

@@ -21,10 +21,11 @@ export class MemoryTarget implements BackupTarget {
     yield bytes.subarray(offset);
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject, void, undefined> {
+  async *list(prefix: string, after = ''): AsyncGenerator<StoredObject, void, undefined> {
     for (const path of [...this.objects.keys()].sort()) {
       const bytes = this.objects.get(path);
-      if (path.startsWith(prefix) && bytes !== undefined) yield { path, bytes: bytes.length };
+      if (path.startsWith(prefix) && path > after && bytes !== undefined)
+        yield { path, bytes: bytes.length };
     }
   }
 

@@ -112,10 +112,14 @@ class S3Target implements BackupTarget {
     }
   }
 
-  async *list(prefix: string): AsyncGenerator<StoredObject> {
+  async *list(prefix: string, after = ''): AsyncGenerator<StoredObject> {
     checkPathPrefix(prefix);
     const { client, sdk } = this.#access;
-    const where = { Bucket: this.#bucket, Prefix: this.#prefix + prefix };
+    const where = {
+      Bucket: this.#bucket,
+      Prefix: this.#prefix + prefix,
+      ...(after && { StartAfter: this.#prefix + after }),
+    };
     let ContinuationToken: string | undefined;
     let last = '';
     do {
@@ -129,7 +133,7 @@ class S3Target implements BackupTarget {
         if (!isObjectPath(path)) continue;
         if (path <= last) throw this.#listsBadly('its listing has no order');
         last = path;
-        yield { path, bytes: Size };
+        if (path > after) yield { path, bytes: Size };
       }
       const { IsTruncated, NextContinuationToken: next } = page;
       if (IsTruncated && (!next || next === ContinuationToken)) {

@@ -16,9 +16,13 @@ export async function contentOf(stream: AsyncIterable<Uint8Array>): Promise<Buff
   return Buffer.concat(parts);
 }
 
-export async function listed(target: BackupTarget, prefix: string): Promise<StoredObject[]> {
+export async function listed(
+  target: BackupTarget,
+  prefix: string,
+  after?: string,
+): Promise<StoredObject[]> {
   const objects: StoredObject[] = [];
-  for await (const object of target.list(prefix)) objects.push(object);
+  for await (const object of target.list(prefix, after)) objects.push(object);
   return objects;
 }
 
@@ -37,6 +41,15 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
 
     const paths = async (prefix: string): Promise<string[]> =>
       (await listed(target, prefix)).map(({ path }) => path);
+
+    test('a listing can begin after a path, which need not exist', async () => {
+      const all = ['a/1', 'b/1', 'b/2', 'c'].map((name) => `${folder}/${name}`);
+      for (const path of all) await target.put(path, partsOf('x'));
+      const after = async (name: string): Promise<string[]> =>
+        (await listed(target, `${folder}/`, `${folder}/${name}`)).map(({ path }) => path);
+      expect(await after('b/1')).toEqual(all.slice(2));
+      expect(await after('b/0')).toEqual(all.slice(1));
+    });
 
     test('what was put is read back, as a whole and from any offset, also by another process', async () => {
       const path = `${folder}/files/a`;
