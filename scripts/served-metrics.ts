@@ -24,13 +24,15 @@ export interface ServedMetric {
 export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   const directory = temporaryDirectory();
   const backups = join(directory.path, 'backups');
-  mkdirSync(backups);
+  const copies = join(directory.path, 'copies');
+  for (const folder of [backups, copies]) mkdirSync(folder);
   const keyFile = join(directory.path, 'master.key');
   writeFileSync(keyFile, randomBytes(32));
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'data'),
     env: {
       KVSTORE_BACKUP_FOLDER: backups,
+      KVSTORE_BACKUP_COPY_FOLDER: copies,
       KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
       KVSTORE_ENCRYPTION_KEY_FILE: keyFile,
       KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([

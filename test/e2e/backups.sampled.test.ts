@@ -146,6 +146,7 @@ test.each([
   [{ KVSTORE_BACKUP_BUCKET: 'b' }, 'are both set'],
   [{ KVSTORE_BACKUP_ENCRYPTION: 'AES256' }, 'openssl rand -base64 32'],
   [{ KVSTORE_BACKUP_KEY: 'a key that is a password' }, 'needs 32 in base64'],
+  [{ KVSTORE_BACKUP_COPY_PREFIX: 'kvstore' }, 'has options of S3, and no bucket'],
   [{ KVSTORE_BACKUP_SCHEDULE: '61 2 * * *' }, 'the schedule "61 2 * * *" is invalid'],
   [{ KVSTORE_BACKUP_TIME_ZONE: 'Berlin' }, 'Berlin'],
   [{ KVSTORE_BACKUP_SAMPLE_RATE: '10%' }, 'expected a number of 0..1'],

@@ -79,6 +79,21 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
           'Give a copy its own backup destination, and remove the folder of a history that you do not need.',
       });
       return;
+    case 'copied':
+      if (notice.added.length > 0)
+        log.event('info', 'backups were copied', { backups: notice.added });
+      if (notice.removed.length > 0) {
+        log.event('info', 'old backups were removed from the copy', { backups: notice.removed });
+      }
+      return;
+    case 'copy-failed':
+      log.event('warn', 'copying the backups failed', {
+        cause: notice.error.message,
+        code: notice.error.code,
+        remedy: notice.error.remedy,
+        consequence: 'the backups themselves continue, and the copy is retried',
+      });
+      return;
     case 'archive-failed':
       log.event('warn', 'the log is not archived', {
         cause: notice.error.message,

@@ -51,6 +51,20 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
     },
   );
   counter('sent_bytes', 'Bytes of files that backups sent.', () => service.state.sentBytes);
+  if (service.state.copy === undefined) return;
+  gauge('copy_failing', '1 while backups or the log cannot be copied to `backup.copy_to`.', () =>
+    Number(service.state.copy?.error !== undefined),
+  );
+  gauge(
+    'copy_lag_seconds',
+    'Time since the copy last had everything that the backup destination had, or since the start of the service.',
+    () => (service.state.copy?.lagMs ?? 0) / 1_000,
+  );
+  gauge(
+    'copy_newest_timestamp_seconds',
+    'When the newest backup in the copy was made, as Unix time; absent while none is known.',
+    () => seconds(service.state.copy?.newest?.time),
+  );
 }
 
 function seconds(time: string | undefined): number | undefined {

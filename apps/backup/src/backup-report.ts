@@ -23,7 +23,7 @@ export async function answerBackupRequest(
   const { running: before } = service.state;
   const isOfRestore = request.kind === 'restore' || request.kind === 'restore-state';
   const listed = isOfRestore ? NOTHING : await service.list().catch(troubleOf);
-  const { running = before, nextAtMs, archived, lag, error } = service.state;
+  const { running = before, nextAtMs, archived, lag, error, copy } = service.state;
   // Why the last one: an empty list would say that there are no backups.
   const list = 'backups' in listed ? listed : service.lastList;
   return {
@@ -35,6 +35,12 @@ export async function answerBackupRequest(
     archiveLagMs: archived === undefined ? undefined : lag.ms,
     restore: restores.state,
     refused,
+    copy: copy && {
+      target: copy.target,
+      lagMs: copy.lagMs,
+      newest: copy.newest?.id,
+      trouble: copy.error && troubleOf(copy.error),
+    },
     trouble:
       'message' in listed
         ? listed

@@ -6,6 +6,7 @@ import {
   type BackupNotice,
   type BackupRecord,
   BackupService,
+  type BackupTarget,
   clusterReader,
   ClusterFeed,
   type Comparison,
@@ -15,6 +16,7 @@ import {
   type Repository,
   RestoreService,
   type RestoreServiceOptions,
+  type TargetSettings,
   unusableTarget,
   withRestored,
 } from '@kvstore/backup';
@@ -75,11 +77,11 @@ export async function openService(
   context: ServiceContext,
 ): Promise<OpenedService> {
   const { lanes, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
-  const mount = { notePath: join(context.dataPath, 'mount.json'), clusterId };
-  const target = await openTarget(settings.target, mount).catch((error: unknown) =>
-    unusableTarget(settings.target, error),
-  );
-  context.shutdown.add('backup target', () => target.close());
+  const target = await open(settings.target, 'mount.json', context);
+  const copy = settings.copy && {
+    target: await open(settings.copy.target, 'copy-mount.json', context),
+    retention: settings.copy.retention,
+  };
   const clusterTag = clusterTagOf(clusterId);
   const feed = new ClusterFeed({ lanes, frames, subjects, clock, nodes, clusterTag });
   context.shutdown.add('backup feed', async () => feed.close());
@@ -110,6 +112,7 @@ export async function openService(
     }),
     schedule,
     retention,
+    copy,
     verify:
       sampleRate === undefined
         ? undefined
@@ -125,6 +128,20 @@ export async function openService(
   });
   await restores.load();
   return { service, restores, target: target.name };
+}
+
+/** `note`: the file in which the mount of a folder is remembered. */
+async function open(
+  settings: TargetSettings,
+  note: string,
+  { dataPath, clusterId, shutdown }: ServiceContext,
+): Promise<BackupTarget> {
+  const mount = { notePath: join(dataPath, note), clusterId };
+  const target = await openTarget(settings, mount).catch((error: unknown) =>
+    unusableTarget(settings, error),
+  );
+  shutdown.add('backup target', () => target.close());
+  return target;
 }
 
 /** A linearizable read shows that the leader is the present one, and has committed all that came before its term. */

@@ -1,4 +1,4 @@
-/** From the options `backup.storage.*` to the target of the backups and their keys. */
+/** From the options `backup.storage.*` and `backup.copy_to.*` to the targets of the backups and their keys. */
 import { resolve } from 'node:path';
 import { BackupError } from './backup-error.ts';
 import { BACKUP_KEY_BYTES, BackupKey } from './objects/backup-key.ts';
@@ -32,6 +32,43 @@ export function destinationOf(
 ): Destination | undefined {
   const target = targetOf(config);
   return target && { target, keys: keysOf(config, isEncrypted) };
+}
+
+type CopyOption =
+  'Folder' | 'Bucket' | 'Prefix' | 'Endpoint' | 'Region' | 'AccessKeyId' | 'SecretAccessKey';
+
+/** Undefined: backups are not copied. Throws `BackupError` INVALID_SETTINGS. */
+export function copyTargetOf(
+  config: Readonly<Record<`backupCopy${CopyOption}`, string | undefined>>,
+): TargetSettings | undefined {
+  const { backupCopyFolder: folder, backupCopyBucket: bucket, backupCopyPrefix: prefix } = config;
+  const { backupCopyEndpoint: endpoint, backupCopyRegion: region } = config;
+  const { backupCopyAccessKeyId: accessKeyId, backupCopySecretAccessKey: secretAccessKey } = config;
+  if (folder !== undefined && bucket !== undefined) {
+    throw configError('backup.copy_to has both a folder and a bucket', 'Remove one of the two.');
+  }
+  if (bucket === undefined) {
+    if ((prefix ?? endpoint ?? region ?? accessKeyId ?? secretAccessKey) !== undefined) {
+      throw configError(
+        'backup.copy_to has options of S3, and no bucket',
+        'Set backup_copy_bucket, or remove them.',
+      );
+    }
+    return folder === undefined ? undefined : { folder: resolve(folder) };
+  }
+  if ((accessKeyId === undefined) !== (secretAccessKey === undefined)) {
+    throw configError(
+      'backup.copy_to has only one of access_key_id and secret_access_key_file',
+      'Set both, or neither for the credentials of the environment.',
+    );
+  }
+  return {
+    bucket,
+    ...(prefix !== undefined && { prefix }),
+    ...(endpoint !== undefined && { endpoint }),
+    ...(region !== undefined && { region }),
+    ...(accessKeyId && secretAccessKey && { credentials: { accessKeyId, secretAccessKey } }),
+  };
 }
 
 function targetOf(config: DestinationOptions): TargetSettings | undefined {

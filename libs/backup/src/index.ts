@@ -44,7 +44,7 @@ export { withRestored } from './scratch/restored-backup.ts';
 export { Jobs } from './service/jobs.ts';
 export { RestoreService } from './service/restore-service.ts';
 export type { RestoreServiceOptions } from './service/restore-service.ts';
-export { destinationOf } from './destination.ts';
+export { copyTargetOf, destinationOf } from './destination.ts';
 export type { Destination } from './destination.ts';
 export { restoreFiles } from './restore/restore-files.ts';
 export type { RestoredFiles, RestoreFilesOptions } from './restore/restore-files.ts';

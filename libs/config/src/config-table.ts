@@ -785,6 +785,41 @@ export const configTable = {
     ...row('backup_compression', oneOf(['zstd']), 'zstd', 'How backups are compressed.'),
     ...within('backup.storage', 'compression'),
   },
+  backupCopyFolder: copyRow(
+    'folder',
+    path,
+    'An existing folder to which backups and the archived log are copied.',
+  ),
+  backupCopyBucket: copyRow(
+    'bucket',
+    text('name'),
+    'An existing bucket to which backups and the archived log are copied.',
+  ),
+  backupCopyPrefix: copyRow('prefix', text('path'), 'Where in that bucket; unset: at its root.'),
+  backupCopyEndpoint: copyRow(
+    'endpoint',
+    text('url'),
+    'Address of its S3 server; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
+  ),
+  backupCopyRegion: copyRow(
+    'region',
+    text('region'),
+    'Its region; unset: AWS_REGION, or that of the AWS profile.',
+  ),
+  backupCopyAccessKeyId: copyRow(
+    'access_key_id',
+    text('id'),
+    'Access key for that bucket; unset: the credentials of the environment.',
+  ),
+  backupCopySecretAccessKey: {
+    ...secretRow('backup_copy_secret_access_key', 'The secret of that access key.'),
+    ...within('backup.copy_to', 'secret_access_key'),
+    // Its length is the choice of the server.
+    type: text('secret'),
+  },
+  backupCopyDaily: copyRetentionRow('daily'),
+  backupCopyWeekly: copyRetentionRow('weekly'),
+  backupCopyMonthly: copyRetentionRow('monthly'),
   backupVerify: {
     ...row(
       'backup_verify',
@@ -875,6 +910,16 @@ type OptionalField =
   | 'backupPrefix'
   | 'backupEndpoint'
   | 'backupRegion'
+  | 'backupCopyFolder'
+  | 'backupCopyBucket'
+  | 'backupCopyPrefix'
+  | 'backupCopyEndpoint'
+  | 'backupCopyRegion'
+  | 'backupCopyAccessKeyId'
+  | 'backupCopySecretAccessKey'
+  | 'backupCopyDaily'
+  | 'backupCopyWeekly'
+  | 'backupCopyMonthly'
   | 'backupEncryption'
   | 'backupKey'
   | 'backupKeyAlso';
@@ -982,6 +1027,18 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, of:
       `The last backup is kept of so many ${of} that have one. The newest backup always stays.`,
     ),
     ...within('backup.retention', period),
+  };
+}
+
+function copyRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
+  return { ...optionalRow(`backup_copy_${name}`, type, doc), ...within('backup.copy_to', name) };
+}
+
+function copyRetentionRow(period: 'daily' | 'weekly' | 'monthly') {
+  const doc = `Like backup_${period}, for the copy; unset: the same.`;
+  return {
+    ...copyRow(period, integer('integer', 0, 10_000), doc),
+    ...within('backup.copy_to.retention', period),
   };
 }
 

@@ -69,6 +69,11 @@ const TOLERATED: readonly Dependency[] = [
     isMet: (config) => backupTypeOf(config) !== 's3',
   },
   {
+    fields: ['backupCopyDaily', 'backupCopyWeekly', 'backupCopyMonthly'],
+    needs: '--backup-copy-folder or --backup-copy-bucket',
+    isMet: (config) => (config.backupCopyFolder ?? config.backupCopyBucket) !== undefined,
+  },
+  {
     fields: ['backupSampleRate'],
     needs: '--backup-verify true',
     isMet: ({ backupVerify }) => backupVerify === 'true',

@@ -121,6 +121,15 @@ export interface BackupTrouble {
   readonly remedy: string;
 }
 
+interface BackupCopy {
+  readonly target: string;
+  /** The copy has what the first target had so long ago. */
+  readonly lagMs: number;
+  /** Id of its newest backup. */
+  readonly newest: string | undefined;
+  readonly trouble: BackupTrouble | undefined;
+}
+
 export interface BackupReport {
   readonly kind: 'backups';
   /** The folder, or `s3://bucket/prefix`. */
@@ -138,6 +147,8 @@ export interface BackupReport {
   readonly restore?: RestoreState | undefined;
   /** The request asked for a restore, which was refused. Nothing was changed. */
   readonly refused?: BackupTrouble | undefined;
+  /** Absent: backups are not copied to a second target. */
+  readonly copy?: BackupCopy | undefined;
 }
 
 /** The form of a backup's id: its time, and the index of its last entry. */

@@ -24,6 +24,7 @@ export function BackupsView({ session }: { session: Session }) {
     archive_lag_ms: lagMs,
     trouble,
     restore,
+    copy,
   } = list.value.backups;
   const mayChange = may(standing, 'backup:write');
   const begin = (call: () => Promise<unknown>, notice: string): void =>
@@ -44,6 +45,15 @@ export function BackupsView({ session }: { session: Session }) {
         {next && `The next one is due at ${time(next)}.`}{' '}
         {typeof lagMs === 'number' && `The archived log is ${rounded(lagMs / 1_000)} s behind.`}
       </p>
+      {copy && (
+        <p class={copy.trouble && 'notice critical'}>
+          They are copied to <code>{copy.target}</code>.{' '}
+          {copy.newest
+            ? `The copy has ${copy.newest}, and is ${rounded((copy.lag_ms ?? 0) / 1_000)} s behind.`
+            : 'No backup is known there yet.'}{' '}
+          {copy.trouble && `Copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`}
+        </p>
+      )}
       {running && (
         <p>
           Running since {time(running.since)}: {running.job}.

@@ -1087,6 +1087,17 @@ export interface RestoreState {
   readonly ticket?: string;
 }
 
+export interface BackupCopy {
+  /** A folder, or "s3://bucket/prefix". */
+  readonly target?: string;
+  /** Time since the copy last had everything that the first destination had, or since the start of the service. */
+  readonly lag_ms?: number;
+  /** The id of its newest backup. Absent: it has none, or was not read yet. */
+  readonly newest?: string;
+  /** The error, while copying fails. */
+  readonly trouble?: BackupTrouble;
+}
+
 export interface Backups {
   /** A folder, or "s3://bucket/prefix". */
   readonly target?: string;
@@ -1101,6 +1112,8 @@ export interface Backups {
   readonly trouble?: BackupTrouble;
   /** The restore that runs, or the last one. */
   readonly restore?: RestoreState;
+  /** Absent: backups are not copied to a second destination. */
+  readonly copy?: BackupCopy;
 }
 
 export interface BackupListRequest {

@@ -1113,6 +1113,17 @@ export interface RestoreState {
   readonly ticket: string | undefined;
 }
 
+export interface BackupCopy {
+  /** A folder, or "s3://bucket/prefix". */
+  readonly target: string;
+  /** Time since the copy last had everything that the first destination had, or since the start of the service. */
+  readonly lag_ms: number;
+  /** The id of its newest backup. Absent: it has none, or was not read yet. */
+  readonly newest: string | undefined;
+  /** The error, while copying fails. */
+  readonly trouble: BackupTrouble | undefined;
+}
+
 export interface Backups {
   /** A folder, or "s3://bucket/prefix". */
   readonly target: string;
@@ -1127,6 +1138,8 @@ export interface Backups {
   readonly trouble: BackupTrouble | undefined;
   /** The restore that runs, or the last one. */
   readonly restore: RestoreState | undefined;
+  /** Absent: backups are not copied to a second destination. */
+  readonly copy: BackupCopy | undefined;
 }
 
 export interface BackupListRequest {

@@ -743,6 +743,12 @@ const RestoreState = message('RestoreState', [
   ['warnings', 13, 'text', 'list'],
   ['ticket', 14, 'text', 'optional'],
 ]);
+const BackupCopy = message('BackupCopy', [
+  ['target', 1, 'text', 'one'],
+  ['lag_ms', 2, 'uint64', 'one'],
+  ['newest', 3, 'text', 'optional'],
+  ['trouble', 4, BackupTrouble, 'optional'],
+]);
 const Backups = message('Backups', [
   ['target', 1, 'text', 'one'],
   ['backups', 2, BackupEntry, 'list'],
@@ -751,6 +757,7 @@ const Backups = message('Backups', [
   ['archive_lag_ms', 5, 'uint64', 'optional'],
   ['trouble', 6, BackupTrouble, 'optional'],
   ['restore', 7, RestoreState, 'optional'],
+  ['copy', 8, BackupCopy, 'optional'],
 ]);
 const BackupListRequest = message('BackupListRequest', [
   ['restore_ticket', 1, 'text', 'one'],

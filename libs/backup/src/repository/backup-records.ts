@@ -30,7 +30,7 @@ export interface BackupList {
 /** A backup that has not finished by then was abandoned by a process that died. */
 const UNFINISHED_MS_MAX = 48 * 3_600_000;
 
-const recordName = (id: string): string => `backups/${id}.json`;
+export const recordName = (id: string): string => `backups/${id}.json`;
 const unfinishedName = (id: string): string => `unfinished/${id}.json`;
 const idOf = (name: string): string => name.replace(/^\w+\//, '').replace(/[.]json$/, '');
 

@@ -5,6 +5,7 @@
  * objects are left that nothing needs, and the next run removes them.
  */
 import type { BackupError } from '../backup-error.ts';
+import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Repository } from '../repository/repository.ts';
 import { keptBackups, type RetentionRule } from './kept-backups.ts';
 import { unneededObjects } from './unneeded-objects.ts';
@@ -43,18 +44,27 @@ export async function prune(
   sharedTo = -1,
 ): Promise<Pruned> {
   const { backups, unreadable } = await repository.backups.list();
-  const recentMs = nowMs() - RECENT_MS;
-  const kept = new Set([
-    ...keptBackups(backups, rule),
-    ...backups.filter(
-      ({ time, position }) => Date.parse(time) > recentMs || position.index <= sharedTo,
-    ),
-  ]);
+  const kept = retainedBackups(backups, rule, nowMs(), sharedTo);
   const removed = backups.filter((backup) => !kept.has(backup)).map(({ id }) => id);
   // The oldest first: a process that dies here has kept the better ones.
   await repository.backups.remove(removed.toReversed());
   const objects = unreadable.length > 0 ? 0 : await removeUnneeded(repository, nowMs, sharedTo);
   return { backups: removed, objects, unreadable };
+}
+
+/** The backups that `prune` does not remove. */
+export function retainedBackups(
+  backups: readonly BackupRecord[],
+  rule: RetentionRule,
+  nowMs: number,
+  sharedTo: number,
+): ReadonlySet<BackupRecord> {
+  return new Set([
+    ...keptBackups(backups, rule),
+    ...backups.filter(
+      ({ time, position }) => Date.parse(time) > nowMs - RECENT_MS || position.index <= sharedTo,
+    ),
+  ]);
 }
 
 async function removeUnneeded(

@@ -29,4 +29,11 @@ export type BackupNotice =
   | { readonly kind: 'history-lost'; readonly error: BackupError }
   /** A copy of the cluster has begun a history of its own in the same target. */
   | { readonly kind: 'copy-found'; readonly history: string }
+  /** Ids of the backups that were added to the second target, and removed from it. */
+  | {
+      readonly kind: 'copied';
+      readonly added: readonly string[];
+      readonly removed: readonly string[];
+    }
+  | { readonly kind: 'copy-failed'; readonly error: BackupError }
   | { readonly kind: 'archive-failed'; readonly error: Error; readonly againInMs: number };

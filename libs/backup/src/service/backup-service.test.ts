@@ -94,6 +94,23 @@ test('a stop archives what was committed just before', async () => {
   expect(service.state).toMatchObject({ archived: 3, lag: { entries: 0 } });
 });
 
+test('a copy that hangs delays neither the archive nor backups, and a stop does not wait for it', async () => {
+  const second = new MemoryTarget();
+  const hanging = Promise.withResolvers<void>();
+  second.put = () => (hanging.resolve(), new Promise(() => {}));
+  const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
+  begin({
+    copy: { target: second, retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' } },
+    maker: { make: () => store(repository, record).then(() => ({ record, sentBytes: 1 })) },
+  });
+  await hanging.promise;
+  append();
+  await eventually('the log is archived', () => service.state.archived === 1);
+  expect(await service.make()).toBe(record);
+  await service.stop();
+  expect(service.state).toMatchObject({ error: undefined, copy: { newest: undefined } });
+});
+
 test('trouble with the archive is told until the archive goes on', async () => {
   begin();
   append();

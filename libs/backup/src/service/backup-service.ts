@@ -1,6 +1,6 @@
 /**
  * Makes backups on schedule and when asked, verifies each and removes old ones, one job at a time. Beside them
- * it archives the log all the time.
+ * it archives the log all the time, and copies both to a second target.
  *
  * A backup that was due while the service did not run is made when it starts.
  */
@@ -8,8 +8,10 @@ import { type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupMaker } from '../capture/backup-maker.ts';
 import type { LogTailOptions } from '../capture/log-tail.ts';
+import { BackupCopier, type CopySettings, type CopySource } from '../copy/backup-copier.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { BackupList } from '../repository/backup-records.ts';
+import type { Fork } from '../repository/forks.ts';
 import type { Comparison } from '../scratch/compare.ts';
 import type { RetentionRule } from '../retention/kept-backups.ts';
 import { prune } from '../retention/prune.ts';
@@ -35,6 +37,8 @@ export interface BackupServiceOptions
   /** Undefined: backups are made only when asked for, and the first one. */
   readonly schedule: Schedule | undefined;
   readonly retention: RetentionRule;
+  /** A second target. */
+  readonly copy?: CopySettings | undefined;
   readonly onNotice: (notice: BackupNotice) => void;
   /** A bug. The process must stop. */
   readonly onFatal: (error: unknown) => void;
@@ -52,6 +56,7 @@ interface Unverified {
 const TICK_MS = 250;
 /** The rest of the process needs time to stop, too. */
 const STOP_MS = 3_000;
+const STOP_COPY_MS = 1_000;
 const FIRST_AGAIN_MS = 1_000;
 /** Interval between scans for histories that copies of the cluster have begun. */
 const FORKS_MS = 30_000;
@@ -61,6 +66,7 @@ export class BackupService {
   readonly #jobs: Jobs;
   readonly #archive: ContinuousArchive;
   readonly #histories: Histories;
+  readonly #copier: BackupCopier | undefined;
   readonly #lag: ArchiveLag;
   readonly #list: CachedList;
   #timers: readonly Timer[] = [];
@@ -122,11 +128,15 @@ export class BackupService {
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
     });
+    this.#copier =
+      options.copy &&
+      new BackupCopier({ ...options, ...options.copy, source: () => this.#copySource() });
   }
 
   start(): void {
     const { timers, onFatal } = this.#options;
     this.#archiving = this.#archive.run().catch(onFatal);
+    this.#copier?.start();
     this.#timers = [
       timers.every(TICK_MS, () => this.#tick()),
       timers.every(FORKS_MS, () => void this.#scanForCopies().catch(onFatal)),
@@ -141,7 +151,9 @@ export class BackupService {
   async stop(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
     this.#archive.stop();
-    await withTimeout(this.#archiving, STOP_MS, this.#options.timers);
+    const { timers } = this.#options;
+    await withTimeout(this.#archiving, STOP_MS, timers);
+    if (this.#copier) await withTimeout(this.#copier.stop(), STOP_COPY_MS, timers);
   }
 
   get state(): BackupState {
@@ -161,6 +173,7 @@ export class BackupService {
       failed: this.#failed,
       sentBytes: this.#sentBytes,
       error: this.#errors.newest,
+      copy: this.#copier?.state,
     };
   }
 
@@ -214,6 +227,12 @@ export class BackupService {
     const lastMs = this.#last === undefined ? clock.wallMs() : Date.parse(this.#last.time);
     const nextMs = schedule.nextAt(lastMs);
     return nextMs && Math.max(nextMs, this.#retryAtMs);
+  }
+
+  #copySource(): CopySource | undefined {
+    if (this.#history === undefined || this.#last === undefined) return undefined;
+    const sharedTo = sharedEnd(this.#histories.forks, this.#history.id);
+    return { ...this.#history, newest: this.#last, sharedTo };
   }
 
   #hearMark(): void {
@@ -321,8 +340,7 @@ export class BackupService {
   async #prune(): Promise<void> {
     const { retention, clock, onNotice } = this.#options;
     const { id, repository } = await this.#histories.checked();
-    const forks = (await this.#histories.readForks()).filter(({ parent }) => parent === id);
-    const sharedTo = Math.max(-1, ...forks.map(({ parentEnd }) => parentEnd));
+    const sharedTo = sharedEnd(await this.#histories.readForks(), id);
     const pruned = await prune(repository, retention, () => clock.wallMs(), sharedTo);
     onNotice({ kind: 'removed', pruned });
   }
@@ -356,6 +374,12 @@ export class BackupService {
       throw error;
     }
   }
+}
+
+/** Up to this entry a history is also the past of another one; -1 if of none. */
+function sharedEnd(forks: readonly Fork[], history: string): number {
+  const children = forks.filter(({ parent }) => parent === history);
+  return Math.max(-1, ...children.map(({ parentEnd }) => parentEnd));
 }
 
 function ifBackupError(error: unknown): undefined {

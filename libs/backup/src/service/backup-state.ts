@@ -1,6 +1,7 @@
 /** The state of a backup service. */
 import type { LogIndex } from '@kvstore/std';
 import type { BackupError } from '../backup-error.ts';
+import type { CopyState } from '../copy/backup-copier.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Job } from './jobs.ts';
 
@@ -25,4 +26,6 @@ export interface BackupState {
   readonly sentBytes: number;
   /** The newest error that a later success of the same job has not cleared. */
   readonly error: BackupError | undefined;
+  /** Undefined: there is no second target. */
+  readonly copy: CopyState | undefined;
 }

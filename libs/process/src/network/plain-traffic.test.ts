@@ -21,6 +21,8 @@ test('backups over http are named unless they have a key', () => {
   const s3 = { backupBucket: 'b', backupEndpoint: 'http://s3.example:9000' };
   expect(named(plainToBackups(config(s3)))).toEqual(['backups to s3.example:9000']);
   expect(plainToBackups(config({ ...s3, backupKey: 'a key' }))).toEqual([]);
+  const copy = { backupCopyBucket: 'b', backupCopyEndpoint: 'http://far.example' };
+  expect(named(plainToBackups(config(copy)))).toEqual(['copies of backups to far.example']);
 });
 
 test('nats-servers on other machines are named unless they speak TLS', () => {

@@ -30,9 +30,13 @@ export function plainAtGateway(
 }
 
 export function plainToBackups(config: Config): readonly PlainTraffic[] {
-  const { backupKey, backupEndpoint = process.env['AWS_ENDPOINT_URL_S3'], backupBucket } = config;
-  const isSent = backupBucket !== undefined && backupKey === undefined;
-  return isSent ? plainOverHttp('backups', backupEndpoint) : [];
+  if (config.backupKey !== undefined) return [];
+  const to = (what: string, bucket?: string, endpoint = process.env['AWS_ENDPOINT_URL_S3']) =>
+    bucket === undefined ? [] : plainOverHttp(what, endpoint);
+  return [
+    ...to('backups', config.backupBucket, config.backupEndpoint),
+    ...to('copies of backups', config.backupCopyBucket, config.backupCopyEndpoint),
+  ];
 }
 
 export function plainToNats(servers: readonly string[], bus: NatsBus): readonly PlainTraffic[] {

@@ -28,7 +28,7 @@ export const backupHandlers = {
 } satisfies Partial<Handlers>;
 
 function documentOf(report: BackupReport): Draft<Backups> {
-  const { target, backups, running, nextAt, archiveLagMs, trouble, restore: last } = report;
+  const { target, backups, running, nextAt, archiveLagMs, trouble, copy, restore: last } = report;
   return {
     target,
     backups: backups.map(({ id, time, revision, bytes, isEncrypted, verifiedAt, ...more }) => ({
@@ -45,5 +45,11 @@ function documentOf(report: BackupReport): Draft<Backups> {
     archive_lag_ms: archiveLagMs === undefined ? undefined : Math.round(archiveLagMs),
     trouble,
     restore: last && restoreDocument(last),
+    copy: copy && {
+      target: copy.target,
+      lag_ms: Math.round(copy.lagMs),
+      newest: copy.newest,
+      trouble: copy.trouble,
+    },
   };
 }

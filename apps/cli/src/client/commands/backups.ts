@@ -25,13 +25,15 @@ const list: ClientCommand = {
   usage: '',
   operations: ['BackupList'],
   async run(session) {
-    const { entries, running, trouble, restore } = await backupsOf(session);
+    const { entries, running, trouble, restore, copy } = await backupsOf(session);
     await session.output.rows(entries.map(rowOf));
     if (running) {
       const progress = running.job === 'restore' && restore ? `: ${shownProgress(restore)}` : '';
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
     }
+    if (copy) process.stderr.write(`copy: ${shownCopy(copy)}\n`);
     if (trouble) notice(`${trouble.message}. ${trouble.remedy}`);
+    if (copy?.trouble) notice(`copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`);
   },
 };
 
@@ -101,6 +103,11 @@ async function untilDone(
     }
     await sleep(POLL_MS);
   }
+}
+
+function shownCopy({ target, newest, lag_ms: lagMs = 0 }: NonNullable<Backups['copy']>): string {
+  if (!newest) return `${target}, no backup is known there yet`;
+  return `${target}, newest backup ${newest}, ${Math.round(lagMs / 1_000)} s behind`;
 }
 
 function errorOf({ code, message, remedy }: NonNullable<Backups['trouble']>): CommandError {

@@ -1,0 +1,210 @@
+/**
+ * Keeps a copy of the current history in a second target. It runs beside the jobs of the service, and
+ * none of them waits for it.
+ *
+ * A round copies the newest pieces of the log. A full round compares all backups and pieces, and applies
+ * the retention of the copy. One is made at the start, after each backup, after a failure, and every hour.
+ *
+ * Invariants
+ *   1. Nothing is removed from the copy because the source lacks it.
+ *   2. A history of the copy holds one log: it is claimed like one of the source, and only if its last
+ *      entry is not of another log.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Clock, Timer } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import { ancestryOf, type OwnLogOptions } from '../capture/own-log.ts';
+import type { BackupRecord } from '../repository/backup-record.ts';
+import { type LogPiece, pieceName } from '../repository/log-archive.ts';
+import { Repository } from '../repository/repository.ts';
+import { readWriter, WriterClaim } from '../repository/writer-claim.ts';
+import type { RetentionRule } from '../retention/kept-backups.ts';
+import { prune, retainedBackups } from '../retention/prune.ts';
+import { unneededObjects } from '../retention/unneeded-objects.ts';
+import { lastEntryOf } from '../service/archive-end.ts';
+import { backoffMs } from '../service/backoff.ts';
+import type { BackupNotice } from '../service/backup-notice.ts';
+import type { History } from '../service/histories.ts';
+import type { BackupTarget } from '../target/backup-target.ts';
+import { Transfer } from './transfer.ts';
+
+export interface CopySettings {
+  readonly target: BackupTarget;
+  readonly retention: RetentionRule;
+}
+
+export interface BackupCopierOptions extends CopySettings, OwnLogOptions {
+  /** Undefined: the service has no history or no backup yet. */
+  readonly source: () => CopySource | undefined;
+  /** Host and data directory of this service. */
+  readonly location: string;
+  readonly clock: Clock;
+  readonly onNotice: (notice: BackupNotice) => void;
+  readonly onFatal: (error: unknown) => void;
+}
+
+export interface CopySource extends Pick<History, 'repository' | 'claim'> {
+  readonly newest: BackupRecord;
+  /** See `prune`. */
+  readonly sharedTo: number;
+}
+
+export interface CopyState {
+  /** The folder, or `s3://bucket/prefix`. */
+  readonly target: string;
+  /** The copy has what the source had so long ago. Counts from the start until the first round ends. */
+  readonly lagMs: number;
+  /** The newest backup in the copy. Undefined: there is none, or the copy was not read yet. */
+  readonly newest: BackupRecord | undefined;
+  readonly error: BackupError | undefined;
+}
+
+/** What a full round leaves for the rounds after it. */
+interface Progress {
+  readonly source: CopySource;
+  readonly copy: Repository;
+  readonly claim: WriterClaim;
+  readonly isWanted: (piece: LogPiece) => boolean;
+  readonly sinceMs: number;
+  readonly skipped: BackupError | undefined;
+  from: number;
+}
+
+const ROUND_MS = 5_000;
+/** While there is nothing to copy yet. */
+const WAIT_MS = 250;
+const FULL_ROUND_MS = 3_600_000;
+
+export class BackupCopier {
+  readonly #options: BackupCopierOptions;
+  #progress: Progress | undefined;
+  #round: Promise<void> = Promise.resolve();
+  #timer: Timer | undefined;
+  #isStopped = false;
+  #failures = 0;
+  /** Monotonic clock: when the last round began that left nothing out. */
+  #completeAtMs: number;
+  #newest: BackupRecord | undefined;
+  #error: BackupError | undefined;
+
+  constructor(options: BackupCopierOptions) {
+    this.#options = options;
+    this.#completeAtMs = options.clock.monotonicMs();
+  }
+
+  get state(): CopyState {
+    const { target, clock } = this.#options;
+    const lagMs = clock.monotonicMs() - this.#completeAtMs;
+    return { target: target.name, lagMs, newest: this.#newest, error: this.#error };
+  }
+
+  start(): void {
+    this.#round = this.#attempt().then((ms) => {
+      if (!this.#isStopped) this.#timer = this.#options.timers.after(ms, () => this.start());
+    }, this.#options.onFatal);
+  }
+
+  /** Copies what was archived since the last round. Takes as long as the targets do. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    await this.#round;
+    if (this.#progress !== undefined) await this.#attempt();
+  }
+
+  /** Returns the time until the next one. */
+  async #attempt(): Promise<number> {
+    const { clock, onNotice } = this.#options;
+    const source = this.#options.source();
+    if (source === undefined) return WAIT_MS;
+    const beganMs = clock.monotonicMs();
+    const before = this.#error;
+    let againInMs = ROUND_MS;
+    try {
+      this.#error = await this.#copy(source);
+      this.#failures = 0;
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+      [this.#error, this.#progress] = [error, undefined];
+      againInMs = backoffMs(this.#failures++);
+    }
+    const error = this.#error;
+    if (error === undefined) this.#completeAtMs = beganMs;
+    else if (error.message !== before?.message) onNotice({ kind: 'copy-failed', error });
+    return againInMs;
+  }
+
+  /** Returns why an object was left out. */
+  async #copy(source: CopySource): Promise<BackupError | undefined> {
+    const last = this.#progress;
+    const isCurrent =
+      last?.source.repository === source.repository &&
+      last.source.newest === source.newest &&
+      this.#options.clock.monotonicMs() - last.sinceMs < FULL_ROUND_MS;
+    if (!isCurrent) return (this.#progress = await this.#copyAll(source)).skipped;
+    await last.claim.check();
+    const transfer = new Transfer(source.repository, last.copy);
+    last.from = await transfer.log(last.from, last.isWanted);
+    return last.skipped ?? transfer.skipped;
+  }
+
+  async #copyAll(source: CopySource): Promise<Progress> {
+    const { retention, clock, onNotice } = this.#options;
+    const { repository, sharedTo } = source;
+    // Why: a service that was replaced must not take the copy back from its successor.
+    await source.claim.check();
+    const { copy, claim } = await this.#claim(source);
+    const applyRetention = () => prune(copy, retention, () => clock.wallMs(), sharedTo);
+    // Why: otherwise it would stay full, even after its retention was lowered.
+    if (this.#error?.code === 'TARGET_FULL') await applyRetention();
+    const stored = (await copy.backups.list()).backups;
+    this.#newest = stored[0];
+    const lacking = (await repository.backups.list()).backups.filter(
+      ({ id }) => !stored.some((each) => each.id === id),
+    );
+    // Why by the rule: what it does not keep would be copied and removed in every round.
+    const kept = retainedBackups([...stored, ...lacking], retention, clock.wallMs(), sharedTo);
+    const [newest, ...older] = lacking.filter((backup) => kept.has(backup));
+    const isUnneeded = unneededObjects([...kept], new Set(), sharedTo);
+    const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
+    const transfer = new Transfer(repository, copy);
+    if (newest !== undefined) await transfer.backup(newest, clock.wallMs());
+    const from = await transfer.log(0, isWanted);
+    for (const backup of older) await transfer.backup(backup, clock.wallMs());
+    const pruned = await applyRetention();
+    const now = (await copy.backups.list()).backups;
+    this.#newest = now[0];
+    const added = now.map(({ id }) => id).filter((id) => lacking.some((each) => each.id === id));
+    onNotice({ kind: 'copied', added, removed: pruned.backups });
+    const skipped = transfer.skipped ?? pruned.unreadable[0];
+    return { source, copy, claim, isWanted, from, skipped, sinceMs: clock.monotonicMs() };
+  }
+
+  async #claim({ repository, newest }: CopySource): Promise<Pick<Progress, 'copy' | 'claim'>> {
+    const { target, location } = this.#options;
+    const { clusterId: history, keys } = repository.folder;
+    const found = new Repository(target, history, keys);
+    const writer = await readWriter(found.folder);
+    // Why by the claim: links, mounts and endpoints give one place many names.
+    if (writer?.token && writer.token === (await readWriter(repository.folder))?.token) {
+      throw new BackupError(
+        'TARGET_INVALID',
+        `${target.name} is the destination of the backups itself`,
+        'Set backup.copy_to to another folder, bucket or prefix.',
+      );
+    }
+    const last = await lastEntryOf(found);
+    if (last !== undefined && (await ancestryOf(last, this.#options)) === 'foreign') {
+      throw new BackupError(
+        'FOREIGN_LOG',
+        `the history ${history} in ${target.name} ends with entry ${last.index} of another log: the data directory was put back, or a copy of it runs`,
+        'Move that folder elsewhere, or set backup.copy_to to another place.',
+      );
+    }
+    const claim = new WriterClaim(found.folder, { token: randomUUID(), location }, () => undefined);
+    await claim.take();
+    const copy = new Repository(target, history, keys, claim);
+    await copy.introduce({ name: newest.cluster.name, version: newest.version });
+    return { copy, claim };
+  }
+}

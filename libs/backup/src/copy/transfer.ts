@@ -1,0 +1,124 @@
+/**
+ * Copies backups and pieces of the log from one repository to another, byte for byte and at the same
+ * paths: objects are bound to their path.
+ *
+ * Invariants
+ *   1. A record is written after all its files, and pieces in the order of the log.
+ *   2. An object that fails its checksums is not stored.
+ *   3. A piece of the copy is removed only if another piece of the copy has all its entries.
+ */
+import { BackupError } from '../backup-error.ts';
+import { open } from '../objects/open.ts';
+import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import { recordName } from '../repository/backup-records.ts';
+import { type LogPiece, pieceName } from '../repository/log-archive.ts';
+import type { Repository } from '../repository/repository.ts';
+import { fileName } from '../repository/stored-files.ts';
+
+/** More than the archiver merges into one piece, so that a merged piece begins within them. */
+const RECENT_PIECES = 128;
+const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
+
+export class Transfer {
+  readonly #source: Repository;
+  readonly #copy: Repository;
+  /** Why the first object was left out that the source has in a bad state. The others are still copied. */
+  skipped: BackupError | undefined;
+
+  constructor(source: Repository, copy: Repository) {
+    this.#source = source;
+    this.#copy = copy;
+  }
+
+  /** Throws `BackupError` if a target fails. */
+  async backup(record: BackupRecord, nowMs: number): Promise<void> {
+    const { backups, files, folder } = this.#copy;
+    const sizes = new Map(record.files.map(({ sha256, bytes }) => [sha256, bytes]));
+    await backups.begin(record.id, filesOf(record), nowMs);
+    try {
+      for (const sha256 of filesOf(record)) {
+        if (!(await files.has(sha256))) await this.#sealed(fileName(sha256), sizes.get(sha256));
+      }
+      const name = recordName(record.id);
+      await folder.put(name, this.#source.folder.target.get(folder.pathOf(name)));
+      await folder.confirm(name);
+    } catch (error) {
+      // A backup that retention has removed meanwhile is no failure.
+      if (!isGone(error) || (await this.#isListed(record))) this.#skip(error);
+    }
+    await backups.abandon(record.id);
+  }
+
+  /**
+   * The wanted pieces that begin at `from` or later. Returns the `from` of the next call. Throws
+   * `BackupError` if a target fails.
+   */
+  async log(from: number, isWanted: (piece: LogPiece) => boolean): Promise<number> {
+    const { log, folder } = this.#copy;
+    const stored = await log.list(from);
+    let pieces = await this.#source.log.list(from);
+    // Why: a listing during a merge may have neither all small pieces nor the merged one.
+    if (hasGap(outermost([...stored, ...pieces]))) pieces = await this.#source.log.list(from);
+    const had = new Set(stored);
+    for (const piece of outermost([...stored, ...pieces.filter(isWanted)])) {
+      if (had.has(piece)) continue;
+      try {
+        await this.#sealed(pieceName(piece));
+        await folder.confirm(pieceName(piece));
+        stored.push(piece);
+      } catch (error) {
+        // It was merged. Later pieces wait for the merged one, so that the copy has no gap.
+        if (isGone(error)) return from;
+        this.#skip(error);
+      }
+    }
+    const needed = new Set(outermost(stored));
+    await log.remove(stored.filter((piece) => !needed.has(piece)));
+    return pieces.at(-RECENT_PIECES)?.first ?? from;
+  }
+
+  async #sealed(name: string, bytes?: number): Promise<void> {
+    const { target, keys } = this.#source.folder;
+    const path = this.#source.folder.pathOf(name);
+    const read: Uint8Array[] = [];
+    async function* recorded(): AsyncGenerator<Uint8Array> {
+      for await (const part of target.get(path)) {
+        read.push(part);
+        yield part;
+      }
+    }
+    async function* checked(): AsyncGenerator<Uint8Array> {
+      for await (const _ of open(recorded(), { path, keys })) yield* read.splice(0);
+      yield* read;
+    }
+    await this.#copy.folder.put(name, checked(), bytes);
+  }
+
+  async #isListed({ id }: BackupRecord): Promise<boolean> {
+    return (await this.#source.backups.list()).backups.some((each) => each.id === id);
+  }
+
+  #skip(error: unknown): void {
+    const isOfObject =
+      error instanceof BackupError && (isGone(error) || UNREADABLE.has(error.code));
+    if (!isOfObject) throw error;
+    this.skipped ??= error;
+  }
+}
+
+/** Those that no other piece contains, in the order of the log. Of equal ones, the first. */
+function outermost(pieces: readonly LogPiece[]): readonly LogPiece[] {
+  const found: LogPiece[] = [];
+  for (const piece of pieces.toSorted((a, b) => a.first - b.first || b.last - a.last)) {
+    if (piece.last > (found.at(-1)?.last ?? 0)) found.push(piece);
+  }
+  return found;
+}
+
+function hasGap(pieces: readonly LogPiece[]): boolean {
+  return pieces.some(({ first }, at) => first - 1 > (pieces[at - 1]?.last ?? first));
+}
+
+function isGone(error: unknown): boolean {
+  return error instanceof BackupError && error.code === 'NOT_FOUND';
+}
