@@ -184,6 +184,15 @@ groups:
           summary: '{{ $labels.instance }} cannot use the place of its backups.'
           runbook: docs/runbook.md#kvstorebackupplacelost
 
+      - alert: KVStoreBackupCopyFails
+        expr: |
+          kvstore_backup_copy_failing == 1 or kvstore_backup_copy_lag_seconds > 3600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Copying the backups to their second destination fails, or is more than an hour behind.'
+          runbook: docs/runbook.md#kvstorebackupcopyfails
+
       - alert: KVStoreBackupForked
         expr: |
           time() - kvstore_backup_fork_timestamp_seconds < 24 * 3600

@@ -63,6 +63,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'kvstore_storage_quota_used',
       'kvstore_storage_quota_limit',
       'kvstore_backup_archive_failing',
+      'kvstore_backup_copy_failing',
+      'kvstore_backup_copy_lag_seconds',
       'kvstore_backup_fork_timestamp_seconds',
       'kvstore_audit_failing',
       'kvstore_audit_dropped_total',
@@ -178,6 +180,14 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       return variables;
     },
     strike: (_, folder) => void execFileSync('umount', ['-l', join(folder, 'backups')]),
+  },
+  'lost-backup-copy': {
+    ...{ causes: ['BackupCopyFails'], args: ONE, minutes: 2 },
+    prepare(folder) {
+      mkdirSync(join(folder, 'copies'));
+      return { ...withBackups(folder), KVSTORE_BACKUP_COPY_FOLDER: join(folder, 'copies') };
+    },
+    strike: (_, folder) => renameSync(join(folder, 'copies'), join(folder, 'gone')),
   },
   'put-back-data': {
     ...{
