@@ -18,7 +18,7 @@ export { MeshBus } from './mesh/mesh-bus.ts';
 export { MeshPeers } from './mesh/mesh-peers.ts';
 export { NatsBus } from './nats/nats-bus.ts';
 export type { BusCounters, BusEvent, NatsBusOptions } from './nats/nats-bus.ts';
-export { BusConnectError } from './nats/nats-connect.ts';
+export { BusConnectError, connectOnce } from './nats/nats-connect.ts';
 export type { BusConnectErrorCode, NatsServerInfo } from './nats/nats-connect.ts';
 export { PortBus } from './port/port-bus.ts';
 export { openPort } from './port/port-channel.ts';

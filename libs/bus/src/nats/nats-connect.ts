@@ -10,6 +10,7 @@ import { Limits } from '@kvstore/contract';
 import {
   AuthorizationError,
   compare,
+  type ConnectionOptions,
   type NatsConnection,
   NatsConnectionImpl,
   parseSemVer,
@@ -90,6 +91,17 @@ const VERSION_MIN = '2.9.10';
 /** Room for a frame and the headers of JetStream publishes. */
 const PAYLOAD_BYTES_MIN = Limits.frameBytesMax + 16 * 1024;
 
+const OWN_TRANSPORT: Omit<ConnectionOptions, 'servers'> = {
+  reconnectToServer: (pool) => {
+    // Why before every dial: the factory is global, and `connect` of the library replaces it.
+    setTransportFactory({ factory: () => new SocketTransport() });
+    return longestAgo(pool);
+  },
+  noAsyncTraces: true,
+  // Why: a look-up by the library cannot be cancelled; one by the socket ends with it.
+  resolve: false,
+};
+
 /** Resolves with a connection to a server that can be used. Rejects with `BusConnectError`. */
 export async function connectNats(options: NatsConnectOptions): Promise<Connected> {
   const connected = await dialUntil(
@@ -103,6 +115,14 @@ export async function connectNats(options: NatsConnectOptions): Promise<Connecte
   if (unfit === undefined) return connected;
   await connection.close();
   throw unfit;
+}
+
+/**
+ * A connection outside of the cluster's bus. It tries each server once, and does not reconnect. Closing it
+ * does not wait for a server that hangs. Rejects with an error of the library.
+ */
+export function connectOnce(options: TransportOptions): Promise<NatsConnection> {
+  return NatsConnectionImpl.connect({ ...options, ...OWN_TRANSPORT, reconnect: false });
 }
 
 export function serverInfoOf(connection: NatsConnection): NatsServerInfo {
@@ -222,16 +242,9 @@ function connectionOptions(options: NatsConnectOptions): TransportOptions {
     timeout: tls === undefined ? DIAL_TIMEOUT_MS : TLS_DIAL_TIMEOUT_MS,
     maxReconnectAttempts: -1,
     reconnectDelayHandler: reconnectWait,
-    reconnectToServer: (pool) => {
-      // Why before every dial: the factory is global, and `connect` of the library replaces it.
-      setTransportFactory({ factory: () => new SocketTransport() });
-      return longestAgo(pool);
-    },
     ignoreAuthErrorAbort: true,
     pingInterval: NEVER_MS,
-    noAsyncTraces: true,
-    // Why: a look-up by the library cannot be cancelled; one by the socket ends with it.
-    resolve: false,
+    ...OWN_TRANSPORT,
   };
 }
 
