@@ -30,6 +30,7 @@ const FILES = [
   'libs/process/package.json',
   'node_modules/swagger-ui-dist/swagger-ui-bundle.js.LICENSE.txt',
   'node_modules/better-sqlite3/prebuilds',
+  'node_modules/@platformatic/wasm-utils/dist/native.wasm',
 ];
 /** Inputs that esbuild does not report. The lock file stands for all installed packages. */
 const OTHER_INPUTS = [

@@ -5,6 +5,8 @@ import { isNodeId } from '@kvstore/std';
 import type { Destination, DestinationType } from './destination.ts';
 
 const TYPES = {
+  jetstream: async () => (await import('./jetstream.ts')).jetstream,
+  kafka: async () => (await import('./kafka.ts')).kafka,
   webhook: async () => (await import('./webhook.ts')).webhook,
 } satisfies Record<string, () => Promise<DestinationType>>;
 

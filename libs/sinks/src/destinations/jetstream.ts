@@ -1,0 +1,97 @@
+/** The destination `jetstream`: its fields, and its connection to a nats-server. */
+import { readFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { getCACertificates } from 'node:tls';
+import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
+import { connectOnce, type ReadTls } from '@kvstore/bus';
+import { type Fields, parseDuration, TLS_FIELDS } from '@kvstore/config';
+import { errorCode } from '@kvstore/lifecycle';
+import { hostPort } from '@kvstore/std';
+import type { DestinationType } from './destination.ts';
+import { type Stream, StreamPublisher } from './jetstream-publisher.ts';
+import { abortable, serversOf } from './servers.ts';
+
+const DIAL_MS = 3_000;
+
+export const jetstream: DestinationType = {
+  fields: [
+    ...['url', 'stream', 'subject', 'replicas', 'max_age'],
+    ...['user', 'password', 'token', 'credentials_file', ...TLS_FIELDS],
+  ],
+  make(fields) {
+    const { addresses, hasTls, place, isPlain } = serversOf(fields, 'nats', 4222);
+    const stream = streamOf(fields);
+    const options = {
+      servers: addresses.map(({ host, port }) => `nats://${hostPort(host, port)}`),
+      timeout: DIAL_MS,
+      ...credentialsOf(fields),
+      ...tlsOf(fields, hasTls),
+    };
+    return {
+      place: `${stream.name} at ${place}`,
+      isPlain,
+      async open(sink, signal) {
+        let socket: Socket;
+        const onSocket = (dialed: Socket): void => void (socket = dialed);
+        const connecting = connectOnce({ ...options, name: `kvstore sink ${sink}`, onSocket });
+        try {
+          return await abortable(
+            connecting.then((nats) => StreamPublisher.open(nats, socket, stream)),
+            signal,
+          );
+        } catch (error) {
+          connecting.then((nats) => nats.close()).catch(() => undefined);
+          throw error;
+        }
+      },
+    };
+  },
+};
+
+function streamOf(fields: Fields): Stream {
+  const name = fields.text('stream', 'KV_EVENTS');
+  if (!/^[\w-]{1,64}$/.test(name)) fields.refuse('stream does not match [A-Za-z0-9_-]{1,64}');
+  const subject = fields.text('subject', 'kvstore.events');
+  if (!/^[\w-]+([.][\w-]+)*$/.test(subject)) {
+    fields.refuse('subject is not words with dots between them, as kvstore.events');
+  }
+  const replicas = fields.text('replicas', '1');
+  if (!/^[1-5]$/.test(replicas)) fields.refuse('replicas is not a number from 1 to 5');
+  const ageMs = parseDuration(fields.text('max_age', '7d'));
+  if (!ageMs) fields.refuse('max_age is not a duration, as 7d');
+  const config = {
+    subjects: [`${subject}.>`],
+    num_replicas: Number(replicas),
+    max_age: nanos(ageMs),
+  };
+  return { name, subject, config };
+}
+
+function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
+  const has = (field: string): boolean => fields.names.includes(field);
+  const hasUser = has('user') || has('password');
+  if ([hasUser, has('token'), has('credentials_file')].filter(Boolean).length > 1) {
+    fields.refuse('only one of user, token and credentials_file can be set');
+  }
+  if (hasUser) return { user: fields.text('user'), pass: fields.text('password') };
+  if (has('token')) return { token: fields.text('token') };
+  if (!has('credentials_file')) return {};
+  const path = fields.path('credentials_file');
+  try {
+    const authenticator = credsAuthenticator(readFileSync(path));
+    // It parses the file only when it is called.
+    authenticator('');
+    return { authenticator };
+  } catch (error) {
+    return fields.refuse(
+      `credentials_file ${path} is no .creds file of NATS (${errorCode(error)})`,
+    );
+  }
+}
+
+function tlsOf(fields: Fields, hasTls: boolean): { tls?: object; readTls?: ReadTls } {
+  const { ca, cert, key } = fields.tlsFiles(hasTls);
+  if (!hasTls) return {};
+  const own = cert && key && { cert: String(cert), key: String(key) };
+  return { tls: {}, readTls: () => ({ ca: String(ca ?? getCACertificates().join('\n')), own }) };
+}

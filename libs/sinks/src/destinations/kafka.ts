@@ -1,0 +1,124 @@
+/**
+ * Produces events to a Kafka topic, and waits for all in-sync replicas (`acks=all`). The key of a record
+ * is `<namespace>/<key>`, and chooses its partition as in the Java client.
+ *
+ * A broker appends the records of one request to a partition as a whole or not at all. One request
+ * at a time, and no retry by the library, therefore keep the order of a key. Why no idempotent producer:
+ * a retry comes from a new one, or from another gateway, so consumers have to compare ids in any case.
+ */
+import { type Fields, TLS_FIELDS } from '@kvstore/config';
+import { type DestinationType, RefusedError, type SinkEvent } from './destination.ts';
+import { abortable, serversOf } from './servers.ts';
+
+const REQUEST_MS = 8_000;
+/** Of a record beside its event, at most: framing, header, and its key. */
+const RECORD_BYTES = 128;
+const KEY_BYTES_MAX = 2_048;
+const HEADERS = new Map([
+  [Buffer.from('content-type'), Buffer.from('application/cloudevents+json')],
+]);
+const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
+const REFUSALS: Readonly<Record<string, RefusedError['code']>> = {
+  MESSAGE_TOO_LARGE: 'too-large',
+  RECORD_LIST_TOO_LARGE: 'too-large',
+  INVALID_RECORD: 'refused',
+};
+
+export const kafka: DestinationType = {
+  fields: ['url', 'topic', 'max_event_size', 'sasl', 'user', 'password', ...TLS_FIELDS],
+  make(fields) {
+    const { addresses, hasTls, place, isPlain } = serversOf(fields, 'kafka', 9092);
+    const topic = fields.text('topic');
+    if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');
+    const requestBytes = fields.size('max_event_size', '1MB');
+    const tls = fields.tlsFiles(hasTls);
+    const options = {
+      bootstrapBrokers: [...addresses],
+      ...{ retries: 0, repeatOnStaleMetadata: false, timeout: REQUEST_MS },
+      ...(hasTls && { tls }),
+      ...saslOf(fields),
+    };
+    return {
+      place: `${topic} at ${place}`,
+      isPlain,
+      async open(sink, signal) {
+        const { Producer, ProduceAcks, compatibilityPartitioner } =
+          await import('@platformatic/kafka');
+        const clientId = `kvstore-${sink}`;
+        const producer = new Producer({
+          ...options,
+          clientId,
+          partitioner: compatibilityPartitioner,
+        });
+        const close = async (): Promise<void> => void producer.close(true).catch(() => undefined);
+        const partitionCount = async (): Promise<number> => {
+          const { topics } = await producer.metadata({ topics: [topic], forceUpdate: true });
+          return topics.get(topic)?.partitionsCount ?? 0;
+        };
+        const send = async (events: readonly SinkEvent[]): Promise<void> => {
+          const partitions = events.some(({ type }) => type === 'reset')
+            ? await partitionCount()
+            : 0;
+          for (const part of partsOf(events, requestBytes)) {
+            const messages = part.flatMap((event) => messagesOf(event, topic, partitions));
+            await producer.send({ messages, acks: ProduceAcks.ALL });
+          }
+        };
+        try {
+          await abortable(partitionCount().catch(throwFailure), signal);
+        } catch (error) {
+          await close();
+          throw error;
+        }
+        return {
+          eventBytesMax: requestBytes - RECORD_BYTES - KEY_BYTES_MAX,
+          deliver: (events, until) => abortable(send(events).catch(throwFailure), until),
+          close,
+        };
+      },
+    };
+  },
+};
+
+/** A broker's limit applies to all records of a request for one partition together. */
+function* partsOf(events: readonly SinkEvent[], bytesMax: number): Generator<readonly SinkEvent[]> {
+  let [first, bytes] = [0, 0];
+  for (const [at, { namespace, key, json }] of events.entries()) {
+    const size = RECORD_BYTES + namespace.length + Buffer.byteLength(key) + Buffer.byteLength(json);
+    if (at > first && bytes + size > bytesMax) {
+      yield events.slice(first, at);
+      [first, bytes] = [at, 0];
+    }
+    bytes += size;
+  }
+  yield events.slice(first);
+}
+
+/** A `reset` goes to each of the `partitions`, so that it comes before the keys of all. */
+function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, partitions: number) {
+  const [name, value] = [Buffer.from(`${namespace}/${key}`), Buffer.from(json)];
+  if (type !== 'reset') return [{ topic, key: name, value, headers: HEADERS }];
+  // Why not its prefix as the key: in a compacted topic it would replace the record of that key.
+  const message = { topic, key: Buffer.from(`reset:${namespace}/${key}`), value, headers: HEADERS };
+  return Array.from({ length: partitions }, (_, partition) => ({ ...message, partition }));
+}
+
+/** The library wraps errors in several layers, of which the innermost says what happened. */
+function throwFailure(error: unknown): never {
+  const causes = causesOf(error);
+  const message = [...new Set(causes.slice(-2).map((each) => each.message))].join(' ');
+  const refusal = causes.map(({ apiId = '' }) => REFUSALS[apiId]).find(Boolean);
+  throw refusal ? new RefusedError(refusal, message) : new Error(message, { cause: error });
+}
+
+function causesOf(error: unknown): readonly (Error & { readonly apiId?: string })[] {
+  if (!(error instanceof Error)) return [];
+  const inner: unknown[] = error instanceof AggregateError ? error.errors : [error.cause];
+  return [error, ...inner.flatMap(causesOf)];
+}
+
+function saslOf(fields: Fields) {
+  if (!['sasl', 'user', 'password'].some((field) => fields.names.includes(field))) return {};
+  const mechanism = fields.choice('sasl', MECHANISMS);
+  return { sasl: { mechanism, username: fields.text('user'), password: fields.text('password') } };
+}

@@ -1,0 +1,45 @@
+/** The addresses of a broker's servers, and calls to it that end with a signal. */
+import type { Fields } from '@kvstore/config';
+import { hostPort, isLoopback, withoutBrackets } from '@kvstore/std';
+
+export interface Servers {
+  readonly addresses: readonly { readonly host: string; readonly port: number }[];
+  readonly hasTls: boolean;
+  /** As `Destination` has them. */
+  readonly place: string;
+  readonly isPlain: boolean;
+}
+
+/** Reads `url`: one or more of `<scheme>://HOST:PORT`, or of `tls://HOST:PORT`, with commas between them. */
+export function serversOf(fields: Fields, scheme: string, defaultPort: number): Servers {
+  const refuse = (): never =>
+    fields.refuse(
+      `url is not a list of ${scheme}://HOST:PORT, or of tls://HOST:PORT`,
+      'Separate them by commas. Credentials have fields of their own.',
+    );
+  const texts = fields.text('url').split(',');
+  const urls = texts.map((text) => URL.parse(text.trim()) ?? refuse());
+  const hasTls = urls[0]?.protocol === 'tls:';
+  const start = `${hasTls ? 'tls' : scheme}://`;
+  const addresses = urls.map(({ href, host, hostname, port }) =>
+    hostname !== '' && href === start + host
+      ? { host: withoutBrackets(hostname), port: Number(port || defaultPort) }
+      : refuse(),
+  );
+  return {
+    addresses,
+    hasTls,
+    place: addresses.map(({ host, port }) => start + hostPort(host, port)).join(','),
+    isPlain: !hasTls && !addresses.every(({ host }) => isLoopback(host)),
+  };
+}
+
+/** For a library that takes no signal. `work` goes on in the background. */
+export function abortable<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason as Error);
+    signal.addEventListener('abort', abort);
+    if (signal.aborted) abort();
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
+}
