@@ -30,7 +30,9 @@ import {
   type Encodable,
   encodeCommand as encode,
   encodeQuotaLimits,
+  encodeSinkBody,
   quotaId,
+  SINK_KIND,
   StateMachine,
 } from '@kvstore/state-machine';
 import { MemoryOrderedStore } from '@kvstore/testing';
@@ -40,7 +42,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11;
   readonly hasLives: boolean;
 }
 
@@ -57,7 +59,15 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-8': { level: 8, hasLives: true },
   'level-9': { level: 9, hasLives: true },
   'level-10': { level: 10, hasLives: true },
+  'level-11': { level: 11, hasLives: true },
 };
+
+function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
+  const { stamp, batches } = decodeEntryBody(body);
+  const index = logIndex(machine.appliedIndex + 1);
+  const entry = { index, term: term(1), opening, stamp, batches: batches.map(decodeBatch) };
+  return machine.apply(entry).encoded;
+}
 
 /** Applies every entry of a log and sums up all outcomes and all that is stored then. */
 function sumOf(log: Uint8Array): string {
@@ -67,10 +77,7 @@ function sumOf(log: Uint8Array): string {
   const reader = new ByteReader(log);
   while (reader.remaining > 0) {
     const opening = reader.flag();
-    const { stamp, batches } = decodeEntryBody(reader.bytes32());
-    const index = logIndex(machine.appliedIndex + 1);
-    const entry = { index, term: term(1), opening, stamp, batches: batches.map(decodeBatch) };
-    for (const bytes of machine.apply(entry).encoded) outcomes.update(bytes);
+    for (const bytes of apply(machine, opening, reader.bytes32())) outcomes.update(bytes);
   }
   const state = createHash('sha256');
   for (const { key, value } of store.pairs) state.update(key).update(value);
@@ -90,6 +97,8 @@ function sumOf(log: Uint8Array): string {
 function writeLog({ level, hasLives }: Kind): Uint8Array {
   const random = new SeededRandom(level);
   const log = new ByteWriter();
+  /** Has applied what is written. */
+  const machine = new StateMachine(new MemoryOrderedStore());
   const next = new Map<number, number>();
   /** Of the entry that is written. */
   let index = 0;
@@ -139,7 +148,17 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       change: pick<DefinitionChange>(set, set, set, claim, { kind: 'delete' }),
     };
   };
+  const setSink = (): Encodable => {
+    const cursor = revision(Math.max(0, machine.revision - random.below(30)));
+    const body = encodeSinkBody({ mode: pick('active', 'paused'), cursor, rest: encodeUtf8('{}') });
+    return {
+      ...{ kind: 'change-definition', principal: 'alice', namespace: 'default', ...NOT_ONCE },
+      ...{ id: { kind: SINK_KIND, namespace: '', name: pick('a', 'b') }, ifVersion: undefined },
+      change: { kind: 'set', body },
+    };
+  };
   const command = (writer: ByteWriter): void => {
+    if (level >= 11 && random.below(60) === 0) return encodeCommand(writer, setSink());
     if (level >= 9 && random.below(12) === 0) return encodeCommand(writer, changeDefinition());
     if (level >= 7 && random.below(100) === 0) {
       const rules = { replaces: pick(access, access, 0), document: encodeUtf8(`{"n":${access}}`) };
@@ -260,6 +279,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     stampMs += random.below(HOUR_MS / 4);
     const body = encodeEntryBody({ stamp: logTimeMs(stampMs), epoch: 0 }, batches);
     log.u8(opening ? 1 : 0).bytes32(body);
+    apply(machine, opening, body);
   };
   let isRaised = level === 1;
   const raise = (writer: ByteWriter): void =>

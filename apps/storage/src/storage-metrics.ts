@@ -1,7 +1,7 @@
 /** Metrics of the replica. They are read at each scrape. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import type { Quota } from '@kvstore/state-machine';
+import type { Quota, SinkLag } from '@kvstore/state-machine';
 import { observeEngine } from './engine-metrics.ts';
 
 export function observeStorage(metrics: MetricRegistry, replica: Replica, group: string): void {
@@ -45,6 +45,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   );
   gauge('live_bytes', 'Bytes of live keys and their values.', () => replica.status().bytes);
   observeQuotas(metrics, replica, labels);
+  observeSinks(metrics, replica, labels);
   gauge('segments', 'Segment files.', () => replica.status().segments);
   gauge('segment_bytes', 'Bytes of segment files.', () => replica.status().segmentBytes);
   gauge('memtable_bytes', 'Bytes in memtables.', () => replica.status().memtableBytes);
@@ -143,5 +144,32 @@ function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels
     'used',
     'Keys or bytes of a namespace that has a quota, with large values that are arriving.',
     ({ keys, bytes, uploadBytes }) => ({ keys, bytes: bytes + uploadBytes }),
+  );
+}
+
+/** Why here: a storage knows every sink, also one that no gateway delivers. */
+function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
+  const observe = (name: string, help: string, read: (sink: SinkLag) => number | boolean): void =>
+    metrics.observe('gauge', `kvstore_storage_sink_${name}`, help, () =>
+      replica.sinks.map((sink) => ({
+        value: Number(read(sink)),
+        labels: { ...labels, sink: sink.name },
+      })),
+    );
+  observe(
+    'lag_revisions',
+    'Revisions after the stored cursor of a sink.',
+    (sink) => sink.revisions,
+  );
+  observe(
+    'lag_seconds',
+    'Age of the first change after the stored cursor of a sink.',
+    ({ since }) => (since === undefined ? 0 : Math.max(Date.now() - since, 0) / 1_000),
+  );
+  observe('paused', '1 while a sink is paused.', ({ mode }) => mode !== 'active');
+  observe(
+    'lost',
+    '1 if changes were compacted before a sink had delivered them.',
+    ({ hasGap, mode }) => hasGap && mode !== 'restored',
   );
 }

@@ -39,7 +39,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
-import { type Quota, type StagedTotals, StateMachine } from '@kvstore/state-machine';
+import { type Quota, type SinkLag, type StagedTotals, StateMachine } from '@kvstore/state-machine';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
 import { Beacons } from './beacons.ts';
@@ -298,6 +298,11 @@ export class Replica {
   /** With their usage, in no order. */
   get quotas(): readonly Quota[] {
     return this.#stateMachine.quotas;
+  }
+
+  /** None while the store cannot be read. */
+  get sinks(): readonly SinkLag[] {
+    return this.#serves ? this.#stateMachine.sinks : [];
   }
 
   /** Of values that consist of chunks. */

@@ -13,8 +13,9 @@
  * 8: a lease records its owner; keys of leases do not keep the revision from moving ahead.
  * 9: stored definitions, quotas, encrypted files and links.
  * 10: a store that was made from the files of a backup hides their revisions.
+ * 11: sinks, whose cursors hold history.
  */
-export const FEATURE_LEVEL = 10;
+export const FEATURE_LEVEL = 11;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { DecodeError, encodeUtf8, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
 import { hostileBytes } from '@kvstore/testing';
+import { DefinitionTable } from './definition-table.ts';
 import { ExpiryIndex } from './expiry-index.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
 import { decodeLease, encodeLease } from './lease-table.ts';
@@ -253,7 +254,8 @@ hostileBytes('stored retention', {
   decode: (bytes) => {
     const store = new MemoryStore();
     store.put(RETENTION_KEY, bytes.slice());
-    return new Retention(store, new SystemState()).retained;
+    const state = new SystemState();
+    return new Retention(store, state, new DefinitionTable(store, state)).retained;
   },
   corpus,
 });

@@ -104,7 +104,7 @@ export class Keyspace {
     this.access = new AccessRules(store, state);
     this.definitions = new DefinitionTable(store, state);
     this.quotas = new QuotaTable(store, this.definitions);
-    this.retention = new Retention(store, state);
+    this.retention = new Retention(store, state, this.definitions);
     this.uploads = new UploadTable(store, state, expiry, this.quotas);
   }
 

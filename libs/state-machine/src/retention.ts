@@ -12,10 +12,13 @@
  *   3. Every revision above the watermark has a change.
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
  *      until a command sets one.
+ *   5. The watermark does not pass the cursor of a sink that is within `HOLD_MAX`, except by `beginAt`,
+ *      which pauses every sink.
  *
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import type { DefinitionTable } from './definition-table.ts';
 import { after } from './log-time.ts';
 import {
   changeKey,
@@ -25,6 +28,13 @@ import {
   versionPrefixLength,
 } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
+import {
+  decodeSinkBody,
+  HOLD_MAX,
+  restoredSink,
+  SINK_KIND,
+  type SinkBody,
+} from './sink-cursors.ts';
 import { readWrittenAt } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 
@@ -67,14 +77,27 @@ export interface Retained extends RetentionRule {
   readonly oldestAt: LogTimeMs;
 }
 
+/** How far a sink is behind. */
+export interface SinkLag extends Pick<SinkBody, 'mode' | 'cursor'> {
+  readonly name: string;
+  /** After its cursor. */
+  readonly revisions: number;
+  /** Log time of the first of them. Undefined: there is none, or it is gone. */
+  readonly since: LogTimeMs | undefined;
+  /** Changes after its cursor are gone. */
+  readonly hasGap: boolean;
+}
+
 export class Retention {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
+  readonly #definitions: DefinitionTable;
   #rule = DEFAULT_RETENTION;
   #oldestAt = 0 as LogTimeMs;
 
   /** Throws `DecodeError`. */
-  constructor(store: OrderedStore, state: SystemState) {
+  constructor(store: OrderedStore, state: SystemState, definitions: DefinitionTable) {
+    this.#definitions = definitions;
     this.#store = store;
     this.#state = state;
     const stored = store.get(RETENTION_KEY);
@@ -89,6 +112,19 @@ export class Retention {
     const { revision, watermark: oldest, featureLevel } = this.#state;
     const rule = featureLevel < HISTORY_LEVEL ? KEEP_ALL : this.#rule;
     return { ...rule, revision, oldest, oldestAt: this.#oldestAt };
+  }
+
+  get sinks(): readonly SinkLag[] {
+    const { revision, watermark } = this.#state;
+    const stored = Array.from(this.#definitions.ofKind(SINK_KIND), ({ id, body }) => {
+      const { mode, cursor } = decodeSinkBody(body);
+      return { name: id.name, mode, cursor };
+    });
+    return stored.map(({ name, mode, cursor }) => {
+      const [revisions, hasGap] = [Math.max(revision - cursor, 0), cursor < watermark];
+      const since = hasGap || revisions === 0 ? undefined : this.#timeOf((cursor + 1) as Revision);
+      return { name, mode, cursor, revisions, since, hasGap };
+    });
   }
 
   /** Log time has moved on from `before`. Applies the rule once in each period. */
@@ -125,9 +161,11 @@ export class Retention {
     this.#applyRule();
   }
 
-  /** Drops the history before `oldest`, which must exist, as far as the last two minutes allow. */
-  compact(oldest: Revision): void {
+  /** Drops the history before `wanted`, which must exist, as far as sinks and the last two minutes allow. */
+  compact(wanted: Revision): void {
     const { watermark, logTime } = this.#state;
+    if (wanted <= watermark) return;
+    const oldest = Math.min(wanted, ...this.#holds()) as Revision;
     if (oldest <= watermark) return;
     const youngest = logTime - HISTORY_AGE_MS_MIN;
     const to = this.#timeOf(oldest) <= youngest ? oldest : this.#presentAt(youngest);
@@ -148,6 +186,20 @@ export class Retention {
     this.#state.watermark = revision;
     this.#oldestAt = logTime;
     this.#save();
+    const definitions = this.#definitions;
+    const sinks = Array.from(definitions.ofKind(SINK_KIND), (sink) => ({
+      sink,
+      body: restoredSink(sink.body),
+    }));
+    for (const { sink, body } of sinks) definitions.set(sink.id, body, sink);
+  }
+
+  /** The cursors that hold history. */
+  #holds(): readonly Revision[] {
+    const earliest = this.#state.logTime - HOLD_MAX.ageMs;
+    return this.sinks.flatMap(({ cursor, revisions, since }) =>
+      since !== undefined && since >= earliest && revisions <= HOLD_MAX.revisions ? cursor : [],
+    );
   }
 
   #applyRule(): void {

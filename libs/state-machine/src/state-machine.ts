@@ -54,7 +54,7 @@ import { type Query, runQuery } from './queries/query.ts';
 import type { Quota } from './quota-table.ts';
 import { countUsage } from './quotas.ts';
 import { withRestoredRecords } from './restore/restored-records.ts';
-import { type Retained, REVISIONS_AHEAD } from './retention.ts';
+import { type Retained, REVISIONS_AHEAD, type SinkLag } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './upload-table.ts';
@@ -174,6 +174,11 @@ export class StateMachine {
   /** With their usage, in no order. */
   get quotas(): readonly Quota[] {
     return this.#keyspace.quotas.all;
+  }
+
+  /** By name. It reads the store. */
+  get sinks(): readonly SinkLag[] {
+    return this.#keyspace.retention.sinks;
   }
 
   get retained(): Retained {

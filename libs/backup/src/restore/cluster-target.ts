@@ -3,6 +3,7 @@ import { Definitions } from '@kvstore/cluster-client';
 import {
   type Condition,
   decodeQuota,
+  definitionLevel,
   DEFINITIONS_LEVEL,
   type FoundDefinition,
   type NamespaceCount,
@@ -127,7 +128,7 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.list(QUOTA_KIND, TIMEOUT_MS);
       if (!('code' in found)) return found.map(decodeQuota);
-      if (this.#lacksDefinitions) return [];
+      if (this.#isBelow(DEFINITIONS_LEVEL)) return [];
       throw unavailable(found);
     });
   }
@@ -151,7 +152,7 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(async () => {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (done.kind !== 'failure' || done.code === 'CONDITION_FAILED') return undefined;
-      if (done.code === 'QUOTA_EXCEEDED' || this.#lacksDefinitions) return done.detail;
+      if (done.code === 'QUOTA_EXCEEDED' || this.#isBelow(definitionLevel(id))) return done.detail;
       throw unavailable(done);
     });
   }
@@ -164,10 +165,10 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(() => presentReader(this.#client)(key));
   }
 
-  /** Older processes keep the cluster below the feature level that has them. */
-  get #lacksDefinitions(): boolean {
+  /** Older processes keep the cluster below this feature level. */
+  #isBelow(level: number): boolean {
     const { featureLevel, upgradePending } = this.#client;
-    return featureLevel < DEFINITIONS_LEVEL && upgradePending.length > 0;
+    return featureLevel < level && upgradePending.length > 0;
   }
 
   /** Each write names the version that it replaces, so that it never replaces a key of a lease. */

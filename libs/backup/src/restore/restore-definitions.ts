@@ -3,12 +3,18 @@
  *
  * Invariants
  *   1. A restore of everything adds those that the cluster lacks, without their claims. The cluster
- *      keeps its own. A partial restore changes none.
+ *      keeps its own. Sinks come back paused. A partial restore changes none.
  *   2. They are added after the keys, so that a namespace which was above its quota comes back whole.
  *   3. The quotas of the cluster apply to the restore. If the keys do not fit, nothing is changed.
  */
 import type { SettingOutcome } from '@kvstore/contract';
-import { type FoundDefinition, type Quota, QUOTA_KIND } from '@kvstore/state-machine';
+import {
+  type FoundDefinition,
+  type Quota,
+  QUOTA_KIND,
+  restoredSink,
+  SINK_KIND,
+} from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { type KeyChoice, LiveKeys } from '../scratch/live-keys.ts';
@@ -51,12 +57,18 @@ export async function copyDefinitions(
   const refusals: string[] = [];
   for (const page of pagesOf(scratch, [])) {
     for (let at = 0; at < page.length; at += WRITES_AT_ONCE) {
-      const adding = page.slice(at, at + WRITES_AT_ONCE).map((each) => cluster.addDefinition(each));
+      const adding = page
+        .slice(at, at + WRITES_AT_ONCE)
+        .map((each) => cluster.addDefinition(asRestored(each)));
       refusals.push(...(await Promise.all(adding)).filter((why) => why !== undefined));
     }
   }
   if (refusals.length === 0) return undefined;
   return `${refusals.length} of the backup's quotas and other definitions were not restored. The cluster answered: ${refusals[0]}`;
+}
+
+function asRestored(found: FoundDefinition): FoundDefinition {
+  return found.id.kind === SINK_KIND ? { ...found, body: restoredSink(found.body) } : found;
 }
 
 async function expectRoom(

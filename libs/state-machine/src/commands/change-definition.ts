@@ -27,6 +27,7 @@ import { utf8Length } from '../fixed-fields.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
 import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../quota-table.ts';
 import { setQuota } from '../quotas.ts';
+import { invalidSink, SINK_KIND, SINKS_LEVEL } from '../sink-cursors.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
@@ -54,7 +55,7 @@ const NOTHING = new Uint8Array(0);
 
 export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   number: 20,
-  level: () => DEFINITIONS_LEVEL,
+  level: ({ id }) => definitionLevel(id),
   bytesMax: ({ change }) =>
     onKeyBytesMax(change.kind === 'set' ? change.body : NOTHING, []) + FIELDS_BYTES_MAX,
   encode(writer, { id, ifVersion, change }) {
@@ -114,6 +115,11 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   },
 };
 
+/** The feature level from which a definition can be stored. */
+export function definitionLevel({ kind }: DefinitionId): number {
+  return kind === SINK_KIND ? SINKS_LEVEL : DEFINITIONS_LEVEL;
+}
+
 /** Why the change is invalid. A gateway checks this first, because only valid ones can be encoded. */
 export function invalidDefinitionChange({
   id,
@@ -131,6 +137,7 @@ export function invalidDefinitionChange({
   if (change.body.length > DEFINITION_BYTES_MAX) {
     return `a definition has at most ${DEFINITION_BYTES_MAX} bytes`;
   }
+  if (id.kind === SINK_KIND) return invalidSink(id, change.body);
   return id.kind === QUOTA_KIND ? invalidQuota(id, change.body) : undefined;
 }
 

@@ -1,0 +1,68 @@
+import { logTimeMs, revision } from '@kvstore/std';
+import { change } from './definitions.test-support.ts';
+import { put, TestMachine, write } from './machine.test-support.ts';
+import { RejectCode } from './outcome.ts';
+import { startOver } from './restore/start-over.ts';
+import { encodeSinkBody, HOLD_MAX, SINK_KIND, type SinkBody } from './sink-cursors.ts';
+
+const HOUR_MS = 3_600_000;
+const idOf = (name: string) => ({ kind: SINK_KIND, namespace: '', name });
+
+function sink(name: string, cursor: number, mode: SinkBody['mode'] = 'active') {
+  const body = encodeSinkBody({ mode, cursor: revision(cursor), rest: Uint8Array.of(7) });
+  return change(idOf(name), { kind: 'set', body });
+}
+
+/** Revision n is written at hour n, and the rule keeps an hour. */
+function storeOf(revisions: number, ...sinks: ReturnType<typeof sink>[]): TestMachine {
+  const store = new TestMachine();
+  store.raise();
+  store.run([{ kind: 'set-retention', ...write, ageMs: HOUR_MS, revisions: 0 }, ...sinks]);
+  for (let n = 1; n <= revisions; n++) store.run([put('a', '')], { stamp: n * HOUR_MS });
+  return store;
+}
+
+test('the lowest cursor holds history against the rule and against a command, also if paused', () => {
+  const store = storeOf(9, sink('a', 4), sink('b', 2, 'paused'));
+  store.restart();
+  const compact = { kind: 'compact', ...write, revision: revision(8) } as const;
+  expect(store.run([compact])).toMatchObject([{ oldest: 2, revision: 9 }]);
+  expect(store.run([change(idOf('b'), { kind: 'delete' }), compact])[1]).toMatchObject({
+    oldest: 4,
+  });
+  expect(store.run([sink('a', 9), compact])[1]).toMatchObject({ oldest: 8, revision: 9 });
+});
+
+test('a hold ends when the first change after its cursor is too old, and history is freed', () => {
+  const store = storeOf(9, sink('a', 2), sink('b', 6));
+  store.clock(3 * HOUR_MS + HOLD_MAX.ageMs);
+  expect(store.machine.sinks[0]).toMatchObject({ hasGap: false, revisions: 7, since: 3 * HOUR_MS });
+  store.clock(3 * HOUR_MS + HOLD_MAX.ageMs + 10_000);
+  expect(store.machine.retained.oldest).toBe(6);
+  expect(store.machine.sinks).toMatchObject([{ hasGap: true }, { hasGap: false }]);
+});
+
+test.each<[string, (store: TestMachine) => unknown]>([
+  ['of a restore from files', ({ store }) => [...startOver(store, revision(1e9), logTimeMs(1))]],
+  ['of a recovery that has lost writes', ({ machine }) => machine.passOverLost()],
+  [
+    'of a restore',
+    (store) => store.run([{ kind: 'advance-revision', ...write, to: revision(1e9) }]),
+  ],
+])('the first revision %s pauses every sink', (_, startAgain) => {
+  const store = storeOf(0, sink('a', 0), sink('b', 0, 'paused'));
+  startAgain(store);
+  store.restart();
+  const restored = { mode: 'restored', cursor: 0, hasGap: true };
+  expect(store.machine.sinks).toMatchObject([restored, restored]);
+});
+
+test('a sink needs feature level 11, a mode and a cursor', () => {
+  const store = new TestMachine();
+  store.raise(10);
+  expect(store.run([sink('a', 0)])).toMatchObject([{ code: RejectCode.featureLevel }]);
+  store.raise(11);
+  const bodies = [new Uint8Array(8), new Uint8Array(9).fill(3), new Uint8Array(9).fill(2)];
+  const outcomes = store.run(bodies.map((body) => change(idOf('a'), { kind: 'set', body })));
+  expect(outcomes).toMatchObject(bodies.map(() => ({ code: RejectCode.invalidArgument })));
+});

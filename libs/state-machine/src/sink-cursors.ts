@@ -1,0 +1,47 @@
+/**
+ * What apply knows of sinks. A sink is a stored definition whose body begins with its cursor. The rest
+ * of the body belongs to the gateways. The cursor is no key, so storing it makes no change to deliver.
+ *
+ *   body  u8 mode · u64 cursor · the rest
+ */
+import { ByteWriter, type Revision } from '@kvstore/std';
+import type { DefinitionId } from './definition-table.ts';
+import { readU32, readU64 } from './fixed-fields.ts';
+
+export const SINK_KIND = 'feed-sink';
+export const SINKS_LEVEL = 11;
+/** Must never change. A sink holds history while it lags by no more than either. */
+export const HOLD_MAX = { ageMs: 86_400_000, revisions: 10_000_000 } as const;
+
+const MODES = ['active', 'paused', 'restored'] as const;
+const HEADER_BYTES = 9;
+
+export interface SinkBody {
+  /** `restored`: paused, because the store has started over and the changes at its cursor are gone. */
+  readonly mode: (typeof MODES)[number];
+  /** Every change up to this revision is delivered. */
+  readonly cursor: Revision;
+  readonly rest: Uint8Array;
+}
+
+export function encodeSinkBody({ mode, cursor, rest }: SinkBody): Uint8Array {
+  const writer = new ByteWriter(HEADER_BYTES + rest.length);
+  return writer.u8(MODES.indexOf(mode)).u64(cursor).raw(rest).finish();
+}
+
+/** Of a body that has passed `invalidSink`. `rest` is a view. */
+export function decodeSinkBody(body: Uint8Array): SinkBody {
+  const mode = MODES[body[0] as number] as SinkBody['mode'];
+  return { mode, cursor: readU64(body, 1) as Revision, rest: body.subarray(HEADER_BYTES) };
+}
+
+export function invalidSink({ namespace }: DefinitionId, body: Uint8Array): string | undefined {
+  if (namespace !== '') return 'the id of a sink has no namespace';
+  const hasHeader = body.length >= HEADER_BYTES && (body[0] as number) < MODES.length;
+  return hasHeader && readU32(body, 1) < 2 ** 21 ? undefined : 'a sink has a mode and a cursor';
+}
+
+/** A restored store must not write to the receivers of the original before someone says so. */
+export function restoredSink(body: Uint8Array): Uint8Array {
+  return encodeSinkBody({ ...decodeSinkBody(body), mode: 'restored' });
+}
