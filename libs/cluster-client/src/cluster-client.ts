@@ -23,6 +23,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import {
+  type ChangePosition,
   levelOf,
   type Query,
   RejectCode,
@@ -50,6 +51,7 @@ import { MemberClient } from './member-client.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
 import { ChangeRequests } from './change-requests.ts';
+import type { FeedSource, NextChanges } from './watch/change-source.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
 import { WriteTimings } from './write-timings.ts';
@@ -111,7 +113,7 @@ const ENCRYPTION_LEVEL = 9;
 const RAISE_TIMEOUT_MS = 2_000;
 const BACKUP = 'backup-1';
 
-export class ClusterClient implements KvClient {
+export class ClusterClient implements KvClient, FeedSource {
   onDecided?: NonNullable<KvClient['onDecided']>;
   tracer?: CallTracer;
   readonly #options: ClusterClientOptions;
@@ -124,6 +126,7 @@ export class ClusterClient implements KvClient {
   readonly #members: MemberClient;
   readonly #backups: BackupClient;
   readonly #features: Features;
+  readonly #changes: ChangeRequests;
   readonly #hub: WatchHub;
   readonly #access: AccessView;
 
@@ -197,12 +200,9 @@ export class ClusterClient implements KvClient {
       waitingReadsMax: WAITING_READS_MAX,
       waitingQueriesMax: WAITING_QUERIES_MAX,
     });
-    const changes = new ChangeRequests(shared);
+    this.#changes = new ChangeRequests(shared);
     this.#hub = new WatchHub({
-      source: {
-        query: (query, asked, timeoutMs) => this.query(query, asked, timeoutMs),
-        nextChanges: (at, waitMs) => changes.next(at, waitMs),
-      },
+      source: this,
       clock,
       timers,
       random,
@@ -226,6 +226,10 @@ export class ClusterClient implements KvClient {
   /** As the newest mark names them. */
   get memberNames(): readonly NodeId[] {
     return this.#routing.members;
+  }
+
+  get clusterTag(): number | undefined {
+    return this.#routing.clusterTag;
   }
 
   get outstandingBatches(): number {
@@ -350,6 +354,10 @@ export class ClusterClient implements KvClient {
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
     return this.#hub.watch(request, sink);
+  }
+
+  nextChanges(at: ChangePosition, waitMs: number): Promise<NextChanges> {
+    return this.#changes.next(at, waitMs);
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[]> {

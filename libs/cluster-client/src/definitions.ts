@@ -1,6 +1,6 @@
 /**
- * Stored definitions, as a gateway or the backup service uses them. Reads are linearizable. Every
- * answer is a value.
+ * Stored definitions, as a gateway or the backup service uses them. Reads are linearizable
+ * by default. Every answer is a value.
  *
  * Changes need feature level 9, and a single node raises its level for them. While a cluster has a
  * lower one, every call fails with UNAVAILABLE.
@@ -16,7 +16,7 @@ import {
   type Rejected,
 } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
-import { type KvClient, LINEARIZABLE } from './kv-client.ts';
+import { type KvClient, LINEARIZABLE, type QueryOptions } from './kv-client.ts';
 
 /** CONDITION_FAILED with `extra.version`, the present one: a comparison or a claim has failed. */
 type Changed = Promise<DefinitionChangedOutcome | Failure>;
@@ -33,13 +33,17 @@ export class Definitions {
   async get(id: DefinitionId, timeoutMs: number): Promise<FoundDefinition | undefined | Failure> {
     const invalid = invalidDefinitionChange({ id, change: { kind: 'delete' } });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
-    const found = await this.#read([id.kind, id.namespace, id.name], timeoutMs);
+    const found = await this.#read([id.kind, id.namespace, id.name], timeoutMs, LINEARIZABLE);
     return 'code' in found ? found : found[0];
   }
 
   /** All of a kind, by namespace and name. The time limit is for each page of 500. */
-  list(kind: string, timeoutMs: number): Promise<readonly FoundDefinition[] | Failure> {
-    return this.#read([kind], timeoutMs);
+  list(
+    kind: string,
+    timeoutMs: number,
+    options = LINEARIZABLE,
+  ): Promise<readonly FoundDefinition[] | Failure> {
+    return this.#read([kind], timeoutMs, options);
   }
 
   /** `ifVersion`: the version that it must have. 0: it must not exist. Undefined: any. */
@@ -60,16 +64,26 @@ export class Definitions {
    * Makes `holder` the one that does the background work of a definition, for `ttlMs` of log time.
    * The holder passes the returned version to its next `set`, which fails if another has claimed it since.
    */
-  claim(id: DefinitionId, holder: string, ttlMs: number, timeoutMs: number): Changed {
-    return this.#change(id, { kind: 'claim', holder, ttlMs }, undefined, timeoutMs);
+  claim(
+    id: DefinitionId,
+    holder: string,
+    ttlMs: number,
+    timeoutMs: number,
+    ifVersion?: number,
+  ): Changed {
+    return this.#change(id, { kind: 'claim', holder, ttlMs }, ifVersion, timeoutMs);
   }
 
-  async #read(prefix: readonly string[], timeoutMs: number): Promise<FoundDefinition[] | Failure> {
+  async #read(
+    prefix: readonly string[],
+    timeoutMs: number,
+    options: QueryOptions,
+  ): Promise<FoundDefinition[] | Failure> {
     const found: FoundDefinition[] = [];
     let resumeAt: Uint8Array | undefined;
     do {
       const query = { kind: 'definitions', prefix, resumeAt } as const;
-      const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
+      const answer = await this.#client.query(query, options, timeoutMs);
       if (answer.kind === 'failure') return answer;
       found.push(...answer.result.definitions);
       ({ resumeAt } = answer.result);

@@ -96,6 +96,10 @@ export class Routing {
     return this.#members;
   }
 
+  get clusterTag(): number | undefined {
+    return this.#clusterTag;
+  }
+
   get term(): Term {
     return this.#term;
   }

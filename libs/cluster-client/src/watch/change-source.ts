@@ -13,6 +13,12 @@ export interface ChangeSource {
   nextChanges(at: ChangePosition, waitMs: number): Promise<NextChanges>;
 }
 
+/** What the feed of changes needs besides a `KvClient`. */
+export interface FeedSource extends Pick<ChangeSource, 'nextChanges'> {
+  /** `clusterTagOf` its id. Undefined until a leader was heard. */
+  readonly clusterTag: number | undefined;
+}
+
 export type NextChanges =
   | { readonly kind: 'changes'; readonly result: ChangesResult }
   /** Within the time. `revision`: the store's. */
