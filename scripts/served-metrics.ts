@@ -9,6 +9,7 @@ import { MetricRegistry } from '@kvstore/metrics';
 import { eventually } from '@kvstore/testing';
 import { observeTls } from '../apps/gateway/src/tls/tls-metrics.ts';
 import { ClusterProcess } from '../test/support/cluster-process.ts';
+import { freePort } from '../test/support/free-port.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';
 
 export interface ServedMetric {
@@ -20,7 +21,7 @@ export interface ServedMetric {
   readonly apps: Set<string>;
 }
 
-/** Starts a cluster of three nodes with backups, encryption and an audit log, and stops it. */
+/** Starts a cluster of three nodes with backups, encryption, a sink and an audit log, and stops it. */
 export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   const directory = temporaryDirectory();
   const backups = join(directory.path, 'backups');
@@ -38,6 +39,12 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
       KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([
         { type: 'file', path: join(directory.path, 'audit') },
       ]),
+      KVSTORE_SINK_DESTINATIONS: JSON.stringify([
+        {
+          ...{ name: 'hook', type: 'webhook', url: `http://127.0.0.1:${await freePort()}` },
+          secret: `whsec_${randomBytes(32).toString('base64')}`,
+        },
+      ]),
       KVSTORE_LINK_PORT: '0',
     },
   });
@@ -47,6 +54,10 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
     await fetch(`${cluster.http[0]}/api/v1/admin/quotas/default`, {
       method: 'PUT',
       body: '{"keys":9}',
+    });
+    await fetch(`${cluster.http[0]}/api/v1/admin/sinks/all`, {
+      method: 'PUT',
+      body: '{"destination":"hook"}',
     });
     let metrics: readonly ServedMetric[] = [];
     // Some have series on the leader only.

@@ -57,6 +57,7 @@ async function contentOf(rest: string) {
     })),
     expiries: entries.map(({ expires_at: at }) => (at === undefined ? 0 : new Date(at).getTime())),
     ...{ namespaces, ageSeconds, quotas: (await kv.call('Status', {})).quotas },
+    sinks: (await kv.call('SinkList', {})).sinks?.map(({ name, state }) => `${name} ${state}`),
   };
 }
 
@@ -75,6 +76,7 @@ test('a point after the backup equals its restore through the log, also on nodes
   };
   await kv.call('SetRetention', { age_seconds: 30 * 86_400, revisions: 0 });
   await kv.call('QuotaSet', { namespace: 'default', keys: 100 });
+  await kv.call('SinkAdd', { name: 'old', destination: 'pull', on_gap: 'resync' });
   await write(0);
   await backUp(old);
   await write(1);
@@ -106,6 +108,7 @@ test('a point after the backup equals its restore through the log, also on nodes
     true,
     [{ used_keys: expected.keys.length }],
   ]);
+  expect(expected.sinks).toEqual(['old paused']);
   await byLog.stop();
 
   const node = await start('files');

@@ -244,6 +244,7 @@ test('a protected store comes back protected, with its settings, and a lock stay
   for (const namespace of ['one', 'two']) await kv.call('Put', { namespace, key: 'k', value: 'v' });
   await kv.call('SetRetention', month);
   await kv.call('QuotaSet', { namespace: 'two', bytes: 1 });
+  await kv.call('SinkAdd', { name: 'old', destination: 'pull', on_gap: 'resync' });
   await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*', 'backup:*'] });
   await kv.call('UserSet', { username: 'ann', roles: ['admin'], password });
   expect(backup(old, 'now', ...asAnn).status).toBe(0);
@@ -276,6 +277,9 @@ test('a protected store comes back protected, with its settings, and a lock stay
   expect(await kv.call('LockGet', { name: 'job/lock' })).toMatchObject({ lease });
   expect(await kv.call('Retention', {})).toMatchObject(month);
   expect(await kv.call('LimitList', {})).toMatchObject({ limits: [{ namespace: 'batch' }] });
+  expect(await kv.call('SinkList', {})).toMatchObject({
+    sinks: [{ name: 'old', state: 'paused' }],
+  });
   const above = { namespace: 'two', bytes: 1, used_keys: 1, used_bytes: 2, used_percent: 200 };
   expect(await kv.call('Status', {})).toMatchObject({ quotas: [above] });
   await expect(kv.namespace('two').put('more', '')).rejects.toMatchObject({

@@ -11,6 +11,7 @@ import {
   OpenGateways,
   Service,
   type ServiceParts,
+  type Stores,
 } from '@kvstore/service';
 import { refusalBeforeRoute } from './http/authentication.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
@@ -48,6 +49,13 @@ export interface GatewayOptions
    * refused unread.
    */
   readonly bodiesBytesMax?: number;
+  /** Undefined: it delivers no sinks. */
+  readonly sinks?: SinkDelivery | undefined;
+}
+
+export interface SinkDelivery {
+  readonly destinations: readonly string[];
+  start(stores: Stores): { stop(): Promise<void> };
 }
 
 /** Time limit for the answers of all members to `/readyz?verbose`. */
@@ -65,6 +73,7 @@ export class Gateway {
   readonly #grpc: GrpcServer;
   readonly #sockets: WebSockets;
   readonly #openGateways: OpenGateways | undefined;
+  #delivery: ReturnType<SinkDelivery['start']> | undefined;
 
   private constructor(
     options: GatewayOptions,
@@ -125,6 +134,7 @@ export class Gateway {
       throw error;
     }
     this.#openGateways?.start();
+    this.#delivery = this.#options.sinks?.start(this.service.stores);
     return this;
   }
 
@@ -138,11 +148,15 @@ export class Gateway {
     this.#openGateways?.stop();
     // Why first: a watch never ends by itself, and would keep its connection open for the whole
     // time.
-    this.service.watches.stop();
+    this.service.stop();
     // Why in the same turn: a GraphQL client subscribes again after an interruption, but not after
     // an error.
     this.#sockets.stop(graceMs);
-    await Promise.all([this.http.close(graceMs), this.#grpc.close(graceMs)]);
+    await Promise.all([
+      this.http.close(graceMs),
+      this.#grpc.close(graceMs),
+      this.#delivery?.stop(),
+    ]);
     await this.service.audit?.log.close();
   }
 }

@@ -84,13 +84,21 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
         await import('./open-audit.ts')
       ).openAudit(start, host.cluster, { client, access, health, metrics })
     : undefined;
+  const sinks =
+    config.sinkDestinations &&
+    (await (await import('./open-sinks.ts')).openSinks(start, host.cluster, { client, metrics }));
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit });
-  const plain = plainAtGateway(config, tls !== undefined, audit?.log.plainPlaces);
+  const plain = plainAtGateway(
+    config,
+    tls !== undefined,
+    audit?.log.plainPlaces,
+    sinks?.plainPlaces,
+  );
   logPlainTraffic(log, plain);
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
-    ...{ client, access, audit, tls, self, imports, metrics, health, log },
+    ...{ client, access, audit, sinks, tls, self, imports, metrics, health, log },
     host: config.host,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,

@@ -17,7 +17,7 @@ import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { ControlTransport, Self, type HttpLimits, type Problem } from '@kvstore/nest-kit';
 import { HealthRegistry } from '@kvstore/process';
-import { Gateway } from '../src/gateway.ts';
+import { Gateway, type SinkDelivery } from '../src/gateway.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
 import { MemoryKvClient } from './memory-kv-client.ts';
 
@@ -41,6 +41,8 @@ export class GatewayHarness {
   monitor = new RequestMonitor(this.metrics);
   /** Set it before `start`. */
   audit: RequestAudit | undefined;
+  /** Set it before `start`. */
+  sinks: SinkDelivery | undefined;
   #gateway: Gateway | undefined;
 
   async start(
@@ -71,6 +73,7 @@ export class GatewayHarness {
       access: this.access,
       tls: this.tls,
       audit: this.audit,
+      sinks: this.sinks,
       self: new Self('gateway', 'gateway-1'),
       control: testControl(this.log),
       metrics: this.metrics,

@@ -58,6 +58,7 @@ export class MemoryKvClient implements KvClient {
   notReady: string | undefined;
   upgradePending: readonly string[] = [];
   featureLevel = FEATURE_LEVEL;
+  readonly clusterTag = 0xc1;
   /** While this is set, it is returned instead of carrying out anything. */
   failing: Failure | undefined;
   nodes: readonly NodeStatus[] = [];
@@ -91,7 +92,11 @@ export class MemoryKvClient implements KvClient {
     this.failing = undefined;
   }
 
-  async write(request: WriteRequest, timeoutMs: number, allowedBy = 0): Promise<WriteResult> {
+  async write(
+    request: WriteRequest,
+    timeoutMs: number,
+    allowedBy = this.access?.revision ?? 0,
+  ): Promise<WriteResult> {
     await Promise.resolve();
     this.lastWrite = request;
     this.lastTimeoutMs = timeoutMs;

@@ -11,6 +11,7 @@ export { fileDescriptors, standardDescriptors } from './gen/descriptors.ts';
 export type * from './gen/messages.ts';
 export { decodeJson } from './json/decode-json.ts';
 export { encodeJson, jsonParts } from './json/encode-json.ts';
+export { isoTime } from './json/iso-time.ts';
 export { literal } from './literal.ts';
 export { JsonWriter } from './json/json-writer.ts';
 export { parseJson } from './json/parse-json.ts';

@@ -5,7 +5,8 @@
  *
  * Invariants
  *   1. A handler reaches the cluster only through the `Store` of its caller, which checks every
- *      command and query against the access rules.
+ *      command and query against the access rules. Those of sinks have that `Store` judge first, and
+ *      then read the feed directly.
  *   2. Every call is answered once and recorded once, whatever is thrown.
  *   3. Only the handler is always awaited. Other steps return a promise only if they have to wait.
  */
@@ -38,6 +39,7 @@ import type {
   InputOf,
   OperationContext,
   OutputOf,
+  SinkContext,
 } from './operations/operation.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
 
@@ -66,6 +68,7 @@ export interface CallsParts {
   readonly authenticator: Authenticator;
   readonly stores: Stores;
   readonly restoreAccess: RestoreAccess;
+  readonly sinks: SinkContext;
   readonly identity: GatewayIdentity;
   readonly monitor: RequestMonitor;
   /** Undefined: there is no audit log. */
@@ -189,7 +192,7 @@ export class Calls {
   }
 
   #contextOf(call: Call, { caller, client, kv }: Store): OperationContext {
-    const { authenticator, identity, monitor, restoreAccess } = this.#parts;
+    const { authenticator, identity, monitor, restoreAccess, sinks } = this.#parts;
     return {
       call,
       caller,
@@ -201,6 +204,7 @@ export class Calls {
       logins: authenticator.logins,
       recent: monitor.recent,
       restoreAccess,
+      sinks,
     };
   }
 }

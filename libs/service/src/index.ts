@@ -68,6 +68,7 @@ export type {
   WholeListing,
 } from './operations/operation.ts';
 export { Service, type ServiceParts } from './service.ts';
+export { refusalOfOwner } from './sinks/feed-access.ts';
 export { type BackupDuties, clusterStatus, type GatewayIdentity } from './status/cluster-status.ts';
 export { monitorMasterKeys } from './status/key-monitor.ts';
 export {
@@ -81,6 +82,7 @@ export {
   asJson,
   asMessage,
   type Before,
+  eventOf,
   eventsOf,
   jsonOf,
   messageOf,

@@ -1,5 +1,5 @@
 /** The public API over one client of the cluster: all that a protocol needs. */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { FeedSource, KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { RestoreAccess, type RestoreAccessParts } from './access/restore-access.ts';
 import { Stores } from './access/stores.ts';
@@ -14,7 +14,9 @@ import { Watches } from './watch/watches.ts';
 
 export interface ServiceParts
   extends RestoreAccessParts, Pick<CallsParts, 'identity' | 'monitor' | 'audit' | 'log'> {
-  readonly client: KvClient;
+  readonly client: KvClient & FeedSource;
+  /** Undefined: sinks have no destinations here. */
+  readonly sinks?: { readonly destinations: readonly string[] } | undefined;
   readonly metrics: MetricRegistry;
 }
 
@@ -28,6 +30,7 @@ export class Service {
   readonly monitor: RequestMonitor;
   /** For requests that a protocol refuses before they become calls. */
   readonly audit: RequestAudit | undefined;
+  readonly #stop = new AbortController();
 
   constructor(parts: ServiceParts) {
     const { client, access, authenticator, identity, monitor, metrics } = parts;
@@ -39,7 +42,16 @@ export class Service {
     this.stores = new Stores(client, this.kv, access);
     this.watches = new Watches(this.stores, authenticator, metrics, parts.audit);
     const restoreAccess = new RestoreAccess(parts);
-    this.calls = new Calls({ ...parts, stores: this.stores, restoreAccess });
+    const { stores } = this;
+    const destinations = parts.sinks?.destinations ?? [];
+    const sinks = { client, stores, destinations, stopping: this.#stop.signal };
+    this.calls = new Calls({ ...parts, stores, restoreAccess, sinks });
     observeValues(metrics, this.kv.values, identity.gateway);
+  }
+
+  /** Ends the watches, and the requests that wait for changes. */
+  stop(): void {
+    this.#stop.abort();
+    this.watches.stop();
   }
 }

@@ -42,6 +42,8 @@ export type Write =
       readonly quota: { readonly keys?: number; readonly bytes?: number };
       readonly namespace?: string;
     }
+  /** Adds a sink of this name, whose reader pulls all keys. */
+  | { readonly sink: string }
   | { readonly passMs: number }
   /** Drops all history before the present, two minutes later. */
   | { readonly compact: true };

@@ -12,6 +12,15 @@ import { namespaces } from './cases/namespaces.ts';
 import { quotaDelete, quotaGet, quotaList, quotaSet } from './cases/quotas.ts';
 import { compact, retention, setRetention } from './cases/retention.ts';
 import { setTtl } from './cases/set-ttl.ts';
+import {
+  changes,
+  sinkAdd,
+  sinkGet,
+  sinkList,
+  sinkPause,
+  sinkRemove,
+  sinkResume,
+} from './cases/sinks.ts';
 import { transaction } from './cases/transaction.ts';
 
 /**
@@ -55,6 +64,13 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   QuotaGet: quotaGet,
   QuotaList: quotaList,
   QuotaDelete: quotaDelete,
+  Changes: changes,
+  SinkAdd: sinkAdd,
+  SinkGet: sinkGet,
+  SinkList: sinkList,
+  SinkPause: sinkPause,
+  SinkResume: sinkResume,
+  SinkRemove: sinkRemove,
   BackupList: backupList,
   Backup: backup,
   BackupVerify: backupVerify,

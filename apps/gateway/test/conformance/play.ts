@@ -40,7 +40,12 @@ export async function play(
   return results;
 }
 
-async function write({ client }: GatewayHarness, step: Write): Promise<void> {
+async function write(gateway: GatewayHarness, step: Write): Promise<void> {
+  const { client } = gateway;
+  if ('sink' in step) {
+    const added = await gateway.put(`/api/v1/admin/sinks/${step.sink}`, '{"destination":"pull"}');
+    return expect(added.status).toBe(200);
+  }
   if ('passMs' in step) {
     client.nowMs += step.passMs;
     return;

@@ -41,6 +41,10 @@ type KVStoreClient interface {
 	// not reach back so far: list the keys, and watch from the revision of the listing.
 	// Example: {"prefix": "gr"}
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (KVStore_WatchClient, error)
+	// Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
+	// CURSOR_INVALID for a cursor of another cluster.
+	// Example: {"only_namespace": "shop", "limit": 10}
+	Changes(ctx context.Context, in *ChangesRequest, opts ...grpc.CallOption) (*ChangesResponse, error)
 	// Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(ctx context.Context, in *SetTtlRequest, opts ...grpc.CallOption) (*SetTtlResponse, error)
@@ -132,6 +136,26 @@ type KVStoreClient interface {
 	// Removes the quota of a namespace. It succeeds also when there is none.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error)
+	// Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
+	// 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+	// Example: {"name": "search", "destination": "pull", "only_namespace": "shop"}
+	SinkAdd(ctx context.Context, in *SinkAddRequest, opts ...grpc.CallOption) (*SinkAddResponse, error)
+	// Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none.
+	// Example: {"name": "search"}
+	SinkGet(ctx context.Context, in *SinkGetRequest, opts ...grpc.CallOption) (*SinkGetResponse, error)
+	// Lists all sinks, with their state and their lag.
+	// Example: {}
+	SinkList(ctx context.Context, in *SinkListRequest, opts ...grpc.CallOption) (*SinkListResponse, error)
+	// Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history.
+	// Example: {"name": "search"}
+	SinkPause(ctx context.Context, in *SinkPauseRequest, opts ...grpc.CallOption) (*SinkPauseResponse, error)
+	// Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
+	// gone, unless it resyncs.
+	// Example: {"name": "search"}
+	SinkResume(ctx context.Context, in *SinkResumeRequest, opts ...grpc.CallOption) (*SinkResumeResponse, error)
+	// Removes a sink, which frees the history that it holds. It succeeds also when there is none.
+	// Example: {"name": "search"}
+	SinkRemove(ctx context.Context, in *SinkRemoveRequest, opts ...grpc.CallOption) (*SinkRemoveResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error)
@@ -300,6 +324,15 @@ func (x *kVStoreWatchClient) Recv() (*WatchResponse, error) {
 		return nil, err
 	}
 	return m, nil
+}
+
+func (c *kVStoreClient) Changes(ctx context.Context, in *ChangesRequest, opts ...grpc.CallOption) (*ChangesResponse, error) {
+	out := new(ChangesResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Changes", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
 }
 
 func (c *kVStoreClient) SetTtl(ctx context.Context, in *SetTtlRequest, opts ...grpc.CallOption) (*SetTtlResponse, error) {
@@ -503,6 +536,60 @@ func (c *kVStoreClient) QuotaList(ctx context.Context, in *QuotaListRequest, opt
 func (c *kVStoreClient) QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error) {
 	out := new(QuotaDeleteResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/QuotaDelete", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SinkAdd(ctx context.Context, in *SinkAddRequest, opts ...grpc.CallOption) (*SinkAddResponse, error) {
+	out := new(SinkAddResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SinkAdd", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SinkGet(ctx context.Context, in *SinkGetRequest, opts ...grpc.CallOption) (*SinkGetResponse, error) {
+	out := new(SinkGetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SinkGet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SinkList(ctx context.Context, in *SinkListRequest, opts ...grpc.CallOption) (*SinkListResponse, error) {
+	out := new(SinkListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SinkList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SinkPause(ctx context.Context, in *SinkPauseRequest, opts ...grpc.CallOption) (*SinkPauseResponse, error) {
+	out := new(SinkPauseResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SinkPause", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SinkResume(ctx context.Context, in *SinkResumeRequest, opts ...grpc.CallOption) (*SinkResumeResponse, error) {
+	out := new(SinkResumeResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SinkResume", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SinkRemove(ctx context.Context, in *SinkRemoveRequest, opts ...grpc.CallOption) (*SinkRemoveResponse, error) {
+	out := new(SinkRemoveResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SinkRemove", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -735,6 +822,10 @@ type KVStoreServer interface {
 	// not reach back so far: list the keys, and watch from the revision of the listing.
 	// Example: {"prefix": "gr"}
 	Watch(*WatchRequest, KVStore_WatchServer) error
+	// Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
+	// CURSOR_INVALID for a cursor of another cluster.
+	// Example: {"only_namespace": "shop", "limit": 10}
+	Changes(context.Context, *ChangesRequest) (*ChangesResponse, error)
 	// Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(context.Context, *SetTtlRequest) (*SetTtlResponse, error)
@@ -826,6 +917,26 @@ type KVStoreServer interface {
 	// Removes the quota of a namespace. It succeeds also when there is none.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error)
+	// Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
+	// 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+	// Example: {"name": "search", "destination": "pull", "only_namespace": "shop"}
+	SinkAdd(context.Context, *SinkAddRequest) (*SinkAddResponse, error)
+	// Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none.
+	// Example: {"name": "search"}
+	SinkGet(context.Context, *SinkGetRequest) (*SinkGetResponse, error)
+	// Lists all sinks, with their state and their lag.
+	// Example: {}
+	SinkList(context.Context, *SinkListRequest) (*SinkListResponse, error)
+	// Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history.
+	// Example: {"name": "search"}
+	SinkPause(context.Context, *SinkPauseRequest) (*SinkPauseResponse, error)
+	// Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
+	// gone, unless it resyncs.
+	// Example: {"name": "search"}
+	SinkResume(context.Context, *SinkResumeRequest) (*SinkResumeResponse, error)
+	// Removes a sink, which frees the history that it holds. It succeeds also when there is none.
+	// Example: {"name": "search"}
+	SinkRemove(context.Context, *SinkRemoveRequest) (*SinkRemoveResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error)
@@ -928,6 +1039,9 @@ func (UnimplementedKVStoreServer) Namespaces(context.Context, *NamespacesRequest
 func (UnimplementedKVStoreServer) Watch(*WatchRequest, KVStore_WatchServer) error {
 	return status.Errorf(codes.Unimplemented, "method Watch not implemented")
 }
+func (UnimplementedKVStoreServer) Changes(context.Context, *ChangesRequest) (*ChangesResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Changes not implemented")
+}
 func (UnimplementedKVStoreServer) SetTtl(context.Context, *SetTtlRequest) (*SetTtlResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SetTtl not implemented")
 }
@@ -996,6 +1110,24 @@ func (UnimplementedKVStoreServer) QuotaList(context.Context, *QuotaListRequest) 
 }
 func (UnimplementedKVStoreServer) QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method QuotaDelete not implemented")
+}
+func (UnimplementedKVStoreServer) SinkAdd(context.Context, *SinkAddRequest) (*SinkAddResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SinkAdd not implemented")
+}
+func (UnimplementedKVStoreServer) SinkGet(context.Context, *SinkGetRequest) (*SinkGetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SinkGet not implemented")
+}
+func (UnimplementedKVStoreServer) SinkList(context.Context, *SinkListRequest) (*SinkListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SinkList not implemented")
+}
+func (UnimplementedKVStoreServer) SinkPause(context.Context, *SinkPauseRequest) (*SinkPauseResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SinkPause not implemented")
+}
+func (UnimplementedKVStoreServer) SinkResume(context.Context, *SinkResumeRequest) (*SinkResumeResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SinkResume not implemented")
+}
+func (UnimplementedKVStoreServer) SinkRemove(context.Context, *SinkRemoveRequest) (*SinkRemoveResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SinkRemove not implemented")
 }
 func (UnimplementedKVStoreServer) MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberList not implemented")
@@ -1203,6 +1335,24 @@ type kVStoreWatchServer struct {
 
 func (x *kVStoreWatchServer) Send(m *WatchResponse) error {
 	return x.ServerStream.SendMsg(m)
+}
+
+func _KVStore_Changes_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ChangesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Changes(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Changes",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Changes(ctx, req.(*ChangesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
 }
 
 func _KVStore_SetTtl_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
@@ -1615,6 +1765,114 @@ func _KVStore_QuotaDelete_Handler(srv interface{}, ctx context.Context, dec func
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).QuotaDelete(ctx, req.(*QuotaDeleteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SinkAdd_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SinkAddRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SinkAdd(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SinkAdd",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SinkAdd(ctx, req.(*SinkAddRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SinkGet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SinkGetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SinkGet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SinkGet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SinkGet(ctx, req.(*SinkGetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SinkList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SinkListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SinkList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SinkList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SinkList(ctx, req.(*SinkListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SinkPause_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SinkPauseRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SinkPause(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SinkPause",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SinkPause(ctx, req.(*SinkPauseRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SinkResume_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SinkResumeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SinkResume(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SinkResume",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SinkResume(ctx, req.(*SinkResumeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SinkRemove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SinkRemoveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SinkRemove(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SinkRemove",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SinkRemove(ctx, req.(*SinkRemoveRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2044,6 +2302,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 			Handler:    _KVStore_Namespaces_Handler,
 		},
 		{
+			MethodName: "Changes",
+			Handler:    _KVStore_Changes_Handler,
+		},
+		{
 			MethodName: "SetTtl",
 			Handler:    _KVStore_SetTtl_Handler,
 		},
@@ -2134,6 +2396,30 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "QuotaDelete",
 			Handler:    _KVStore_QuotaDelete_Handler,
+		},
+		{
+			MethodName: "SinkAdd",
+			Handler:    _KVStore_SinkAdd_Handler,
+		},
+		{
+			MethodName: "SinkGet",
+			Handler:    _KVStore_SinkGet_Handler,
+		},
+		{
+			MethodName: "SinkList",
+			Handler:    _KVStore_SinkList_Handler,
+		},
+		{
+			MethodName: "SinkPause",
+			Handler:    _KVStore_SinkPause_Handler,
+		},
+		{
+			MethodName: "SinkResume",
+			Handler:    _KVStore_SinkResume_Handler,
+		},
+		{
+			MethodName: "SinkRemove",
+			Handler:    _KVStore_SinkRemove_Handler,
 		},
 		{
 			MethodName: "MemberList",

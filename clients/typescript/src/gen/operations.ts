@@ -167,6 +167,61 @@ export interface ListResponse {
   readonly prefixes?: readonly string[];
 }
 
+export interface Change {
+  /**
+   * "put", "delete" or "expire". After the last two there is no value. A sink also has "reset": drop your copy of its
+   * range, whose namespace and prefix are in `namespace` and `key`; the keys as of mod_revision follow.
+   */
+  readonly type?: string;
+  readonly namespace?: string;
+  readonly key?: string;
+  readonly value?: string;
+  readonly content_type?: string;
+  readonly content_encoding?: string;
+  readonly tags?: Readonly<Record<string, string>>;
+  /** Of a put: 1 when it created the key. */
+  readonly version?: number;
+  readonly create_revision?: number;
+  readonly mod_revision?: number;
+  readonly expires_at?: string;
+  /** The key before the change, where it was asked for and was there. */
+  readonly previous?: Entry;
+  /** As in an entry: the size of a value that is too large for this answer. */
+  readonly omitted_bytes?: number;
+  /** Not in a watch: "<cluster>:<revision>:<n>". It is the same whenever the change is read again. */
+  readonly id?: string;
+  /** Not in a watch: when it happened. */
+  readonly time?: string;
+  /** Not in a watch: the key expires with this lease. */
+  readonly lease?: number;
+  /** Of its bytes: without it they are text. */
+  readonly encoding?: 'utf8' | 'base64';
+}
+
+export interface ChangesRequest {
+  /** `next` of the page before, the id of a change, or a revision. Empty: the present, or the cursor of the sink. */
+  readonly after?: string;
+  /** Empty: all namespaces. With a prefix: "default". */
+  readonly only_namespace?: string;
+  /** Only keys that begin with it. Empty: all. */
+  readonly prefix?: string;
+  /** A sink with the destination "pull", which has its own namespace and prefix. `after` becomes its cursor. */
+  readonly sink?: string;
+  /** How long to wait for a change if there is none, at most 60 seconds; 0: do not wait. */
+  readonly wait_seconds?: number;
+  /** Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow. */
+  readonly limit?: number;
+}
+
+export interface ChangesResponse {
+  /** In the order of their revisions. */
+  readonly changes?: readonly Change[];
+  /** `after` of the next request. It also moves past changes of other keys. */
+  readonly next?: string;
+  /** More changes may be there already. */
+  readonly more?: boolean;
+}
+
 export interface HistoryRequest {
   readonly namespace?: string;
   readonly key?: string;
@@ -702,6 +757,98 @@ export interface QuotaDeleteRequest {
 }
 
 export interface QuotaDeleteResponse {
+  readonly existed?: boolean;
+}
+
+export interface Sink {
+  readonly name?: string;
+  readonly destination?: string;
+  /** Empty: all namespaces. */
+  readonly only_namespace?: string;
+  readonly prefix?: string;
+  /** "stop" or "resync". */
+  readonly on_gap?: string;
+  /** It carries only what this principal may read. */
+  readonly owner?: string;
+  readonly reader?: string;
+  /** "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied" or "lost". */
+  readonly state?: string;
+  /** Why it does not deliver, and what to do. */
+  readonly detail?: string;
+  /** Every change up to this revision is delivered. */
+  readonly cursor?: number;
+  /** Revisions after the cursor, of any key. */
+  readonly lag?: number;
+  /** The gateway that delivers it. */
+  readonly gateway?: string;
+  /** When it last sent the present keys in place of changes that it had not delivered. */
+  readonly resynced_at?: string;
+}
+
+export interface SinkAddRequest {
+  readonly name: string;
+  /** The name of an entry of `sinks.destinations` in the configuration of the gateways, or "pull". */
+  readonly destination: string;
+  /** Empty: all namespaces. With a prefix: "default". */
+  readonly only_namespace?: string;
+  /** Only keys that begin with it. Empty: all. */
+  readonly prefix?: string;
+  /** Sends "reset" and the present keys first. */
+  readonly snapshot?: boolean;
+  /** Begins after this cursor or revision. Empty: now. */
+  readonly after?: string;
+  /** If changes are gone before it has delivered them: "stop", or "resync" with "reset" and the present keys. Empty: "stop". */
+  readonly on_gap?: string;
+  /** Of "pull": a principal that may read it without cluster:write. Empty: none. */
+  readonly reader?: string;
+}
+
+export interface SinkAddResponse {
+  readonly sink?: Sink;
+}
+
+export interface SinkGetRequest {
+  readonly name: string;
+}
+
+export interface SinkGetResponse {
+  readonly sink?: Sink;
+}
+
+export interface SinkListRequest {}
+
+export interface SinkListResponse {
+  /** By name. */
+  readonly sinks?: readonly Sink[];
+  /** The destinations that this gateway has. */
+  readonly destinations?: readonly string[];
+}
+
+export interface SinkPauseRequest {
+  readonly name: string;
+}
+
+export interface SinkPauseResponse {
+  readonly sink?: Sink;
+}
+
+export interface SinkResumeRequest {
+  readonly name: string;
+  /** Begins again with "reset" and the present keys. */
+  readonly resync?: boolean;
+  /** Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor. */
+  readonly after?: string;
+}
+
+export interface SinkResumeResponse {
+  readonly sink?: Sink;
+}
+
+export interface SinkRemoveRequest {
+  readonly name: string;
+}
+
+export interface SinkRemoveResponse {
   readonly existed?: boolean;
 }
 
@@ -1305,6 +1452,11 @@ export interface Operations {
   readonly History: { readonly request: HistoryRequest; readonly reply: HistoryResponse };
   /** Lists the namespaces that have a key, and how much is in each. */
   readonly Namespaces: { readonly request: NamespacesRequest; readonly reply: NamespacesResponse };
+  /**
+   * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
+   * CURSOR_INVALID for a cursor of another cluster.
+   */
+  readonly Changes: { readonly request: ChangesRequest; readonly reply: ChangesResponse };
   /** Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key. */
   readonly SetTtl: { readonly request: SetTtlRequest; readonly reply: SetTtlResponse };
   /**
@@ -1369,6 +1521,24 @@ export interface Operations {
   readonly QuotaList: { readonly request: QuotaListRequest; readonly reply: QuotaListResponse };
   /** Removes the quota of a namespace. It succeeds also when there is none. */
   readonly QuotaDelete: { readonly request: QuotaDeleteRequest; readonly reply: QuotaDeleteResponse };
+  /**
+   * Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
+   * 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+   */
+  readonly SinkAdd: { readonly request: SinkAddRequest; readonly reply: SinkAddResponse };
+  /** Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none. */
+  readonly SinkGet: { readonly request: SinkGetRequest; readonly reply: SinkGetResponse };
+  /** Lists all sinks, with their state and their lag. */
+  readonly SinkList: { readonly request: SinkListRequest; readonly reply: SinkListResponse };
+  /** Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history. */
+  readonly SinkPause: { readonly request: SinkPauseRequest; readonly reply: SinkPauseResponse };
+  /**
+   * Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
+   * gone, unless it resyncs.
+   */
+  readonly SinkResume: { readonly request: SinkResumeRequest; readonly reply: SinkResumeResponse };
+  /** Removes a sink, which frees the history that it holds. It succeeds also when there is none. */
+  readonly SinkRemove: { readonly request: SinkRemoveRequest; readonly reply: SinkRemoveResponse };
   /** Lists the members of the cluster. */
   readonly MemberList: { readonly request: MemberListRequest; readonly reply: MemberListResponse };
   /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
@@ -1442,6 +1612,7 @@ export const routes = {
   List: {"method":"GET","path":"/api/v1/keys","body":"","answer":"","once":false,"namespaced":true},
   History: {"method":"GET","path":"/api/v1/history/{key=**}","body":"","answer":"","once":false,"namespaced":true},
   Namespaces: {"method":"GET","path":"/api/v1/namespaces","body":"","answer":"","once":false,"namespaced":false},
+  Changes: {"method":"GET","path":"/api/v1/changes","body":"","answer":"","once":false,"namespaced":false},
   SetTtl: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"","answer":"","once":true,"namespaced":true},
   DeleteRange: {"method":"DELETE","path":"/api/v1/keys","body":"","answer":"","once":true,"namespaced":true},
   BatchPut: {"method":"POST","path":"/api/v1/batch/put","body":"*","answer":"","once":true,"namespaced":true},
@@ -1465,6 +1636,12 @@ export const routes = {
   QuotaGet: {"method":"GET","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"quota","once":false,"namespaced":true},
   QuotaList: {"method":"GET","path":"/api/v1/admin/quotas","body":"","answer":"","once":false,"namespaced":false},
   QuotaDelete: {"method":"DELETE","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"","once":false,"namespaced":true},
+  SinkAdd: {"method":"PUT","path":"/api/v1/admin/sinks/{name}","body":"*","answer":"sink","once":false,"namespaced":false},
+  SinkGet: {"method":"GET","path":"/api/v1/admin/sinks/{name}","body":"","answer":"sink","once":false,"namespaced":false},
+  SinkList: {"method":"GET","path":"/api/v1/admin/sinks","body":"","answer":"","once":false,"namespaced":false},
+  SinkPause: {"method":"POST","path":"/api/v1/admin/sinks/{name}/pause","body":"*","answer":"sink","once":false,"namespaced":false},
+  SinkResume: {"method":"POST","path":"/api/v1/admin/sinks/{name}/resume","body":"*","answer":"sink","once":false,"namespaced":false},
+  SinkRemove: {"method":"DELETE","path":"/api/v1/admin/sinks/{name}","body":"","answer":"","once":false,"namespaced":false},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},
   Invite: {"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":"","once":false,"namespaced":false},

@@ -183,6 +183,7 @@ function queryInto(query: URLSearchParams, operation: string, name: string, valu
     );
     if (!isNone || operation === 'SetTtl') query.set('ttl', isNone ? 'none' : `${ms}ms`);
   } else if (value !== '' && value !== 0 && value !== false) {
-    query.set(name, scalarText(value, name));
+    if (name === 'wait_seconds') query.set('wait', `${scalarText(value, name)}s`);
+    else query.set(name, scalarText(value, name));
   }
 }

@@ -10,6 +10,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "History": "Lists the versions of a key. The newest comes first; removals are among them.",
     "Namespaces": "Lists the namespaces that have a key, and how much is in each.",
     "Watch": "Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does not reach back so far: list the keys, and watch from the revision of the listing.",
+    "Changes": "Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone, CURSOR_INVALID for a cursor of another cluster.",
     "SetTtl": "Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.",
     "DeleteRange": "Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one revision.",
     "BatchPut": "Writes up to 1,000 keys. Each has a result of its own.",
@@ -33,6 +34,12 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaGet": "Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none.",
     "QuotaList": "Lists all quotas, and their usage.",
     "QuotaDelete": "Removes the quota of a namespace. It succeeds also when there is none.",
+    "SinkAdd": "Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.",
+    "SinkGet": "Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none.",
+    "SinkList": "Lists all sinks, with their state and their lag.",
+    "SinkPause": "Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history.",
+    "SinkResume": "Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are gone, unless it resyncs.",
+    "SinkRemove": "Removes a sink, which frees the history that it holds. It succeeds also when there is none.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
     "Invite": "Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds. CONDITION_FAILED: the cluster has nats-servers.",
@@ -102,10 +109,22 @@ export const declarationTexts = (): DeclarationTexts => ({
     "WatchRequest.progress_ms": "Between two answers without changes while nothing happens; 0: 10 seconds. At least 100.",
     "WatchResponse.revision": "All changes up to it have been delivered now. The first answer says where the watch begins.",
     "WatchResponse.events": "What happened in this revision, in the order of the operations. None: nothing happened since the answer before.",
-    "Change.type": "\"put\", \"delete\" or \"expire\". After the last two there is no value.",
+    "Change.type": "\"put\", \"delete\" or \"expire\". After the last two there is no value. A sink also has \"reset\": drop your copy of its range, whose namespace and prefix are in `namespace` and `key`; the keys as of mod_revision follow.",
     "Change.version": "Of a put: 1 when it created the key.",
     "Change.previous": "The key before the change, where it was asked for and was there.",
     "Change.omitted_bytes": "As in an entry: the size of a value that is too large for this answer.",
+    "Change.id": "Not in a watch: \"<cluster>:<revision>:<n>\". It is the same whenever the change is read again.",
+    "Change.time": "Not in a watch: when it happened.",
+    "Change.lease": "Not in a watch: the key expires with this lease.",
+    "ChangesRequest.after": "`next` of the page before, the id of a change, or a revision. Empty: the present, or the cursor of the sink.",
+    "ChangesRequest.only_namespace": "Empty: all namespaces. With a prefix: \"default\".",
+    "ChangesRequest.prefix": "Only keys that begin with it. Empty: all.",
+    "ChangesRequest.sink": "A sink with the destination \"pull\", which has its own namespace and prefix. `after` becomes its cursor.",
+    "ChangesRequest.wait_seconds": "How long to wait for a change if there is none, at most 60 seconds; 0: do not wait.",
+    "ChangesRequest.limit": "Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow.",
+    "ChangesResponse.changes": "In the order of their revisions.",
+    "ChangesResponse.next": "`after` of the next request. It also moves past changes of other keys.",
+    "ChangesResponse.more": "More changes may be there already.",
     "HistoryRequest.limit": "Versions in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too.",
     "HistoryRequest.cursor": "next_cursor of the page before.",
     "HistoryRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
@@ -184,6 +203,26 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaSetRequest.keys": "The most keys that it may have. Unset: unlimited. 0 allows none.",
     "QuotaSetRequest.bytes": "The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed.",
     "QuotaListResponse.quotas": "By namespace.",
+    "Sink.only_namespace": "Empty: all namespaces.",
+    "Sink.on_gap": "\"stop\" or \"resync\".",
+    "Sink.owner": "It carries only what this principal may read.",
+    "Sink.state": "\"running\", \"snapshot\", \"waiting\" (for a gateway), \"paused\", \"failing\", \"blocked\", \"denied\" or \"lost\".",
+    "Sink.detail": "Why it does not deliver, and what to do.",
+    "Sink.cursor": "Every change up to this revision is delivered.",
+    "Sink.lag": "Revisions after the cursor, of any key.",
+    "Sink.gateway": "The gateway that delivers it.",
+    "Sink.resynced_at": "When it last sent the present keys in place of changes that it had not delivered.",
+    "SinkAddRequest.destination": "The name of an entry of `sinks.destinations` in the configuration of the gateways, or \"pull\".",
+    "SinkAddRequest.only_namespace": "Empty: all namespaces. With a prefix: \"default\".",
+    "SinkAddRequest.prefix": "Only keys that begin with it. Empty: all.",
+    "SinkAddRequest.snapshot": "Sends \"reset\" and the present keys first.",
+    "SinkAddRequest.after": "Begins after this cursor or revision. Empty: now.",
+    "SinkAddRequest.on_gap": "If changes are gone before it has delivered them: \"stop\", or \"resync\" with \"reset\" and the present keys. Empty: \"stop\".",
+    "SinkAddRequest.reader": "Of \"pull\": a principal that may read it without cluster:write. Empty: none.",
+    "SinkListResponse.sinks": "By name.",
+    "SinkListResponse.destinations": "The destinations that this gateway has.",
+    "SinkResumeRequest.resync": "Begins again with \"reset\" and the present keys.",
+    "SinkResumeRequest.after": "Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor.",
     "BackupStatus.running": "Whether a backup service runs.",
     "BackupStatus.standby": "Nodes that take over when it is removed or lost.",
     "Capacity": "One resource of a node: how much of it is used, and how much will be.",
@@ -369,6 +408,12 @@ export const declarationTexts = (): DeclarationTexts => ({
         "prefix": "gr"
       }
     ],
+    "Changes": [
+      {
+        "only_namespace": "shop",
+        "limit": 10
+      }
+    ],
     "SetTtl": [
       {
         "key": "greeting",
@@ -534,6 +579,36 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaDelete": [
       {
         "namespace": "shop"
+      }
+    ],
+    "SinkAdd": [
+      {
+        "name": "search",
+        "destination": "pull",
+        "only_namespace": "shop"
+      }
+    ],
+    "SinkGet": [
+      {
+        "name": "search"
+      }
+    ],
+    "SinkList": [
+      {}
+    ],
+    "SinkPause": [
+      {
+        "name": "search"
+      }
+    ],
+    "SinkResume": [
+      {
+        "name": "search"
+      }
+    ],
+    "SinkRemove": [
+      {
+        "name": "search"
       }
     ],
     "MemberList": [

@@ -37,6 +37,9 @@ export const itemWriters = {
     if (from.expires_at != null) to.entryTime(11, from.expires_at);
     if (from.previous) to.entryMessage(12, itemWriters.Entry, from.previous);
     if (from.omitted_bytes != null) to.entryInt(13, from.omitted_bytes);
+    if (from.id != null) to.entryText(14, from.id);
+    if (from.time != null) to.entryTime(15, from.time);
+    if (from.lease != null) to.entryInt(16, from.lease);
   },
   BatchPutResult(to: ProtoWriter, from: Draft<messages.BatchPutResult>): void {
     if (from.key) to.entryText(1, from.key);

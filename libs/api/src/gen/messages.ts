@@ -181,7 +181,10 @@ export interface WatchRequest {
 }
 
 export interface Change {
-  /** "put", "delete" or "expire". After the last two there is no value. */
+  /**
+   * "put", "delete" or "expire". After the last two there is no value. A sink also has "reset": drop your copy of its
+   * range, whose namespace and prefix are in `namespace` and `key`; the keys as of mod_revision follow.
+   */
   readonly type: string;
   readonly namespace: string;
   readonly key: string;
@@ -198,6 +201,12 @@ export interface Change {
   readonly previous: Entry | undefined;
   /** As in an entry: the size of a value that is too large for this answer. */
   readonly omitted_bytes: number | undefined;
+  /** Not in a watch: "<cluster>:<revision>:<n>". It is the same whenever the change is read again. */
+  readonly id: string | undefined;
+  /** Not in a watch: when it happened. */
+  readonly time: number | undefined;
+  /** Not in a watch: the key expires with this lease. */
+  readonly lease: number | undefined;
 }
 
 export interface WatchResponse {
@@ -205,6 +214,30 @@ export interface WatchResponse {
   readonly revision: number;
   /** What happened in this revision, in the order of the operations. None: nothing happened since the answer before. */
   readonly events: readonly Change[];
+}
+
+export interface ChangesRequest {
+  /** `next` of the page before, the id of a change, or a revision. Empty: the present, or the cursor of the sink. */
+  readonly after: string;
+  /** Empty: all namespaces. With a prefix: "default". */
+  readonly only_namespace: string;
+  /** Only keys that begin with it. Empty: all. */
+  readonly prefix: string;
+  /** A sink with the destination "pull", which has its own namespace and prefix. `after` becomes its cursor. */
+  readonly sink: string;
+  /** How long to wait for a change if there is none, at most 60 seconds; 0: do not wait. */
+  readonly wait_seconds: number;
+  /** Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow. */
+  readonly limit: number;
+}
+
+export interface ChangesResponse {
+  /** In the order of their revisions. */
+  readonly changes: readonly Change[];
+  /** `after` of the next request. It also moves past changes of other keys. */
+  readonly next: string;
+  /** More changes may be there already. */
+  readonly more: boolean;
 }
 
 export interface HistoryRequest {
@@ -728,6 +761,98 @@ export interface QuotaDeleteRequest {
 }
 
 export interface QuotaDeleteResponse {
+  readonly existed: boolean;
+}
+
+export interface Sink {
+  readonly name: string;
+  readonly destination: string;
+  /** Empty: all namespaces. */
+  readonly only_namespace: string;
+  readonly prefix: string;
+  /** "stop" or "resync". */
+  readonly on_gap: string;
+  /** It carries only what this principal may read. */
+  readonly owner: string;
+  readonly reader: string | undefined;
+  /** "running", "snapshot", "waiting" (for a gateway), "paused", "failing", "blocked", "denied" or "lost". */
+  readonly state: string;
+  /** Why it does not deliver, and what to do. */
+  readonly detail: string | undefined;
+  /** Every change up to this revision is delivered. */
+  readonly cursor: number;
+  /** Revisions after the cursor, of any key. */
+  readonly lag: number;
+  /** The gateway that delivers it. */
+  readonly gateway: string | undefined;
+  /** When it last sent the present keys in place of changes that it had not delivered. */
+  readonly resynced_at: number | undefined;
+}
+
+export interface SinkAddRequest {
+  readonly name: string;
+  /** The name of an entry of `sinks.destinations` in the configuration of the gateways, or "pull". */
+  readonly destination: string;
+  /** Empty: all namespaces. With a prefix: "default". */
+  readonly only_namespace: string;
+  /** Only keys that begin with it. Empty: all. */
+  readonly prefix: string;
+  /** Sends "reset" and the present keys first. */
+  readonly snapshot: boolean;
+  /** Begins after this cursor or revision. Empty: now. */
+  readonly after: string;
+  /** If changes are gone before it has delivered them: "stop", or "resync" with "reset" and the present keys. Empty: "stop". */
+  readonly on_gap: string;
+  /** Of "pull": a principal that may read it without cluster:write. Empty: none. */
+  readonly reader: string;
+}
+
+export interface SinkAddResponse {
+  readonly sink: Sink | undefined;
+}
+
+export interface SinkGetRequest {
+  readonly name: string;
+}
+
+export interface SinkGetResponse {
+  readonly sink: Sink | undefined;
+}
+
+export type SinkListRequest = Readonly<Record<never, never>>;
+
+export interface SinkListResponse {
+  /** By name. */
+  readonly sinks: readonly Sink[];
+  /** The destinations that this gateway has. */
+  readonly destinations: readonly string[];
+}
+
+export interface SinkPauseRequest {
+  readonly name: string;
+}
+
+export interface SinkPauseResponse {
+  readonly sink: Sink | undefined;
+}
+
+export interface SinkResumeRequest {
+  readonly name: string;
+  /** Begins again with "reset" and the present keys. */
+  readonly resync: boolean;
+  /** Continues after this cursor, id or revision, and skips what is before. Empty: after its own cursor. */
+  readonly after: string;
+}
+
+export interface SinkResumeResponse {
+  readonly sink: Sink | undefined;
+}
+
+export interface SinkRemoveRequest {
+  readonly name: string;
+}
+
+export interface SinkRemoveResponse {
   readonly existed: boolean;
 }
 

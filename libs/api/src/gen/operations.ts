@@ -134,10 +134,26 @@ const Change = message('Change', [
   ['expires_at', 11, 'time', 'optional'],
   ['previous', 12, Entry, 'optional'],
   ['omitted_bytes', 13, 'uint64', 'optional'],
+  ['id', 14, 'text', 'optional'],
+  ['time', 15, 'time', 'optional'],
+  ['lease', 16, 'uint64', 'optional'],
 ]);
 const WatchResponse = message('WatchResponse', [
   ['revision', 1, 'uint64', 'one'],
   ['events', 2, Change, 'list'],
+]);
+const ChangesRequest = message('ChangesRequest', [
+  ['after', 1, 'text', 'one'],
+  ['only_namespace', 2, 'text', 'one'],
+  ['prefix', 3, 'text', 'one'],
+  ['sink', 4, 'text', 'one'],
+  ['wait_seconds', 5, 'int64', 'one'],
+  ['limit', 6, 'uint32', 'one'],
+]);
+const ChangesResponse = message('ChangesResponse', [
+  ['changes', 1, Change, 'list'],
+  ['next', 2, 'text', 'one'],
+  ['more', 3, 'bool', 'one'],
 ]);
 const HistoryRequest = message('HistoryRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -504,6 +520,65 @@ const QuotaDeleteRequest = message('QuotaDeleteRequest', [
   ['namespace', 1, 'text', 'required'],
 ]);
 const QuotaDeleteResponse = message('QuotaDeleteResponse', [
+  ['existed', 1, 'bool', 'one'],
+]);
+const Sink = message('Sink', [
+  ['name', 1, 'text', 'one'],
+  ['destination', 2, 'text', 'one'],
+  ['only_namespace', 3, 'text', 'one'],
+  ['prefix', 4, 'text', 'one'],
+  ['on_gap', 5, 'text', 'one'],
+  ['owner', 6, 'text', 'one'],
+  ['reader', 7, 'text', 'optional'],
+  ['state', 8, 'text', 'one'],
+  ['detail', 9, 'text', 'optional'],
+  ['cursor', 10, 'uint64', 'one'],
+  ['lag', 11, 'uint64', 'one'],
+  ['gateway', 12, 'text', 'optional'],
+  ['resynced_at', 13, 'time', 'optional'],
+]);
+const SinkAddRequest = message('SinkAddRequest', [
+  ['name', 1, 'text', 'required'],
+  ['destination', 2, 'text', 'required'],
+  ['only_namespace', 3, 'text', 'one'],
+  ['prefix', 4, 'text', 'one'],
+  ['snapshot', 5, 'bool', 'one'],
+  ['after', 6, 'text', 'one'],
+  ['on_gap', 7, 'text', 'one'],
+  ['reader', 8, 'text', 'one'],
+]);
+const SinkAddResponse = message('SinkAddResponse', [
+  ['sink', 1, Sink, 'optional'],
+]);
+const SinkGetRequest = message('SinkGetRequest', [
+  ['name', 1, 'text', 'required'],
+]);
+const SinkGetResponse = message('SinkGetResponse', [
+  ['sink', 1, Sink, 'optional'],
+]);
+const SinkListRequest = message('SinkListRequest', []);
+const SinkListResponse = message('SinkListResponse', [
+  ['sinks', 1, Sink, 'list'],
+  ['destinations', 2, 'text', 'list'],
+]);
+const SinkPauseRequest = message('SinkPauseRequest', [
+  ['name', 1, 'text', 'required'],
+]);
+const SinkPauseResponse = message('SinkPauseResponse', [
+  ['sink', 1, Sink, 'optional'],
+]);
+const SinkResumeRequest = message('SinkResumeRequest', [
+  ['name', 1, 'text', 'required'],
+  ['resync', 2, 'bool', 'one'],
+  ['after', 3, 'text', 'one'],
+]);
+const SinkResumeResponse = message('SinkResumeResponse', [
+  ['sink', 1, Sink, 'optional'],
+]);
+const SinkRemoveRequest = message('SinkRemoveRequest', [
+  ['name', 1, 'text', 'required'],
+]);
+const SinkRemoveResponse = message('SinkRemoveResponse', [
   ['existed', 1, 'bool', 'one'],
 ]);
 const MetricsRequest = message('MetricsRequest', []);
@@ -927,6 +1002,17 @@ export const operations = {
     request: NamespacesRequest,
     reply: NamespacesResponse,
   } as Operation<messages.NamespacesRequest, messages.NamespacesResponse>,
+  /**
+   * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
+   * CURSOR_INVALID for a cursor of another cluster.
+   */
+  Changes: {
+    name: 'Changes',
+    path: '/kvstore.v1.KVStore/Changes',
+    routes: [{"method":"GET","path":"/api/v1/changes","body":"","answer":""}],
+    request: ChangesRequest,
+    reply: ChangesResponse,
+  } as Operation<messages.ChangesRequest, messages.ChangesResponse>,
   /** Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key. */
   SetTtl: {
     name: 'SetTtl',
@@ -1129,6 +1215,60 @@ export const operations = {
     request: QuotaDeleteRequest,
     reply: QuotaDeleteResponse,
   } as Operation<messages.QuotaDeleteRequest, messages.QuotaDeleteResponse>,
+  /**
+   * Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
+   * 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
+   */
+  SinkAdd: {
+    name: 'SinkAdd',
+    path: '/kvstore.v1.KVStore/SinkAdd',
+    routes: [{"method":"PUT","path":"/api/v1/admin/sinks/{name}","body":"*","answer":"sink"}],
+    request: SinkAddRequest,
+    reply: SinkAddResponse,
+  } as Operation<messages.SinkAddRequest, messages.SinkAddResponse>,
+  /** Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none. */
+  SinkGet: {
+    name: 'SinkGet',
+    path: '/kvstore.v1.KVStore/SinkGet',
+    routes: [{"method":"GET","path":"/api/v1/admin/sinks/{name}","body":"","answer":"sink"}],
+    request: SinkGetRequest,
+    reply: SinkGetResponse,
+  } as Operation<messages.SinkGetRequest, messages.SinkGetResponse>,
+  /** Lists all sinks, with their state and their lag. */
+  SinkList: {
+    name: 'SinkList',
+    path: '/kvstore.v1.KVStore/SinkList',
+    routes: [{"method":"GET","path":"/api/v1/admin/sinks","body":"","answer":""}],
+    request: SinkListRequest,
+    reply: SinkListResponse,
+  } as Operation<messages.SinkListRequest, messages.SinkListResponse>,
+  /** Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history. */
+  SinkPause: {
+    name: 'SinkPause',
+    path: '/kvstore.v1.KVStore/SinkPause',
+    routes: [{"method":"POST","path":"/api/v1/admin/sinks/{name}/pause","body":"*","answer":"sink"}],
+    request: SinkPauseRequest,
+    reply: SinkPauseResponse,
+  } as Operation<messages.SinkPauseRequest, messages.SinkPauseResponse>,
+  /**
+   * Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are
+   * gone, unless it resyncs.
+   */
+  SinkResume: {
+    name: 'SinkResume',
+    path: '/kvstore.v1.KVStore/SinkResume',
+    routes: [{"method":"POST","path":"/api/v1/admin/sinks/{name}/resume","body":"*","answer":"sink"}],
+    request: SinkResumeRequest,
+    reply: SinkResumeResponse,
+  } as Operation<messages.SinkResumeRequest, messages.SinkResumeResponse>,
+  /** Removes a sink, which frees the history that it holds. It succeeds also when there is none. */
+  SinkRemove: {
+    name: 'SinkRemove',
+    path: '/kvstore.v1.KVStore/SinkRemove',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/sinks/{name}","body":"","answer":""}],
+    request: SinkRemoveRequest,
+    reply: SinkRemoveResponse,
+  } as Operation<messages.SinkRemoveRequest, messages.SinkRemoveResponse>,
   /** Lists the members of the cluster. */
   MemberList: {
     name: 'MemberList',

@@ -14,6 +14,7 @@ export function plainAtGateway(
   config: Config,
   hasTls: boolean,
   plainAudit: readonly string[] = [],
+  plainSinks: readonly string[] = [],
 ): readonly PlainTraffic[] {
   const { host, tracingEndpoint } = config;
   const ports = isLoopback(host)
@@ -26,7 +27,11 @@ export function plainAtGateway(
     what: `audit records to ${place}`,
     remedy: 'use a tls:// address',
   }));
-  return [...ports, ...plainOverHttp('traces', tracingEndpoint), ...audit];
+  const sinks = plainSinks.map((place) => ({
+    what: `changes to ${place}`,
+    remedy: 'use TLS in sinks.destinations',
+  }));
+  return [...ports, ...plainOverHttp('traces', tracingEndpoint), ...audit, ...sinks];
 }
 
 export function plainToBackups(config: Config): readonly PlainTraffic[] {

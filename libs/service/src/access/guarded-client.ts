@@ -48,6 +48,7 @@ import {
   needsOfGet,
   needsOfMembers,
   needsOfQuery,
+  needsOfSinks,
   needsOfStatus,
   needsOfWatch,
   needsOfWrite,
@@ -91,6 +92,10 @@ export class GuardedClient implements KvClient {
     return this.#caller.principal;
   }
 
+  get caller(): Caller {
+    return this.#caller;
+  }
+
   get notReady(): string | undefined {
     return this.#client.notReady;
   }
@@ -112,6 +117,16 @@ export class GuardedClient implements KvClient {
   /** For what tells of the cluster without asking it here. By the rules that are known. */
   get refusalOfStatus(): Failure | undefined {
     return this.#refusal(needsOfStatus, undefined);
+  }
+
+  /** For what the feed has read without this client. By the rules that are known. */
+  refusalOfQuery(query: Query): Promise<Failure | undefined> {
+    return this.#judge(needsOfQuery, query);
+  }
+
+  /** Whether it may change sinks. */
+  refusalOfSinks(timeoutMs: number): Promise<Failure | undefined> {
+    return this.#judgeNow(needsOfSinks, undefined, timeoutMs);
   }
 
   async write(request: WriteRequest, timeoutMs: number): Promise<WriteResult> {

@@ -146,6 +146,10 @@ export function needsOfBackups(request: BackupRequest): readonly Need[] {
   return [backups, of('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
 }
 
+export function needsOfSinks(): readonly Need[] {
+  return [CLUSTER_WRITE];
+}
+
 export function needsOfStatus(): readonly Need[] {
   return [CLUSTER_READ];
 }

@@ -30,11 +30,15 @@ const KEY_FIELDS = [
   'failure',
   'compare',
 ];
-const DATA_PARAMETERS = ['prefix', 'start', 'end', 'lease', 'revision', 'from_revision'];
+const DATA_PARAMETERS = [
+  ...['prefix', 'start', 'end', 'lease', 'revision', 'from_revision'],
+  ...['only_namespace', 'sink', 'after'],
+];
 const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   ...['namespace', 'node', 'role', 'permissions'],
   ...['username', 'roles', 'auth_method', 'namespace_prefix', 'namespaces'],
   ...['id', 'time', 'backup', 'only_namespace', 'prefix', 'from'],
+  ...['name', 'destination', 'after', 'on_gap', 'reader'],
 ]);
 
 /** Of an operation on keys, leases or locks. */

@@ -5,7 +5,7 @@ import { operationNames, operationOf } from '@kvstore/api';
 export const WAIT = 'wait';
 
 /** They wait for other clients. */
-export const WAITING: ReadonlySet<string> = new Set([WAIT, 'lockacquire']);
+export const WAITING: ReadonlySet<string> = new Set([WAIT, 'lockacquire', 'changes']);
 
 /** They are about the cluster, and wait for members that do not answer. */
 export const ADMINISTRATIVE: ReadonlySet<string> = new Set(

@@ -19,6 +19,7 @@ import type { Handlers } from './operation.ts';
 import { quotaHandlers } from './quotas.ts';
 import { compact, retention, setRetention } from './retention.ts';
 import { setTtl } from './set-ttl.ts';
+import { sinkHandlers } from './sinks.ts';
 import { status } from './status.ts';
 import { transaction } from './transaction.ts';
 
@@ -45,6 +46,7 @@ export const handlers: Handlers = {
   Compact: compact,
   AuditAnchors: auditAnchors,
   ...quotaHandlers,
+  ...sinkHandlers,
   ...memberHandlers,
   Invite: invite,
   ...encryptionHandlers,

@@ -4,13 +4,19 @@
  * before the operation and encodes after it.
  */
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
-import type { DeleteRequest, GetRequest, PutRequest } from '@kvstore/cluster-client';
+import type {
+  DeleteRequest,
+  FeedSource,
+  GetRequest,
+  KvClient,
+  PutRequest,
+} from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { Logins } from '../access/logins.ts';
 import type { RestoreAccess } from '../access/restore-access.ts';
-import type { Store } from '../access/stores.ts';
+import type { Store, Stores } from '../access/stores.ts';
 import type { Credentials } from '../auth/authenticator.ts';
 import type { DeleteOptions, Found } from '../kv/kv-api.ts';
 import type { RequestFacts } from '../monitoring/request-log.ts';
@@ -50,6 +56,17 @@ export interface WholeListing {
   readonly parts: AsyncIterable<Uint8Array>;
 }
 
+export interface SinkContext {
+  /** Without access checks. A handler first asks the client of its caller. */
+  readonly client: KvClient & FeedSource;
+  /** For the permissions of a sink's owner. */
+  readonly stores: Stores;
+  /** The names of `sinks.destinations`. */
+  readonly destinations: readonly string[];
+  /** Aborts when the gateway stops. */
+  readonly stopping: AbortSignal;
+}
+
 /** `kv` has the operations on one key, with all checks of the contract. */
 export interface OperationContext extends Store {
   readonly call: Call;
@@ -61,6 +78,7 @@ export interface OperationContext extends Store {
   /** See `Authenticator`. */
   readonly logins?: Logins | undefined;
   readonly restoreAccess: RestoreAccess;
+  readonly sinks: SinkContext;
   /** Time limit for the whole operation. Already checked. */
   readonly timeoutMs: number;
 }

@@ -26,10 +26,7 @@ export function eventsOf(
   return changes.map((change, at) => eventOf(change, before?.[at]));
 }
 
-function eventOf(
-  { namespace, key, record }: Change,
-  before: KvEntry | undefined,
-): Draft<ShownChange> {
+export function eventOf({ namespace, key, record }: Change, before?: KvEntry): Draft<ShownChange> {
   const name = textOf(key);
   const previous = before && entryOf(namespace, name, before);
   const { modRevision } = record;

@@ -53,7 +53,7 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   return { namespace, kind: 'key', key: bytes };
 }
 
-function boundOf(name: string, text: string): Uint8Array {
+export function boundOf(name: string, text: string): Uint8Array {
   const bytes = bytesOf(text);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(

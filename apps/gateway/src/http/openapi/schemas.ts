@@ -22,6 +22,8 @@ type Side = 'request' | 'answer';
 const ALWAYS_THERE: Readonly<Record<string, readonly string[]>> = {
   // With `keys_only` an entry has only these; in a history it may be a removal.
   Entry: ['key', 'mod_revision'],
+  // A removal has no more.
+  Change: ['type', 'namespace', 'key', 'mod_revision'],
   ListResponse: ['entries', 'revision'],
   PutResponse: ['key', 'namespace', 'version', 'revision', 'created_at', 'updated_at'],
   BatchGetResult: ['key', 'status'],

@@ -1,0 +1,132 @@
+/** Commands for sinks and the feed. As for a restore, only `--namespace` or a prefix limits them to one namespace. */
+import type { ReplyOf } from '@kvstore/client';
+import type { Arguments } from '@kvstore/config';
+import { notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+import type { Row } from '../output.ts';
+import { secondsOf, type Session } from '../session.ts';
+
+type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
+
+const PREFIX = { value: 'PREFIX', text: 'only keys that begin with it' };
+const ALL = 'Without --namespace and --prefix it has the changes of all namespaces.';
+
+const add: ClientCommand = {
+  name: 'sink add',
+  usage: 'NAME DESTINATION',
+  operations: ['SinkAdd'],
+  summary: 'Delivers changes to a webhook, JetStream, Kafka or a reader that pulls',
+  details: `DESTINATION is a name of sinks.destinations in the configuration of the gateways, or pull. ${ALL}`,
+  options: {
+    prefix: PREFIX,
+    snapshot: { text: 'send the present keys first' },
+    after: { value: 'CURSOR', text: 'begin after this cursor or revision, not now' },
+    'on-gap': { value: 'stop|resync', text: 'if changes are gone before it has delivered them' },
+    reader: { value: 'USER', text: 'of pull: who may read it without cluster:write' },
+  },
+  async run(session, given) {
+    const [name = '', destination = ''] = given.words;
+    const { sink = {} } = await session.kv.call('SinkAdd', {
+      ...{ name, destination, ...rangeOf(session, given), snapshot: given.has('snapshot') },
+      after: given.text('after') ?? '',
+      on_gap: given.text('on-gap') ?? '',
+      reader: given.text('reader') ?? '',
+    });
+    await show(session, [sink]);
+  },
+};
+
+const list: ClientCommand = {
+  name: 'sink list',
+  usage: '',
+  operations: ['SinkList'],
+  async run(session) {
+    const { sinks = [] } = await session.kv.call('SinkList', {});
+    await show(session, sinks);
+  },
+};
+
+const ofOne = (name: string, operation: 'SinkGet' | 'SinkPause'): ClientCommand => ({
+  name,
+  usage: 'NAME',
+  operations: [operation],
+  async run(session, { words: [name = ''] }) {
+    const { sink = {} } = await session.kv.call(operation, { name });
+    await show(session, [sink]);
+  },
+});
+
+const resume: ClientCommand = {
+  name: 'sink resume',
+  usage: 'NAME',
+  operations: ['SinkResume'],
+  options: {
+    resync: { text: 'begin again with reset and the present keys' },
+    after: { value: 'CURSOR', text: 'skip to after this cursor, event id or revision' },
+  },
+  async run(session, given) {
+    const [name = ''] = given.words;
+    const request = { name, resync: given.has('resync'), after: given.text('after') ?? '' };
+    const { sink = {} } = await session.kv.call('SinkResume', request);
+    await show(session, [sink]);
+  },
+};
+
+const changes: ClientCommand = {
+  name: 'changes',
+  usage: '',
+  operations: ['Changes'],
+  printsTables: false,
+  details: `It prints the page as JSON: pass its \`next\` as --after to continue. ${ALL}`,
+  options: {
+    after: { value: 'CURSOR', text: 'a cursor, an event id or a revision; else the present' },
+    prefix: PREFIX,
+    sink: { value: 'NAME', text: 'a pull sink; --after becomes its cursor' },
+    wait: { value: 'DURATION', text: 'for a change, if there is none; at most 60s' },
+    limit: { value: 'NUMBER', text: 'changes in the page, at most 1000' },
+  },
+  async run(session, given) {
+    const [wait, sink] = [given.text('wait'), given.text('sink')];
+    const seconds = wait === undefined ? 0 : secondsOf(wait, '--wait');
+    const request = {
+      ...(sink === undefined || given.has('namespace') || given.has('prefix')
+        ? rangeOf(session, given)
+        : {}),
+      ...{
+        after: given.text('after') ?? '',
+        sink: sink ?? '',
+        limit: given.number('limit', 1) ?? 0,
+      },
+      ...(seconds > 0 && { wait_seconds: seconds }),
+    };
+    const options = seconds > 0 ? { timeout: `${seconds + 10}s` as const } : {};
+    await session.output.json(await session.kv.call('Changes', request, options));
+  },
+};
+
+export const sinkCommands: readonly ClientCommand[] = [
+  ...[add, list, ofOne('sink get', 'SinkGet'), ofOne('sink pause', 'SinkPause'), resume],
+  changes,
+];
+
+function rangeOf({ namespace }: Session, given: Arguments) {
+  const prefix = given.text('prefix') ?? '';
+  const isOne = prefix !== '' || given.has('namespace');
+  if (!isOne && process.env['KVSTORE_NAMESPACE']) {
+    notice(
+      'warning: it has all namespaces, whatever KVSTORE_NAMESPACE says: --namespace picks one',
+    );
+  }
+  return { only_namespace: isOne ? namespace : '', prefix };
+}
+
+async function show({ output }: Session, sinks: readonly Sink[]): Promise<void> {
+  await output.rows(sinks.map((sink) => (output.isJson ? { ...sink } : rowOf(sink))));
+  for (const { name, detail } of sinks) if (detail) notice(`${name}: ${detail}`);
+}
+
+function rowOf(sink: Sink): Row {
+  const { name, destination, only_namespace: namespace, prefix = '', state, cursor, lag } = sink;
+  const keys = namespace ? `${namespace}/${prefix}*` : 'all';
+  return { name, destination, keys, state, cursor, lag, gateway: sink.gateway ?? '' };
+}

@@ -1,0 +1,254 @@
+/** Sinks of a whole gateway with users: a webhook that misbehaves, owners who lose their rights, and readers that pull. */
+import 'reflect-metadata';
+import { createHmac, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { KvClient } from '@kvstore/client';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { eventOf, refusalOfOwner } from '@kvstore/service';
+import { configuredDestinations, Dispatcher } from '@kvstore/sinks';
+import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userAuthenticator } from '../../test-support/user-authenticator.ts';
+
+interface CloudEvent {
+  readonly id: string;
+  readonly data: { readonly key: string };
+}
+
+const password = 'correct horse battery';
+const key = randomBytes(32);
+const ROLES = {
+  admin: ['kvstore:*', 'cluster:*'],
+  maker: ['cluster:write', 'kvstore:*:own/*'],
+  reader: ['kvstore:*:pull/*'],
+  other: ['kvstore:*:pull/*'],
+};
+
+const gateway = new GatewayHarness();
+const as = (username?: keyof typeof ROLES): KvClient =>
+  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
+    ...{ retry: false, timeout: '60s' },
+    ...(username && { user: { username, password } }),
+  });
+let admin: KvClient;
+/** First deliveries of the present test. */
+const received = new Map<string, CloudEvent>();
+const earlier = new Set<string>();
+/** Returns whether it has dealt with the request. */
+let misbehave: ((body: string, answer: ServerResponse) => unknown) | undefined;
+
+const receiver = createServer((request, answer) => {
+  const take = (bytes: Buffer): unknown => {
+    const [body, { headers }] = [bytes.toString(), request];
+    const signed = `${String(headers['webhook-id'])}.${String(headers['webhook-timestamp'])}.${body}`;
+    const signature = `v1,${createHmac('sha256', key).update(signed).digest('base64')}`;
+    if (headers['webhook-signature'] !== signature) return answer.writeHead(401).end();
+    if (misbehave?.(body, answer)) return undefined;
+    for (const event of JSON.parse(body) as CloudEvent[]) {
+      if (!earlier.has(event.id)) received.set(event.id, event);
+    }
+    return answer.end();
+  };
+  buffer(request).then(take, () => undefined);
+});
+
+const hook = (more: object = {}) => ({
+  ...{ name: 'hook', type: 'webhook', secret: '${SECRET}', max_event_size: '128KB' },
+  ...{
+    url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/in?token=hidden`,
+    ...more,
+  },
+});
+const env = { SECRET: `whsec_${key.toString('base64')}` };
+
+beforeAll(async () => {
+  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  const destinations = await configuredDestinations([hook()], env);
+  const { client, metrics, log } = gateway;
+  // Claims are then valid by the wall clock.
+  client.nowMs = Date.now() + 3_600_000;
+  const after = (ms: number, callback: () => void) => realTimers.after(ms / 20, callback);
+  gateway.sinks = {
+    destinations: ['hook'],
+    start: (stores) =>
+      new Dispatcher({
+        ...{ gateway: 'gateway-1', cluster: 'dev', client, destinations, metrics, log },
+        ...{ clock: realClock, timers: { ...realTimers, after }, show: eventOf },
+        refusalOf: (sink) => refusalOfOwner(stores, sink),
+      }),
+  };
+  await gateway.start({}, [], userAuthenticator(gateway, { password: async () => true }));
+  admin = as('admin');
+  for (const [role, permissions] of Object.entries(ROLES)) {
+    const by = role === 'admin' ? as() : admin;
+    await by.call('RoleSet', { role, permissions });
+    await by.call('UserSet', { username: role, roles: [role], password });
+  }
+  await as('maker').call('SinkAdd', { name: 'out', destination: 'hook', prefix: 'own/' });
+}, 60_000);
+
+beforeEach(() => {
+  misbehave = undefined;
+  for (const id of received.keys()) earlier.add(id);
+  received.clear();
+});
+
+afterAll(async () => {
+  await gateway.close();
+  receiver.close().closeAllConnections();
+});
+
+const keys = (): string[] => [...received.values()].map(({ data }) => data.key);
+const untilReceived = (key: string) => eventually(`${key} arrives`, () => keys().includes(key));
+
+function metric(name: string): number {
+  const family = gateway.metrics
+    .families()
+    .find((each) => each.name === `kvstore_gateway_sink_${name}`);
+  return (family!.series[0] as { readonly value: number }).value;
+}
+
+async function untilState(state: string, detail = /^/): Promise<string> {
+  let shown = '';
+  await eventually(
+    () => `the sink is ${state}: ${shown}`,
+    async () => {
+      const { sink } = await admin.call('SinkGet', { name: 'out' });
+      shown = sink?.detail ?? '';
+      return sink?.state === state && detail.test(shown);
+    },
+  );
+  return shown;
+}
+
+test('events are signed CloudEvents, and a value that is too large for anyone is left out', async () => {
+  misbehave = (body, answer) => body.length > 50_000 && answer.writeHead(413).end();
+  const sizes = [16 * 1024 * 1024, 200_000, 60_000];
+  for (const size of sizes) await admin.put(`own/${size}`, 'x'.repeat(size));
+  await admin.put('elsewhere', '');
+  const { revision } = await admin.put('own/small', 'é');
+  await untilReceived('own/small');
+  expect([...received.values()]).toMatchObject([
+    ...sizes.map((size) => ({ data: { omitted_bytes: size } })),
+    {
+      ...{ specversion: '1.0', id: `00000000000c1:${revision}:0`, source: '/kvstore/dev' },
+      ...{ type: 'kvstore.put', subject: 'default/own/small' },
+      time: new Date(gateway.client.nowMs).toISOString(),
+      data: { value: 'é', encoding: 'utf8', version: 1, mod_revision: revision },
+    },
+  ]);
+}, 60_000);
+
+test.each<[string, typeof misbehave, string, RegExp]>([
+  [
+    'redirects',
+    (_, answer) => answer.writeHead(307, { location: '/else' }).end(),
+    'blocked',
+    /307.*not followed/,
+  ],
+  ['hangs', () => true, 'failing', /no answer within 10 s/],
+  ['fails', (_, answer) => answer.writeHead(503).end(), 'failing', /503/],
+])(
+  'a receiver that %s is named in the state, and misses nothing',
+  async (_, fault, state, detail) => {
+    misbehave = fault;
+    await admin.put('own/a', '');
+    expect(await untilState(state, detail)).not.toContain('hidden');
+    expect(metric('failures_total')).toBeGreaterThan(0);
+    misbehave = undefined;
+    await untilReceived('own/a');
+    await untilState('running');
+  },
+  60_000,
+);
+
+test('an event that is refused for ever blocks those after it, until someone skips it', async () => {
+  misbehave = (body, answer) => body.includes('own/bad') && answer.writeHead(422).end();
+  const entries = ['a', 'bad', 'z'].map((name) => ({ key: `own/${name}`, value: '' }));
+  await admin.call('BatchPut', { entries });
+  const [, after = ''] = /the event (\S+): /.exec(await untilState('blocked')) ?? [];
+  expect(keys()).toEqual(['own/a']);
+  await admin.call('SinkResume', { name: 'out', after });
+  await untilReceived('own/z');
+  expect(keys()).toEqual(['own/a', 'own/z']);
+}, 60_000);
+
+test('it carries nothing while its owner may not read it, also of what was read before', async () => {
+  await as('maker').call('SinkResume', { name: 'out' });
+  misbehave = (_, answer) => answer.writeHead(503).end();
+  await admin.put('own/before', '');
+  await untilState('failing');
+  await admin.call('RoleSet', { role: 'maker', permissions: ['kvstore:*:own/some/*'] });
+  const sinkOf = async () =>
+    await gateway.client.query(
+      { kind: 'definitions', prefix: [], resumeAt: undefined },
+      LINEARIZABLE,
+      1,
+    );
+  await eventually('the delivery knows it', async () => {
+    const found = await sinkOf();
+    return (
+      found.kind === 'answered' &&
+      Buffer.from(found.result.definitions[0]!.body).includes('"denied"')
+    );
+  });
+  misbehave = undefined;
+  await admin.put('own/after', '');
+  await untilState('denied', /maker lacks kvstore:list/);
+  const before = metric('failures_total');
+  await eventually('it has tried again', () => metric('failures_total') > before);
+  expect(metric('failing')).toBe(1);
+  expect(keys()).toEqual([]);
+  await admin.call('SinkResume', { name: 'out' });
+  await untilReceived('own/after');
+  expect(keys()).toEqual(['own/before', 'own/after']);
+  await admin.call('SinkRemove', { name: 'out' });
+}, 60_000);
+
+test('only its reader pulls a sink: the present keys, changes as they come, and the keys again after a gap', async () => {
+  for (const name of ['a', 'b']) await admin.put(`pull/${name}`, '');
+  const settings = { prefix: 'pull/', snapshot: true, on_gap: 'resync', reader: 'reader' };
+  await admin.call('SinkAdd', { name: 'pulled', destination: 'pull', ...settings });
+  const sink = { sink: 'pulled' };
+  await expect(as('other').call('Changes', sink)).rejects.toMatchObject({
+    code: 'PERMISSION_DENIED',
+  });
+  let after = '';
+  const pull = async (count: number): Promise<string[]> => {
+    const seen: string[] = [];
+    while (seen.length < count) {
+      const page = await as('reader').call('Changes', {
+        ...sink,
+        after,
+        limit: 1,
+        wait_seconds: 30,
+      });
+      seen.push(...(page.changes ?? []).map(({ type, key }) => `${type} ${key}`));
+      after = page.next ?? '';
+    }
+    return seen;
+  };
+  expect(await pull(3)).toEqual(['reset pull/', 'put pull/a', 'put pull/b']);
+  const [waited] = await Promise.all([pull(1), admin.delete('pull/a')]);
+  expect(waited).toEqual(['delete pull/a']);
+  await admin.put('pull/c', '');
+  gateway.client.nowMs += 86_400_000;
+  await gateway.client.compact();
+  expect(await pull(3)).toEqual(['reset pull/', 'put pull/b', 'put pull/c']);
+  await admin.call('SinkPause', { name: 'pulled' });
+  await expect(pull(1)).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
+}, 60_000);
+
+test.each<[object, RegExp]>([
+  [{ secret: 'short' }, /secret is not whsec_/],
+  [{ secret: '${NONE}' }, /variable NONE/],
+  [{ url: 'ftp://127.0.0.1/' }, /does not begin with https/],
+  [{ headers: { 'Webhook-Id': 'a' } }, /webhook-id cannot be set/],
+  [{ name: 'pull' }, /name pull/],
+  [{ uri: '' }, /no field "uri"/],
+])('a destination with %j is refused at the start', async (fields, message) => {
+  await expect(configuredDestinations([hook(fields)], env)).rejects.toThrow(message);
+});

@@ -1,0 +1,98 @@
+/**
+ * `Changes`: one page of the feed. With a sink, the cursor of the request acknowledges all before it.
+ *
+ * Invariant: without `wait`, a page that is empty and has no `more` shows that every write which was
+ * acknowledged before the request is behind its cursor.
+ */
+import type { RequestOf } from '@kvstore/api';
+import { systemClock, systemTimers } from '@kvstore/lifecycle';
+import {
+  clusterOf,
+  type Cursor,
+  cursorAfter,
+  cursorText,
+  decodeSink,
+  Feed,
+  hasGap,
+  isAhead,
+  isInSnapshot,
+  type Page,
+  PULL,
+  resynced,
+  type Sink,
+} from '@kvstore/sinks';
+import { refuseField } from '../operations/fields.ts';
+import type { Handler, OperationContext } from '../operations/operation.ts';
+import { TimeLeft } from '../operations/time-left.ts';
+import { eventOf } from '../watch/shown-revision.ts';
+import { presentQuery, refusalOfOwner } from './feed-access.ts';
+import { compacted, fail, must, noSink, rangeOf, SinkRequest } from './sink-request.ts';
+import { gapText } from './sink-state.ts';
+
+const LIMIT_MAX = 1_000;
+const WAIT_SECONDS_MAX = 60;
+
+export const changes: Handler<'Changes'> = async (request, context) => {
+  const { after, sink: name, wait_seconds: seconds, limit } = request;
+  if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
+  if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait is not between 0 and 60 s');
+  const { client, sinks, call, timeoutMs } = context;
+  const steps = new SinkRequest(context);
+  const wait = new TimeLeft(seconds * 1_000);
+  const sink = name === '' ? undefined : await pullSink(request, steps, context);
+  const range = sink?.settings ?? rangeOf(request);
+  const present = await steps.present(range);
+  const ofOwner = sink && refusalOfOwner(sinks.stores, sink);
+  const refusal = async () => (await client.refusalOfQuery(presentQuery(range))) ?? ofOwner?.();
+  must(await refusal());
+  let from = after === '' ? undefined : steps.cursor(after, present);
+  if (sink !== undefined) from = await acknowledge(name, from, steps);
+
+  const parts = { client: sinks.client, show: eventOf, clock: systemClock, timers: systemTimers };
+  const feed = new Feed(parts, range, refusal);
+  let page: Page = { events: [], next: from ?? cursorAfter(present) };
+  const isBehind = (): boolean => isInSnapshot(page.next) || page.next.revision < present;
+  for (let isLate = false; page.events.length === 0 && ((isBehind() && !isLate) || wait.ms > 0);) {
+    page = must(await feed.read(page.next, limit || LIMIT_MAX));
+    if (call.hasLeft() || sinks.stopping.aborted) break;
+    isLate = steps.leftMs < timeoutMs / 2;
+  }
+  const next = cursorText(clusterOf(sinks.client), page.next);
+  return { changes: page.events, next, more: isBehind() };
+};
+
+async function pullSink(
+  { sink: name, only_namespace: namespace, prefix }: RequestOf<'Changes'>,
+  steps: SinkRequest,
+  { client }: OperationContext,
+): Promise<Sink> {
+  if (namespace || prefix) refuseField('sink has its own namespace and prefix: give no others');
+  const found = await steps.find(name);
+  const sink = found && decodeSink(found);
+  const denied = await client.refusalOfSinks(steps.leftMs);
+  const isReader =
+    denied?.code === 'PERMISSION_DENIED' && sink?.settings.reader === client.principal;
+  if (!isReader) must(denied);
+  if (sink === undefined) return noSink(name);
+  const { destination } = sink.settings;
+  if (destination !== PULL) refuseField(`sink names one that gateways deliver to ${destination}`);
+  return sink;
+}
+
+/** Moves the cursor of the sink forward, never back. Returns where the page begins. */
+async function acknowledge(name: string, after: Cursor | undefined, steps: SinkRequest) {
+  const { oldest, revision } = await steps.history();
+  const found = await steps.update(name, steps.stored, (before) => {
+    if (before.mode !== 'active') {
+      fail('CONDITION_FAILED', `The sink ${name} is paused: see \`kvstore sink list\`.`);
+    }
+    const isMoved = after !== undefined && isAhead(after, before.cursor);
+    const sink = isMoved ? { ...before, cursor: after } : before;
+    if (!hasGap(sink, oldest)) return sink;
+    if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
+    return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
+  });
+  const { cursor } = decodeSink(found);
+  const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
+  return isNewSnapshot ? cursor : (after ?? cursor);
+}

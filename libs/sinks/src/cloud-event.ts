@@ -1,0 +1,23 @@
+/** An event of the feed as a CloudEvent 1.0 in JSON. Its `data` is the event of a watch. */
+import { encodeJson, isoTime, type MessageSchema, operationOf } from '@kvstore/api';
+import type { SinkEvent } from './destinations/destination.ts';
+import type { FeedEvent } from './feed.ts';
+
+const CHANGE = operationOf('Changes').reply.byName.get('changes')?.type as MessageSchema;
+
+/** `cluster`: its name. */
+export function cloudEventOf(event: FeedEvent, cluster: string): SinkEvent {
+  const { id, time, ...data } = event;
+  const { type, namespace, key } = event;
+  const subject = namespace === '' ? '' : `"subject":${JSON.stringify(`${namespace}/${key}`)},`;
+  const when = typeof time === 'number' ? `"time":"${isoTime(time)}",` : '';
+  const head = `"specversion":"1.0","id":"${id}","source":"/kvstore/${cluster}","type":"kvstore.${type}"`;
+  const json = `{${head},${subject}${when}"data":${encodeJson(CHANGE, data)}}`;
+  return { id, type, namespace, key, json };
+}
+
+/** The same event for a receiver that takes none of this size. Undefined: it has no value to omit. */
+export function withoutValue(event: FeedEvent): FeedEvent | undefined {
+  const { value, ...others } = event;
+  return value?.length ? { ...others, omitted_bytes: value.length } : undefined;
+}

@@ -1,0 +1,88 @@
+/**
+ * A position in the feed, and its text for clients. The text names the cluster, because the same
+ * revision means other changes in another one.
+ *
+ *   <revision>                                after a revision, in whichever cluster is asked
+ *   <cluster>:<revision>                      after a revision
+ *   <cluster>:<revision>:<n>                  after change n of a revision: the id of that change
+ *   <cluster>:<revision>:<run>.<sent>.<next>  within a snapshot
+ */
+import { randomBytes } from 'node:crypto';
+import { type Failure, failure } from '@kvstore/contract';
+import { isCount, type Revision } from '@kvstore/std';
+
+export interface Cursor {
+  /** Every change up to it is behind. */
+  readonly revision: Revision;
+  /** So many changes of the next revision are behind, too. */
+  readonly taken: number;
+  /** The keys as of `revision` come before the changes. */
+  readonly snapshot?: Snapshot | undefined;
+}
+
+interface Snapshot {
+  /** Makes the ids of its events differ from those of any other snapshot. */
+  readonly run: string;
+  /** Events that are behind. The first one is `reset`. */
+  readonly sent: number;
+  /** `<namespace>/<key>` in base64url. Empty: the start. `END`: all keys are behind. */
+  readonly next: string;
+}
+
+export const END = '~';
+const TEXT =
+  /^(?:([\da-f]{13}):)?(\d{1,16})(?::(\d{1,9})|:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~))?$/;
+
+export function cursorAfter(revision: Revision): Cursor {
+  return { revision, taken: 0 };
+}
+
+export function snapshotAt(revision: Revision): Cursor {
+  const run = randomBytes(4).toString('hex');
+  return { revision, taken: 0, snapshot: { run, sent: 0, next: '' } };
+}
+
+export function isInSnapshot({ snapshot }: Cursor): boolean {
+  return snapshot !== undefined && snapshot.next !== END;
+}
+
+/** Whether `a` has all behind it that `b` has, and more. A snapshot is passed only by its own cursors. */
+export function isAhead(a: Cursor, b: Cursor): boolean {
+  if (!isInSnapshot(a) && !isInSnapshot(b)) {
+    return (a.revision - b.revision || a.taken - b.taken) > 0;
+  }
+  if (a.snapshot === undefined || a.snapshot.run !== b.snapshot?.run) return false;
+  return !isInSnapshot(a) || (isInSnapshot(b) && a.snapshot.sent > b.snapshot.sent);
+}
+
+export function cursorText(cluster: string, { revision, taken, snapshot }: Cursor): string {
+  if (snapshot !== undefined) {
+    return `${cluster}:${revision}:${snapshot.run}.${snapshot.sent}.${snapshot.next}`;
+  }
+  return taken === 0 ? `${cluster}:${revision}` : `${cluster}:${revision + 1}:${taken - 1}`;
+}
+
+/** `present`: the revision of the store, read after the text was received. */
+export function parseCursor(text: string, cluster: string, present: Revision): Cursor | Failure {
+  const [, of, digits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];
+  const revision = Number(digits) as Revision;
+  const hasPlace = n !== undefined || run !== undefined;
+  if (!isCount(revision) || (hasPlace && of === undefined) || (n !== undefined && revision === 0)) {
+    return invalid('is no cursor: send `next` of a page, the id of a change, or a revision');
+  }
+  if (of !== undefined && of !== cluster) {
+    return invalid(
+      `is a cursor of the cluster ${of}, and this is ${cluster}: read the present keys, and continue after their revision`,
+    );
+  }
+  if (revision > present) {
+    return invalid(`has revision ${revision}, and the store is at ${present}`);
+  }
+  if (run !== undefined) return { revision, taken: 0, snapshot: { run, sent: Number(sent), next } };
+  if (n === undefined) return cursorAfter(revision);
+  return { revision: (revision - 1) as Revision, taken: Number(n) + 1 };
+}
+
+function invalid(why: string): Failure {
+  return failure('CURSOR_INVALID', `The value of after ${why}.`);
+}

@@ -1,0 +1,195 @@
+/**
+ * One gateway's turn at a sink, from its claim until that is lost. Three loops run: one reads ahead,
+ * one sends, and one stores the cursor and renews the claim. There is no recovery but a new turn, which
+ * begins at the stored cursor.
+ *
+ * Invariants
+ *   1. The stored cursor has only acknowledged events behind it. Every turn sends in order from there,
+ *      so first deliveries are in order even while a former owner still sends.
+ *   2. Every write names the version of the one before. After any other change of the sink (a pause, a
+ *      restore, a takeover) it fails, and the turn ends.
+ *   3. No key of a snapshot is sent before the cursor is stored past its `reset`. Otherwise a receiver
+ *      that drops duplicates for a limited time could take a repeated `reset`, and drop the keys after it.
+ *   4. At most `AHEAD_MAX` and one page wait to be sent, however long the receiver is down.
+ */
+import type { Definitions } from '@kvstore/cluster-client';
+import type { Failure } from '@kvstore/contract';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { DefinitionChangedOutcome } from '@kvstore/state-machine';
+import type { Cursor } from './cursor.ts';
+import type { Feed, Page } from './feed.ts';
+import { Sender, type SenderParts } from './sender.ts';
+import { encodeSink, type Problem, type Sink, sinkId } from './sink.ts';
+import { sleep } from './sleep.ts';
+
+export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destination' | 'timers'> {
+  readonly name: string;
+  readonly gateway: string;
+  readonly definitions: Definitions;
+  readonly feed: Feed;
+  readonly counts: { events: number; failures: number };
+  readonly log: EventLog;
+}
+
+/** Of log time. Another gateway takes over after this. */
+export const CLAIM_MS = 5_000;
+export const WRITE_MS = 3_000;
+const STORE_MS = 1_000;
+/** Between two reads of a sink that has caught up. Each read and each batch costs more than what is in it. */
+const GATHER_MS = 10;
+const GATHER_EVENTS = 200;
+const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
+
+export class Delivery {
+  readonly #parts: DeliveryParts;
+  readonly #stop = new AbortController();
+  readonly #ahead: Page[] = [];
+  #changed = Promise.withResolvers<void>();
+  #stored: Sink;
+  /** Undefined: the claim is lost. */
+  #version: number | undefined;
+  #writing = Promise.resolve();
+  #cursor: Cursor;
+  #problem: Problem | undefined;
+
+  /** `version`: of the sink after the claim. */
+  constructor(parts: DeliveryParts, sink: Sink, version: number) {
+    this.#parts = parts;
+    this.#stored = sink;
+    this.#version = version;
+    this.#cursor = sink.cursor;
+    this.#problem = sink.problem;
+  }
+
+  get isFailing(): boolean {
+    return this.#problem !== undefined;
+  }
+
+  /** Resolves after `stop`, or when the claim is lost. Rejects only on a bug. */
+  async run(): Promise<void> {
+    const loops = [this.#send(), this.#keep()].map((loop) => loop.finally(() => this.stop()));
+    // Why not awaited: a read may wait for half a second, and has no effect after the stop.
+    const reading = this.#read().finally(() => this.stop());
+    await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
+    await this.#store();
+    // So that another gateway need not wait for the claim to expire.
+    await this.#claim(1);
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    this.#notify();
+  }
+
+  async #read(): Promise<void> {
+    const { feed, timers } = this.#parts;
+    const { signal } = this.#stop;
+    for (let cursor = this.#cursor; !signal.aborted;) {
+      const waiting = this.#ahead.reduce((sum, { events }) => sum + events.length, 0);
+      if (waiting >= AHEAD_MAX.events || this.#ahead.length >= AHEAD_MAX.pages) {
+        await this.#changed.promise;
+        continue;
+      }
+      const page = await feed.read(cursor);
+      if (signal.aborted) return;
+      if ('code' in page) {
+        if (page.code === 'REVISION_COMPACTED') return;
+        if (page.code === 'PERMISSION_DENIED')
+          this.#report({ state: 'denied', detail: page.detail });
+        await sleep(timers, STORE_MS, signal);
+        continue;
+      }
+      this.#ahead.push(page);
+      this.#notify();
+      cursor = page.next;
+      if (page.events.length < GATHER_EVENTS) await sleep(timers, GATHER_MS, signal);
+    }
+  }
+
+  async #send(): Promise<void> {
+    const { name, feed, counts } = this.#parts;
+    const { signal } = this.#stop;
+    const sender = new Sender({
+      ...{ ...this.#parts, sink: name, refusal: feed.refusal, signal },
+      onSent: (events) => {
+        counts.events += events;
+        this.#report(undefined);
+      },
+      onProblem: (problem) => {
+        counts.failures += 1;
+        this.#report(problem);
+      },
+    });
+    while (!signal.aborted) {
+      const isReset = this.#ahead[0]?.events[0]?.type === 'reset';
+      const pages = this.#ahead.splice(0, isReset ? 1 : Infinity);
+      const last = pages.at(-1);
+      if (last === undefined) {
+        await this.#changed.promise;
+        continue;
+      }
+      this.#notify();
+      if (!(await sender.send(pages.flatMap(({ events }) => events)))) break;
+      this.#cursor = last.next;
+      if (this.#problem?.state === 'denied') this.#report(undefined);
+      if (isReset) await this.#store();
+    }
+    await sender.close();
+  }
+
+  async #keep(): Promise<void> {
+    const { signal } = this.#stop;
+    for (let round = 1; ; round++) {
+      await sleep(this.#parts.timers, STORE_MS, signal);
+      if (signal.aborted) return;
+      await this.#store();
+      if (round % 2 === 0) await this.#claim(CLAIM_MS);
+    }
+  }
+
+  #store(): Promise<void> {
+    const { definitions, name } = this.#parts;
+    return this.#write((version) => {
+      const [cursor, problem, stored] = [this.#cursor, this.#problem, this.#stored];
+      if (cursor === stored.cursor && problem === stored.problem) return undefined;
+      this.#stored = { ...stored, cursor, problem };
+      return definitions.set(sinkId(name), encodeSink(this.#stored), version, WRITE_MS);
+    });
+  }
+
+  #claim(ttlMs: number): Promise<void> {
+    const { definitions, name, gateway } = this.#parts;
+    return this.#write((version) =>
+      definitions.claim(sinkId(name), gateway, ttlMs, WRITE_MS, version),
+    );
+  }
+
+  /** One after another, because each needs the version that the one before has made. */
+  #write(
+    change: (version: number) => Promise<DefinitionChangedOutcome | Failure> | undefined,
+  ): Promise<void> {
+    this.#writing = this.#writing.then(async () => {
+      const done = this.#version === undefined ? undefined : await change(this.#version);
+      if (done === undefined) return;
+      this.#version = done.kind === 'failure' ? undefined : done.version;
+      if (done.kind === 'failure') this.stop();
+    });
+    return this.#writing;
+  }
+
+  #report(problem: Problem | undefined): void {
+    const { name, log } = this.#parts;
+    const before = this.#problem;
+    if (problem?.detail === before?.detail) return;
+    this.#problem = problem;
+    if (problem === undefined) log.event('info', `the sink ${name} delivers again`);
+    else if (problem.state !== before?.state) {
+      log.event('warn', `the sink ${name} is ${problem.state}: ${problem.detail}`);
+    }
+  }
+
+  #notify(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage, which
+ * does not wake an idle leader, and claims those of its destinations that nobody delivers. The store
+ * decides between gateways that claim at once.
+ */
+import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
+import { type FoundDefinition, type Retained, SINK_KIND } from '@kvstore/state-machine';
+import { CLAIM_MS, Delivery, type DeliveryParts, WRITE_MS } from './delivery.ts';
+import type { Destination } from './destinations/destination.ts';
+import { Feed, type FeedParts, type Refusal } from './feed.ts';
+import { decodeSink, encodeSink, hasGap, resynced, type Sink } from './sink.ts';
+import { sleep } from './sleep.ts';
+
+export interface DispatcherParts extends FeedParts {
+  /** The names of the gateway and of the cluster. */
+  readonly gateway: string;
+  readonly cluster: string;
+  readonly destinations: ReadonlyMap<string, Destination>;
+  /** Judges the owner of a sink. */
+  readonly refusalOf: (sink: Sink) => Refusal;
+  readonly metrics: MetricRegistry;
+  readonly log: EventLog;
+}
+
+/** What this gateway knows of a sink that has one of its destinations. */
+interface Known {
+  readonly counts: DeliveryParts['counts'];
+  version: number;
+  /** When `version` was first seen. */
+  sinceMs: number;
+  turn?: { readonly delivery: Delivery; readonly ended: Promise<void> } | undefined;
+  isLost?: boolean;
+}
+
+const POLL_MS = 1_000;
+/** An owner writes every two seconds. A claim that may still be valid is tried only after this silence. */
+const SILENT_MS = 3_000;
+const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
+
+export class Dispatcher {
+  readonly #parts: DispatcherParts;
+  readonly #definitions: Definitions;
+  readonly #known = new Map<string, Known>();
+  readonly #stop = new AbortController();
+  readonly #polling: Promise<void>;
+
+  /** It begins at once. */
+  constructor(parts: DispatcherParts) {
+    this.#parts = parts;
+    this.#definitions = new Definitions(parts.client, 'sinks');
+    const observe = (name: string, help: string, read: (known: Known) => number): void => {
+      const kind = name.endsWith('_total') ? 'counter' : 'gauge';
+      parts.metrics.observe(kind, `kvstore_gateway_sink_${name}`, help, () =>
+        Array.from(this.#known, ([sink, known]) => ({ value: read(known), labels: { sink } })),
+      );
+    };
+    observe('events_total', 'Events that a receiver has acknowledged.', (k) => k.counts.events);
+    observe('failures_total', 'Attempts to deliver that have failed.', (k) => k.counts.failures);
+    observe('failing', '1 while this gateway has the sink and cannot deliver.', ({ turn }) =>
+      Number(turn?.delivery.isFailing === true),
+    );
+    this.#polling = this.#run();
+  }
+
+  /** Stores the cursors, and releases the claims. */
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    const turns = [...this.#known.values()].flatMap(({ turn }) => turn ?? []);
+    for (const { delivery } of turns) delivery.stop();
+    await Promise.all([this.#polling, ...turns.map(({ ended }) => ended)]);
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      await this.#poll().catch((error: unknown) => this.#logBug(error));
+      await sleep(this.#parts.timers, POLL_MS, signal);
+    }
+  }
+
+  async #poll(): Promise<void> {
+    const { client } = this.#parts;
+    const found = await this.#definitions.list(SINK_KIND, POLL_MS, EVENTUAL);
+    if ('code' in found) return;
+    for (const [name, { turn }] of this.#known) {
+      if (found.some(({ id }) => id.name === name)) continue;
+      if (turn === undefined) this.#known.delete(name);
+      else turn.delivery.stop();
+    }
+    if (found.length === 0) return;
+    const history = await client.query({ kind: 'retention' }, EVENTUAL, POLL_MS);
+    if (history.kind === 'failure') return;
+    await Promise.all(found.map((each) => this.#check(each, history.result)));
+  }
+
+  async #check(found: FoundDefinition, history: Retained): Promise<void> {
+    const { destinations, gateway, clock, log } = this.#parts;
+    const { id, version, claim } = found;
+    const sink = decodeSink(found);
+    const destination = destinations.get(sink.settings.destination);
+    if (destination === undefined) return;
+    const known = this.#see(found);
+    const isLost = sink.mode !== 'restored' && hasGap(sink, history.oldest);
+    if (isLost && known.isLost !== true) {
+      const remedy =
+        sink.settings.onGap === 'stop'
+          ? `run kvstore sink resume ${id.name} --resync`
+          : 'none: it continues with the present keys';
+      const message = `the sink ${id.name} is lost: the changes after revision ${sink.cursor.revision} are compacted`;
+      log.event('error', message, { remedy });
+    }
+    known.isLost = isLost;
+    if (isLost || sink.mode !== 'active') {
+      known.turn?.delivery.stop();
+      if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
+      const body = encodeSink(resynced(sink, history.revision, clock.wallMs()));
+      await this.#definitions.set(id, body, version, WRITE_MS);
+      return;
+    }
+    const isHeld = claim !== undefined && claim.holder !== gateway;
+    const isLive = isHeld && claim.expiresAt > clock.wallMs();
+    const isSilent = clock.monotonicMs() - known.sinceMs >= SILENT_MS;
+    if (known.turn !== undefined || (isLive && !isSilent) || this.#stop.signal.aborted) return;
+    const claimed = await this.#definitions.claim(id, gateway, CLAIM_MS, WRITE_MS, version);
+    if (claimed.kind === 'failure' || this.#stop.signal.aborted) return;
+    const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink));
+    const delivery = new Delivery(
+      {
+        ...{ ...this.#parts, name: id.name, definitions: this.#definitions, destination },
+        ...{ feed, counts: known.counts },
+      },
+      sink,
+      claimed.version,
+    );
+    const ended = delivery
+      .run()
+      .catch((error: unknown) => this.#logBug(error))
+      .finally(() => (known.turn = undefined));
+    known.turn = { delivery, ended };
+  }
+
+  #see({ id, version }: FoundDefinition): Known {
+    const sinceMs = this.#parts.clock.monotonicMs();
+    const known = this.#known.get(id.name) ?? {
+      counts: { events: 0, failures: 0 },
+      version,
+      sinceMs,
+    };
+    if (known.version !== version) Object.assign(known, { version, sinceMs });
+    this.#known.set(id.name, known);
+    return known;
+  }
+
+  /** Why the process goes on: requests do not depend on sinks, and the next turn begins at the stored cursor. */
+  #logBug(error: unknown): void {
+    this.#parts.log.event('error', 'the delivery of a sink has failed', { err: error });
+  }
+}

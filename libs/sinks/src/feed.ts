@@ -1,0 +1,193 @@
+/**
+ * Reads the changes of a range page by page, for sinks and for `GET /api/v1/changes`. It keeps no
+ * state: a page ends with the cursor of the next one, which any gateway can continue.
+ *
+ * It reads the changes of all keys and filters them here. So the id of a change is the same for every
+ * range, and the cursor of an idle range moves on with the store.
+ *
+ * Invariants
+ *   1. Successive pages have every change of the range once, in order. If history lacks one, the read
+ *      fails with REVISION_COMPACTED.
+ *   2. A page is returned only if the access rules under which it was read allow the whole range.
+ */
+import type { Change as ShownChange, Draft } from '@kvstore/api';
+import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
+import type { Change, ChangesResult, Query, ResultOf } from '@kvstore/state-machine';
+import { type Clock, encodeUtf8, type Revision, sharesPrefix, type Timers } from '@kvstore/std';
+import { type Cursor, cursorAfter, END, isInSnapshot } from './cursor.ts';
+
+export interface FeedRange {
+  /** Empty: all, and then the prefix is empty, too. */
+  readonly namespace: string;
+  readonly prefix: string;
+}
+
+export type FeedEvent = Draft<ShownChange> & {
+  readonly id: string;
+  readonly type: 'put' | 'delete' | 'expire' | 'reset';
+  readonly namespace: string;
+  readonly key: string;
+};
+
+export interface Page {
+  readonly events: readonly FeedEvent[];
+  readonly next: Cursor;
+}
+
+export interface FeedParts {
+  readonly client: FeedSource & Pick<KvClient, 'query' | 'write'>;
+  /** Makes the event of a watch. */
+  readonly show: (change: Change) => Draft<ShownChange>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** Why the range may not be read, by the access rules that are known now. */
+export type Refusal = () => Promise<Failure | undefined>;
+
+/** Short, so that a storage that died without a word costs no more than this. */
+const WAIT_MS = 500;
+const PAUSE_MS = 100;
+const TIMEOUT_MS = 5_000;
+const SNAPSHOT_PAGE = { keys: 1_000, bytes: 384 * 1024 } as const;
+const NOTHING = new Uint8Array(0);
+/** No byte of UTF-8. */
+const AFTER_ALL_KEYS = Uint8Array.of(0xff);
+
+/** The first 13 digits of the cluster's id. Throws `FailureException`. */
+export function clusterOf({ clusterTag }: FeedSource): string {
+  if (clusterTag !== undefined) return clusterTag.toString(16).padStart(13, '0');
+  throw new FailureException(failure('UNAVAILABLE', 'No leader has been heard of.'));
+}
+
+export class Feed {
+  readonly refusal: Refusal;
+  readonly #parts: FeedParts;
+  readonly #range: FeedRange;
+  readonly #prefix: Uint8Array;
+
+  constructor(parts: FeedParts, range: FeedRange, refusal: Refusal) {
+    this.refusal = refusal;
+    this.#parts = parts;
+    this.#range = range;
+    this.#prefix = encodeUtf8(range.prefix);
+  }
+
+  /** Waits up to half a second for a change of any key. A page may be empty although more follow. */
+  async read(from: Cursor, limit = Infinity): Promise<Page | Failure> {
+    try {
+      const page = await (isInSnapshot(from)
+        ? this.#keys(from, limit)
+        : this.#changes(from, limit));
+      return (await this.refusal()) ?? page;
+    } catch (error) {
+      if (error instanceof FailureException) return error.failure;
+      throw error;
+    }
+  }
+
+  async #changes(from: Cursor, limit: number): Promise<Page> {
+    const { client, clock, timers } = this.#parts;
+    const at = { revision: (from.revision + 1) as Revision, taken: from.taken };
+    const askedMs = clock.monotonicMs();
+    const next = await client.nextChanges(at, WAIT_MS);
+    if (next.kind === 'changes') return this.#pageOf(from, next.result, limit);
+    if (next.kind === 'unreadable') {
+      // Only this answer says why.
+      const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
+      return this.#pageOf(from, await this.#ask({ kind: 'changes', ...all, at }), limit);
+    }
+    // A storage that does not serve says at once that it has none.
+    if (clock.monotonicMs() - askedMs < PAUSE_MS) {
+      await new Promise<void>((resolve) => timers.after(PAUSE_MS, resolve));
+    }
+    return { events: [], next: from };
+  }
+
+  #pageOf(from: Cursor, { changes, next }: ChangesResult, limit: number): Page {
+    const cluster = clusterOf(this.#parts.client);
+    const events: FeedEvent[] = [];
+    let [revision, taken] = [from.revision + 1, from.taken];
+    for (const change of changes) {
+      const { modRevision } = change.record;
+      if (modRevision !== revision) [revision, taken] = [modRevision, 0];
+      if (this.#has(change)) {
+        if (events.length === limit) {
+          return { events, next: { revision: (revision - 1) as Revision, taken } };
+        }
+        events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}`));
+      }
+      taken += 1;
+    }
+    return { events, next: { revision: (next.revision - 1) as Revision, taken: next.taken } };
+  }
+
+  #has({ namespace, key }: Change): boolean {
+    const [{ namespace: only }, prefix] = [this.#range, this.#prefix];
+    return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
+  }
+
+  /** `reset` is a page of its own. */
+  async #keys(from: Cursor, limit: number): Promise<Page> {
+    const { run, sent, next: place } = from.snapshot as NonNullable<Cursor['snapshot']>;
+    const { namespace: only, prefix } = this.#range;
+    const idOf = (n: number) => `${clusterOf(this.#parts.client)}:${from.revision}:${run}.${n}`;
+    const page = (events: readonly FeedEvent[], next: string): Page => ({
+      events,
+      next: { ...cursorAfter(from.revision), snapshot: { run, sent: sent + events.length, next } },
+    });
+    if (sent === 0) {
+      const range = { namespace: only, key: prefix, mod_revision: from.revision };
+      return page([{ id: idOf(0), type: 'reset', ...range }], '');
+    }
+    // Why no log time: a key that has expired is followed by the change that says so.
+    const at = { revision: from.revision, logTime: undefined };
+    let { namespace, key } = readPlace(place);
+    if (only !== '') namespace = only;
+    else if (namespace === '' || key[0] === AFTER_ALL_KEYS[0]) {
+      const resumeAt = namespace === '' ? undefined : { namespace, key };
+      const found = await this.#ask({ kind: 'namespaces', at, resumeAt });
+      const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
+      if (first === undefined) return page([], END);
+      [namespace, key] = [first, NOTHING];
+    }
+    const { entries, resumeAt } = await this.#ask({
+      ...{ kind: 'range', namespace, prefix: this.#prefix, from: key, to: undefined, at },
+      ...{ give: 'entries', reverse: false, delimiter: undefined, resumeAt: undefined },
+      ...{ limit: Math.min(limit, SNAPSHOT_PAGE.keys), bytesMax: SNAPSHOT_PAGE.bytes },
+    });
+    const events = entries.map(({ key, record }, n) =>
+      this.#eventOf({ namespace, key, record: record as Change['record'] }, idOf(sent + n)),
+    );
+    const isLast = resumeAt === undefined && only !== '';
+    return page(events, isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
+  }
+
+  #eventOf(change: Change, id: string): FeedEvent {
+    const { record } = change;
+    const more =
+      record.kind === 'value'
+        ? { id, time: record.updatedAt, lease: record.lease }
+        : { id, time: record.removedAt, lease: undefined };
+    return Object.assign(this.#parts.show(change), more) as FeedEvent;
+  }
+
+  async #ask<const Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
+    const answer = await this.#parts.client.query(query, LINEARIZABLE, TIMEOUT_MS);
+    if (answer.kind === 'failure') throw new FailureException(answer);
+    return answer.result;
+  }
+}
+
+function placeOf(namespace: string, key: Uint8Array): string {
+  return Buffer.concat([Buffer.from(`${namespace}/`), key]).toString('base64url');
+}
+
+function readPlace(place: string): { readonly namespace: string; readonly key: Uint8Array } {
+  const bytes = Buffer.from(place, 'base64url');
+  const namespace = /^[a-z0-9][a-z0-9._-]{0,62}(?=\/)/.exec(bytes.toString('latin1'))?.[0];
+  if (namespace !== undefined) return { namespace, key: bytes.subarray(namespace.length + 1) };
+  if (place === '') return { namespace: '', key: NOTHING };
+  throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page as it came.'));
+}

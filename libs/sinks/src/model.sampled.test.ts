@@ -1,0 +1,276 @@
+/**
+ * Feed, hold and delivery together, while gateways die, stall and stop, writes of cursors fail, receivers
+ * take parts of batches, and history is compacted as far as the holds allow.
+ */
+import { setImmediate as turn } from 'node:timers/promises';
+import { MetricRegistry } from '@kvstore/metrics';
+import { type Change, putOperation, SINK_KIND } from '@kvstore/state-machine';
+import { assert, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
+import { amount, type Dice, forSeeds } from '@kvstore/testing';
+import { cursorAfter, snapshotAt } from './cursor.ts';
+import { type Destination, RefusedError } from './destinations/destination.ts';
+import { Dispatcher } from './dispatcher.ts';
+import { type Life, SimulatedStore } from './simulated-store.test-support.ts';
+import { decodeSink, encodeSink, type Sink, sinkId, type SinkSettings } from './sink.ts';
+
+interface Received {
+  readonly id: string;
+  readonly data: ReturnType<typeof show>;
+}
+
+const SINKS = {
+  all: { namespace: '', prefix: '', onGap: 'stop' },
+  idle: { namespace: 'quiet', prefix: '', onGap: 'stop' },
+  copy: { namespace: '', prefix: '', onGap: 'resync' },
+  part: { namespace: 'a.b', prefix: 'k1', onGap: 'resync' },
+} as const;
+type Name = keyof typeof SINKS;
+const NAMES = Object.keys(SINKS) as Name[];
+const ORIGIN = { namespace: 'a', principal: 'test', idempotencyKey: undefined };
+const STEP_MS = 25;
+const HOUR_MS = 3_600_000;
+
+function show({ namespace, key, record }: Change) {
+  const type: string = record.kind === 'value' ? 'put' : record.cause;
+  return { type, namespace, key: decodeUtf8(key), mod_revision: record.modRevision as number };
+}
+
+class World {
+  readonly store: SimulatedStore;
+  /** First deliveries, in order. */
+  readonly received = new Map(NAMES.map((name) => [name, new Map<string, Received>()]));
+  readonly bugs: unknown[] = [];
+  isReceiverDown = false;
+  readonly #dice: Dice;
+  readonly #gateways = new Map<string, { life: Life; dispatcher: Dispatcher }>();
+
+  constructor(dice: Dice) {
+    this.#dice = dice;
+    this.store = new SimulatedStore(dice);
+    this.store.apply({ kind: 'set-retention', ...ORIGIN, ageMs: 120_000, revisions: 0 });
+  }
+
+  add(name: Name): void {
+    const present = this.store.machine.revision;
+    const snapshot = SINKS[name].onGap === 'resync';
+    const settings: SinkSettings = {
+      ...SINKS[name],
+      destination: 'd',
+      reader: '',
+      snapshot,
+      after: '',
+    };
+    const cursor = snapshot ? snapshotAt(present) : cursorAfter(present);
+    this.set(name, { mode: 'active', cursor, settings, owner: { principal: 'test' } });
+  }
+
+  get(name: Name): Sink {
+    const found = this.store.ask({
+      kind: 'definitions',
+      prefix: [SINK_KIND, '', name],
+      resumeAt: undefined,
+    });
+    assert(found.kind === 'answered', 'no definitions');
+    return decodeSink(found.result.definitions[0]!);
+  }
+
+  set(name: Name, sink: Sink): void {
+    const change = { kind: 'set', body: encodeSink(sink) } as const;
+    this.store.apply({
+      kind: 'change-definition',
+      ...ORIGIN,
+      id: sinkId(name),
+      ifVersion: undefined,
+      change,
+    });
+  }
+
+  write(): void {
+    const dice = this.#dice;
+    const origin = { ...ORIGIN, namespace: dice.pick(['a', 'a.b', 'c']) };
+    const keys = [...new Set([0, 0, 0, 0].map(() => `k${dice.below(20)}`))].map(encodeUtf8);
+    const ttlMs = dice.oneIn(8) ? 1 + dice.below(5_000) : undefined;
+    const content = { value: encodeUtf8('v'), contentType: 'text/plain', tags: [], ttlMs };
+    const [key = encodeUtf8('')] = keys;
+    const success = keys.map((each) => putOperation(each, content));
+    this.store.apply(
+      dice.oneIn(12)
+        ? { kind: 'delete-range', ...origin, from: key, to: undefined, notAfter: undefined }
+        : dice.oneIn(3)
+          ? { kind: 'transaction', ...origin, compares: [], success, failure: [] }
+          : { kind: 'put', ...origin, key, conditions: [], ...content },
+    );
+  }
+
+  start(gateway: string): void {
+    const { store } = this;
+    const life = { isDead: false, stalledUntilMs: 0 };
+    const dispatcher = new Dispatcher({
+      ...{ gateway, cluster: 'dev', client: store.clientOf(life), show, timers: store.time },
+      clock: { monotonicMs: () => store.time.nowMs, wallMs: () => store.wallMs },
+      destinations: new Map([['d', this.#destination(life)]]),
+      refusalOf: () => async () => undefined,
+      metrics: new MetricRegistry(),
+      log: {
+        event: (_level, _message, fields) =>
+          void (fields && 'err' in fields && this.bugs.push(fields)),
+      },
+    });
+    this.#gateways.set(gateway, { life, dispatcher });
+  }
+
+  /** `isFinal`: it does not come back. */
+  strike(gateway: string, isFinal = false): void {
+    const dice = this.#dice;
+    const { life, dispatcher } = this.#gateways.get(gateway)!;
+    if (!isFinal && dice.oneIn(2)) {
+      life.stalledUntilMs = this.store.time.nowMs + dice.below(12_000);
+      return;
+    }
+    life.isDead = isFinal || dice.oneIn(2);
+    void dispatcher.stop();
+    if (!isFinal) this.start(gateway);
+  }
+
+  async pass(ms: number, each?: () => void): Promise<void> {
+    for (let left = ms; left > 0; left -= STEP_MS) {
+      each?.();
+      this.store.time.goTo(this.store.time.nowMs + STEP_MS);
+      await turn();
+    }
+  }
+
+  #destination(life: Life): Destination {
+    const dice = this.#dice;
+    const open: Destination['open'] = async (sink) => ({
+      eventBytesMax: Infinity,
+      close: async () => undefined,
+      deliver: async (events) => {
+        await this.store.travel(life);
+        if (this.isReceiverDown) throw new Error('down');
+        if (events.length > 40) throw new RefusedError('too-large', 'too many');
+        const isCut = this.store.isFaulty && dice.oneIn(6);
+        const received = this.received.get(sink as Name)!;
+        for (const { id, json } of events.slice(
+          0,
+          isCut ? dice.below(events.length + 1) : Infinity,
+        )) {
+          if (!received.has(id)) received.set(id, JSON.parse(json) as Received);
+        }
+        await this.store.travel(life);
+        if (isCut) throw new Error('cut');
+      },
+    });
+    return { place: 'receiver', open };
+  }
+}
+
+function expectedOf(history: readonly Change[]): readonly Received[] {
+  let n = 0;
+  return history.map((change, at) => {
+    const { modRevision } = change.record;
+    n = history[at - 1]?.record.modRevision === modRevision ? n + 1 : 0;
+    return { id: `00000000000c1:${modRevision}:${n}`, data: show(change) };
+  });
+}
+
+/** What a receiver has that follows the rules of the manual: the revision of each live key. */
+function copyOf(events: Iterable<Received>): Record<string, number> {
+  const keys = new Map<string, Received['data']>();
+  let resetAt = -1;
+  for (const { id, data } of events) {
+    const [at, name] = [Number(id.split(':')[1]), `${data.namespace}/${data.key}`];
+    if (at < resetAt || (at === resetAt && data.type === 'reset')) continue;
+    if (data.type === 'reset') {
+      resetAt = at;
+      keys.clear();
+    } else if (data.mod_revision > (keys.get(name)?.mod_revision ?? 0)) keys.set(name, data);
+  }
+  const live = [...keys].filter(([, { type }]) => type === 'put');
+  return Object.fromEntries(live.map(([name, data]) => [name, data.mod_revision]));
+}
+
+async function run(dice: Dice, outlastsHold: boolean): Promise<void> {
+  const world = new World(dice);
+  const { store, received } = world;
+  world.add('all');
+  world.add('idle');
+  for (let n = 0; n < 30; n++) world.write();
+  world.add('copy');
+  world.add('part');
+  const gateways = ['one', 'two', 'three'];
+  for (const gateway of gateways) world.start(gateway);
+  const disturb = (): void => {
+    if (dice.oneIn(8)) world.write();
+    if (dice.oneIn(120)) world.strike(dice.pick(gateways));
+    if (dice.oneIn(200)) world.isReceiverDown = !world.isReceiverDown;
+    if (dice.oneIn(100)) store.skippedMs += 180_000;
+    if (dice.oneIn(200)) {
+      const name = dice.pick(NAMES);
+      world.set(name, { ...world.get(name), mode: dice.pick(['active', 'paused']) });
+    }
+    const { cursor } = world.get('all');
+    const behind = store.history.findLastIndex(
+      ({ record }) => record.modRevision <= cursor.revision,
+    );
+    assert(
+      received.get('all')!.size > behind,
+      'the stored cursor has passed an event that was not received',
+    );
+  };
+  await world.pass(20_000, disturb);
+  expect(store.machine.sinks.filter(({ hasGap }) => hasGap)).toEqual([]);
+  if (outlastsHold) {
+    world.isReceiverDown = true;
+    for (let n = 0; n < 30; n++) world.write();
+    store.skippedMs += 25 * HOUR_MS;
+    world.write();
+    expect(store.machine.retained.oldest).toBeGreaterThan(world.get('all').cursor.revision);
+    await world.pass(10_000, disturb);
+  }
+
+  world.strike('one', true);
+  world.strike('two', true);
+  store.isFaulty = world.isReceiverDown = false;
+  for (const name of NAMES) world.set(name, { ...world.get(name), mode: 'active' });
+  // Every key with a time to live expires.
+  store.skippedMs += 10_000;
+  world.write();
+  const isSettled = (): boolean =>
+    store.machine.sinks.every(({ name, revisions, hasGap }) =>
+      hasGap
+        ? SINKS[name as Name].onGap === 'stop'
+        : revisions === 0 && !world.get(name as Name).cursor.snapshot,
+    );
+  for (let seconds = 0; !isSettled(); seconds++) {
+    assert(seconds < 90, `not delivered: ${JSON.stringify(store.machine.sinks)}`);
+    // A cursor leaves its snapshot with the next change.
+    if (seconds % 10 === 9) world.write();
+    await world.pass(1_000);
+  }
+  world.strike('three', true);
+
+  expect(world.bugs).toEqual([]);
+  const expected = expectedOf(store.history);
+  const all = [...received.get('all')!.values()].map(({ id, data }) => ({ id, data }));
+  const isLost = store.machine.sinks.some(({ name, hasGap }) => name === 'all' && hasGap);
+  expect(all).toEqual(isLost ? expected.slice(0, all.length) : expected);
+  expect(isLost && !outlastsHold).toBe(false);
+  expect(received.get('idle')!.size).toBe(0);
+  expect(copyOf(received.get('copy')!.values())).toEqual(copyOf(expected));
+  const part = expected.filter(({ data }) => data.namespace === 'a.b' && data.key.startsWith('k1'));
+  expect(copyOf(received.get('part')!.values())).toEqual(copyOf(part));
+  store.skippedMs += 180_000;
+  const present = revision(store.machine.revision);
+  expect(store.apply({ kind: 'compact', ...ORIGIN, revision: present })).toMatchObject({
+    oldest: present,
+  });
+}
+
+test('within the hold, every receiver gets every change, first deliveries in order', async () => {
+  await forSeeds(amount(1, 60), (dice) => run(dice, false));
+}, 600_000);
+
+test('beyond the hold, a sink stops without a gap, or its receiver gets the present keys', async () => {
+  await forSeeds(amount(1, 60), (dice) => run(dice, true));
+}, 600_000);
