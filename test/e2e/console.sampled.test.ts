@@ -211,6 +211,20 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     },
   );
 
+  longTest()('a sink is added, paused and removed', async () => {
+    await page.click('Sinks');
+    await page.fill('Name', 'billing');
+    await page.fill('Prefix', 'bill/');
+    await page.click('Add');
+    await page.shows('billing pull default/bill/* running');
+    await page.click('Pause billing');
+    await page.shows('billing pull default/bill/* paused');
+    await page.look('sinks');
+    await page.click('Remove billing');
+    await page.click('Yes, remove');
+    await page.shows('There is none.');
+  });
+
   test('a backup is made', async () => {
     await eventually('the first backup is over', async () => {
       const { backups } = await kv.call('BackupList', {});

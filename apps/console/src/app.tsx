@@ -14,6 +14,7 @@ import { useAction } from './parts/hooks.ts';
 import { may } from './permissions.ts';
 import { RolesView } from './roles-view.tsx';
 import { type Credentials, openSession, type Permission, type Session } from './session.ts';
+import { SinksView } from './sinks-view.tsx';
 import { WatchView } from './watch-view.tsx';
 
 interface View {
@@ -28,6 +29,7 @@ const VIEWS: readonly View[] = [
   { title: 'Cluster', needs: ['cluster:read'], Content: ClusterView },
   { title: 'Keys', needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'], Content: KeysView },
   { title: 'Watch', needs: ['kvstore:read'], Content: WatchView },
+  { title: 'Sinks', needs: ['cluster:read'], Content: SinksView },
   { title: 'Locks', needs: ['kvstore:list'], Content: LocksView },
   { title: 'Members', needs: ['cluster:read'], Content: MembersView },
   { title: 'Backups', needs: ['backup:read'], Content: BackupsView },

@@ -1,0 +1,132 @@
+/** The sinks with their state and lag, and changes of them. */
+import { Badge, Confirm, Field, Form, Outcome, Problem, Select, Table } from './parts/controls.tsx';
+import { count } from './parts/format.ts';
+import { useAction, useLoaded } from './parts/hooks.ts';
+import { may } from './permissions.ts';
+import type { Session } from './session.ts';
+
+const EVERY_MS = 1_000;
+/** Any other state is critical. */
+const LEVELS: Readonly<Record<string, string>> = {
+  running: 'ok',
+  snapshot: 'ok',
+  waiting: 'warning',
+  paused: 'warning',
+};
+
+export function SinksView({ session: { kv, standing } }: { session: Session }) {
+  const list = useLoaded(() => kv.call('SinkList', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const action = useAction(list.again);
+  const { sinks, destinations = [] } = list.value ?? {};
+  const mayChange = may(standing, 'cluster:write');
+  const change = (call: () => Promise<unknown>, notice: string): void =>
+    action.run(() => call().then(() => notice));
+  const actionsOf = (name: string, state: string | undefined) => {
+    const isStopped = state === 'paused' || state === 'denied';
+    const [label, operation] = isStopped
+      ? (['Resume', 'SinkResume'] as const)
+      : (['Pause', 'SinkPause'] as const);
+    return (
+      <span class="row">
+        <button
+          aria-label={`${label} ${name}`}
+          onClick={() =>
+            change(() => kv.call(operation, { name }), `${name} is ${label.toLowerCase()}d.`)
+          }
+        >
+          {label}
+        </button>
+        <Confirm
+          label="Resync"
+          of={name}
+          question={`Tell the receiver of ${name} to drop its copy, and send it the present keys?`}
+          onConfirm={() =>
+            change(() => kv.call('SinkResume', { name, resync: true }), `${name} begins again.`)
+          }
+        />
+        <Confirm
+          label="Remove"
+          of={name}
+          question={`Remove ${name}? Its receiver gets no further changes.`}
+          onConfirm={() => change(() => kv.call('SinkRemove', { name }), `${name} is removed.`)}
+        />
+      </span>
+    );
+  };
+  return (
+    <>
+      <Problem of={list.error} />
+      <Table
+        title="Sinks of changes"
+        rows={sinks}
+        idOf={({ name }) => name}
+        empty="There is none. A sink delivers every change to a receiver outside the store."
+        columns={[
+          ['Name', ({ name }) => name],
+          ['Destination', ({ destination }) => destination],
+          [
+            'Keys',
+            ({ only_namespace: only, prefix = '' }) => (only ? `${only}/${prefix}*` : 'all'),
+          ],
+          ['State', ({ state = '' }) => <Badge level={LEVELS[state] ?? 'critical'}>{state}</Badge>],
+          ['#Lag in revisions', ({ lag }) => count(lag)],
+          ['Gateway', ({ gateway }) => gateway],
+          mayChange && ['Actions', ({ name = '', state }) => actionsOf(name, state)],
+        ]}
+      />
+      {sinks?.map(
+        ({ name, state = '', detail }) =>
+          detail && (
+            <p key={name} class={`notice ${LEVELS[state] ?? 'critical'}`}>
+              <b>{name}:</b> {detail}
+            </p>
+          ),
+      )}
+      <Outcome of={action} />
+      {mayChange && (
+        <>
+          <h2>Add a sink</h2>
+          <p class="faint">
+            Destinations are named in <code>sinks.destinations</code> of the configuration. A sink
+            carries only what you may read.
+          </p>
+          <Form
+            onSubmit={({ name = '', destination = '', start, ...others }) =>
+              change(
+                () =>
+                  kv.call('SinkAdd', { name, destination, snapshot: start === 'keys', ...others }),
+                `${name} is added.`,
+              )
+            }
+          >
+            <Field label="Name" name="name" required />
+            <Select
+              label="Destination"
+              name="destination"
+              choices={[...destinations, 'pull'].map((each) => [each, each])}
+            />
+            <Field label="Namespace" name="only_namespace" placeholder="all" />
+            <Field label="Prefix" name="prefix" />
+            <Select
+              label="Begin with"
+              name="start"
+              choices={[
+                ['now', 'the next change'],
+                ['keys', 'the present keys'],
+              ]}
+            />
+            <Select
+              label="After a gap"
+              name="on_gap"
+              choices={[
+                ['stop', 'stop'],
+                ['resync', 'resync'],
+              ]}
+            />
+            <button>Add</button>
+          </Form>
+        </>
+      )}
+    </>
+  );
+}
