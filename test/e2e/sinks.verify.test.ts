@@ -1,0 +1,16 @@
+/** Sinks of real clusters, whose processes and receivers are killed. */
+import { EACH_LAYOUT } from '../support/cluster-process.ts';
+import { webhookReceiver } from '../support/sink-receiver.ts';
+import { expectEveryChangeDespiteKills } from '../support/sink-under-kills.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+
+const directory = directoryForEachTest();
+
+test.each(EACH_LAYOUT)(
+  'in the layout %s a webhook gets every change, first deliveries in order',
+  async (_, layout) => {
+    const receiver = await webhookReceiver(directory.path);
+    await expectEveryChangeDespiteKills(directory.path, layout, receiver);
+  },
+  900_000,
+);
