@@ -59,6 +59,31 @@ groups:
           summary: 'The namespace {{ $labels.kv_namespace }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
           runbook: docs/runbook.md#kvstorequotanearlyfull
 
+      - alert: KVStoreSinkFails
+        expr: max by (job, cluster, sink) (kvstore_gateway_sink_failing) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The sink {{ $labels.sink }} cannot deliver.'
+          runbook: docs/runbook.md#kvstoresinkfails
+
+      - alert: KVStoreSinkLags
+        expr: |
+          min by (job, cluster, sink) (
+            kvstore_storage_sink_lag_seconds unless kvstore_storage_sink_paused == 1) > 300
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The sink {{ $labels.sink }} is {{ $value | humanizeDuration }} behind.'
+          runbook: docs/runbook.md#kvstoresinklags
+
+      - alert: KVStoreSinkLost
+        expr: max by (job, cluster, sink) (kvstore_storage_sink_lost) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'The sink {{ $labels.sink }} has missed changes.'
+          runbook: docs/runbook.md#kvstoresinklost
+
       - alert: KVStoreHighLatency
         expr: |
           histogram_quantile(0.95, sum by (job, cluster, instance, le) (

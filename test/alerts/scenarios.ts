@@ -16,6 +16,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Authority } from '@kvstore/tls/authority';
 import { eventually } from '@kvstore/testing';
 import type { ClusterProcess } from '../support/cluster-process.ts';
+import { freePort } from '../support/free-port.ts';
 import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
 import { Vault } from '../support/vault.ts';
 
@@ -62,6 +63,10 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'kvstore_encryption_keys_differ',
       'kvstore_storage_quota_used',
       'kvstore_storage_quota_limit',
+      'kvstore_storage_sink_lag_seconds',
+      'kvstore_storage_sink_paused',
+      'kvstore_storage_sink_lost',
+      'kvstore_gateway_sink_failing',
       'kvstore_backup_archive_failing',
       'kvstore_backup_copy_failing',
       'kvstore_backup_copy_lag_seconds',
@@ -110,6 +115,23 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       const api = `${cluster.http[0]}/api/v1`;
       await fetch(`${api}/admin/quotas/default`, { method: 'PUT', body: '{"bytes":1000}' });
       await fetch(`${api}/keys/large`, { method: 'PUT', body: 'x'.repeat(850) });
+    },
+  },
+  'lost-receiver': {
+    ...{ causes: ['SinkFails', 'SinkLags', 'SinkLost'], args: ONE, minutes: 2.5 },
+    async prepare() {
+      const secret = `whsec_${randomBytes(32).toString('base64')}`;
+      const url = `http://127.0.0.1:${await freePort()}`;
+      const destinations = [{ name: 'gone', type: 'webhook', url, secret }];
+      return { KVSTORE_SINK_DESTINATIONS: JSON.stringify(destinations) };
+    },
+    async strike(cluster, folder) {
+      const add = { method: 'PUT', body: '{"destination":"gone"}' };
+      await fetch(`${cluster.http[0]}/api/v1/admin/sinks/search`, add);
+      await pause(2_000);
+      writeFileSync(join(folder, 'clock'), String(DAY_MS / 24));
+      await pause(95_000);
+      writeFileSync(join(folder, 'clock'), String(2 * DAY_MS));
     },
   },
   'bad-machines': {
