@@ -68,7 +68,12 @@ async function whileWriting(kv: KvClient, work: () => Promise<void>): Promise<nu
   const writers = Array.from({ length: WRITERS }, async (_, writer) => {
     for (let n = 0; !over.signal.aborted; n++) {
       const [key, value] = [`k${(n * 7 + writer) % 40}`, `${writer} ${n}`];
-      const operations = [key, `${key}/2`].map((key) => ({ type: 'put' as const, key, value }));
+      const operations = [key, `${key}/2`].map((key) => ({
+        type: 'put' as const,
+        key,
+        value,
+        content_type: 'text/plain',
+      }));
       const write =
         n % 10 === 0
           ? kv.delete(key)
