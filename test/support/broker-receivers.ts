@@ -2,11 +2,13 @@
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect } from 'nats';
 import { NatsServer } from '@kvstore/testing';
-import { KafkaMock } from '../../libs/sinks/src/destinations/kafka-mock.test-support.ts';
+import {
+  KafkaMock,
+  type KafkaRecord,
+} from '../../libs/sinks/src/destinations/kafka-mock.test-support.ts';
+import type { Receiver } from './sink-receiver.ts';
 
-export { hasKcat } from '../../libs/sinks/src/destinations/kafka-mock.test-support.ts';
-
-export async function jetstreamReceiver() {
+export async function jetstreamReceiver(): Promise<Receiver> {
   const server = await NatsServer.start({ jetstream: true });
   return {
     destination: { type: 'jetstream', url: server.url },
@@ -32,17 +34,25 @@ export async function jetstreamReceiver() {
   };
 }
 
-/** The mock has its records in memory, so it is cut off instead of killed. It keeps 5 MB of each of 4 partitions. */
-export async function kafkaReceiver() {
+/** The mock has its records in memory, so it is cut off instead of killed. It drops old ones, so they are read as they come. */
+export async function kafkaReceiver(): Promise<Receiver> {
   const topic = 'changes';
   const mock = await KafkaMock.start();
   await mock.kcat('-L', '-t', topic);
+  const records = new Map<string, KafkaRecord>();
+  const add = (record: KafkaRecord): void =>
+    void records.set(`${record.partition} ${record.offset}`, record);
+  mock.follow(topic, add);
   return {
     destination: { type: 'kafka', url: `kafka://127.0.0.1:${mock.port}`, topic },
     kill: async () => mock.setDown(true),
     restart: async () => mock.setDown(false),
-    /** In order for each key. */
-    received: async () => (await mock.records(topic)).map(({ payload }) => payload),
+    async received() {
+      for (const record of await mock.records(topic)) add(record);
+      return [...records.values()]
+        .sort((a, b) => a.offset - b.offset)
+        .map(({ payload }) => payload);
+    },
     close: () => mock.close(),
   };
 }

@@ -13,6 +13,7 @@ export const hasKcat = spawnSync('kcat', ['-V']).status === 0;
 
 export interface KafkaRecord {
   readonly partition: number;
+  readonly offset: number;
   readonly key: string;
   readonly payload: string;
   readonly headers: readonly string[];
@@ -31,7 +32,7 @@ export class KafkaMock {
   #isDown = false;
   /** Sees each request to produce. It may return an error code, which the request is answered with. */
   onProduce: (request: { readonly acks: number; readonly bytes: number }) => number = () => 0;
-  readonly #kcat: ChildProcess;
+  readonly #processes: ChildProcess[];
   readonly #mockPort: number;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -55,7 +56,7 @@ export class KafkaMock {
   }
 
   private constructor(kcat: ChildProcess, mockPort: number, { tls, login }: KafkaMockOptions) {
-    this.#kcat = kcat;
+    this.#processes = [kcat];
     this.#mockPort = mockPort;
     this.#login = login;
     const serve = (socket: Socket): void => this.#serve(socket);
@@ -84,11 +85,23 @@ export class KafkaMock {
     return lines.split('\n').flatMap((line) => (line ? (JSON.parse(line) as KafkaRecord) : []));
   }
 
+  /** Until `close`. */
+  follow(topic: string, onRecord: (record: KafkaRecord) => void): void {
+    const words = ['-b', `127.0.0.1:${this.#mockPort}`, '-C', '-t', topic, '-o', 'beginning'];
+    const kcat = spawn('kcat', [...words, '-q', '-J'], { stdio: ['ignore', 'pipe', 'ignore'] });
+    this.#processes.push(kcat);
+    // The last line is cut when it is killed.
+    createInterface(kcat.stdout).on('line', (line) => {
+      if (!kcat.killed) onRecord(JSON.parse(line) as KafkaRecord);
+    });
+  }
+
   async close(): Promise<void> {
     this.setDown(true);
     this.#server.close();
-    this.#kcat.kill('SIGKILL');
-    await once(this.#kcat, 'close');
+    for (const each of this.#processes.toReversed()) {
+      if (each.kill('SIGKILL')) await once(each, 'close');
+    }
   }
 
   #serve(client: Socket): void {

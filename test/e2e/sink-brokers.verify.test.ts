@@ -1,0 +1,23 @@
+/** Sinks of real clusters to JetStream and Kafka, while gateway, leader and broker are killed. */
+import { hasKcat } from '../../libs/sinks/src/destinations/kafka-mock.test-support.ts';
+import { jetstreamReceiver, kafkaReceiver } from '../support/broker-receivers.ts';
+import { EACH_LAYOUT } from '../support/cluster-process.ts';
+import { expectEveryChangeDespiteKills } from '../support/sink-under-kills.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+
+const LONG_MS = 900_000;
+const directory = directoryForEachTest();
+
+describe.each(EACH_LAYOUT)('in the layout %s', (_, layout) => {
+  test(
+    'JetStream gets every change, first deliveries in order',
+    async () => expectEveryChangeDespiteKills(directory.path, layout, await jetstreamReceiver()),
+    LONG_MS,
+  );
+
+  (hasKcat ? test : test.skip)(
+    'the mock of Kafka gets every change, first deliveries in order (kcat in PATH)',
+    async () => expectEveryChangeDespiteKills(directory.path, layout, await kafkaReceiver()),
+    LONG_MS,
+  );
+});
