@@ -5,13 +5,14 @@ FROM node:24-slim AS build
 WORKDIR /app
 COPY . .
 # Without install scripts: the only one that matters fetches Node.js, which the image has.
-RUN npm ci --ignore-scripts && node scripts/bundle.mjs
+RUN npm ci --ignore-scripts && node scripts/bundle.mjs && node scripts/build-example.mjs dist/examples
 
 # It has the bundles and the files that they read, and no node_modules.
 FROM node:24-slim
 WORKDIR /app
 ENV NODE_ENV=production
 COPY --from=build /app/dist/package ./
+COPY --from=build /app/dist/examples examples
 COPY deploy deploy
 COPY scripts/compose-secrets.ts scripts/
 RUN for app in standalone node consensus storage gateway recover backup; do \

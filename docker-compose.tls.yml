@@ -60,3 +60,8 @@ services:
   gateway-2: *gateway
   gateway-3: *gateway
   backup-1: *service
+  consumer:
+    environment:
+      KVSTORE_ENDPOINTS: https://gateway-1:8080
+      NODE_EXTRA_CA_CERTS: /secrets/tls/ca.crt
+    volumes: ['secrets:/secrets:ro']

@@ -210,6 +210,21 @@ services:
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/backup-backup-1
     volumes: ['secrets:/secrets:ro', 'backup-1:/data', 'backups:/backups']
 
+  # A NestJS microservice that prints every change: docker compose --profile consumer up
+  # Its source is clients/typescript/examples/nest-consumer.ts.
+  consumer:
+    image: kvstore
+    pull_policy: never
+    profiles: ['consumer']
+    init: true
+    restart: unless-stopped
+    command: ['examples/nest-consumer.mjs']
+    depends_on:
+      gateway-1: { condition: service_healthy }
+    environment:
+      KVSTORE_ENDPOINTS: http://gateway-1:8080
+    volumes: []
+
 volumes:
   secrets:
   node-1:

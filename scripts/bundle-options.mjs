@@ -85,7 +85,7 @@ export const bundleOptions = (root) => [
 ];
 
 /** @type {import('esbuild').BuildOptions} */
-const FOR_NODE = {
+export const FOR_NODE = {
   format: 'esm',
   platform: 'node',
   target: 'node24',

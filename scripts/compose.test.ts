@@ -48,7 +48,7 @@ const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') 
   parse(text: string, options: { readonly merge: boolean }): unknown;
 };
 const { services, volumes } = parse(read('docker-compose.yml'), { merge: true }) as Compose;
-const apps = Object.entries(services).filter(([name]) => !/^(nats-|secrets)/.test(name));
+const apps = Object.entries(services).filter(([name]) => !/^(nats-|secrets|consumer)/.test(name));
 const NODES = ['node-1', 'node-2', 'node-3'];
 
 let directory: string;
@@ -92,6 +92,7 @@ test('it is three nodes, three nats-servers and a gateway, and the others when t
     ...['nats', 'consensus', 'storage'].flatMap(numbered),
     ...numbered('gateway'),
     'backup-1',
+    'consumer',
   ]);
   const asked = apps.filter(([, { profiles }]) => profiles !== undefined).map(([name]) => name);
   expect(asked).toEqual(['gateway-2', 'gateway-3', 'backup-1']);
@@ -292,6 +293,16 @@ test('what runs in the first service is in the image', () => {
   expect(read('Dockerfile')).toContain(`COPY ${script} scripts/`);
   expect(existsSync(join(root, script!))).toBe(true);
   expect(join(root, configuration!)).toBe(NATS_CONFIG);
+});
+
+test('the consumer starts only with its profile, is in the image, and reaches a gateway', () => {
+  const { profiles, command, environment } = services['consumer']!;
+  expect([profiles, command]).toEqual([['consumer'], ['examples/nest-consumer.mjs']]);
+  expect(read('Dockerfile')).toMatch(
+    /build-example.mjs (\S+)$.*^COPY --from=build \/app\/\1 examples$/ms,
+  );
+  const port = services['gateway-1']!.environment!['KVSTORE_HTTP_PORT'];
+  expect(environment).toEqual({ KVSTORE_ENDPOINTS: `http://gateway-1:${port}` });
 });
 
 test('the image has the Node.js that the workspace needs', () => {

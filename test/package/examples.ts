@@ -14,6 +14,8 @@ import type { Run } from './tools.ts';
 
 const LONG_MS = 300_000;
 const ENDLESS = 'Configuration that reloads itself';
+/** It does not end either. It is only compiled: `client-nest-microservice` runs its like. */
+const CONSUMER = 'NestJS microservices';
 
 const examples = [...readPages()]
   .flatMap(([page, text]) => blocksOf(text).map((block) => ({ page, ...block })))
@@ -120,7 +122,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
 
   if (!withPrograms) return;
 
-  test.each(programs.filter(({ heading }) => heading !== ENDLESS))(
+  test.each(programs.filter(({ heading }) => heading !== ENDLESS && heading !== CONSUMER))(
     '$page: $heading',
     async ({ file, heading }) => {
       for (const folder of heading === 'NestJS' ? [esm, commonjs] : [esm]) {

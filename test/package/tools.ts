@@ -10,7 +10,7 @@ export type Run = (cwd: string, ...line: readonly [string, ...string[]]) => Prom
 const FETCHED = ['vitest@5.1.2', 'vite@8.4.6', 'express@5.3.0', '@nestjs/config@12.1.1'];
 const LINKED = [
   ...['jest', 'zod', 'keyv', 'unstorage', 'express-session'],
-  ...['@nestjs/common', '@nestjs/core', 'rxjs'],
+  ...['@nestjs/common', '@nestjs/core', '@nestjs/microservices', 'rxjs'],
   ...['@types/node', '@types/jest', '@types/express', '@types/express-session'],
 ];
 

@@ -1,0 +1,23 @@
+/** A NestJS microservice that prints every change of the namespace `default`. `docker compose` runs it as `consumer`. */
+import { KvClient } from '@kvstore/client';
+import { type Change, KvSinkServer } from '@kvstore/client/nest-microservice';
+import { Controller, Logger, Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { EventPattern } from '@nestjs/microservices';
+
+@Controller()
+class Changes {
+  @EventPattern('default')
+  onChange({ type, key, value }: Change): void {
+    Logger.log(`${type} ${key} ${value ?? ''}`, 'Changes');
+  }
+}
+
+@Module({ controllers: [Changes] })
+class AppModule {}
+
+const kv = new KvClient(process.env['KVSTORE_ENDPOINTS'] ?? 'http://127.0.0.1:8080');
+await kv.call('SinkAdd', { name: 'consumer', destination: 'pull', only_namespace: 'default' });
+const strategy = new KvSinkServer(kv, { sink: 'consumer' });
+const app = await NestFactory.createMicroservice(AppModule, { strategy });
+await app.enableShutdownHooks().listen();

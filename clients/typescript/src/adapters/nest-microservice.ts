@@ -1,0 +1,133 @@
+/**
+ * A transport for NestJS microservices: it reads a sink with the destination `pull`, and calls the handlers of
+ * `@EventPattern` with each change.
+ *
+ * Invariants
+ *   1. One change at a time, in the order of the feed. A handler that fails is retried, and nothing overtakes it.
+ *   2. The cursor of the sink passes a change only after its handlers have succeeded.
+ */
+import { type CustomTransportStrategy, Server } from '@nestjs/microservices';
+import { checkName, checkOptions } from '../checks.ts';
+import type { Change } from '../gen/operations.ts';
+import { sleep } from '../http/timer.ts';
+import type { KvClient } from '../kv-client.ts';
+
+export type { Change } from '../gen/operations.ts';
+
+export interface KvSinkOptions {
+  /** The name of a sink with the destination `pull`. */
+  readonly sink: string;
+  /** For several instances of a service: only the one that has this lock reads, and the others stand by. */
+  readonly lock?: string;
+}
+
+/** A page is acknowledged as a whole, so after a crash this many changes may come again. */
+const PAGE_CHANGES = 100;
+const WAIT_SECONDS = 10;
+/** With several gateways one attempt gets only a share of it, which has to exceed the wait. */
+const TIMEOUT = '60s';
+const RETRY_MS_MIN = 100;
+const RETRY_MS_MAX = 10_000;
+
+/** A pattern is `*`, a namespace, or `namespace/prefix`. */
+export class KvSinkServer extends Server implements CustomTransportStrategy {
+  override readonly transportId = Symbol('kvstore');
+  readonly #kv: KvClient;
+  readonly #options: KvSinkOptions;
+  readonly #closed = new AbortController();
+  #running: Promise<void> | undefined;
+  #failures = 0;
+
+  constructor(kv: KvClient, options: KvSinkOptions) {
+    super();
+    checkOptions(options, { lock: checkName });
+    checkName(options.sink, 'sink');
+    this.#kv = kv;
+    this.#options = options;
+  }
+
+  /** It does not wait for the store. Errors are logged, and retried. */
+  listen(callback: () => void): void {
+    const { signal } = this.#closed;
+    const { sink, lock } = this.#options;
+    const consume = (): Promise<void> =>
+      lock === undefined
+        ? this.#consume(signal)
+        : this.#kv.withLock(lock, (held) => this.#consume(AbortSignal.any([signal, held.signal])), {
+            signal,
+          });
+    this.#running = this.#retry(`Reading the sink ${sink}`, consume, signal).catch(() => undefined);
+    callback();
+  }
+
+  /** Waits for the handler that runs. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.#running;
+  }
+
+  on(): never {
+    throw new TypeError('KvSinkServer has no events: it logs its errors');
+  }
+
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
+  unwrap<Client>(): Client {
+    return this.#kv as Client;
+  }
+
+  /** Begins at the stored cursor, which an operator may have moved. Ends only by throwing. */
+  async #consume(signal: AbortSignal): Promise<void> {
+    const { sink } = this.#options;
+    let after = '';
+    try {
+      for (;;) {
+        const request = { sink, after, limit: PAGE_CHANGES, wait_seconds: WAIT_SECONDS };
+        const page = await this.#kv.call('Changes', request, { signal, timeout: TIMEOUT });
+        this.#failures = 0;
+        for (const change of page.changes ?? []) await this.#handle(change, signal);
+        after = page.next ?? after;
+      }
+    } finally {
+      // The request that was to acknowledge the last page may have been aborted.
+      if (this.#closed.signal.aborted && after !== '') {
+        await this.#kv.call('Changes', { sink, after, limit: 1 }, { timeout: '2s' });
+      }
+    }
+  }
+
+  async #handle(change: Change, signal: AbortSignal): Promise<void> {
+    for (const [pattern, handler] of this.getHandlers()) {
+      if (handler.isEventHandler !== true || !matches(pattern, change)) continue;
+      // Nest reports an error of a handler as an Observable that fails.
+      const handle = async (): Promise<void> =>
+        this.transformToObservable(await handler(change, {})).forEach(() => undefined);
+      await this.#retry(`The handler of ${pattern} for the change ${change.id}`, handle, signal);
+    }
+  }
+
+  /** Until `work` succeeds. Rejects when `signal` aborts. */
+  async #retry(what: string, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      signal.throwIfAborted();
+      try {
+        await work();
+        this.#failures = 0;
+        return;
+      } catch (thrown) {
+        signal.throwIfAborted();
+        const ms = Math.min(RETRY_MS_MIN * 2 ** this.#failures++, RETRY_MS_MAX);
+        const cause = (thrown as Partial<Error> | undefined)?.message ?? String(thrown);
+        this.logger.error(`${what} failed, and is retried in ${ms} ms: ${cause}`);
+        await sleep(ms, signal);
+      }
+    }
+  }
+}
+
+/** A `reset` matches every pattern that overlaps its range. */
+function matches(pattern: string, { type, namespace = '', key = '' }: Change): boolean {
+  if (pattern === '*') return true;
+  const wanted = pattern.includes('/') ? pattern : `${pattern}/`;
+  const name = namespace === '' ? '' : `${namespace}/${key}`;
+  return name.startsWith(wanted) || (type === 'reset' && wanted.startsWith(name));
+}
