@@ -1,9 +1,12 @@
 import { logTimeMs, revision } from '@kvstore/std';
+import { DefinitionTable } from './definition-table.ts';
 import { change } from './definitions.test-support.ts';
 import { put, TestMachine, write } from './machine.test-support.ts';
 import { RejectCode } from './outcome.ts';
 import { startOver } from './restore/start-over.ts';
+import { Retention } from './retention.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND, type SinkBody } from './sink-cursors.ts';
+import { SystemState } from './system-state.ts';
 
 const HOUR_MS = 3_600_000;
 const idOf = (name: string) => ({ kind: SINK_KIND, namespace: '', name });
@@ -40,6 +43,17 @@ test('a hold ends when the first change after its cursor is too old, and history
   store.clock(3 * HOUR_MS + HOLD_MAX.ageMs + 10_000);
   expect(store.machine.retained.oldest).toBe(6);
   expect(store.machine.sinks).toMatchObject([{ hasGap: true }, { hasGap: false }]);
+});
+
+test.each([
+  [HOLD_MAX.revisions, 2],
+  [HOLD_MAX.revisions + 1, 8],
+])('with a sink at revision 2 that lags by %i, history is dropped up to %i', (lag, oldest) => {
+  const { store } = storeOf(9, sink('a', 2));
+  const state = SystemState.load(store);
+  state.revision = revision(2 + lag);
+  new Retention(store, state, new DefinitionTable(store, state)).compact(revision(8));
+  expect(state.watermark).toBe(oldest);
 });
 
 test.each<[string, (store: TestMachine) => unknown]>([
