@@ -21,13 +21,14 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   beforeAll(async () => {
     const backups = join(directory.path, 'backups');
-    mkdirSync(backups);
+    const copies = join(directory.path, 'copies');
+    for (const folder of [backups, copies]) mkdirSync(folder);
     cluster = await ClusterProcess.start({
       ...{
         dataDir: join(directory.path, 'data'),
         args: ['--no-restart', '--nodes', `${amount(1, 3)}`],
       },
-      env: { KVSTORE_BACKUP_FOLDER: backups },
+      env: { KVSTORE_BACKUP_FOLDER: backups, KVSTORE_BACKUP_COPY_FOLDER: copies },
     });
     gateway = cluster.http[0]!;
     kv = new KvClient(gateway, { timeout: '60s' });
@@ -233,6 +234,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Backups');
     await page.click('Back up now');
     await page.shows(/Z-\d+ .* Verify \d+T\d+Z-\d+/);
+    await page.shows(/They are copied to .*copies ?[.] The copy has \d+T\d+Z-\d+/);
     await page.look('backups');
   });
 
