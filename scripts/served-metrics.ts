@@ -3,13 +3,13 @@
  * type and help text stand in the code, but only the series of a metric tell its labels.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { MetricRegistry } from '@kvstore/metrics';
 import { eventually } from '@kvstore/testing';
 import { observeTls } from '../apps/gateway/src/tls/tls-metrics.ts';
 import { ClusterProcess } from '../test/support/cluster-process.ts';
-import { freePort } from '../test/support/free-port.ts';
+import { optionalFeatures, useOptionalFeatures } from '../test/support/optional-features.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';
 
 export interface ServedMetric {
@@ -27,38 +27,18 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   const backups = join(directory.path, 'backups');
   const copies = join(directory.path, 'copies');
   for (const folder of [backups, copies]) mkdirSync(folder);
-  const keyFile = join(directory.path, 'master.key');
-  writeFileSync(keyFile, randomBytes(32));
   const cluster = await ClusterProcess.start({
     dataDir: join(directory.path, 'data'),
     env: {
       KVSTORE_BACKUP_FOLDER: backups,
       KVSTORE_BACKUP_COPY_FOLDER: copies,
       KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
-      KVSTORE_ENCRYPTION_KEY_FILE: keyFile,
-      KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([
-        { type: 'file', path: join(directory.path, 'audit') },
-      ]),
-      KVSTORE_SINK_DESTINATIONS: JSON.stringify([
-        {
-          ...{ name: 'hook', type: 'webhook', url: `http://127.0.0.1:${await freePort()}` },
-          secret: `whsec_${randomBytes(32).toString('base64')}`,
-        },
-      ]),
+      ...(await optionalFeatures(directory.path)),
       KVSTORE_LINK_PORT: '0',
     },
   });
   try {
-    // The metrics of requests begin with the first one.
-    await fetch(`${cluster.http[0]}/api/v1/keys/a`, { method: 'PUT', body: 'a' });
-    await fetch(`${cluster.http[0]}/api/v1/admin/quotas/default`, {
-      method: 'PUT',
-      body: '{"keys":9}',
-    });
-    await fetch(`${cluster.http[0]}/api/v1/admin/sinks/all`, {
-      method: 'PUT',
-      body: '{"destination":"hook"}',
-    });
+    await useOptionalFeatures(cluster.http[0] as string);
     let metrics: readonly ServedMetric[] = [];
     // Some have series on the leader only.
     await eventually('every metric has a series', async () => {

@@ -5,6 +5,7 @@ import { eventually, longTest, some } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import { Counter } from '../support/counter.ts';
 import { root } from '../support/node-process.ts';
+import { optionalFeatures, useOptionalFeatures } from '../support/optional-features.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const NODES = ['--layout', 'nodes'];
@@ -44,14 +45,11 @@ longTest()(
   'a node serves every metric of the processes that it stands for, each once',
   async () => {
     const cluster = await ClusterProcess.start({
-      dataDir: directory.path,
+      dataDir: join(directory.path, 'data'),
       args: [...NODES, '--nodes', '1', '--nats', '1'],
+      env: await optionalFeatures(directory.path),
     });
-    // The metrics of requests begin with the first one.
-    await fetch(`${cluster.http[0]}/api/v1/keys/a`, { method: 'PUT', body: 'a' });
-    const page = await cluster.metrics('node-1');
-    const served = [...page.matchAll(/^# TYPE (\w+)/gm)].map(([, name]) => name);
-    expect(served.toSorted()).toEqual([...new Set(served)].toSorted());
+    await useOptionalFeatures(cluster.http[0] as string);
     const sections = readFileSync(join(root, 'docs/reference/metrics.md'), 'utf8').split('\n## ');
     const expected = sections
       .filter((section) => !section.startsWith('Backup'))
@@ -59,7 +57,18 @@ longTest()(
       // Only with TLS.
       .filter((name) => !name?.startsWith('kvstore_tls'));
     expect(expected.length).toBeGreaterThan(100);
-    expect(expected.filter((name) => !served.includes(name))).toEqual([]);
+    let page = '';
+    let served: (string | undefined)[] = [];
+    const missing = () => expected.filter((name) => !served.includes(name));
+    await eventually(
+      () => `the node serves ${missing().join(', ')}`,
+      async () => {
+        page = await cluster.metrics('node-1');
+        served = [...page.matchAll(/^# TYPE (\w+)/gm)].map(([, name]) => name);
+        return missing().length === 0;
+      },
+    );
+    expect(served.toSorted()).toEqual([...new Set(served)].toSorted());
     expect(page).toContain('nodejs_eventloop_utilization_ratio{thread="consensus"}');
   },
 );
