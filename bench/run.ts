@@ -11,6 +11,7 @@ import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
 import { benchRaft } from './raft.ts';
 import { benchRest } from './rest.ts';
+import { benchSinks } from './sinks.ts';
 import { benchSoak } from './soak.ts';
 import { benchSpec } from './spec.ts';
 import { benchStart } from './start.ts';
@@ -25,6 +26,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   compare: benchCompare,
   count: benchCount,
   watch: benchWatch,
+  sinks: benchSinks,
   client: benchClient,
   idle: benchIdle,
   start: benchStart,
