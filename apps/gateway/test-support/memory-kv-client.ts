@@ -165,7 +165,7 @@ export class MemoryKvClient implements KvClient {
     if (revision < at.revision) return { kind: 'none', revision };
     const answer = await this.query(changes(at.revision - 1, { at }), EVENTUAL, waitMs);
     if (answer.kind === 'failure') return { kind: 'unreadable' };
-    return { kind: 'changes', result: answer.result };
+    return { kind: 'changes', result: answer.result, revision };
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[]> {

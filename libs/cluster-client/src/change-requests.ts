@@ -87,5 +87,5 @@ function nextOf({ status, revision, result: bytes }: QueryReply): NextChanges {
   if (status === ReadStatus.overloaded) return { kind: 'failed' };
   if (status === ReadStatus.behind) return { kind: 'none', revision };
   const result = decodeResult<ChangesQuery>('changes', bytes);
-  return 'kind' in result ? { kind: 'unreadable' } : { kind: 'changes', result };
+  return 'kind' in result ? { kind: 'unreadable' } : { kind: 'changes', result, revision };
 }

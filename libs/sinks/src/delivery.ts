@@ -35,9 +35,11 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
 export const CLAIM_MS = 5_000;
 export const WRITE_MS = 3_000;
 const STORE_MS = 1_000;
-/** Between two reads of a sink that has caught up. Each read and each batch costs more than what is in it. */
-const GATHER_MS = 10;
-const GATHER_EVENTS = 200;
+/**
+ * The pause between two reads of a sink that has caught up: a millisecond for each revision of the last
+ * read, within these bounds. Each read and each batch costs more than what is in it.
+ */
+const GATHER_MS = { min: 10, max: 50 } as const;
 const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 
 export class Delivery {
@@ -101,8 +103,10 @@ export class Delivery {
       }
       this.#ahead.push(page);
       this.#notify();
+      const revisions = page.next.revision - cursor.revision;
       cursor = page.next;
-      if (page.events.length < GATHER_EVENTS) await sleep(timers, GATHER_MS, signal);
+      if (page.hasMore === true) continue;
+      await sleep(timers, Math.min(Math.max(revisions, GATHER_MS.min), GATHER_MS.max), signal);
     }
   }
 

@@ -33,6 +33,8 @@ export type FeedEvent = Draft<ShownChange> & {
 export interface Page {
   readonly events: readonly FeedEvent[];
   readonly next: Cursor;
+  /** The next page is known to be there already. */
+  readonly hasMore?: boolean;
 }
 
 export interface FeedParts {
@@ -92,7 +94,10 @@ export class Feed {
     const at = { revision: (from.revision + 1) as Revision, taken: from.taken };
     const askedMs = clock.monotonicMs();
     const next = await client.nextChanges(at, WAIT_MS);
-    if (next.kind === 'changes') return this.#pageOf(from, next.result, limit);
+    if (next.kind === 'changes') {
+      const page = this.#pageOf(from, next.result, limit);
+      return { ...page, hasMore: page.next.revision < next.revision };
+    }
     if (next.kind === 'unreadable') {
       // Only this answer says why.
       const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
@@ -136,6 +141,7 @@ export class Feed {
     const page = (events: readonly FeedEvent[], next: string): Page => ({
       events,
       next: { ...cursorAfter(from.revision), snapshot: { run, sent: sent + events.length, next } },
+      hasMore: true,
     });
     if (sent === 0) {
       const range = { namespace: only, key: prefix, mod_revision: from.revision };

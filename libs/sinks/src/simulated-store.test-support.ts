@@ -104,7 +104,7 @@ export class SimulatedStore {
         if (revision < at.revision) return { kind: 'none', revision };
         return answer.kind === 'failure'
           ? { kind: 'unreadable' }
-          : { kind: 'changes', result: answer.result };
+          : { kind: 'changes', result: answer.result, revision };
       },
     };
   }

@@ -20,8 +20,9 @@ export interface FeedSource extends Pick<ChangeSource, 'nextChanges'> {
 }
 
 export type NextChanges =
-  | { readonly kind: 'changes'; readonly result: ChangesResult }
-  /** Within the time. `revision`: the store's. */
+  /** `revision`: the store's. */
+  | { readonly kind: 'changes'; readonly result: ChangesResult; readonly revision: Revision }
+  /** Within the time. */
   | { readonly kind: 'none'; readonly revision: Revision }
   /** The changes from `at` on are gone, or `at` is above the present. */
   | { readonly kind: 'unreadable' }

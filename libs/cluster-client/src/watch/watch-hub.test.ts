@@ -102,7 +102,9 @@ class Replicas implements ChangeSource {
     }
     if (machine.revision < at.revision) return { kind: 'none', revision: machine.revision };
     const result = this.#read(machine, changes(0, { at }));
-    return 'kind' in result ? { kind: 'unreadable' } : { kind: 'changes', result };
+    return 'kind' in result
+      ? { kind: 'unreadable' }
+      : { kind: 'changes', result, revision: machine.revision };
   }
 
   #read(machine: StateMachine, query: ChangesQuery) {
