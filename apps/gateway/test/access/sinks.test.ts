@@ -242,6 +242,32 @@ test('only its reader pulls a sink: the present keys, changes as they come, and 
   await expect(pull(1)).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
 }, 60_000);
 
+test.each([
+  { name: 'all', range: {}, limit: 1_000 },
+  { name: 'all-by-one', range: {}, limit: 1 },
+  { name: 'some', range: { prefix: 'pull/' }, limit: 1 },
+  { name: 'none', range: { only_namespace: 'empty' }, limit: 1_000 },
+])(
+  'the reader of $name gets each event once, and its sink passes the snapshot',
+  async ({ name, range, limit }) => {
+    await admin.call('SinkAdd', { name, destination: 'pull', snapshot: true, ...range });
+    await admin.put('pull/later', '');
+    await admin.namespace('empty').put(name, '');
+    await admin.namespace('empty').delete(name);
+    const ids: unknown[] = [];
+    for (let after = '', isLast = false; !isLast;) {
+      const page = await admin.call('Changes', { sink: name, after, limit });
+      ids.push(...(page.changes ?? []).map(({ id }) => id));
+      expect(new Set(ids).size).toBe(ids.length);
+      isLast = page.next === after;
+      after = page.next ?? '';
+    }
+    const { sink } = await admin.call('SinkGet', { name });
+    expect(sink).toMatchObject({ state: 'running', lag: 0 });
+  },
+  60_000,
+);
+
 test.each<[object, RegExp]>([
   [{ secret: 'short' }, /secret is not whsec_/],
   [{ secret: '${NONE}' }, /variable NONE/],

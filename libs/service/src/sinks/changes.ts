@@ -53,7 +53,10 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   let page: Page = { events: [], next: from ?? cursorAfter(present) };
   const isBehind = (): boolean => isInSnapshot(page.next) || page.next.revision < present;
   for (let isLate = false; page.events.length === 0 && ((isBehind() && !isLate) || wait.ms > 0);) {
+    const wasInSnapshot = isInSnapshot(page.next);
     page = must(await feed.read(page.next, limit || LIMIT_MAX));
+    // Only the cursor at the end of a snapshot acknowledges it, so the reader has to get that one.
+    if (wasInSnapshot && !isInSnapshot(page.next)) break;
     if (call.hasLeft() || sinks.stopping.aborted) break;
     isLate = steps.leftMs < timeoutMs / 2;
   }
