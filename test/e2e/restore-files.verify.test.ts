@@ -94,7 +94,9 @@ test('a point after the backup equals its restore through the log, also on nodes
   const { code, output } = await restore('files', ...point);
   expect([code, output]).toEqual([
     0,
-    expect.stringMatching(/Left out 1 key.*retention, quotas.*without users/s),
+    expect.stringMatching(
+      /Left out 1 key.*retention, quotas.*without users.*sinks are paused: old/s,
+    ),
   ]);
   const flags = `--data-dir=${path('files', 'data')} --backup-folder=${path('backups')}`;
   expect(output).toContain(`kvstore start ${flags}\n`);

@@ -6,6 +6,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { webhookReceiver } from '../support/sink-receiver.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const KEY = Buffer.alloc(32, 7).toString('base64');
@@ -267,7 +268,10 @@ test('a protected store comes back protected, with its settings, and a lock stay
   const from = ['--from', part.rows[0]!.source.cluster_id];
   const settings = { users: 'restored', roles: 'restored', limits: 'kept', retention: 'restored' };
   expect(backup(node, 'restore', ...from, '--replace')).toMatchObject({
-    ...{ status: 0, stderr: expect.stringMatching(`^${PLAIN_TEXT}$`) as string },
+    ...{
+      status: 0,
+      stderr: expect.stringMatching(`^${PLAIN_TEXT}.*sinks are paused: old.*\n$`) as string,
+    },
     rows: [{ phase: 'done', keys: 2, kept_keys: 1, settings: { ...settings, quotas: 'restored' } }],
   });
   await expect(kv.call('Get', { namespace: 'two', key: 'k' })).rejects.toMatchObject({
@@ -311,4 +315,25 @@ longTest()('a wrong key harms nothing', async () => {
   expect(stderr).toContain('backup_key');
   expect(await contentOf(node)).toEqual({});
   await node.stop();
+});
+
+longTest()('a restore pauses a running sink before it removes the keys', async () => {
+  const receiver = await webhookReceiver(directory.path);
+  try {
+    const destinations = JSON.stringify([{ name: 'out', ...receiver.destination }]);
+    const node = await start('old', { KVSTORE_SINK_DESTINATIONS: destinations });
+    const kv = new KvClient(node.rest, { timeout: '60s' });
+    await kv.call('SinkAdd', { name: 'search', destination: 'out' });
+    for (const namespace of ['a', 'b', 'c']) await kv.namespace(namespace).put('k', 'v');
+    await eventually('the puts arrive', async () => (await receiver.received()).length >= 3);
+    expect(backup(node, 'now').status).toBe(0);
+    expect(backup(node, 'restore', '--replace').stderr).toContain('sinks are paused: search');
+    await kv.call('SinkResume', { name: 'search', resync: true });
+    const types = async () =>
+      (await receiver.received()).map((json) => (JSON.parse(json) as { type: string }).type);
+    await eventually('the reset arrives', async () => (await types()).includes('kvstore.reset'));
+    expect(await types()).not.toContain('kvstore.delete');
+  } finally {
+    await receiver.close();
+  }
 });

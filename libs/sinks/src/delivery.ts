@@ -15,7 +15,7 @@
 import type { Definitions } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import type { DefinitionChangedOutcome } from '@kvstore/state-machine';
+import { type DefinitionChangedOutcome, SINK_CLAIM_MS } from '@kvstore/state-machine';
 import type { Cursor } from './cursor.ts';
 import type { Feed, Page } from './feed.ts';
 import { Sender, type SenderParts } from './sender.ts';
@@ -31,8 +31,6 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
   readonly log: EventLog;
 }
 
-/** Of log time. Another gateway takes over after this. */
-export const CLAIM_MS = 5_000;
 export const WRITE_MS = 3_000;
 const STORE_MS = 1_000;
 /**
@@ -147,7 +145,7 @@ export class Delivery {
       await sleep(this.#parts.timers, STORE_MS, signal);
       if (signal.aborted) return;
       await this.#store();
-      if (round % 2 === 0) await this.#claim(CLAIM_MS);
+      if (round % 2 === 0) await this.#claim(SINK_CLAIM_MS);
     }
   }
 

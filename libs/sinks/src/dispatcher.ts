@@ -6,8 +6,13 @@
 import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { type FoundDefinition, type Retained, SINK_KIND } from '@kvstore/state-machine';
-import { CLAIM_MS, Delivery, type DeliveryParts, WRITE_MS } from './delivery.ts';
+import {
+  type FoundDefinition,
+  type Retained,
+  SINK_CLAIM_MS,
+  SINK_KIND,
+} from '@kvstore/state-machine';
+import { Delivery, type DeliveryParts, WRITE_MS } from './delivery.ts';
 import type { Destination } from './destinations/destination.ts';
 import { Feed, type FeedParts, type Refusal } from './feed.ts';
 import { decodeSink, encodeSink, hasGap, resynced, type Sink } from './sink.ts';
@@ -123,7 +128,7 @@ export class Dispatcher {
     const isLive = isHeld && claim.expiresAt > clock.wallMs();
     const isSilent = clock.monotonicMs() - known.sinceMs >= SILENT_MS;
     if (known.turn !== undefined || (isLive && !isSilent) || this.#stop.signal.aborted) return;
-    const claimed = await this.#definitions.claim(id, gateway, CLAIM_MS, WRITE_MS, version);
+    const claimed = await this.#definitions.claim(id, gateway, SINK_CLAIM_MS, WRITE_MS, version);
     if (claimed.kind === 'failure' || this.#stop.signal.aborted) return;
     const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink));
     const delivery = new Delivery(

@@ -95,7 +95,14 @@ export { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId, usedPercent } from
 export type { Quota } from './quota-table.ts';
 export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
 export type { Retained, RetentionRule, SinkLag } from './retention.ts';
-export { decodeSinkBody, encodeSinkBody, restoredSink, SINK_KIND } from './sink-cursors.ts';
+export {
+  decodeSinkBody,
+  encodeSinkBody,
+  restoredSink,
+  SINK_CLAIM_MS,
+  SINK_KIND,
+  SINKS_LEVEL,
+} from './sink-cursors.ts';
 export type { SinkBody } from './sink-cursors.ts';
 export { AppliedResult, StateMachine } from './state-machine.ts';
 export type { AppliedEntry, StateMachineOptions, Statistics } from './state-machine.ts';

@@ -10,6 +10,8 @@ import { readU32, readU64 } from './fixed-fields.ts';
 
 export const SINK_KIND = 'feed-sink';
 export const SINKS_LEVEL = 11;
+/** Of log time. Another gateway takes over a sink after this. */
+export const SINK_CLAIM_MS = 5_000;
 /** Must never change. A sink holds history while it lags by no more than either. */
 export const HOLD_MAX = { ageMs: 86_400_000, revisions: 10_000_000 } as const;
 

@@ -1,8 +1,10 @@
 /** A `RestoreTarget` backed by a running cluster. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
 import {
   type Condition,
   decodeQuota,
+  type DefinitionId,
   definitionLevel,
   DEFINITIONS_LEVEL,
   type FoundDefinition,
@@ -12,7 +14,11 @@ import {
   type Quota,
   QUOTA_KIND,
   type RangeResult,
+  restoredSink,
   type RetentionRule,
+  SINK_CLAIM_MS,
+  SINK_KIND,
+  SINKS_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { type Clock, revision, type Revision } from '@kvstore/std';
@@ -157,12 +163,41 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
+  sinks(): Promise<readonly DefinitionId[]> {
+    return this.#retrier.until(async () => {
+      const found = await this.#definitions.list(SINK_KIND, TIMEOUT_MS);
+      if (!('code' in found)) return found.map(({ id }) => id);
+      if (this.#isBelow(SINKS_LEVEL)) return [];
+      throw unavailable(found);
+    });
+  }
+
+  async pauseSinks(): Promise<void> {
+    const claimEnds = await Promise.all((await this.sinks()).map((id) => this.#pause(id)));
+    // A gateway notices the pause within a second, and in any case when it cannot renew its claim.
+    const waitMs = Math.min(Math.max(0, ...claimEnds) - this.#clock.wallMs(), SINK_CLAIM_MS);
+    if (waitMs > 0) await sleep(waitMs);
+  }
+
   put(key: LiveKey): Promise<boolean> {
     return this.#retrier.until(() => this.#put(key));
   }
 
   read(key: LiveKey): Promise<KeptValue | undefined> {
     return this.#retrier.until(() => presentReader(this.#client)(key));
+  }
+
+  /** Returns when its claim expires. A conflict with the gateway that stores the cursor is retried. */
+  #pause(id: DefinitionId): Promise<number> {
+    return this.#retrier.until(async () => {
+      const found = await this.#definitions.get(id, TIMEOUT_MS);
+      if (found === undefined) return 0;
+      if ('code' in found) throw unavailable(found);
+      const body = restoredSink(found.body);
+      const done = await this.#definitions.set(id, body, found.version, TIMEOUT_MS);
+      if (done.kind === 'failure') throw unavailable(done);
+      return found.claim?.expiresAt ?? 0;
+    });
   }
 
   /** Older processes keep the cluster below this feature level. */

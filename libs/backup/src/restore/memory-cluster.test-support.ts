@@ -87,6 +87,12 @@ export class MemoryCluster implements RestoreTarget {
     return Promise.reject(new Error(`the history has no ${id.kind}`));
   }
 
+  async sinks(): Promise<readonly never[]> {
+    return [];
+  }
+
+  async pauseSinks(): Promise<void> {}
+
   /** Writes that are on their way arrive in any order. */
   async put(key: LiveKey): Promise<boolean> {
     for (let turns = this.#random.below(4); turns > 0; turns--) await setImmediate();

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. A restore of everything adds those that the cluster lacks, without their claims. The cluster
- *      keeps its own. Sinks come back paused. A partial restore changes none.
+ *      keeps its own. All sinks are paused, before a key is removed. A partial restore changes none.
  *   2. They are added after the keys, so that a namespace which was above its quota comes back whole.
  *   3. The quotas of the cluster apply to the restore. If the keys do not fit, nothing is changed.
  */
@@ -65,6 +65,14 @@ export async function copyDefinitions(
   }
   if (refusals.length === 0) return undefined;
   return `${refusals.length} of the backup's quotas and other definitions were not restored. The cluster answered: ${refusals[0]}`;
+}
+
+export function pausedSinkWarnings(sinks: readonly { readonly name: string }[]): readonly string[] {
+  if (sinks.length === 0) return [];
+  const names = sinks.map(({ name }) => name).join(', ');
+  return [
+    `These sinks are paused: ${names}. To make a receiver follow the restored keys, run \`kvstore sink resume NAME --resync\`.`,
+  ];
 }
 
 function asRestored(found: FoundDefinition): FoundDefinition {

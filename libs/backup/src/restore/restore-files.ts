@@ -16,6 +16,7 @@ import {
   type ScratchStoreOptions,
 } from '../scratch/scratch-store.ts';
 import { firstRevisionAfter } from './first-revision.ts';
+import { pausedSinkWarnings } from './restore-definitions.ts';
 import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
@@ -58,6 +59,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const quotas = outcomeOf(scratch.machine.quotas.length, 0, true);
     const { outcome } = planSettings(settingsOf(scratch), OF_EMPTY_CLUSTER, true);
     const settings = { ...outcome, quotas };
+    const { sinks } = scratch.machine;
     const newRevision = revision(firstRevisionAfter(at));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
     const counts = await scratch.startOver(newRevision, logTime);
@@ -69,6 +71,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
         ...rebuilt.warnings,
         ...accessWarnings(settings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),
+        ...pausedSinkWarnings(sinks),
       ],
     };
   } finally {

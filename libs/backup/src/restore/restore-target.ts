@@ -1,5 +1,5 @@
 /** The cluster that a restore writes to. */
-import type { FoundDefinition, Quota, RetentionRule } from '@kvstore/state-machine';
+import type { DefinitionId, FoundDefinition, Quota, RetentionRule } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
 import type { Settings } from './settings-plan.ts';
@@ -32,6 +32,9 @@ export interface RestoreTarget {
   sizeOf(namespace: string, prefix: Uint8Array): Promise<Size>;
   /** One of the same id stays as it is. Returns why the cluster cannot take it, if so. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;
+  sinks(): Promise<readonly DefinitionId[]>;
+  /** Pauses every sink as restored, and resolves when no gateway delivers one. */
+  pauseSinks(): Promise<void>;
   /**
    * Writes the key with all that it has. It expires at its `expiresAt`, whenever it is written. False: a live
    * lease has a key of this name, which stays.

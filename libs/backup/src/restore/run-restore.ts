@@ -14,7 +14,7 @@ import { copyKeys } from './copy-keys.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
-import { copyDefinitions, planQuotas } from './restore-definitions.ts';
+import { copyDefinitions, pausedSinkWarnings, planQuotas } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
@@ -78,9 +78,11 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isEmptied !== true) await makeRoom(options, range, at);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
-    const leftOut =
-      range.namespace === undefined && (await copyDefinitions(scratch, options.cluster));
-    if (leftOut) warnings.push(leftOut);
+    if (range.namespace === undefined) {
+      const leftOut = await copyDefinitions(scratch, options.cluster);
+      if (leftOut !== undefined) warnings.push(leftOut);
+      warnings.push(...pausedSinkWarnings(await options.cluster.sinks()));
+    }
     await compare(options, scratch, at, range);
   } finally {
     await scratch.close();
@@ -146,6 +148,8 @@ async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision)
   const { cluster, progress } = options;
   const { request } = progress.note;
   await progress.save({ isChanging: true });
+  // Otherwise receivers would get the removal of every key, and none of the restored ones.
+  if (request.namespace === undefined) await cluster.pauseSinks();
   for (let tries = 1; ; tries++) {
     await expectEmpty(options, range);
     if (request.replace) {
