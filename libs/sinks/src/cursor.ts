@@ -5,6 +5,7 @@
  *   <revision>                                after a revision, in whichever cluster is asked
  *   <cluster>:<revision>                      after a revision
  *   <cluster>:<revision>:<n>                  after change n of a revision: the id of that change
+ *   <cluster>:<revision>:<n>-<run>            the same, as a sink sends it after a reset or in a replay
  *   <cluster>:<revision>:<run>.<sent>.<next>  within a snapshot
  */
 import { randomBytes } from 'node:crypto';
@@ -31,14 +32,17 @@ interface Snapshot {
 
 export const END = '~';
 const TEXT =
-  /^(?:([\da-f]{13}):)?(\d{1,16})(?::(\d{1,9})|:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~))?$/;
+  /^(?:([\da-f]{13}):)?(\d{1,16})(?::(\d{1,9})(?:-[\da-f]{8})?|:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~))?$/;
 
 export function cursorAfter(revision: Revision): Cursor {
   return { revision, taken: 0 };
 }
 
-export function snapshotAt(revision: Revision): Cursor {
-  const run = randomBytes(4).toString('hex');
+export function newRun(): string {
+  return randomBytes(4).toString('hex');
+}
+
+export function snapshotAt(revision: Revision, run: string): Cursor {
   return { revision, taken: 0, snapshot: { run, sent: 0, next: '' } };
 }
 

@@ -130,7 +130,7 @@ export class Dispatcher {
     if (known.turn !== undefined || (isLive && !isSilent) || this.#stop.signal.aborted) return;
     const claimed = await this.#definitions.claim(id, gateway, SINK_CLAIM_MS, WRITE_MS, version);
     if (claimed.kind === 'failure' || this.#stop.signal.aborted) return;
-    const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink));
+    const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);
     const delivery = new Delivery(
       {
         ...{ ...this.#parts, name: id.name, definitions: this.#definitions, destination },

@@ -68,8 +68,11 @@ export class Feed {
   readonly #parts: FeedParts;
   readonly #range: FeedRange;
   readonly #prefix: Uint8Array;
+  readonly #idEnd: string;
 
-  constructor(parts: FeedParts, range: FeedRange, refusal: Refusal) {
+  /** `run`: that of a sink. */
+  constructor(parts: FeedParts, range: FeedRange, refusal: Refusal, run?: string) {
+    this.#idEnd = run === undefined ? '' : `-${run}`;
     this.refusal = refusal;
     this.#parts = parts;
     this.#range = range;
@@ -121,7 +124,7 @@ export class Feed {
         if (events.length === limit) {
           return { events, next: { revision: (revision - 1) as Revision, taken } };
         }
-        events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}`));
+        events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}${this.#idEnd}`));
       }
       taken += 1;
     }

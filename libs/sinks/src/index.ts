@@ -9,9 +9,18 @@ export {
   isAhead,
   isInSnapshot,
   parseCursor,
-  snapshotAt,
 } from './cursor.ts';
 export { configuredDestinations } from './destinations/configured.ts';
 export { Dispatcher } from './dispatcher.ts';
 export { clusterOf, Feed, type FeedRange, type Page, type Refusal } from './feed.ts';
-export { decodeSink, encodeSink, hasGap, PULL, resynced, type Sink, sinkId } from './sink.ts';
+export {
+  decodeSink,
+  encodeSink,
+  fromSnapshot,
+  hasGap,
+  movedTo,
+  PULL,
+  resynced,
+  type Sink,
+  sinkId,
+} from './sink.ts';

@@ -7,11 +7,19 @@ import { MetricRegistry } from '@kvstore/metrics';
 import { type Change, putOperation, SINK_KIND } from '@kvstore/state-machine';
 import { assert, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
-import { cursorAfter, snapshotAt } from './cursor.ts';
+import { cursorAfter } from './cursor.ts';
 import { type Destination, RefusedError } from './destinations/destination.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { type Life, SimulatedStore } from './simulated-store.test-support.ts';
-import { decodeSink, encodeSink, type Sink, sinkId, type SinkSettings } from './sink.ts';
+import {
+  decodeSink,
+  encodeSink,
+  fromSnapshot,
+  resynced,
+  type Sink,
+  sinkId,
+  type SinkSettings,
+} from './sink.ts';
 
 interface Received {
   readonly id: string;
@@ -60,8 +68,9 @@ class World {
       snapshot,
       after: '',
     };
-    const cursor = snapshot ? snapshotAt(present) : cursorAfter(present);
-    this.set(name, { mode: 'active', cursor, settings, owner: { principal: 'test' } });
+    const owner = { principal: 'test' };
+    const sink: Sink = { mode: 'active', cursor: cursorAfter(present), settings, owner };
+    this.set(name, snapshot ? fromSnapshot(sink, present) : sink);
   }
 
   get(name: Name): Sink {
@@ -208,6 +217,10 @@ async function run(dice: Dice, outlastsHold: boolean): Promise<void> {
     if (dice.oneIn(200)) {
       const name = dice.pick(NAMES);
       world.set(name, { ...world.get(name), mode: dice.pick(['active', 'paused']) });
+    }
+    if (dice.oneIn(150)) {
+      const name = dice.pick(['copy', 'part'] as const);
+      world.set(name, resynced(world.get(name), store.machine.revision, store.wallMs));
     }
     const { cursor } = world.get('all');
     const behind = store.history.findLastIndex(

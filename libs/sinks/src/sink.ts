@@ -11,7 +11,7 @@ import {
   type SinkBody,
 } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
-import { type Cursor, snapshotAt } from './cursor.ts';
+import { type Cursor, isAhead, newRun, snapshotAt } from './cursor.ts';
 import type { FeedRange } from './feed.ts';
 
 /** In place of a destination: its reader moves the cursor. */
@@ -22,6 +22,11 @@ export interface Sink {
   readonly cursor: Cursor;
   readonly settings: SinkSettings;
   readonly owner: Owner;
+  /**
+   * New with each snapshot and replay, and part of the ids of the changes after it. Why: a receiver may
+   * have got these changes before the `reset`, and would drop them as duplicates.
+   */
+  readonly run?: string | undefined;
   /** Why the last delivery failed. */
   readonly problem?: Problem | undefined;
   /** Unix time in milliseconds. */
@@ -67,7 +72,17 @@ export function hasGap({ cursor }: Pick<Sink, 'cursor'>, oldest: Revision): bool
   return cursor.revision < oldest;
 }
 
-/** Begins again, with `reset` and the keys as of `revision`. */
+/** Begins with `reset` and the keys as of `revision`. */
+export function fromSnapshot(sink: Sink, revision: Revision): Sink {
+  const run = newRun();
+  return { ...sink, run, cursor: snapshotAt(revision, run) };
+}
+
 export function resynced(sink: Sink, revision: Revision, nowMs: number): Sink {
-  return { ...sink, cursor: snapshotAt(revision), resyncedAt: Math.floor(nowMs) };
+  return { ...fromSnapshot(sink, revision), resyncedAt: Math.floor(nowMs) };
+}
+
+/** Skips forward to `cursor`, or replays from it. */
+export function movedTo(sink: Sink, cursor: Cursor): Sink {
+  return { ...sink, cursor, run: isAhead(sink.cursor, cursor) ? newRun() : sink.run };
 }

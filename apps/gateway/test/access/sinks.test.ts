@@ -176,6 +176,21 @@ test('an event that is refused for ever blocks those after it, until someone ski
   expect(keys()).toEqual(['own/a', 'own/z']);
 }, 60_000);
 
+test('a replay has new ids, so that a receiver does not drop it, and they are cursors too', async () => {
+  const { revision } = await admin.put('own/again', '');
+  await eventually('its cursor is stored', async () => {
+    const { sink } = await admin.call('SinkGet', { name: 'out' });
+    return sink?.lag === 0;
+  });
+  await admin.call('SinkResume', { name: 'out', after: String(revision - 1) });
+  await eventually('it arrives twice', () => received.size === 2);
+  expect(keys()).toEqual(['own/again', 'own/again']);
+  const [, after = ''] = received.keys();
+  expect(await admin.call('Changes', { after })).toMatchObject({
+    next: `00000000000c1:${revision}`,
+  });
+}, 60_000);
+
 test('it carries nothing while its owner may not read it, also of what was read before', async () => {
   await as('maker').call('SinkResume', { name: 'out' });
   misbehave = (_, answer) => answer.writeHead(503).end();

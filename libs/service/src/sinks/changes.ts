@@ -46,10 +46,11 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const refusal = async () => (await client.refusalOfQuery(presentQuery(range))) ?? ofOwner?.();
   must(await refusal());
   let from = after === '' ? undefined : steps.cursor(after, present);
-  if (sink !== undefined) from = await acknowledge(name, from, steps);
+  let run: string | undefined;
+  if (sink !== undefined) ({ from, run } = await acknowledge(name, from, steps));
 
   const parts = { client: sinks.client, show: eventOf, clock: systemClock, timers: systemTimers };
-  const feed = new Feed(parts, range, refusal);
+  const feed = new Feed(parts, range, refusal, run);
   let page: Page = { events: [], next: from ?? cursorAfter(present) };
   const isBehind = (): boolean => isInSnapshot(page.next) || page.next.revision < present;
   for (let isLate = false; page.events.length === 0 && ((isBehind() && !isLate) || wait.ms > 0);) {
@@ -95,7 +96,7 @@ async function acknowledge(name: string, after: Cursor | undefined, steps: SinkR
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
     return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
   });
-  const { cursor } = decodeSink(found);
+  const { cursor, run } = decodeSink(found);
   const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
-  return isNewSnapshot ? cursor : (after ?? cursor);
+  return { from: isNewSnapshot ? cursor : (after ?? cursor), run };
 }

@@ -6,12 +6,13 @@ import {
   cursorAfter,
   decodeSink,
   encodeSink,
+  fromSnapshot,
   hasGap,
+  movedTo,
   PULL,
   resynced,
   type Sink,
   sinkId,
-  snapshotAt,
 } from '@kvstore/sinks';
 import { type FoundDefinition, SINK_KIND } from '@kvstore/state-machine';
 import { refuseField } from '../operations/fields.ts';
@@ -35,9 +36,10 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
     if (all.length >= SINKS_MAX) {
       fail('QUOTA_EXCEEDED', `There are ${SINKS_MAX} sinks already. Remove one first.`);
     }
-    const start = settings.snapshot ? snapshotAt(present) : cursorAfter(present);
-    const cursor = settings.after === '' ? start : await readableCursor(steps, settings.after);
-    const body = encodeSink({ mode: 'active', cursor, settings, owner: ownerOf(context.client) });
+    const { after, snapshot } = settings;
+    const cursor = after === '' ? cursorAfter(present) : await readableCursor(steps, after);
+    const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
+    const body = encodeSink(snapshot ? fromSnapshot(sink, present) : sink);
     const done = await steps.guarded.set(id, body, 0, steps.leftMs);
     if (done.kind === 'failure' && done.code !== 'CONDITION_FAILED') return done;
     found = (await steps.find(id.name)) ?? noSink(id.name);
@@ -77,7 +79,7 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
     const present = await steps.present(before.settings);
     const owner = ownerOf(context.client);
     const sink: Sink = { ...before, mode: 'active', owner, problem: undefined };
-    if (after !== '') return { ...sink, cursor: await readableCursor(steps, after) };
+    if (after !== '') return movedTo(sink, await readableCursor(steps, after));
     const { oldest } = await steps.history();
     if (!resync && !hasGap(sink, oldest)) return sink;
     if (resync || sink.settings.onGap === 'resync') return resynced(sink, present, Date.now());
