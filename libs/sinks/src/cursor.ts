@@ -66,6 +66,11 @@ export function cursorText(cluster: string, { revision, taken, snapshot }: Curso
   return taken === 0 ? `${cluster}:${revision}` : `${cluster}:${revision + 1}:${taken - 1}`;
 }
 
+/** The id of a change is one, that of a snapshot's event is not. */
+export function isCursor(text: string): boolean {
+  return TEXT.test(text);
+}
+
 /** `present`: the revision of the store, read after the text was received. */
 export function parseCursor(text: string, cluster: string, present: Revision): Cursor | Failure {
   const [, of, digits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];

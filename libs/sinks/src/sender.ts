@@ -4,7 +4,9 @@
  */
 import type { Timers } from '@kvstore/std';
 import { cloudEventOf, withoutValue } from './cloud-event.ts';
+import { isCursor } from './cursor.ts';
 import {
+  BusyError,
   type Connection,
   type Destination,
   RefusedError,
@@ -29,13 +31,18 @@ export interface SenderParts {
 const BATCH_MAX = { events: 1_000, bytes: 1024 * 1024 } as const;
 const SEND_MS_MAX = 10_000;
 const RETRY_MS = { min: 100, max: 5_000 } as const;
+const RETRY_AFTER_MS_MAX = 60_000;
 const DETAIL_LENGTH_MAX = 500;
+const UNKNOWN_AUTHORITY =
+  /self.signed certificate|unable to (verify the first|get .*issuer) certificate/;
 
 export class Sender {
   readonly #parts: SenderParts;
   #connection: Connection | undefined;
   /** Halved when a batch is refused. */
   #eventsMax: number = BATCH_MAX.events;
+  /** What the receiver has asked for in the last attempt. */
+  #retryAfterMs = 0;
 
   constructor(parts: SenderParts) {
     this.#parts = parts;
@@ -58,7 +65,9 @@ export class Sender {
         onSent(outcome);
       } else if (!signal.aborted) {
         onProblem(outcome);
-        await sleep(timers, Math.min(RETRY_MS.min * 2 ** failures++, RETRY_MS.max), signal);
+        const backoffMs = Math.min(RETRY_MS.min * 2 ** failures++, RETRY_MS.max);
+        await sleep(timers, Math.max(backoffMs, this.#retryAfterMs), signal);
+        this.#retryAfterMs = 0;
       }
     }
     return true;
@@ -87,6 +96,8 @@ export class Sender {
     } catch (error) {
       await this.close();
       if (error instanceof RefusedError) return this.#refused(error, events, at, batch.length);
+      if (error instanceof BusyError)
+        this.#retryAfterMs = Math.min(error.retryAfterMs, RETRY_AFTER_MS_MAX);
       const why = attempt.signal.aborted ? `no answer within ${SEND_MS_MAX / 1_000} s` : error;
       return { state: 'failing', detail: `${destination.place}: ${reasonOf(why)}` };
     } finally {
@@ -104,9 +115,14 @@ export class Sender {
       events[at] = smaller;
       return 0;
     }
+    const { sink, destination } = this.#parts;
     const what = count === 0 ? 'the connection' : `the event ${event.id}`;
-    const { place } = this.#parts.destination;
-    return { state: 'blocked', detail: `${place} refuses ${what}: ${reasonOf(error)}` };
+    const skip =
+      count > 0 && isCursor(event.id)
+        ? `, or skip it with \`kvstore sink resume ${sink} --after ${event.id}\``
+        : '';
+    const detail = `${destination.place} refuses ${what}: ${reasonOf(error)}. Fix the receiver${skip}.`;
+    return { state: 'blocked', detail };
   }
 
   #batchOf(events: readonly FeedEvent[], at: number, eventBytesMax: number): readonly SinkEvent[] {
@@ -130,5 +146,7 @@ export class Sender {
 function reasonOf(error: unknown): string {
   // An `AggregateError` of `node:net` has only a code.
   const { message, code } = Object(error) as Partial<NodeJS.ErrnoException>;
-  return (message || code || String(error)).slice(0, DETAIL_LENGTH_MAX);
+  const reason = (message || code || String(error)).slice(0, DETAIL_LENGTH_MAX);
+  const [untrusted] = UNKNOWN_AUTHORITY.exec(reason) ?? [];
+  return untrusted ? `${untrusted}: set the destination's ca_file to its authority` : reason;
 }

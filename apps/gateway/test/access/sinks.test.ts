@@ -37,6 +37,8 @@ let admin: KvClient;
 /** First deliveries of the present test. */
 const received = new Map<string, CloudEvent>();
 const earlier = new Set<string>();
+/** The times that the delivery has waited for. */
+const waits = new Set<number>();
 /** Returns whether it has dealt with the request. */
 let misbehave: ((body: string, answer: ServerResponse) => unknown) | undefined;
 
@@ -70,7 +72,10 @@ beforeAll(async () => {
   const { client, metrics, log } = gateway;
   // Claims are then valid by the wall clock.
   client.nowMs = Date.now() + 3_600_000;
-  const after = (ms: number, callback: () => void) => realTimers.after(ms / 20, callback);
+  const after = (ms: number, callback: () => void) => {
+    waits.add(ms);
+    return realTimers.after(ms / 20, callback);
+  };
   gateway.sinks = {
     destinations: ['hook'],
     start: (stores) =>
@@ -146,9 +151,10 @@ test.each<[string, typeof misbehave, string, RegExp]>([
   [
     'redirects',
     (_, answer) => answer.writeHead(307, { location: '/else' }).end(),
-    'blocked',
+    'failing',
     /307.*not followed/,
   ],
+  ['wants a login', (_, answer) => answer.writeHead(401).end(), 'failing', /401: check/],
   ['hangs', () => true, 'failing', /no answer within 10 s/],
   ['fails', (_, answer) => answer.writeHead(503).end(), 'failing', /503/],
 ])(
@@ -165,11 +171,20 @@ test.each<[string, typeof misbehave, string, RegExp]>([
   60_000,
 );
 
+test('a retry waits as long as the receiver asks for', async () => {
+  misbehave = (_, answer) => answer.writeHead(429, { 'retry-after': '17' }).end();
+  await admin.put('own/a', '');
+  await eventually('it waits', () => waits.has(17_000));
+  misbehave = undefined;
+  await untilReceived('own/a');
+  await untilState('running');
+}, 60_000);
+
 test('an event that is refused for ever blocks those after it, until someone skips it', async () => {
   misbehave = (body, answer) => body.includes('own/bad') && answer.writeHead(422).end();
   const entries = ['a', 'bad', 'z'].map((name) => ({ key: `own/${name}`, value: '' }));
   await admin.call('BatchPut', { entries });
-  const [, after = ''] = /the event (\S+): /.exec(await untilState('blocked')) ?? [];
+  const [, after = ''] = /sink resume out --after (\S+)`/.exec(await untilState('blocked')) ?? [];
   expect(keys()).toEqual(['own/a']);
   await admin.call('SinkResume', { name: 'out', after });
   await untilReceived('own/z');

@@ -36,7 +36,7 @@ export function gapText(name: string, { cursor }: Sink, oldest: number): string 
 function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
   const { mode, settings } = sink;
   if (mode === 'restored') {
-    const detail = `The store was restored. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`.`;
+    const detail = `The store was restored or recovered. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`.`;
     return { state: 'paused', detail };
   }
   if (hasGap(sink, oldest)) {
@@ -52,7 +52,7 @@ function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | u
 function activeState({ settings, problem, cursor }: Sink, gateway: string | undefined): State {
   const { destination } = settings;
   if (gateway === undefined && destination !== PULL) {
-    const detail = `No gateway has it now. One with the destination ${destination} claims it within seconds.`;
+    const detail = `No gateway has it now. One with the destination ${destination} claims it within seconds. If this lasts, add ${destination} to sinks.destinations.`;
     return { state: 'waiting', detail };
   }
   return problem ?? { state: isInSnapshot(cursor) ? 'snapshot' : 'running' };

@@ -63,3 +63,14 @@ export class RefusedError extends Error {
     this.code = code;
   }
 }
+
+/** The receiver has said how long to wait before a retry. */
+export class BusyError extends Error {
+  override readonly name = 'BusyError';
+  readonly retryAfterMs: number;
+
+  constructor(message: string, retryAfterMs: number) {
+    super(message);
+    this.retryAfterMs = retryAfterMs;
+  }
+}

@@ -8,10 +8,12 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import { TLS_FIELDS } from '@kvstore/config';
 import { judgedLookup, refusedAddress } from '@kvstore/identity';
-import { type DestinationType, RefusedError } from './destination.ts';
+import { BusyError, type DestinationType, RefusedError } from './destination.ts';
 
 const SECRET = /^whsec_((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
 const OWN_HEADER = /^(content-type|webhook-(id|timestamp|signature))$/;
+/** Skipping an event would not help. */
+const NOT_OF_AN_EVENT = new Set([401, 403, 404, 405, 407, 410, 415]);
 
 export const webhook: DestinationType = {
   fields: ['url', 'secret', 'headers', 'max_event_size', ...TLS_FIELDS],
@@ -49,7 +51,7 @@ export const webhook: DestinationType = {
             request.on('error', () => undefined).end(body);
             const [answer] = (await once(request, 'response')) as [http.IncomingMessage];
             await new Promise((resolve) => answer.on('close', resolve).resume());
-            checkStatus(answer.statusCode ?? 0);
+            checkStatus(answer);
           },
           close: async () => agent.destroy(),
         };
@@ -71,11 +73,17 @@ function signedHeaders(key: Buffer, body: Buffer): http.OutgoingHttpHeaders {
   };
 }
 
-function checkStatus(status: number): void {
+function checkStatus({ statusCode: status = 0, headers }: http.IncomingMessage): void {
   if (status >= 200 && status < 300) return;
   const message = `it answers with ${status}`;
   if (status === 413) throw new RefusedError('too-large', message);
-  if (status >= 500 || status === 408 || status === 429) throw new Error(message);
-  const hint = status < 400 ? ', and redirects are not followed: configure the final url' : '';
-  throw new RefusedError('refused', message + hint);
+  if (status >= 500 || status === 408 || status === 429) {
+    const after = headers['retry-after'] ?? '';
+    const ms = /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - Date.now();
+    throw ms > 0 ? new BusyError(message, ms) : new Error(message);
+  }
+  if (status < 400)
+    throw new Error(`${message}, and redirects are not followed: configure the final url`);
+  if (NOT_OF_AN_EVENT.has(status)) throw new Error(`${message}: check url, secret and headers`);
+  throw new RefusedError('refused', message);
 }
