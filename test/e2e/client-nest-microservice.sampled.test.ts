@@ -95,6 +95,10 @@ test('a reset of all namespaces reaches the handler of one, before its keys', as
   expect(seen).toEqual(['reset', 'put']);
 });
 
+test('a pattern with a wildcard is refused, because it would match no key', async () => {
+  await expect(serve({ sink: 'all' }, 'shop/users/*', () => 0)).rejects.toThrow(/no wildcard/);
+});
+
 test('of instances with a lock one reads, and another continues after it', async () => {
   const options = { sink: 'shared', lock: 'shared-consumer' };
   const jobs = kv.namespace('jobs');

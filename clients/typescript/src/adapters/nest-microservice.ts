@@ -48,6 +48,10 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
 
   /** It does not wait for the store. Errors are logged, and retried. */
   listen(callback: () => void): void {
+    for (const pattern of this.getHandlers().keys()) {
+      if (pattern === '*' || !pattern.endsWith('*')) continue;
+      throw new TypeError(`The pattern ${pattern} is a prefix, and has no wildcard: remove the *`);
+    }
     const { signal } = this.#closed;
     const { sink, lock } = this.#options;
     const consume = (): Promise<void> =>
