@@ -108,7 +108,7 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   const { request } = operationOf(name);
   const [example = {}] = declarationTexts().examples[name] ?? [];
   const common = { tags: [tagOf(route)], ...textsOf(name) };
-  const path = pathParameters(pathFields(route.path), example);
+  const path = pathParameters(route.path, example);
   const errors = problems(problemsOf(name, route, request));
   const method = route.method.toLowerCase();
   const ofValue = ({ table, headers, requestBody, responses }: ValueOperation): Schema => ({

@@ -1,6 +1,7 @@
 /** Parameters of the document: those in the path, the query and the header fields. */
 import { declarationTexts, type FieldSchema, type MessageSchema } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
+import { pathFields } from '../json/query-fields.ts';
 import type { ParameterTable } from '../query.ts';
 import type { Schema, Schemas } from './schemas.ts';
 
@@ -53,13 +54,18 @@ const KNOWN: Readonly<Record<string, Told>> = {
   },
 };
 
-const TTL: Readonly<Record<string, Told>> = {
-  PutRequest: {
+const OF_MESSAGE: Readonly<Record<string, Told>> = {
+  'ChangesRequest.wait': {
+    description:
+      'A duration of at most `60s` for which the answer waits for a change, if there is none.',
+    schema: DURATION,
+  },
+  'PutRequest.ttl': {
     description:
       'Time to live, a duration such as `30m`. `keep` leaves it as it is. Without it the key does not expire.',
     schema: { type: 'string', pattern: `${String(DURATION['pattern'])}|^keep$` },
   },
-  SetTtlRequest: {
+  'SetTtlRequest.ttl': {
     description: 'Time to live from now on, a duration of whole seconds such as `30m`, or `none`.',
     schema: { type: 'string', pattern: '^[0-9]{1,16}(s|m|h|d)?$|^none$' },
   },
@@ -92,7 +98,7 @@ function told(
   name: string,
   field: FieldSchema | undefined,
 ): Told {
-  const known = name === 'ttl' ? TTL[message] : KNOWN[name];
+  const known = OF_MESSAGE[`${message}.${name}`] ?? KNOWN[name];
   if (known !== undefined) return known;
   if (field === undefined)
     throw new Error(`${message} has a query parameter ${name} without a text`);
@@ -108,7 +114,8 @@ const KEY: Told = {
 };
 const IN_PATH: Readonly<Record<string, Told>> = {
   key: KEY,
-  name: { ...KEY, description: `The key that is the lock. ${KEY.description}` },
+  'locks/name': { ...KEY, description: `The key that is the lock. ${KEY.description}` },
+  'sinks/name': { description: 'The name of a sink.', schema: { type: 'string' } },
   prefix: { description: 'What the keys begin with.', schema: { type: 'string' } },
   node: { description: 'The name of a member.', schema: { type: 'string' } },
   lease: { description: 'The id that `LeaseGrant` answered.', schema: COUNT },
@@ -118,18 +125,19 @@ const IN_PATH: Readonly<Record<string, Told>> = {
   username: { description: 'The name of a user.', schema: { type: 'string' } },
 };
 
-export function pathParameters(names: ReadonlySet<string>, example: Fields): readonly Parameter[] {
-  return [...names].map((name) => ({
+export function pathParameters(path: string, example: Fields): readonly Parameter[] {
+  return [...pathFields(path)].map((name) => ({
     name,
     in: 'path',
     required: true,
-    ...pathText(name),
+    ...pathText(path, name),
     example: example[name],
   }));
 }
 
-function pathText(name: string): Told {
-  const text = IN_PATH[name];
+function pathText(path: string, name: string): Told {
+  const collection = /([\w-]+)\/\{/.exec(path)?.[1];
+  const text = IN_PATH[`${collection}/${name}`] ?? IN_PATH[name];
   if (text === undefined) throw new Error(`a path has ${name} without a text`);
   return text;
 }

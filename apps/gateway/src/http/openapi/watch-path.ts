@@ -1,7 +1,7 @@
 /** The route that answers with a stream, for the document. */
 import { declarationTexts, type Route, streamOf } from '@kvstore/api';
 import { EVENT_STREAM } from '../watch/event-stream.ts';
-import { pathFields, queryFields } from '../json/query-fields.ts';
+import { queryFields } from '../json/query-fields.ts';
 import { problems } from './answers.ts';
 import { headerParameters, pathParameters, queryParameters } from './parameters.ts';
 import type { Schema, Schemas } from './schemas.ts';
@@ -22,7 +22,7 @@ export function watchPath(schemas: Schemas): Readonly<Record<string, Schema>> {
     summary,
     description: rest.join('. '),
     parameters: [
-      ...pathParameters(pathFields(route.path), example),
+      ...pathParameters(route.path, example),
       ...queryParameters(schemas, request, queryFields(request, route).table, {}),
       ...headerParameters(['Last-Event-ID']),
     ],
