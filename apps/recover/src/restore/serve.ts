@@ -50,7 +50,9 @@ async function run(
   }
   const node = nodeIdOf(config);
   const keyring = await openKeyring(config, { event: (_level, message) => notice(message) });
-  const target = await openTarget(destination.target);
+  const target = await openTarget(destination.target).catch((error: unknown) => {
+    throw withCopyHint(error, config);
+  });
   const progress = progressOn(process.stderr);
   try {
     const restored = await restore({
@@ -61,10 +63,17 @@ async function run(
     for (const warning of restored.warnings) notice(`warning: ${warning}`);
     process.stdout.write(resultText(restored, nodeFlags));
   } catch (error) {
-    throw error instanceof BackupError ? error : explainError(error, dataDir);
+    throw error instanceof BackupError ? withCopyHint(error, config) : explainError(error, dataDir);
   } finally {
     await target.close();
   }
+}
+
+function withCopyHint(error: unknown, { backupCopyFolder, backupCopyBucket }: Config): unknown {
+  const copy = backupCopyFolder ?? backupCopyBucket;
+  if (copy === undefined || !(error instanceof BackupError)) return error;
+  const hint = `To restore from the copy in ${copy}, configure it as backup.storage, without backup.copy_to.`;
+  return new BackupError(error.code, error.message, `${error.remedy} ${hint}`);
 }
 
 /** Whether clients need credentials even in a store without users. */
