@@ -23,6 +23,6 @@ RUN for folder in /data /secrets /backups /var/log/kvstore; do install -d -o nod
 USER node
 ENV KVSTORE_DATA_DIR=/data
 # Otherwise glibc keeps the holes between large buffers.
-ENV MALLOC_MMAP_THRESHOLD_=131072 MALLOC_ARENA_MAX=2
+ENV MALLOC_MMAP_THRESHOLD_=40960 MALLOC_ARENA_MAX=2
 ENTRYPOINT ["node"]
 CMD ["apps/standalone/dist/main.js"]

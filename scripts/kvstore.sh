@@ -73,7 +73,7 @@ esac
 case ${1-} in
   start | node | consensus | storage | gateway | backup-service)
     # Otherwise glibc keeps the holes between large buffers.
-    export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_-131072}" MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX-2}"
+    export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_-40960}" MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX-2}"
     ;;
 esac
 KV_SHELL=$kv_foreground exec "$kv_node" "$kv_program" "$@"

@@ -8,7 +8,7 @@ import type { System } from './system.ts';
 const MAIN = join(import.meta.dirname, '../../dist/standalone/main.js');
 
 /** As `npm start` sets it. */
-const ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '131072', MALLOC_ARENA_MAX: '2' };
+const ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '40960', MALLOC_ARENA_MAX: '2' };
 
 export interface KvstoreNode extends System {
   stop(): Promise<void>;

@@ -244,7 +244,7 @@ function servicePlan(
     node,
     environment: {
       // As under `npm start`: otherwise glibc keeps the memory of large values for good.
-      MALLOC_MMAP_THRESHOLD_: '131072',
+      MALLOC_MMAP_THRESHOLD_: '40960',
       MALLOC_ARENA_MAX: '2',
       ...inherited(environment),
       ...secretOf('KVSTORE_CLUSTER_SECRET', environment, () => directory.clusterSecret()),

@@ -6,7 +6,7 @@ test('a process begins anew with a fixed threshold and without large pages, once
     env: { HOME: '/' },
   });
   expect(lean?.args).toEqual(['--inspect']);
-  expect(lean?.env).toMatchObject({ HOME: '/', MALLOC_MMAP_THRESHOLD_: '131072' });
+  expect(lean?.env).toMatchObject({ HOME: '/', MALLOC_MMAP_THRESHOLD_: '40960' });
   expect(lowMemoryCommand(lean!)).toBeUndefined();
 });
 

@@ -15,7 +15,11 @@ export interface CommandLine {
 }
 
 const MMAP_THRESHOLD = 'MALLOC_MMAP_THRESHOLD_';
-const ALLOCATOR = { [MMAP_THRESHOLD]: String(128 * 1024), MALLOC_ARENA_MAX: '2' };
+/**
+ * Below the 64 KiB in which Node reads a socket: a burst of uploads would leave those scattered over
+ * the heap. Above the 32 KiB of pooled buffers, which small requests allocate all the time.
+ */
+const ALLOCATOR = { [MMAP_THRESHOLD]: String(40 * 1024), MALLOC_ARENA_MAX: '2' };
 
 /**
  * The command to re-execute; undefined if nothing needs to change. Allocator settings in the
