@@ -10,6 +10,7 @@ export const PAIR_OPTIONS = {
   rounds: { type: 'string', default: '3' },
   // Why so long: a process that is woken 350 times a second has its hot functions compiled late.
   'warm-up': { type: 'string', default: '15' },
+  clients: { type: 'string', default: '1' },
   only: { type: 'string', multiple: true },
   'no-counts': { type: 'boolean', default: false },
   tls: { type: 'boolean', default: false },
@@ -45,6 +46,7 @@ export function readPairOptions(
     rounds: positiveInteger('rounds', given.rounds),
     warmUpSeconds: positiveInteger('warm-up', given['warm-up']),
     works: chosen,
+    clientsFactor: positiveInteger('clients', given.clients, 2),
     counts: !given['no-counts'],
     tls: given.tls,
     layout: layoutOption(given.layout),

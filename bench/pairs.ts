@@ -31,6 +31,8 @@ export interface PairsOptions {
   /** Of every work, on all systems at once, before the rounds. */
   readonly warmUpSeconds: number;
   readonly works: readonly Work[];
+  /** Multiplies the connections of the works under load. */
+  readonly clientsFactor: number;
   /** Also counts system calls and allocated bytes. */
   readonly counts: boolean;
 }
@@ -64,7 +66,7 @@ export async function runPairs(
   const { works } = options;
   const operations = [...new Set(works.map(({ operation }) => operation))];
   const sides = await Promise.all(
-    systems.map((system) => idleSide(system, works, directory, teardown)),
+    systems.map((system) => idleSide(system, options, directory, teardown)),
   );
   const together = (step: (side: Side) => Promise<unknown>) => Promise.all(sides.map(step));
   const known = () => systems.flatMap((system) => prefixed(system));
@@ -111,13 +113,13 @@ interface Side extends Omit<SystemRun, 'memory'> {
 
 async function idleSide(
   system: System,
-  works: readonly Work[],
+  { works, clientsFactor }: PairsOptions,
   directory: string,
   teardown: Teardown,
 ): Promise<Side> {
   const results = works.map((work): [string, WorkLoad & WorkResult] => [
     work.name,
-    { ...workLoad(work, system, directory, teardown), rounds: [] },
+    { ...workLoad(work, clientsFactor, system, directory, teardown), rounds: [] },
   ]);
   await sleep(IDLE_MS);
   const { percent } = await useOver(system, IDLE_MS);

@@ -1,5 +1,5 @@
 /**
- * gRPC unary load by h2load: 8 connections with 32 streams each. It sends one body repeatedly, so
+ * gRPC unary load by h2load: 32 streams on each connection. It sends one body repeatedly, so
  * the load is on one key, and it does not read the status in the trailers: `hiddenFailures` does that
  * from the server's side. Latencies come from a log that costs a system call per request: ask for them
  * in a run of their own.
@@ -13,7 +13,6 @@ import type { Teardown } from '../teardown.ts';
 import type { ToolResult } from './load.ts';
 import { runTool } from './tool.ts';
 
-const CONNECTIONS = 8;
 const STREAMS = 32;
 export const HOT_KEY = keyName(KEYS / 2);
 
@@ -40,6 +39,7 @@ export interface H2loadRun {
   readonly body: string;
   /** Of the method, at the server. */
   readonly url: string;
+  readonly connections: number;
   readonly seconds: number;
   /** Writes the log: percentiles in the result, at the price of some throughput. */
   readonly withLatencies: boolean;
@@ -47,10 +47,10 @@ export interface H2loadRun {
 }
 
 export async function runH2load(run: H2loadRun, teardown: Teardown): Promise<ToolResult> {
-  const { body, url, seconds, withLatencies, shown } = run;
+  const { body, url, connections, seconds, withLatencies, shown } = run;
   const log = `${body}.log`;
   const args = [
-    ...['-t1', `-c${CONNECTIONS}`, `-m${STREAMS}`, `-D${seconds}`, '-d', body],
+    ...['-t1', `-c${connections}`, `-m${STREAMS}`, `-D${seconds}`, '-d', body],
     ...['-H', 'content-type: application/grpc', '-H', 'te: trailers', ...headerOptions(shown)],
     ...(withLatencies ? [`--log-file=${log}`] : []),
     url,

@@ -30,6 +30,7 @@ export interface Work {
 }
 
 export const REST_CONNECTIONS = 64;
+const GRPC_CONNECTIONS = 8;
 
 const combined: readonly Work[] = (['throughput', 'one-client'] as const).flatMap((kind) =>
   (['rest', 'grpc'] as const).flatMap((protocol) =>
@@ -70,6 +71,7 @@ export interface WorkLoad {
 /** `directory` takes the files that the generators read. */
 export function workLoad(
   work: Work,
+  clientsFactor: number,
   system: System,
   directory: string,
   teardown: Teardown,
@@ -78,7 +80,13 @@ export function workLoad(
     return { load: oneClient(work, underLease(system)), latencies: undefined };
   if (work.kind === 'one-client') return { load: oneClient(work, system), latencies: undefined };
   if (work.protocol === 'rest') {
-    const load = restLoad(work.operation, REST_CONNECTIONS, system, directory, teardown);
+    const load = restLoad(
+      work.operation,
+      clientsFactor * REST_CONNECTIONS,
+      system,
+      directory,
+      teardown,
+    );
     return { load, latencies: undefined };
   }
   const body = grpcBody(directory, system.name, system.dialect, work.operation);
@@ -89,7 +97,11 @@ export function workLoad(
       const scheme = system.shown === undefined ? 'http' : 'https';
       const url = `${scheme}://${grpc}${system.dialect.grpc(work.operation).path}`;
       const shown = system.shown?.grpc;
-      const result = await runH2load({ body, url, seconds, withLatencies, shown }, teardown);
+      const connections = clientsFactor * GRPC_CONNECTIONS;
+      const result = await runH2load(
+        { body, url, connections, seconds, withLatencies, shown },
+        teardown,
+      );
       return checkReceived(work.operation, result);
     };
   return { load: h2load(false), latencies: h2load(true) };
