@@ -46,13 +46,13 @@ export async function benchSinks(args: readonly string[]): Promise<unknown> {
     layout: { type: 'string', default: 'nodes' },
     seconds: { type: 'string', default: '4' },
     rounds: { type: 'string', default: '5' },
-    'down-seconds': { type: 'string', default: '60' },
+    'memory-seconds': { type: 'string', default: '60' },
     'cpu-prof': { type: 'string' },
   });
   const layout = layoutOption(given.layout);
   const seconds = positiveInteger('seconds', given.seconds);
   const roundCount = positiveInteger('rounds', given.rounds);
-  const downSeconds = positiveInteger('down-seconds', given['down-seconds']);
+  const memorySeconds = positiveInteger('memory-seconds', given['memory-seconds']);
   requireTools(['wrk']);
   const teardown = new Teardown();
   try {
@@ -73,10 +73,11 @@ export async function benchSinks(args: readonly string[]): Promise<unknown> {
     }
     const rates = summarize(rounds);
     const latencyMs = await withSink(cluster, 'jetstream', () => latencies(bench));
-    const downMB = await withSink(cluster, 'down', () => memoryUnderLoad(bench, downSeconds));
+    const memory = () => memoryUnderLoad(bench, memorySeconds);
+    const megabytes = { none: await memory(), down: await withSink(cluster, 'down', memory) };
     await cluster.stop();
-    print(rates, latencyMs, downMB);
-    const results = { rates, latencyMs, downMB };
+    print(rates, latencyMs, megabytes);
+    const results = { rates, latencyMs, megabytes };
     return { benchmark: 'sinks', machine: machine(directory), layout, seconds, ...results };
   } finally {
     await teardown.run();
@@ -171,7 +172,7 @@ function summarize(rounds: ReadonlyMap<string, readonly Round[]>) {
 function print(
   rates: ReturnType<typeof summarize>,
   { p50, p99 }: ReturnType<typeof percentiles>,
-  downMB: readonly number[],
+  megabytes: Readonly<Record<'none' | 'down', readonly number[]>>,
 ): void {
   printTable(
     ['sink', 'PUT/s', '× none', 'store µs', 'broker µs', 'caught up within ms'],
@@ -187,7 +188,8 @@ function print(
         `write to receiver at ${MODERATE.rate}/s, p50 and p99 ms`,
         `${round(p50, 1)} ${round(p99, 1)}`,
       ],
-      ['MB while the receiver is down', downMB.join(' ')],
+      ['MB under load without a sink', megabytes.none.join(' ')],
+      ['MB then, while the receiver is down', megabytes.down.join(' ')],
     ],
   );
 }
