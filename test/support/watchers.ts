@@ -63,14 +63,14 @@ export class Watchers {
     return this.#all.reduce((sum, { connects }) => sum + connects - 1, 0);
   }
 
-  /** Checks what each was told, once all have been told up to `revision`. */
+  /** Checks what each got up to `revision`. A write whose client gave up may still commit after that. */
   async stop(revision: number): Promise<void> {
     const history: Told[] = [];
     const keep = (told: Told): void => void history.push(told);
     const reader = new Watcher('grpc', '', this.#grpc, this.#over.signal, 0, keep);
     await eventually('the history is read', () => (reader.last ?? 0) >= revision);
     const cases = this.#all.map((watcher) => {
-      const expected = watcher.shareOf(history);
+      const expected = watcher.shareOf(history).filter((each) => each.revision <= revision);
       // A subscription of GraphQL cannot ask for progress, and gets it only every 30 s.
       const end = watcher.protocol === 'graphql' ? (expected.at(-1)?.revision ?? 0) : revision;
       return { watcher, expected: expected.map(lineOf), end };
@@ -85,11 +85,10 @@ export class Watchers {
     );
     this.close();
     for (const { watcher, expected } of cases) {
-      const { prefix, began, told } = watcher;
-      const isAsExpected =
-        told.length === expected.length && told.every((each, i) => each === expected[i]);
-      if (isAsExpected) continue;
-      const at = expected.findIndex((each, i) => each !== told[i]);
+      const { prefix, began } = watcher;
+      const told = watcher.told.filter((line) => !(Number.parseInt(line) > revision));
+      const at = [...expected, undefined].findIndex((each, i) => each !== told[i]);
+      if (at === -1) continue;
       const found = told.slice(Math.max(0, at - 2), at + 3).join(' | ');
       throw new Error(
         `"${prefix}" from ${began}: expected ${expected[at]} at ${at}, found ${found}`,
