@@ -22,6 +22,8 @@ export interface KeyBounds {
 }
 
 export interface ScanBounds extends KeyBounds {
+  /** The pairs are read once, so large values are not worth a place in the block cache. */
+  readonly isOnePass?: boolean;
   /** Returns a length: later pairs that share so many bytes with this key are passed. */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }

@@ -19,6 +19,8 @@ export interface KeyBounds {
   /** Excluded. Undefined: no bound. */
   readonly to?: Uint8Array | undefined;
   readonly reverse?: boolean;
+  /** The pairs are read once. The store need not cache them. */
+  readonly isOnePass?: boolean;
   /**
    * Called for each returned pair of an ascending scan. It returns a length: later pairs that share
    * so many bytes with the pair's key are not needed. The store may pass them.
@@ -67,7 +69,7 @@ export interface OrderedStore {
   /** In byte order, descending with `reverse`. A write ends the scan. */
   scan(bounds: KeyBounds): Iterable<KeyValue>;
   /** The pairs of `scan`, in place. */
-  cursor(bounds: Omit<KeyBounds, 'unwantedAfter'>): PairCursor;
+  cursor(bounds: Omit<KeyBounds, 'unwantedAfter' | 'isOnePass'>): PairCursor;
   put(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
 }

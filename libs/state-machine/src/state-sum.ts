@@ -93,7 +93,7 @@ export class StateSum {
   run(isTimeUp: () => boolean): boolean {
     let looked = 0;
     while (!this.#isDone) {
-      const bounds = this.#bounds();
+      const bounds = { ...this.#bounds(), isOnePass: true };
       let skipped = 0;
       let isAtEnd = true;
       for (const { key, value } of isEmpty(bounds) ? [] : this.#store.scan(bounds)) {

@@ -22,6 +22,8 @@ export interface CacheStatistics {
 }
 
 export class ByteBoundedCache<Value> {
+  /** Larger values are not added. */
+  valueBytesMax = Infinity;
   readonly #bytesMax: number;
   /** In the order in which entries are considered for eviction. */
   readonly #entries = new Map<number, Entry<Value>>();
@@ -55,7 +57,7 @@ export class ByteBoundedCache<Value> {
   /** Stores `value`, unless it is larger than the whole cache. The key must not be in the cache. */
   add(key: number, value: Value, byteLength: number): void {
     const bytes = byteLength + ENTRY_OVERHEAD_BYTES;
-    if (bytes > this.#bytesMax) return;
+    if (bytes > this.#bytesMax || byteLength > this.valueBytesMax) return;
     this.#makeRoom(bytes);
     this.#entries.set(key, { value, bytes, used: false });
     this.#bytes += bytes;

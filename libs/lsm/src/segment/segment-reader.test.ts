@@ -98,6 +98,24 @@ describe('SegmentReader', () => {
     expect(blocksRead(segments, scan)).toBe(0);
   });
 
+  test('a scan of one pass caches no large value, and other reads still do', async () => {
+    const { engine } = await openThree(10_000_000);
+    const large = new Uint8Array(256 * 1024).fill(7);
+    for (const n of [1, 2, 3]) engine.put(bytes(`large/${n}`), large);
+    engine.endEntry(positionAt(engine.applied.index + 1), 1);
+    await engine.flush();
+    const cachedValues = () => Math.floor(engine.statistics.blockCache.bytes / large.length);
+    const all = { from: new Uint8Array(0), isOnePass: true };
+    expect(Array.from(engine.scan(all), ({ value }) => value.length)).toContain(large.length);
+    expect(cachedValues()).toBe(0);
+    for (const _ of engine.scan(all)) {
+      engine.get(bytes('large/1'));
+      break;
+    }
+    engine.get(bytes('large/2'));
+    expect(cachedValues()).toBe(2);
+  });
+
   test('nothing of a closed segment stays in the caches', async () => {
     const { engine } = await openThree(1_000_000);
     const cached = (): readonly number[] => {
