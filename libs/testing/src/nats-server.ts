@@ -8,7 +8,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -30,6 +30,8 @@ const START_MS_MAX = 10_000;
 const LOG_LINES_KEPT = 20;
 const LISTENING = /Listening for client connections on .*:(\d+)$/;
 const READY = /Server is ready$/;
+
+const STOP_MS_MAX = 60_000;
 
 export class NatsServer {
   static readonly #started = new Set<NatsServer>();
@@ -90,6 +92,10 @@ export class NatsServer {
   /** Sends SIGSTOP: connections stay open, but nothing is answered. */
   pause(): void {
     this.#running.kill('SIGSTOP');
+    // Its threads go on until one of them has got the CPU, and with it the signal.
+    const endMs = performance.now() + STOP_MS_MAX;
+    while (hasRunningThread(this.pid))
+      assert(performance.now() < endMs, 'the nats-server does not stop');
   }
 
   resume(): void {
@@ -170,4 +176,11 @@ function readyPort(child: ChildProcess): Promise<number> {
       fail(`it ended with ${code ?? signal}`);
     });
   });
+}
+
+/** Always false where there is no /proc. */
+function hasRunningThread(pid: number): boolean {
+  return globSync(`/proc/${pid}/task/*/stat`).some(
+    (path) => !/\) [TZ] /.test(readFileSync(path, 'utf8')),
+  );
 }
