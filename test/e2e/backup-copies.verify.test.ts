@@ -95,7 +95,9 @@ test.each(EACH_LAYOUT)(
     await untilCopied(http);
     cluster.expectAllRun();
     await cluster.stop();
-    const lost = ['--backup-folder', path('gone'), '--backup-copy-folder', path('second')];
+    const backup = { storage: { folder: path('gone') }, copy_to: { folder: path('second') } };
+    writeFileSync(path('lost.yaml'), JSON.stringify({ backup }));
+    const lost = ['--config', path('lost.yaml')];
     const refused = await kvstore('', 'restore', '--data-dir', path('none'), ...lost);
     expect(refused.output).toContain(`To restore from the copy in ${path('second')}`);
     await expectRestores({ KVSTORE_BACKUP_FOLDER: path('second') }, time);
