@@ -1,6 +1,6 @@
 /**
  * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage, which
- * does not wake an idle leader, and claims those of its destinations that nobody delivers. The store
+ * does not wake an idle leader, and claims those of its destinations that are unclaimed. The store
  * decides between gateways that claim at once.
  */
 import { Definitions, type QueryOptions } from '@kvstore/cluster-client';

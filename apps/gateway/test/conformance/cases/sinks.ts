@@ -154,7 +154,7 @@ export const sinkResume: OperationCases = {
   route: 'POST /api/v1/admin/sinks/{name}/resume',
   ...ONE,
   cases: {
-    'it passes a gap only when it is told how': [
+    'it passes a gap only with resync or after': [
       { sink: name },
       { put: 'a' },
       { ask: { name }, reply: { sink: { state: 'running', lag: 1 } } },
