@@ -8,6 +8,7 @@ const JSON_TYPES: Readonly<Record<string, string>> = {
   uint32: 'number',
   uint64: 'number',
   int64: 'number',
+  double: 'number',
   // ISO 8601.
   'google.protobuf.Timestamp': 'string',
 };

@@ -26,6 +26,7 @@ const KINDS: Readonly<Record<string, { readonly kind: string; readonly type: str
   uint32: { kind: 'uint32', type: 'number' },
   uint64: { kind: 'uint64', type: 'number' },
   int64: { kind: 'int64', type: 'number' },
+  double: { kind: 'double', type: 'number' },
   'google.protobuf.Timestamp': { kind: 'time', type: 'number' },
 };
 

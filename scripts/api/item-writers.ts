@@ -17,6 +17,7 @@ const METHODS: Readonly<Record<string, string>> = {
   uint32: 'entryInt',
   uint64: 'entryInt',
   int64: 'entryInt',
+  double: 'entryDouble',
   time: 'entryTime',
 };
 

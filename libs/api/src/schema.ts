@@ -1,7 +1,11 @@
 /** How messages and operations are described: what `gen/operations.ts` consists of, and what the codecs read. */
 
-/** `time`: google.protobuf.Timestamp, milliseconds since 1970 here. Numbers are integers up to 2^53-1. */
-export type ScalarKind = 'text' | 'bytes' | 'bool' | 'uint32' | 'uint64' | 'int64' | 'time';
+/**
+ * `time`: google.protobuf.Timestamp, milliseconds since 1970 here. A `double` is finite, because JSON has no others. All
+ * other numbers are integers up to 2^53-1.
+ */
+export type ScalarKind =
+  'text' | 'bytes' | 'bool' | 'uint32' | 'uint64' | 'int64' | 'double' | 'time';
 
 export interface EnumSchema {
   readonly is: 'enum';

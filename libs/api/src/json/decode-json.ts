@@ -119,7 +119,8 @@ function requireString(value: unknown, path: string): string {
 }
 
 function numberOf(value: unknown, type: ScalarKind, path: string): number {
-  if (typeof value !== 'number' || !Number.isInteger(value)) return wrong(type, path);
+  if (typeof value !== 'number' || !(type === 'double' || Number.isInteger(value)))
+    return wrong(type, path);
   const { min, max, shown } = numberRange(type);
   return value >= min && value <= max ? value : refuse(`needs ${path}, ${shown}`);
 }
@@ -138,6 +139,7 @@ function wrong(type: FieldSchema['type'], path: string): never {
 function expected(type: FieldSchema['type']): string {
   if (typeof type === 'object') return type.is === 'enum' ? enumChoices(type) : 'a JSON object';
   if (type === 'text' || type === 'bytes') return 'a string';
+  if (type === 'double') return 'a number';
   if (type === 'bool') return 'true or false';
   return type === 'time' ? 'a time as in 2026-01-02T03:04:05.678Z' : 'an integer';
 }

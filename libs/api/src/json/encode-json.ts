@@ -136,6 +136,11 @@ function writerOfType(type: FieldSchema['type']): Write {
       return (value, encoding) => quoted(textOfBytes(value as Uint8Array, encoding));
     case 'text':
       return (value) => quoted(value as string);
+    case 'double':
+      return (value) => {
+        assert(Number.isFinite(value), 'JSON has only finite numbers');
+        return String(value);
+      };
     default:
       return String;
   }

@@ -46,6 +46,7 @@ const defaults: Readonly<Record<ScalarKind, unknown>> = {
   uint32: 0,
   uint64: 0,
   int64: 0,
+  double: 0,
   time: undefined,
 };
 
@@ -89,7 +90,7 @@ class MessageReader {
   /** One item, or a packed list of numbers. */
   #takeItem(reader: ProtoReader, field: FieldSchema, into: unknown[]): void {
     const wireType = wireTypeOf(field.type);
-    if (reader.wireType === WireType.bytes && wireType === WireType.varint) {
+    if (reader.wireType === WireType.bytes && wireType !== WireType.bytes) {
       const packed = reader.message();
       while (!packed.done) this.#add(into, this.#value(packed, field, undefined));
     } else if (reader.is(wireType)) this.#add(into, this.#value(reader, field, undefined));
@@ -118,6 +119,7 @@ class MessageReader {
 
 function wireTypeOf(type: FieldSchema['type']): number {
   if (typeof type === 'object') return type.is === 'enum' ? WireType.varint : WireType.bytes;
+  if (type === 'double') return WireType.fixed64;
   return type === 'text' || type === 'bytes' || type === 'time' ? WireType.bytes : WireType.varint;
 }
 
@@ -135,7 +137,14 @@ function scalar(reader: ProtoReader, kind: Exclude<ScalarKind, 'time'>, name: st
       return atMost(reader.uint64(), Number.MAX_SAFE_INTEGER, name, '2^53-1');
     case 'int64':
       return whole(reader.int64(), name);
+    case 'double':
+      return finite(reader.double(), name);
   }
+}
+
+function finite(value: number, name: string): number {
+  if (!Number.isFinite(value)) throw new FieldError(`The field ${name} is not a finite number.`);
+  return value;
 }
 
 function atMost(value: number, max: number, name: string, shown: string): number {

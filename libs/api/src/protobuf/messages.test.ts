@@ -29,6 +29,7 @@ const scalars: Readonly<Record<ScalarKind, fc.Arbitrary<unknown>>> = {
   uint32: fc.oneof(fc.nat(200), fc.nat(2 ** 31 - 1)),
   uint64: fc.oneof(fc.nat(200), fc.maxSafeNat()),
   int64: fc.oneof(fc.integer({ min: -200, max: 200 }), fc.maxSafeInteger()),
+  double: fc.double({ noNaN: true, noDefaultInfinity: true }).map((value) => value + 0),
   time: fc.integer({ min: -TIME_MAX, max: TIME_MAX }),
 };
 

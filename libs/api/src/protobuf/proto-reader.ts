@@ -96,6 +96,11 @@ export class ProtoReader {
     return -1 - distance;
   }
 
+  double(): number {
+    this.#skipBytes(8);
+    return this.#bytes.readDoubleLE(this.#at - 8);
+  }
+
   bool(): boolean {
     const last = this.#at + VARINT_BYTES_MAX - 1;
     const value = this.uint64();

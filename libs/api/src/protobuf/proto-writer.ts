@@ -17,6 +17,7 @@ const SCRATCH_BYTES = 16 * 1024;
 /** A page of a hundred entries fits into a scratch that is kept. */
 const KEPT_BYTES_MAX = 256 * 1024;
 const ASCII_LOOP_MAX = 64;
+const FIXED64 = 1;
 
 export class ProtoWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
@@ -65,6 +66,21 @@ export class ProtoWriter {
       this.#reserve(VARINT_BYTES_MAX * values.length);
       for (const value of values) this.#varint(value);
     });
+  }
+
+  /** Written when it is 0, too. */
+  entryDouble(field: number, value: number): this {
+    this.#reserve(VARINT_BYTES_MAX * 2);
+    this.#varint((field << 3) | FIXED64);
+    this.#at = this.#bytes.writeDoubleLE(value, this.#at);
+    return this;
+  }
+
+  packedDoubles(field: number, values: readonly number[]): this {
+    if (values.length === 0) return this;
+    this.#begin(field, 8 * values.length);
+    for (const value of values) this.#at = this.#bytes.writeDoubleLE(value, this.#at);
+    return this;
   }
 
   bool(field: number, value: boolean): this {

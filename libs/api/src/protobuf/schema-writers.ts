@@ -60,6 +60,8 @@ export class SchemaWriters {
   #listWriter(field: FieldSchema): Write {
     const { number, type } = field;
     if (PACKED.has(type)) return (writer, value) => writer.packed(number, value as number[]);
+    if (type === 'double')
+      return (writer, value) => writer.packedDoubles(number, value as number[]);
     const write = this.#valueWriter(field);
     return (writer, value) => {
       for (const item of value as readonly unknown[]) write(writer, item);
@@ -85,6 +87,7 @@ function defaultOf({ type }: FieldSchema): (value: unknown) => boolean {
     return type.is === 'enum' ? (value) => type.numbers.get(value as string) === 0 : () => false;
   }
   if (type === 'bytes') return (value) => (value as Uint8Array).length === 0;
+  if (type === 'double') return (value) => Object.is(value, 0);
   return (value) => value === '' || value === 0 || value === false;
 }
 
@@ -96,6 +99,8 @@ function scalarWriter(number: number, kind: ScalarKind): Write {
       return (writer, value) => writer.entryBytes(number, value as Uint8Array);
     case 'bool':
       return (writer, value) => writer.entryBool(number, value as boolean);
+    case 'double':
+      return (writer, value) => writer.entryDouble(number, value as number);
     case 'time':
       return (writer, value) => writer.entryTime(number, value as number);
     default:

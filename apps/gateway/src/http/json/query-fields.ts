@@ -75,6 +75,7 @@ function valueOf(query: Query, name: string, field: FieldSchema): unknown {
 }
 
 const INTEGER = /^\d{1,16}$/;
+const DECIMAL = /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i;
 
 function single(text: string, name: string, field: FieldSchema): unknown {
   const { type } = field;
@@ -86,8 +87,8 @@ function single(text: string, name: string, field: FieldSchema): unknown {
     return text === 'true' || (text === 'false' ? false : refuse(name, 'true or false'));
   if (name !== field.name) return secondsOf(text, name);
   const { max, shown } = numberRange(type as 'uint64');
-  const value = INTEGER.test(text) ? Number(text) : NaN;
-  return value <= max ? value : refuse(name, shown);
+  const value = (type === 'double' ? DECIMAL : INTEGER).test(text) ? Number(text) : NaN;
+  return Math.abs(value) <= max ? value : refuse(name, shown);
 }
 
 /** In a message, 0 stands for "none". */

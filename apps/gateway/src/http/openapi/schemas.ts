@@ -77,6 +77,8 @@ export class Schemas {
         return { type: 'string' };
       case 'bool':
         return { type: 'boolean' };
+      case 'double':
+        return { type: 'number', format: 'double' };
       case 'time':
         return { type: 'string', format: 'date-time' };
       default: {
