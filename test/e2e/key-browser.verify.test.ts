@@ -134,6 +134,22 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect(await kv.get(key)).toMatchObject({ value: CHECKOUT, tags });
   });
 
+  test('a value is checked against the schema of its key while it is typed', async () => {
+    const schema = JSON.stringify({ properties: { retries: { maximum: 5 } } });
+    await kv.call('SchemaSet', { prefix: 'checked/', schema });
+    await page.open(gateway, '#keys');
+    await page.openKey('checked/payment');
+    await page.shows('Value · JSON · has a schema');
+    await page.fill('Value', '{"retries": 9}');
+    await page.shows('Does not match the schema of "checked/": /retries must be <= 5');
+    await page.look('schema');
+    await page.fill('Value', '{"retries": 3}');
+    await holds(`!document.body.innerText.includes('Does not match')`);
+    await page.click('Save');
+    await page.shows('Saved as version 1');
+    await kv.call('SchemaDelete', { prefix: 'checked/' });
+  });
+
   test('YAML is formatted with its comments, and checked', async () => {
     await page.open(gateway, '#keys');
     await page.openKey('new/limits.yaml');

@@ -25,6 +25,7 @@ const NATS = '@nats-io/nats-core';
 const LARGE = [
   ...[NEST, 'fastify', 'typeorm', NATS, 'zod', 'graphql', 'yaml', 'jose', 'ldapts', 'ws'],
   ...['@opentelemetry/api', '@aws-sdk/client-s3', 'libs/backup', 'libs/audit', 'libs/sinks'],
+  'ajv',
 ];
 
 test.each([

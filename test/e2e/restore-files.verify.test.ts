@@ -57,6 +57,8 @@ async function contentOf(rest: string) {
     })),
     expiries: entries.map(({ expires_at: at }) => (at === undefined ? 0 : new Date(at).getTime())),
     ...{ namespaces, ageSeconds, quotas: (await kv.call('Status', {})).quotas },
+    schemas: (await kv.call('SchemaList', {})).schemas,
+    refusal: await kv.put('checked/a', 1).catch(({ code }: { code: string }) => code),
     sinks: (await kv.call('SinkList', {})).sinks?.map(({ name, state }) => `${name} ${state}`),
   };
 }
@@ -77,6 +79,8 @@ test('a point after the backup equals its restore through the log, also on nodes
   await kv.call('SetRetention', { age_seconds: 30 * 86_400, revisions: 0 });
   await kv.call('QuotaSet', { namespace: 'default', keys: 100 });
   await kv.call('SinkAdd', { name: 'old', destination: 'pull', on_gap: 'resync' });
+  await kv.put('checked/old', 1);
+  await kv.call('SchemaSet', { prefix: 'checked/', schema: 'false' });
   await write(0);
   await backUp(old);
   await write(1);
@@ -110,6 +114,10 @@ test('a point after the backup equals its restore through the log, also on nodes
     true,
     [{ used_keys: expected.keys.length }],
   ]);
+  expect(expected).toMatchObject({
+    schemas: [{ prefix: 'checked/' }],
+    refusal: 'SCHEMA_VIOLATION',
+  });
   expect(expected.sinks).toEqual(['old paused']);
   await byLog.stop();
 

@@ -31,7 +31,11 @@ import {
   encodeCommand as encode,
   encodeQuotaLimits,
   encodeSinkBody,
+  EXEMPT,
   quotaId,
+  SCHEMA_KIND,
+  schemaDigest,
+  SCHEMAS_LEVEL,
   SINK_KIND,
   StateMachine,
 } from '@kvstore/state-machine';
@@ -42,7 +46,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12;
   readonly hasLives: boolean;
 }
 
@@ -60,6 +64,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-9': { level: 9, hasLives: true },
   'level-10': { level: 10, hasLives: true },
   'level-11': { level: 11, hasLives: true },
+  'level-12': { level: 12, hasLives: true },
 };
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
@@ -157,7 +162,27 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       change: { kind: 'set', body },
     };
   };
+  /** Changes a schema of a namespace of its own, or writes there. */
+  const underSchema = (): Encodable => {
+    const write = { principal: 'alice', namespace: 'checked', ...NOT_ONCE };
+    const schema = {
+      id: { kind: SCHEMA_KIND, namespace: write.namespace, name: 'a' },
+      body: encodeUtf8(pick('[1]', '[1]', '[2]')),
+    };
+    if (random.below(4) === 0) {
+      const set = { kind: 'set', body: schema.body } as const;
+      const change = pick<DefinitionChange>(set, set, { kind: 'delete' });
+      return { kind: 'change-definition', ...write, id: schema.id, ifVersion: undefined, change };
+    }
+    return {
+      ...{ kind: 'put', ...write, key: encodeUtf8('a'), conditions: [], value: encodeUtf8('1') },
+      ...{ contentType: 'text/plain', tags: [], ttlMs: 1, idempotencyKey: pick(undefined, 'once') },
+      ...pick({}, { schemas: EXEMPT }, { schemas: schemaDigest([schema]) }),
+    };
+  };
   const command = (writer: ByteWriter): void => {
+    if (level >= SCHEMAS_LEVEL && random.below(15) === 0)
+      return encodeCommand(writer, underSchema());
     if (level >= 11 && random.below(60) === 0) return encodeCommand(writer, setSink());
     if (level >= 9 && random.below(12) === 0) return encodeCommand(writer, changeDefinition());
     if (level >= 7 && random.below(100) === 0) {

@@ -157,6 +157,7 @@ export class Gateway {
       this.#grpc.close(graceMs),
       this.#delivery?.stop(),
     ]);
+    await this.service.stores.schemas.close();
     await this.service.audit?.log.close();
   }
 }

@@ -19,6 +19,7 @@ export type KvErrorCode =
   | 'VALUE_TOO_LARGE'
   | 'IDEMPOTENCY_CONFLICT'
   | 'QUOTA_EXCEEDED'
+  | 'SCHEMA_VIOLATION'
   | 'RATE_LIMITED'
   | 'OVERLOADED'
   | 'NO_LEADER'

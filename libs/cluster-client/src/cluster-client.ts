@@ -23,6 +23,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import {
+  EXEMPT,
   type ChangePosition,
   levelOf,
   type Query,
@@ -120,6 +121,8 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #frames: FrameCodec;
   readonly #subjects: Subjects;
   readonly #routing: Routing;
+  /** Namespaces that have had schemas. Writes of the cluster's own services say there that they are exempt. */
+  readonly #withSchemas = new Set<string>();
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
@@ -303,11 +306,13 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   async #write(
-    request: WriteRequest,
+    given: WriteRequest,
     timeoutMs: number,
     allowedBy?: number,
     route?: WriteRoute,
   ): Promise<WriteResult> {
+    const isExempt = allowedBy === undefined && this.#withSchemas.has(given.namespace);
+    const request = isExempt ? { ...given, schemas: EXEMPT } : given;
     const { clock } = this.#options;
     const sentMs = clock.monotonicMs();
     const deadlineMs = sentMs + timeoutMs;
@@ -317,6 +322,16 @@ export class ClusterClient implements KvClient, FeedSource {
         this.#writer.write(request, ms, revision, route),
       );
       if (result.kind === 'failure') return result;
+      if (result.kind === 'rejected' && result.code === RejectCode.schemasChanged) {
+        if (allowedBy !== undefined) return { kind: 'decided', outcome: result };
+        this.#withSchemas.add(request.namespace);
+        return this.#write(
+          request,
+          Math.max(deadlineMs - clock.monotonicMs(), 1),
+          allowedBy,
+          route,
+        );
+      }
       if (result.kind !== 'rejected' || result.code !== RejectCode.accessChanged) {
         this.onDecided?.(request, sentMs, clock.monotonicMs());
         return { kind: 'decided', outcome: result };

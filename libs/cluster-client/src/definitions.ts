@@ -46,6 +46,15 @@ export class Definitions {
     return this.#read([kind], timeoutMs, options);
   }
 
+  /** All of a kind in one namespace, by name. */
+  listIn(
+    kind: string,
+    namespace: string,
+    timeoutMs: number,
+  ): Promise<readonly FoundDefinition[] | Failure> {
+    return this.#read([kind, namespace], timeoutMs, LINEARIZABLE);
+  }
+
   /** `ifVersion`: the version that it must have. 0: it must not exist. Undefined: any. */
   set(
     id: DefinitionId,

@@ -112,7 +112,7 @@ export interface KvClient {
   /**
    * Bytes in the request are the client's until it answers. `allowedBy`: revision of the access rules
    * by which the caller has judged it; if others are in effect, it is rejected. Without it, it is a
-   * write of the cluster's own services, which rules do not concern.
+   * write of the cluster's own services, which neither rules nor schemas concern.
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult>;
   get(request: GetRequest, timeoutMs: number): Promise<GetResult>;

@@ -147,6 +147,13 @@ const rows = {
     'Idempotency conflict',
     'Use a new idempotency key for a different request.',
   ),
+  SCHEMA_VIOLATION: row(
+    422,
+    GrpcStatus.invalidArgument,
+    false,
+    'Schema violation',
+    'Correct the value at the pointer, or change the schema of its prefix.',
+  ),
   RATE_LIMITED: row(
     429,
     GrpcStatus.resourceExhausted,

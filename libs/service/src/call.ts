@@ -205,6 +205,7 @@ export class Calls {
       recent: monitor.recent,
       restoreAccess,
       sinks,
+      schemas: this.#parts.stores.schemas,
     };
   }
 }

@@ -14,8 +14,9 @@
  * 9: stored definitions, quotas, encrypted files and links.
  * 10: a store that was made from the files of a backup hides their revisions.
  * 11: sinks, whose cursors hold history.
+ * 12: schemas; a write names those that it was validated with.
  */
-export const FEATURE_LEVEL = 11;
+export const FEATURE_LEVEL = 12;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

@@ -47,7 +47,7 @@ export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
 export type { Condition, Tag } from './commands/write.ts';
 export type { Compare } from './compare.ts';
-export { DEFINITIONS_LEVEL } from './definition-table.ts';
+export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL } from './definition-table.ts';
 export type { DefinitionId } from './definition-table.ts';
 export { FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-level.ts';
 export { idempotencyLife } from './idempotency-life.ts';
@@ -95,6 +95,14 @@ export { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId, usedPercent } from
 export type { Quota } from './quota-table.ts';
 export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
 export type { Retained, RetentionRule, SinkLag } from './retention.ts';
+export {
+  EXEMPT,
+  namesSchemas,
+  NO_SCHEMAS,
+  SCHEMA_KIND,
+  schemaDigest,
+  SCHEMAS_LEVEL,
+} from './schema-digests.ts';
 export {
   decodeSinkBody,
   encodeSinkBody,

@@ -41,6 +41,7 @@ import { KeyWalk } from './queries/key-walk.ts';
 import { Slice } from './queries/slice.ts';
 import { QuotaTable } from './quota-table.ts';
 import { Retention } from './retention.ts';
+import { SchemaDigests } from './schema-digests.ts';
 import { Scratch } from './scratch.ts';
 import { Slab } from './slab.ts';
 import {
@@ -82,6 +83,7 @@ export class Keyspace {
   readonly definitions: DefinitionTable;
   readonly quotas: QuotaTable;
   readonly retention: Retention;
+  readonly schemas: SchemaDigests;
   readonly uploads: UploadTable;
   readonly #store: OrderedStore;
   readonly #state: SystemState;
@@ -105,6 +107,7 @@ export class Keyspace {
     this.definitions = new DefinitionTable(store, state);
     this.quotas = new QuotaTable(store, this.definitions);
     this.retention = new Retention(store, state, this.definitions);
+    this.schemas = new SchemaDigests(this.definitions);
     this.uploads = new UploadTable(store, state, expiry, this.quotas);
   }
 

@@ -33,6 +33,11 @@ export const RejectCode = {
   definitionsFull: 13,
   /** The namespace would grow beyond its quota. An idempotency key does not remember this. */
   quotaExceeded: 14,
+  /**
+   * The command was validated with other schemas than the present ones, whose digest is `actualVersion`.
+   * Nothing was decided, and an idempotency key does not remember this.
+   */
+  schemasChanged: 22,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 

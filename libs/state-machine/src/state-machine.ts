@@ -29,6 +29,7 @@ import {
   type Term,
 } from '@kvstore/std';
 import { invalidSession } from './command-validity.ts';
+import { levelOf } from './commands/command-codec.ts';
 import type { Batch, Command, WriteCommand } from './commands/command.ts';
 import type { RaiseLevelCommand } from './commands/raise-level.ts';
 import type { RegisterSessionCommand } from './commands/session.ts';
@@ -338,10 +339,7 @@ export class StateMachine {
   #applyOnce(command: WriteCommand): void {
     const writer = this.#outcomes;
     const type = writeTypeOf(command.kind);
-    if (
-      this.#state.featureLevel < FEATURE_LEVEL &&
-      type.level(command) > this.#state.featureLevel
-    ) {
+    if (this.#state.featureLevel < FEATURE_LEVEL && levelOf(command) > this.#state.featureLevel) {
       encodeOutcome(writer, this.#rejected(RejectCode.featureLevel, BELOW_LEVEL));
       return;
     }
@@ -355,14 +353,18 @@ export class StateMachine {
       encodeOutcome(writer, accessChanged(this.#state.revision, access));
       return;
     }
+    const stale = this.#keyspace.schemas.refusal(command, this.#state.revision);
     if (command.idempotencyKey === undefined) {
-      encodeOutcome(writer, type.apply(this.#keyspace, command));
+      encodeOutcome(writer, stale ?? type.apply(this.#keyspace, command));
       return;
     }
     const { principal, namespace, idempotencyKey, digest } = command;
     const tableKey = idempotencyTableKey(principal, namespace, idempotencyKey);
     const remembered = this.#idempotency.find(tableKey);
-    if (remembered === undefined) {
+    // Why only now: the retry of an applied write gets its outcome, whatever the schemas have become.
+    if (remembered === undefined && stale !== undefined) {
+      encodeOutcome(writer, stale);
+    } else if (remembered === undefined) {
       const start = writer.length;
       const outcome = type.apply(this.#keyspace, command);
       encodeOutcome(writer, outcome);

@@ -3,6 +3,7 @@ import { KvClient } from '@kvstore/client';
 import { type Store, type StoreKind, storeForTests } from '../../support/store.ts';
 import { testClient } from './client.ts';
 import { testLargeValues } from './client-large-values.ts';
+import { testExamplesOf } from './examples.ts';
 import { testGraphql } from './graphql.ts';
 import { testGrpc } from './grpc.ts';
 import { testLeases } from './leases.ts';
@@ -19,6 +20,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   'its recipes': testRecipes,
   'its large values': testLargeValues,
   'its sessions': testSessions,
+  schemas: (store) => testExamplesOf('docs/schemas.md', store),
 };
 
 /** Each suite begins with no keys. */

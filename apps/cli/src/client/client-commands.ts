@@ -11,6 +11,7 @@ import { overviewCommands } from './commands/overview.ts';
 import { programCommands } from './commands/programs.ts';
 import { quotaCommands } from './commands/quotas.ts';
 import { restore } from './commands/restore.ts';
+import { schemaCommands } from './commands/schemas.ts';
 import { sinkCommands } from './commands/sinks.ts';
 import { transferCommands } from './commands/transfers.ts';
 import { userCommands } from './commands/users.ts';
@@ -30,6 +31,7 @@ const written: readonly ClientCommand[] = [
   ...callCommands,
   ...userCommands,
   ...quotaCommands,
+  ...schemaCommands,
   ...sinkCommands,
 ];
 

@@ -22,6 +22,7 @@ const BY_CODE: Partial<Record<KvErrorCode, number>> = {
   INVALID_ARGUMENT: ExitCode.usage,
   KEY_TOO_LONG: ExitCode.usage,
   VALUE_TOO_LARGE: ExitCode.usage,
+  SCHEMA_VIOLATION: ExitCode.usage,
   KEY_NOT_FOUND: ExitCode.unmet,
   LEASE_NOT_FOUND: ExitCode.unmet,
   CONDITION_FAILED: ExitCode.unmet,

@@ -21,6 +21,7 @@ import { type KeyProps, read, type Seen, useEditing } from './editing.ts';
 import { languageOf } from './formats.ts';
 import { History } from './history.tsx';
 import { Image } from './image.tsx';
+import { useSchemaCheck } from './schema-check.ts';
 import { Tags } from './tags.tsx';
 import { loadEditor } from './value-editor.tsx';
 import { syntaxError, ValueField } from './value-field.tsx';
@@ -56,7 +57,10 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
   const [asked, ask] = useState<Asked>();
   const mayWrite = may(session.standing, 'kvstore:write', place.key);
   const stored = editable.kind === 'text' ? editable : undefined;
-  const language = languageOf(contentType, place.key) ?? (stored?.isJson ? 'JSON' : undefined);
+  const { hasSchema, violation } = useSchemaCheck(props, stored && mayWrite ? text : undefined);
+  const language = hasSchema
+    ? 'JSON'
+    : (languageOf(contentType, place.key) ?? (stored?.isJson ? 'JSON' : undefined));
   const invalid = useMemo(() => stored && syntaxError(module, language, text), [language, text]);
   const isTtlNeeded = needsTtl({ opened: entry, base });
   const isEndKept = (base?.expiresAt ?? base?.lease) && !isTtlNeeded;
@@ -67,7 +71,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
       text: question + (isChanged ? ' Your unsaved changes are lost.' : ''),
     });
   const save = (): void => {
-    if (invalid === undefined) editing.save();
+    if (invalid === undefined || hasSchema) editing.save();
     else ask({ answer: 'save', text: `${invalid}. Save it anyway?`, onConfirm: editing.save });
   };
   const replace = ([file]: readonly File[]): void =>
@@ -87,7 +91,8 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
           <ValueField
             {...{ module, text, language }}
             error={entry || text ? invalid : undefined}
-            note={editable.isOneLine ? 'stored on one line' : undefined}
+            violation={entry || text ? violation : undefined}
+            notes={[hasSchema && 'has a schema', editable.isOneLine && 'stored on one line']}
             readOnly={!mayWrite || action.isRunning}
             onInput={(text) => edit({ text })}
           />

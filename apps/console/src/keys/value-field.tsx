@@ -7,17 +7,19 @@ import { ValueEditor } from './value-editor.tsx';
 interface ValueFieldProps extends EditorContent {
   readonly module: EditorModule;
   readonly error: string | undefined;
-  readonly note: string | undefined;
+  /** Of a schema. It is shown if there is no `error`. */
+  readonly violation: string | undefined;
+  readonly notes: readonly (string | false)[];
   readonly onInput: (text: string) => void;
 }
 
-export function ValueField({ error, note, ...editor }: ValueFieldProps) {
+export function ValueField({ error, violation, notes, ...editor }: ValueFieldProps) {
   const { module, text, language, readOnly, onInput } = editor;
   const format = (): void => onInput((language === 'JSON' ? indentJson : module.formatYaml)(text));
   return (
     <div>
       <div class="caption">
-        <span>{['Value', language, note].filter(Boolean).join(' · ')}</span>
+        <span>{['Value', language, ...notes].filter(Boolean).join(' · ')}</span>
         {language && (
           <button type="button" disabled={readOnly || error !== undefined} onClick={format}>
             Format
@@ -25,7 +27,7 @@ export function ValueField({ error, note, ...editor }: ValueFieldProps) {
         )}
       </div>
       <ValueEditor {...editor} />
-      {error && <p class="notice warning">{error}</p>}
+      {(error ?? violation) && <p class="notice warning">{error ?? violation}</p>}
     </div>
   );
 }

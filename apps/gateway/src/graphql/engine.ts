@@ -19,6 +19,7 @@ import { replyField } from './messages.ts';
 import { LeaseResolver } from './resolvers/lease-resolver.ts';
 import { MutationResolver } from './resolvers/mutation-resolver.ts';
 import { QueryResolver } from './resolvers/query-resolver.ts';
+import { SchemaResolver } from './resolvers/schema-resolver.ts';
 import { scalars } from './resolvers/scalars.ts';
 import { SCHEMA } from './schema/index.ts';
 import type { SubscriptionContext } from './subscriptions/subscription-context.ts';
@@ -50,7 +51,7 @@ const options: MercuriusDriverConfig = {
 
 @Module({
   imports: [GraphQLModule.forRoot(options)],
-  providers: [QueryResolver, MutationResolver, LeaseResolver],
+  providers: [QueryResolver, MutationResolver, LeaseResolver, SchemaResolver],
 })
 class EngineModule {}
 

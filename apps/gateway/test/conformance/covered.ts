@@ -11,6 +11,7 @@ import { lockAcquire, lockGet, lockRelease } from './cases/locks.ts';
 import { namespaces } from './cases/namespaces.ts';
 import { quotaDelete, quotaGet, quotaList, quotaSet } from './cases/quotas.ts';
 import { compact, retention, setRetention } from './cases/retention.ts';
+import * as schemas from './cases/schemas.ts';
 import { setTtl } from './cases/set-ttl.ts';
 import {
   changes,
@@ -64,6 +65,12 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   QuotaGet: quotaGet,
   QuotaList: quotaList,
   QuotaDelete: quotaDelete,
+  SchemaSet: schemas.set,
+  SchemaGet: schemas.get,
+  SchemaList: schemas.list,
+  SchemaCheck: schemas.check,
+  SchemaValidate: schemas.validate,
+  SchemaDelete: schemas.remove,
   Changes: changes,
   SinkAdd: sinkAdd,
   SinkGet: sinkGet,

@@ -26,6 +26,8 @@ const WRITTEN = 'key version createRevision modRevision createdAt updatedAt expi
 const PUT = 'namespace key version revision createRevision createdAt updatedAt expiresAt';
 const LEASED = 'lease ttlSeconds expiresAt';
 const RETENTION = 'ageSeconds revisions oldest oldestAt revision';
+const SCHEMA = 'namespace prefix version oldestVersion compatibility schema';
+const VIOLATION = 'key prefix version pointer detail';
 const ERROR = 'error { code detail }';
 /** The error of the other protocols where GraphQL returns null. */
 const NOT_FOUND = {
@@ -95,6 +97,37 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
   }),
   SetRetention: mutation('setRetention', 'SetRetentionInput', RETENTION),
   Compact: mutation('compact', 'CompactInput', 'oldest oldestAt revision'),
+  SchemaSet: (request) => ({
+    ...mutation('schemaSet', 'SchemaSetInput', SCHEMA)(request),
+    reply: ({ schemaSet }) => ({ schema: schemaSet }),
+  }),
+  SchemaGet: (request) => ({
+    document: `query ($prefix: String, $version: Int) { schema(prefix: $prefix, version: $version) { ${SCHEMA} } }`,
+    variables: request,
+    reply: (data) => data,
+  }),
+  SchemaList: (request) => ({
+    document: `query ($namespace: String) { schemas(namespace: $namespace) { ${SCHEMA} } }`,
+    variables: request,
+    reply: (data) => data,
+  }),
+  SchemaCheck: (request) => ({
+    document: `query ($prefix: String, $schema: String, $cursor: String) {
+      schemaCheck(prefix: $prefix, schema: $schema, cursor: $cursor) {
+        checked violations { ${VIOLATION} } nextCursor revision
+      }
+    }`,
+    variables: request,
+    reply: ({ schemaCheck }) => schemaCheck as Fields,
+  }),
+  SchemaValidate: (request) => ({
+    document: `query ($key: String!, $value: String!) {
+      schemaValidate(key: $key, text: $value) { hasSchema violation { ${VIOLATION} } }
+    }`,
+    variables: request,
+    reply: ({ schemaValidate }) => schemaValidate as Fields,
+  }),
+  SchemaDelete: mutation('schemaDelete', 'SchemaDeleteInput', 'existed'),
   SetTtl: mutation('setTtl', 'SetTtlInput', PUT),
   DeleteRange: mutation('deleteRange', 'DeleteRangeInput', 'deleted revision steps'),
   BatchPut: mutation('batchPut', 'BatchPutInput', `revision results { ${WRITTEN} ${ERROR} }`),

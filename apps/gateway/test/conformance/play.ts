@@ -46,6 +46,10 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
     const added = await gateway.put(`/api/v1/admin/sinks/${step.sink}`, '{"destination":"pull"}');
     return expect(added.status).toBe(200);
   }
+  if ('schema' in step) {
+    const body = JSON.stringify({ prefix: step.prefix, schema: JSON.stringify(step.schema) });
+    return expect((await gateway.put('/api/v1/admin/schema', body)).status).toBe(200);
+  }
   if ('passMs' in step) {
     client.nowMs += step.passMs;
     return;

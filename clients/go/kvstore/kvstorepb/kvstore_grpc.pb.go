@@ -136,6 +136,25 @@ type KVStoreClient interface {
 	// Removes the quota of a namespace. It succeeds also when there is none.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error)
+	// Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
+	// stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+	// Example: {"prefix": "users/", "schema": "{\"type\": \"object\", \"required\": [\"mail\"]}"}
+	SchemaSet(ctx context.Context, in *SchemaSetRequest, opts ...grpc.CallOption) (*SchemaSetResponse, error)
+	// Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none.
+	// Example: {"prefix": "users/"}
+	SchemaGet(ctx context.Context, in *SchemaGetRequest, opts ...grpc.CallOption) (*SchemaGetResponse, error)
+	// Lists the schemas of a namespace.
+	// Example: {}
+	SchemaList(ctx context.Context, in *SchemaListRequest, opts ...grpc.CallOption) (*SchemaListResponse, error)
+	// Lists the stored values of a prefix that do not match its schema, or a proposed one. It changes nothing.
+	// Example: {"prefix": "users/"}
+	SchemaCheck(ctx context.Context, in *SchemaCheckRequest, opts ...grpc.CallOption) (*SchemaCheckResponse, error)
+	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
+	// Example: {"key": "users/ada", "value": "{}"}
+	SchemaValidate(ctx context.Context, in *SchemaValidateRequest, opts ...grpc.CallOption) (*SchemaValidateResponse, error)
+	// Deletes the schema of a prefix, with all its versions. It succeeds also when there is none.
+	// Example: {"prefix": "users/"}
+	SchemaDelete(ctx context.Context, in *SchemaDeleteRequest, opts ...grpc.CallOption) (*SchemaDeleteResponse, error)
 	// Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
 	// 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
 	// Example: {"name": "search", "destination": "pull", "only_namespace": "shop"}
@@ -542,6 +561,60 @@ func (c *kVStoreClient) QuotaDelete(ctx context.Context, in *QuotaDeleteRequest,
 	return out, nil
 }
 
+func (c *kVStoreClient) SchemaSet(ctx context.Context, in *SchemaSetRequest, opts ...grpc.CallOption) (*SchemaSetResponse, error) {
+	out := new(SchemaSetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaSet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SchemaGet(ctx context.Context, in *SchemaGetRequest, opts ...grpc.CallOption) (*SchemaGetResponse, error) {
+	out := new(SchemaGetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaGet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SchemaList(ctx context.Context, in *SchemaListRequest, opts ...grpc.CallOption) (*SchemaListResponse, error) {
+	out := new(SchemaListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SchemaCheck(ctx context.Context, in *SchemaCheckRequest, opts ...grpc.CallOption) (*SchemaCheckResponse, error) {
+	out := new(SchemaCheckResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaCheck", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SchemaValidate(ctx context.Context, in *SchemaValidateRequest, opts ...grpc.CallOption) (*SchemaValidateResponse, error) {
+	out := new(SchemaValidateResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaValidate", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SchemaDelete(ctx context.Context, in *SchemaDeleteRequest, opts ...grpc.CallOption) (*SchemaDeleteResponse, error) {
+	out := new(SchemaDeleteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaDelete", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) SinkAdd(ctx context.Context, in *SinkAddRequest, opts ...grpc.CallOption) (*SinkAddResponse, error) {
 	out := new(SinkAddResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SinkAdd", in, out, opts...)
@@ -917,6 +990,25 @@ type KVStoreServer interface {
 	// Removes the quota of a namespace. It succeeds also when there is none.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error)
+	// Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
+	// stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+	// Example: {"prefix": "users/", "schema": "{\"type\": \"object\", \"required\": [\"mail\"]}"}
+	SchemaSet(context.Context, *SchemaSetRequest) (*SchemaSetResponse, error)
+	// Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none.
+	// Example: {"prefix": "users/"}
+	SchemaGet(context.Context, *SchemaGetRequest) (*SchemaGetResponse, error)
+	// Lists the schemas of a namespace.
+	// Example: {}
+	SchemaList(context.Context, *SchemaListRequest) (*SchemaListResponse, error)
+	// Lists the stored values of a prefix that do not match its schema, or a proposed one. It changes nothing.
+	// Example: {"prefix": "users/"}
+	SchemaCheck(context.Context, *SchemaCheckRequest) (*SchemaCheckResponse, error)
+	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
+	// Example: {"key": "users/ada", "value": "{}"}
+	SchemaValidate(context.Context, *SchemaValidateRequest) (*SchemaValidateResponse, error)
+	// Deletes the schema of a prefix, with all its versions. It succeeds also when there is none.
+	// Example: {"prefix": "users/"}
+	SchemaDelete(context.Context, *SchemaDeleteRequest) (*SchemaDeleteResponse, error)
 	// Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
 	// 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
 	// Example: {"name": "search", "destination": "pull", "only_namespace": "shop"}
@@ -1110,6 +1202,24 @@ func (UnimplementedKVStoreServer) QuotaList(context.Context, *QuotaListRequest) 
 }
 func (UnimplementedKVStoreServer) QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method QuotaDelete not implemented")
+}
+func (UnimplementedKVStoreServer) SchemaSet(context.Context, *SchemaSetRequest) (*SchemaSetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SchemaSet not implemented")
+}
+func (UnimplementedKVStoreServer) SchemaGet(context.Context, *SchemaGetRequest) (*SchemaGetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SchemaGet not implemented")
+}
+func (UnimplementedKVStoreServer) SchemaList(context.Context, *SchemaListRequest) (*SchemaListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SchemaList not implemented")
+}
+func (UnimplementedKVStoreServer) SchemaCheck(context.Context, *SchemaCheckRequest) (*SchemaCheckResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SchemaCheck not implemented")
+}
+func (UnimplementedKVStoreServer) SchemaValidate(context.Context, *SchemaValidateRequest) (*SchemaValidateResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SchemaValidate not implemented")
+}
+func (UnimplementedKVStoreServer) SchemaDelete(context.Context, *SchemaDeleteRequest) (*SchemaDeleteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SchemaDelete not implemented")
 }
 func (UnimplementedKVStoreServer) SinkAdd(context.Context, *SinkAddRequest) (*SinkAddResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SinkAdd not implemented")
@@ -1769,6 +1879,114 @@ func _KVStore_QuotaDelete_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_SchemaSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SchemaSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SchemaSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SchemaSet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SchemaSet(ctx, req.(*SchemaSetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SchemaGet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SchemaGetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SchemaGet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SchemaGet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SchemaGet(ctx, req.(*SchemaGetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SchemaList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SchemaListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SchemaList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SchemaList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SchemaList(ctx, req.(*SchemaListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SchemaCheck_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SchemaCheckRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SchemaCheck(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SchemaCheck",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SchemaCheck(ctx, req.(*SchemaCheckRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SchemaValidate_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SchemaValidateRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SchemaValidate(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SchemaValidate",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SchemaValidate(ctx, req.(*SchemaValidateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SchemaDelete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SchemaDeleteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SchemaDelete(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SchemaDelete",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SchemaDelete(ctx, req.(*SchemaDeleteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_SinkAdd_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SinkAddRequest)
 	if err := dec(in); err != nil {
@@ -2396,6 +2614,30 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "QuotaDelete",
 			Handler:    _KVStore_QuotaDelete_Handler,
+		},
+		{
+			MethodName: "SchemaSet",
+			Handler:    _KVStore_SchemaSet_Handler,
+		},
+		{
+			MethodName: "SchemaGet",
+			Handler:    _KVStore_SchemaGet_Handler,
+		},
+		{
+			MethodName: "SchemaList",
+			Handler:    _KVStore_SchemaList_Handler,
+		},
+		{
+			MethodName: "SchemaCheck",
+			Handler:    _KVStore_SchemaCheck_Handler,
+		},
+		{
+			MethodName: "SchemaValidate",
+			Handler:    _KVStore_SchemaValidate_Handler,
+		},
+		{
+			MethodName: "SchemaDelete",
+			Handler:    _KVStore_SchemaDelete_Handler,
 		},
 		{
 			MethodName: "SinkAdd",

@@ -674,7 +674,6 @@ export interface BackupStatus {
   readonly standby?: readonly string[];
 }
 
-/** The limits of a namespace, and its usage. History does not count. */
 export interface Quota {
   readonly namespace?: string;
   /** Unset: unlimited. */
@@ -723,6 +722,121 @@ export interface StatusResponse {
   readonly plain_traffic?: readonly string[];
   /** The 20 quotas of which most is used, the fullest first. */
   readonly quotas?: readonly Quota[];
+}
+
+/** The limits of a namespace, and its usage. History does not count. */
+export interface Schema {
+  readonly namespace?: string;
+  readonly prefix?: string;
+  /** 1, 2, 3… */
+  readonly version?: number;
+  /** The oldest version that is kept. */
+  readonly oldest_version?: number;
+  /** "backward", "forward", "full" or "none". */
+  readonly compatibility?: string;
+  /** JSON Schema, as JSON text. Unset in a list. */
+  readonly schema?: string;
+}
+
+/** The first reason why a value does not match a schema. */
+export interface SchemaViolation {
+  readonly key?: string;
+  /** Of the schema. */
+  readonly prefix?: string;
+  /** Of the schema. 0: a proposed one. */
+  readonly version?: number;
+  /** JSON pointer into the value. Empty: the whole value. */
+  readonly pointer?: string;
+  readonly detail?: string;
+}
+
+export interface SchemaSetRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  /** Empty: the whole namespace. */
+  readonly prefix?: string;
+  /** JSON Schema 2020-12 or draft 7, as JSON text. */
+  readonly schema: string;
+  /** The rule for this change and later ones: "backward", "forward", "full" or "none". Empty: as before, at first "backward". */
+  readonly compatibility?: string;
+  /** The version that the schema must have now. 0: there must be none. Unset: any. */
+  readonly if_version?: number;
+}
+
+export interface SchemaSetResponse {
+  readonly schema?: Schema;
+}
+
+export interface SchemaGetRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  /** Empty: the whole namespace. */
+  readonly prefix?: string;
+  /** 0: the newest. */
+  readonly version?: number;
+}
+
+export interface SchemaGetResponse {
+  readonly schema?: Schema;
+}
+
+export interface SchemaListRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+}
+
+export interface SchemaListResponse {
+  /** By prefix. */
+  readonly schemas?: readonly Schema[];
+}
+
+export interface SchemaCheckRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  /** Empty: the whole namespace. */
+  readonly prefix?: string;
+  /** A proposed JSON Schema, as JSON text. Empty: the schema of the prefix. */
+  readonly schema?: string;
+  /** next_cursor of the previous page. Empty: the first page. */
+  readonly cursor?: string;
+}
+
+export interface SchemaCheckResponse {
+  /** Number of values in this page. */
+  readonly checked?: number;
+  /** By key, at most 1,000. */
+  readonly violations?: readonly SchemaViolation[];
+  /** Unset: this is the last page. */
+  readonly next_cursor?: string;
+  /** The revision that this page has read. */
+  readonly revision?: number;
+}
+
+export interface SchemaValidateRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  readonly key: string;
+  readonly value: string;
+  /** Of its bytes: without it they are text. */
+  readonly encoding?: 'utf8' | 'base64';
+}
+
+export interface SchemaValidateResponse {
+  /** Whether a schema applies to the key. */
+  readonly has_schema?: boolean;
+  /** Unset: the value matches. */
+  readonly violation?: SchemaViolation;
+}
+
+export interface SchemaDeleteRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  /** Empty: the whole namespace. */
+  readonly prefix?: string;
+}
+
+export interface SchemaDeleteResponse {
+  readonly existed?: boolean;
 }
 
 export interface QuotaSetRequest {
@@ -1522,6 +1636,21 @@ export interface Operations {
   /** Removes the quota of a namespace. It succeeds also when there is none. */
   readonly QuotaDelete: { readonly request: QuotaDeleteRequest; readonly reply: QuotaDeleteResponse };
   /**
+   * Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
+   * stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+   */
+  readonly SchemaSet: { readonly request: SchemaSetRequest; readonly reply: SchemaSetResponse };
+  /** Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none. */
+  readonly SchemaGet: { readonly request: SchemaGetRequest; readonly reply: SchemaGetResponse };
+  /** Lists the schemas of a namespace. */
+  readonly SchemaList: { readonly request: SchemaListRequest; readonly reply: SchemaListResponse };
+  /** Lists the stored values of a prefix that do not match its schema, or a proposed one. It changes nothing. */
+  readonly SchemaCheck: { readonly request: SchemaCheckRequest; readonly reply: SchemaCheckResponse };
+  /** Validates a value against the schemas of a key, without writing it. It needs the permission to write the key. */
+  readonly SchemaValidate: { readonly request: SchemaValidateRequest; readonly reply: SchemaValidateResponse };
+  /** Deletes the schema of a prefix, with all its versions. It succeeds also when there is none. */
+  readonly SchemaDelete: { readonly request: SchemaDeleteRequest; readonly reply: SchemaDeleteResponse };
+  /**
    * Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
    * 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.
    */
@@ -1636,6 +1765,12 @@ export const routes = {
   QuotaGet: {"method":"GET","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"quota","once":false,"namespaced":true},
   QuotaList: {"method":"GET","path":"/api/v1/admin/quotas","body":"","answer":"","once":false,"namespaced":false},
   QuotaDelete: {"method":"DELETE","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"","once":false,"namespaced":true},
+  SchemaSet: {"method":"PUT","path":"/api/v1/admin/schema","body":"*","answer":"schema","once":false,"namespaced":true},
+  SchemaGet: {"method":"GET","path":"/api/v1/admin/schema","body":"","answer":"schema","once":false,"namespaced":true},
+  SchemaList: {"method":"GET","path":"/api/v1/admin/schemas","body":"","answer":"","once":false,"namespaced":true},
+  SchemaCheck: {"method":"POST","path":"/api/v1/admin/schema-check","body":"*","answer":"","once":false,"namespaced":true},
+  SchemaValidate: {"method":"POST","path":"/api/v1/validate","body":"*","answer":"","once":false,"namespaced":true},
+  SchemaDelete: {"method":"DELETE","path":"/api/v1/admin/schema","body":"","answer":"","once":false,"namespaced":true},
   SinkAdd: {"method":"PUT","path":"/api/v1/admin/sinks/{name}","body":"*","answer":"sink","once":false,"namespaced":false},
   SinkGet: {"method":"GET","path":"/api/v1/admin/sinks/{name}","body":"","answer":"sink","once":false,"namespaced":false},
   SinkList: {"method":"GET","path":"/api/v1/admin/sinks","body":"","answer":"","once":false,"namespaced":false},

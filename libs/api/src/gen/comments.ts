@@ -34,6 +34,12 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaGet": "Shows the quota of a namespace, and its usage. KEY_NOT_FOUND if it has none.",
     "QuotaList": "Lists all quotas, and their usage.",
     "QuotaDelete": "Removes the quota of a namespace. It succeeds also when there is none.",
+    "SchemaSet": "Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.",
+    "SchemaGet": "Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none.",
+    "SchemaList": "Lists the schemas of a namespace.",
+    "SchemaCheck": "Lists the stored values of a prefix that do not match its schema, or a proposed one. It changes nothing.",
+    "SchemaValidate": "Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.",
+    "SchemaDelete": "Deletes the schema of a prefix, with all its versions. It succeeds also when there is none.",
     "SinkAdd": "Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.",
     "SinkGet": "Shows a sink, its state and its lag. KEY_NOT_FOUND if there is none.",
     "SinkList": "Lists all sinks, with their state and their lag.",
@@ -193,7 +199,38 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.backups": "Which node makes backups. Unset for a single node, and where the backup service is a process of its own.",
     "StatusResponse.plain_traffic": "What this gateway and the members send beyond their machine without encryption, one sentence each.",
     "StatusResponse.quotas": "The 20 quotas of which most is used, the fullest first.",
-    "Quota": "The limits of a namespace, and its usage. History does not count.",
+    "Schema": "The limits of a namespace, and its usage. History does not count.",
+    "Schema.version": "1, 2, 3…",
+    "Schema.oldest_version": "The oldest version that is kept.",
+    "Schema.compatibility": "\"backward\", \"forward\", \"full\" or \"none\".",
+    "Schema.schema": "JSON Schema, as JSON text. Unset in a list.",
+    "SchemaViolation": "The first reason why a value does not match a schema.",
+    "SchemaViolation.prefix": "Of the schema.",
+    "SchemaViolation.version": "Of the schema. 0: a proposed one.",
+    "SchemaViolation.pointer": "JSON pointer into the value. Empty: the whole value.",
+    "SchemaSetRequest.namespace": "Empty: \"default\".",
+    "SchemaSetRequest.prefix": "Empty: the whole namespace.",
+    "SchemaSetRequest.schema": "JSON Schema 2020-12 or draft 7, as JSON text.",
+    "SchemaSetRequest.compatibility": "The rule for this change and later ones: \"backward\", \"forward\", \"full\" or \"none\". Empty: as before, at first \"backward\".",
+    "SchemaSetRequest.if_version": "The version that the schema must have now. 0: there must be none. Unset: any.",
+    "SchemaGetRequest.namespace": "Empty: \"default\".",
+    "SchemaGetRequest.prefix": "Empty: the whole namespace.",
+    "SchemaGetRequest.version": "0: the newest.",
+    "SchemaListRequest.namespace": "Empty: \"default\".",
+    "SchemaListResponse.schemas": "By prefix.",
+    "SchemaCheckRequest.namespace": "Empty: \"default\".",
+    "SchemaCheckRequest.prefix": "Empty: the whole namespace.",
+    "SchemaCheckRequest.schema": "A proposed JSON Schema, as JSON text. Empty: the schema of the prefix.",
+    "SchemaCheckRequest.cursor": "next_cursor of the previous page. Empty: the first page.",
+    "SchemaCheckResponse.checked": "Number of values in this page.",
+    "SchemaCheckResponse.violations": "By key, at most 1,000.",
+    "SchemaCheckResponse.next_cursor": "Unset: this is the last page.",
+    "SchemaCheckResponse.revision": "The revision that this page has read.",
+    "SchemaValidateRequest.namespace": "Empty: \"default\".",
+    "SchemaValidateResponse.has_schema": "Whether a schema applies to the key.",
+    "SchemaValidateResponse.violation": "Unset: the value matches.",
+    "SchemaDeleteRequest.namespace": "Empty: \"default\".",
+    "SchemaDeleteRequest.prefix": "Empty: the whole namespace.",
     "Quota.keys": "Unset: unlimited.",
     "Quota.bytes": "Of keys and values. Unset: unlimited.",
     "Quota.upload_bytes": "What large values that are still arriving will add. It counts against `bytes`, too.",
@@ -579,6 +616,36 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaDelete": [
       {
         "namespace": "shop"
+      }
+    ],
+    "SchemaSet": [
+      {
+        "prefix": "users/",
+        "schema": "{\"type\": \"object\", \"required\": [\"mail\"]}"
+      }
+    ],
+    "SchemaGet": [
+      {
+        "prefix": "users/"
+      }
+    ],
+    "SchemaList": [
+      {}
+    ],
+    "SchemaCheck": [
+      {
+        "prefix": "users/"
+      }
+    ],
+    "SchemaValidate": [
+      {
+        "key": "users/ada",
+        "value": "{}"
+      }
+    ],
+    "SchemaDelete": [
+      {
+        "prefix": "users/"
       }
     ],
     "SinkAdd": [

@@ -88,4 +88,11 @@ export const itemWriters = {
     if (from.number != null) to.entryInt(5, from.number);
     if (from.entry) to.entryMessage(6, itemWriters.Entry, from.entry);
   },
+  SchemaViolation(to: ProtoWriter, from: Draft<messages.SchemaViolation>): void {
+    if (from.key) to.entryText(1, from.key);
+    if (from.prefix) to.entryText(2, from.prefix);
+    if (from.version) to.entryInt(3, from.version);
+    if (from.pointer) to.entryText(4, from.pointer);
+    if (from.detail) to.entryText(5, from.detail);
+  },
 };

@@ -678,7 +678,6 @@ export interface BackupStatus {
   readonly standby: readonly string[];
 }
 
-/** The limits of a namespace, and its usage. History does not count. */
 export interface Quota {
   readonly namespace: string;
   /** Unset: unlimited. */
@@ -727,6 +726,119 @@ export interface StatusResponse {
   readonly plain_traffic: readonly string[];
   /** The 20 quotas of which most is used, the fullest first. */
   readonly quotas: readonly Quota[];
+}
+
+/** The limits of a namespace, and its usage. History does not count. */
+export interface Schema {
+  readonly namespace: string;
+  readonly prefix: string;
+  /** 1, 2, 3… */
+  readonly version: number;
+  /** The oldest version that is kept. */
+  readonly oldest_version: number;
+  /** "backward", "forward", "full" or "none". */
+  readonly compatibility: string;
+  /** JSON Schema, as JSON text. Unset in a list. */
+  readonly schema: string | undefined;
+}
+
+/** The first reason why a value does not match a schema. */
+export interface SchemaViolation {
+  readonly key: string;
+  /** Of the schema. */
+  readonly prefix: string;
+  /** Of the schema. 0: a proposed one. */
+  readonly version: number;
+  /** JSON pointer into the value. Empty: the whole value. */
+  readonly pointer: string;
+  readonly detail: string;
+}
+
+export interface SchemaSetRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  /** Empty: the whole namespace. */
+  readonly prefix: string;
+  /** JSON Schema 2020-12 or draft 7, as JSON text. */
+  readonly schema: string;
+  /** The rule for this change and later ones: "backward", "forward", "full" or "none". Empty: as before, at first "backward". */
+  readonly compatibility: string;
+  /** The version that the schema must have now. 0: there must be none. Unset: any. */
+  readonly if_version: number | undefined;
+}
+
+export interface SchemaSetResponse {
+  readonly schema: Schema | undefined;
+}
+
+export interface SchemaGetRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  /** Empty: the whole namespace. */
+  readonly prefix: string;
+  /** 0: the newest. */
+  readonly version: number;
+}
+
+export interface SchemaGetResponse {
+  readonly schema: Schema | undefined;
+}
+
+export interface SchemaListRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+}
+
+export interface SchemaListResponse {
+  /** By prefix. */
+  readonly schemas: readonly Schema[];
+}
+
+export interface SchemaCheckRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  /** Empty: the whole namespace. */
+  readonly prefix: string;
+  /** A proposed JSON Schema, as JSON text. Empty: the schema of the prefix. */
+  readonly schema: string;
+  /** next_cursor of the previous page. Empty: the first page. */
+  readonly cursor: string;
+}
+
+export interface SchemaCheckResponse {
+  /** Number of values in this page. */
+  readonly checked: number;
+  /** By key, at most 1,000. */
+  readonly violations: readonly SchemaViolation[];
+  /** Unset: this is the last page. */
+  readonly next_cursor: string | undefined;
+  /** The revision that this page has read. */
+  readonly revision: number;
+}
+
+export interface SchemaValidateRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly key: string;
+  readonly value: Uint8Array;
+}
+
+export interface SchemaValidateResponse {
+  /** Whether a schema applies to the key. */
+  readonly has_schema: boolean;
+  /** Unset: the value matches. */
+  readonly violation: SchemaViolation | undefined;
+}
+
+export interface SchemaDeleteRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  /** Empty: the whole namespace. */
+  readonly prefix: string;
+}
+
+export interface SchemaDeleteResponse {
+  readonly existed: boolean;
 }
 
 export interface QuotaSetRequest {

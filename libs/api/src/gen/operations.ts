@@ -498,6 +498,73 @@ const StatusResponse = message('StatusResponse', [
   ['plain_traffic', 15, 'text', 'list'],
   ['quotas', 16, Quota, 'list'],
 ]);
+const Schema = message('Schema', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['version', 3, 'uint32', 'one'],
+  ['oldest_version', 4, 'uint32', 'one'],
+  ['compatibility', 5, 'text', 'one'],
+  ['schema', 6, 'text', 'optional'],
+]);
+const SchemaViolation = message('SchemaViolation', [
+  ['key', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['version', 3, 'uint32', 'one'],
+  ['pointer', 4, 'text', 'one'],
+  ['detail', 5, 'text', 'one'],
+]);
+const SchemaSetRequest = message('SchemaSetRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['schema', 3, 'text', 'required'],
+  ['compatibility', 4, 'text', 'one'],
+  ['if_version', 5, 'uint32', 'optional'],
+]);
+const SchemaSetResponse = message('SchemaSetResponse', [
+  ['schema', 1, Schema, 'optional'],
+]);
+const SchemaGetRequest = message('SchemaGetRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['version', 3, 'uint32', 'one'],
+]);
+const SchemaGetResponse = message('SchemaGetResponse', [
+  ['schema', 1, Schema, 'optional'],
+]);
+const SchemaListRequest = message('SchemaListRequest', [
+  ['namespace', 1, 'text', 'one'],
+]);
+const SchemaListResponse = message('SchemaListResponse', [
+  ['schemas', 1, Schema, 'list'],
+]);
+const SchemaCheckRequest = message('SchemaCheckRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['schema', 3, 'text', 'one'],
+  ['cursor', 4, 'text', 'one'],
+]);
+const SchemaCheckResponse = message('SchemaCheckResponse', [
+  ['checked', 1, 'uint64', 'one'],
+  ['violations', 2, SchemaViolation, 'list'],
+  ['next_cursor', 3, 'text', 'optional'],
+  ['revision', 4, 'uint64', 'one'],
+]);
+const SchemaValidateRequest = message('SchemaValidateRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'required'],
+  ['value', 3, 'bytes', 'required'],
+]);
+const SchemaValidateResponse = message('SchemaValidateResponse', [
+  ['has_schema', 1, 'bool', 'one'],
+  ['violation', 2, SchemaViolation, 'optional'],
+]);
+const SchemaDeleteRequest = message('SchemaDeleteRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+]);
+const SchemaDeleteResponse = message('SchemaDeleteResponse', [
+  ['existed', 1, 'bool', 'one'],
+]);
 const QuotaSetRequest = message('QuotaSetRequest', [
   ['namespace', 1, 'text', 'required'],
   ['keys', 2, 'uint64', 'optional'],
@@ -1215,6 +1282,57 @@ export const operations = {
     request: QuotaDeleteRequest,
     reply: QuotaDeleteResponse,
   } as Operation<messages.QuotaDeleteRequest, messages.QuotaDeleteResponse>,
+  /**
+   * Sets the JSON Schema that values under a prefix must match. Other writes fail with SCHEMA_VIOLATION; stored values
+   * stay. CONDITION_FAILED if it is not compatible with the previous version. The same schema again makes no new version.
+   */
+  SchemaSet: {
+    name: 'SchemaSet',
+    path: '/kvstore.v1.KVStore/SchemaSet',
+    routes: [{"method":"PUT","path":"/api/v1/admin/schema","body":"*","answer":"schema"}],
+    request: SchemaSetRequest,
+    reply: SchemaSetResponse,
+  } as Operation<messages.SchemaSetRequest, messages.SchemaSetResponse>,
+  /** Shows the schema of a prefix, or one of its last versions. KEY_NOT_FOUND if there is none. */
+  SchemaGet: {
+    name: 'SchemaGet',
+    path: '/kvstore.v1.KVStore/SchemaGet',
+    routes: [{"method":"GET","path":"/api/v1/admin/schema","body":"","answer":"schema"}],
+    request: SchemaGetRequest,
+    reply: SchemaGetResponse,
+  } as Operation<messages.SchemaGetRequest, messages.SchemaGetResponse>,
+  /** Lists the schemas of a namespace. */
+  SchemaList: {
+    name: 'SchemaList',
+    path: '/kvstore.v1.KVStore/SchemaList',
+    routes: [{"method":"GET","path":"/api/v1/admin/schemas","body":"","answer":""}],
+    request: SchemaListRequest,
+    reply: SchemaListResponse,
+  } as Operation<messages.SchemaListRequest, messages.SchemaListResponse>,
+  /** Lists the stored values of a prefix that do not match its schema, or a proposed one. It changes nothing. */
+  SchemaCheck: {
+    name: 'SchemaCheck',
+    path: '/kvstore.v1.KVStore/SchemaCheck',
+    routes: [{"method":"POST","path":"/api/v1/admin/schema-check","body":"*","answer":""}],
+    request: SchemaCheckRequest,
+    reply: SchemaCheckResponse,
+  } as Operation<messages.SchemaCheckRequest, messages.SchemaCheckResponse>,
+  /** Validates a value against the schemas of a key, without writing it. It needs the permission to write the key. */
+  SchemaValidate: {
+    name: 'SchemaValidate',
+    path: '/kvstore.v1.KVStore/SchemaValidate',
+    routes: [{"method":"POST","path":"/api/v1/validate","body":"*","answer":""}],
+    request: SchemaValidateRequest,
+    reply: SchemaValidateResponse,
+  } as Operation<messages.SchemaValidateRequest, messages.SchemaValidateResponse>,
+  /** Deletes the schema of a prefix, with all its versions. It succeeds also when there is none. */
+  SchemaDelete: {
+    name: 'SchemaDelete',
+    path: '/kvstore.v1.KVStore/SchemaDelete',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/schema","body":"","answer":""}],
+    request: SchemaDeleteRequest,
+    reply: SchemaDeleteResponse,
+  } as Operation<messages.SchemaDeleteRequest, messages.SchemaDeleteResponse>,
   /**
    * Adds a sink, which delivers changes to a destination at least once. Its cursor holds history for up to 24 hours or
    * 10 million revisions. It carries only what the caller may read. CONDITION_FAILED if the name has other settings.

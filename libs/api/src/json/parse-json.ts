@@ -52,7 +52,7 @@ const [OPEN_OBJECT, CLOSE_OBJECT] = [0x7b, 0x7d];
 const [OPEN_ARRAY, CLOSE_ARRAY] = [0x5b, 0x5d];
 
 /** Of a text that is JSON: the first name that comes a second time in its object. */
-function repeatedName(text: string): string | undefined {
+export function repeatedName(text: string): string | undefined {
   /** Of the open objects and arrays; an array has no names. */
   const open: (Set<string> | undefined)[] = [];
   for (let at = 0; at < text.length; at++) {

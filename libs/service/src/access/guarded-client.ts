@@ -38,6 +38,8 @@ import {
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { Caller } from '../auth/authenticator.ts';
+import type { SchemaGate } from '../schemas/schema-gate.ts';
+import { hasStaleSchemas } from '../schemas/stale-schemas.ts';
 import type { Access } from './access.ts';
 import { ALL_KEYS, onlyKey } from './key-range.ts';
 import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';
@@ -78,12 +80,20 @@ export class GuardedClient implements KvClient {
   readonly #client: KvClient;
   readonly #access: Access;
   readonly #limits: Limits;
+  readonly #schemas: SchemaGate;
   #caller: Caller;
 
-  constructor(client: KvClient, access: Access, limits: Limits, caller: Caller) {
+  constructor(
+    client: KvClient,
+    access: Access,
+    limits: Limits,
+    schemas: SchemaGate,
+    caller: Caller,
+  ) {
     this.#client = client;
     this.#access = access;
     this.#limits = limits;
+    this.#schemas = schemas;
     this.#caller = caller;
   }
 
@@ -129,6 +139,11 @@ export class GuardedClient implements KvClient {
     return this.#judgeNow(needsOfSinks, undefined, timeoutMs);
   }
 
+  /** For what is answered only to those who have these permissions, but needs no command or query. */
+  refusalOfNeeds(needs: readonly Need[], timeoutMs: number): Promise<Failure | undefined> {
+    return this.#judgeNow(() => needs, undefined, timeoutMs);
+  }
+
   async write(request: WriteRequest, timeoutMs: number): Promise<WriteResult> {
     const endMs = performance.now() + timeoutMs;
     for (let changes = 0, leftMs = timeoutMs; changes < CHANGES_MAX && leftMs > 0; changes++) {
@@ -145,7 +160,10 @@ export class GuardedClient implements KvClient {
       }
       const excess = this.#excessOf(request);
       if (excess !== undefined) return excess;
-      const result = await this.#client.write(this.#signed(request), leftMs, revision);
+      const signed = this.#signed(request);
+      let result = await this.#schemas.write(signed, leftMs, revision);
+      if (hasStaleSchemas(result))
+        result = await this.#schemas.retry(signed, result, endMs, revision);
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
         // So that the answer comes when the rules are in force here, too.
         await this.#access.reach(result.outcome.access);

@@ -6,6 +6,7 @@ import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { Caller } from '../auth/authenticator.ts';
 import { KvApi } from '../kv/kv-api.ts';
+import { SchemaGate } from '../schemas/schema-gate.ts';
 import type { Access } from './access.ts';
 import { Limits } from './limits.ts';
 import { GuardedClient } from './guarded-client.ts';
@@ -17,6 +18,7 @@ export interface Store {
 }
 
 export class Stores {
+  readonly schemas: SchemaGate;
   readonly #client: KvClient;
   readonly #kv: KvApi;
   readonly #access: Access;
@@ -30,6 +32,7 @@ export class Stores {
     this.#kv = kv;
     this.#access = access;
     this.#limits = new Limits(access);
+    this.schemas = new SchemaGate(client);
   }
 
   /** For one request, which counts for the limits of its user. */
@@ -41,7 +44,13 @@ export class Stores {
   of(caller: Caller): Store {
     let store = this.#known.get(caller);
     if (store === undefined) {
-      const client = new GuardedClient(this.#client, this.#access, this.#limits, caller);
+      const client = new GuardedClient(
+        this.#client,
+        this.#access,
+        this.#limits,
+        this.schemas,
+        caller,
+      );
       store = { caller, client, kv: new KvApi(client, this.#kv.values) };
       this.#known.set(caller, store);
     }

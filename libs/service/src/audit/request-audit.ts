@@ -56,7 +56,8 @@ export class RequestAudit {
     const isAdministrative = route?.path.startsWith('/api/v1/admin/') === true || name === 'WhoAmI';
     const kind = isAdministrative ? 'admin_operations' : 'data_access';
     const event = this.log.events.has(kind) ? kind : undefined;
-    const isChange = event === 'admin_operations' && route?.method !== 'GET';
+    const isRead = route?.method === 'GET' || name === 'SchemaCheck';
+    const isChange = event === 'admin_operations' && !isRead;
     const operation = { protocol, name, event, isAdministrative, isChange } as const;
     return { begin: (sender) => new AuditedRequest(this.log, this.#access, operation, sender) };
   }

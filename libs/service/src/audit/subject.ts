@@ -39,6 +39,7 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   ...['username', 'roles', 'auth_method', 'namespace_prefix', 'namespaces'],
   ...['id', 'time', 'backup', 'only_namespace', 'prefix', 'from'],
   ...['name', 'destination', 'after', 'on_gap', 'reader'],
+  'compatibility',
 ]);
 
 /** Of an operation on keys, leases or locks. */

@@ -53,6 +53,7 @@ export function rejection(outcome: Rejected): Failure {
       );
     // The caller judges the request again, so clients hardly ever see it.
     case RejectCode.accessChanged:
+    case RejectCode.schemasChanged:
     case RejectCode.featureLevel:
       return failure('UNAVAILABLE', `Nothing was changed: ${outcome.detail}.`);
     default:

@@ -18,6 +18,7 @@ import { namespaces } from './namespaces.ts';
 import type { Handlers } from './operation.ts';
 import { quotaHandlers } from './quotas.ts';
 import { compact, retention, setRetention } from './retention.ts';
+import { schemaHandlers } from './schemas.ts';
 import { setTtl } from './set-ttl.ts';
 import { sinkHandlers } from './sinks.ts';
 import { status } from './status.ts';
@@ -46,6 +47,7 @@ export const handlers: Handlers = {
   Compact: compact,
   AuditAnchors: auditAnchors,
   ...quotaHandlers,
+  ...schemaHandlers,
   ...sinkHandlers,
   ...memberHandlers,
   Invite: invite,

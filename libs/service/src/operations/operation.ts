@@ -21,6 +21,7 @@ import type { Credentials } from '../auth/authenticator.ts';
 import type { DeleteOptions, Found } from '../kv/kv-api.ts';
 import type { RequestFacts } from '../monitoring/request-log.ts';
 import type { RequestMonitor } from '../monitoring/request-monitor.ts';
+import type { SchemaGate } from '../schemas/schema-gate.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { PutAttributes } from '../values/upload.ts';
 import type { IncomingValue } from '../values/value-parts.ts';
@@ -79,6 +80,7 @@ export interface OperationContext extends Store {
   readonly logins?: Logins | undefined;
   readonly restoreAccess: RestoreAccess;
   readonly sinks: SinkContext;
+  readonly schemas: SchemaGate;
   /** Time limit for the whole operation. Already checked. */
   readonly timeoutMs: number;
 }

@@ -27,6 +27,7 @@ import { utf8Length } from '../fixed-fields.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
 import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../quota-table.ts';
 import { setQuota } from '../quotas.ts';
+import { SCHEMA_KIND, SCHEMAS_LEVEL } from '../schema-digests.ts';
 import { invalidSink, SINK_KIND, SINKS_LEVEL } from '../sink-cursors.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -97,12 +98,14 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
         }
         if (id.kind === QUOTA_KIND)
           setQuota(keyspace, id.namespace, decodeQuotaLimits(change.body));
+        if (id.kind === SCHEMA_KIND) keyspace.schemas.changed(id, change.body);
         return changed(definitions.set(id, change.body, present));
       }
       case 'delete':
         if (present === undefined) return changed(0);
         definitions.delete(present);
         if (id.kind === QUOTA_KIND) quotas.delete(id.namespace);
+        if (id.kind === SCHEMA_KIND) keyspace.schemas.changed(id, undefined);
         return changed(0);
       case 'claim':
         if (present === undefined) return unmet('there is no such definition');
@@ -117,6 +120,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
 
 /** The feature level from which a definition can be stored. */
 export function definitionLevel({ kind }: DefinitionId): number {
+  if (kind === SCHEMA_KIND) return SCHEMAS_LEVEL;
   return kind === SINK_KIND ? SINKS_LEVEL : DEFINITIONS_LEVEL;
 }
 

@@ -4,7 +4,7 @@
  *   u8 feature level · u8 kind · fields
  *   from level 2 on: u8 level · u8 kind · header · fields
  *   header: u8 flags · [1: u64 revision of the access rules that allowed it] · [2: trace context: 16 bytes trace
- *           · 8 bytes span · u8 flags]
+ *           · 8 bytes span · u8 flags] · [4: u64 digest of the schemas that it was validated with]
  *   fields of a write: u8+principal · u8+namespace · those of its kind
  *
  * A command carries the lowest feature level that can express it, so that older builds can read as
@@ -16,6 +16,7 @@
  */
 import { assert, ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import { FEATURE_LEVEL, FeatureLevelError } from '../feature-level.ts';
+import { SCHEMAS_LEVEL } from '../schema-digests.ts';
 import type { Command, Encodable } from './command.ts';
 import { decodeRaise, encodeRaise } from './raise-level.ts';
 import { decodeRegistration, encodeRegistration } from './session.ts';
@@ -42,10 +43,9 @@ const KINDS_OF_LEVEL: readonly (number | undefined)[] = [
   SET_ACCESS,
 ];
 
-const HeaderFlag = { access: 1, trace: 2 } as const;
-const HEADER_FLAGS = 3;
+const HeaderFlag = { access: 1, trace: 2, schemas: 4 } as const;
 const TRACE_BYTES = 25;
-const HEADER_BYTES_MAX = 1 + 8 + TRACE_BYTES;
+const HEADER_BYTES_MAX = 1 + 8 + TRACE_BYTES + 8;
 
 /** Comes with a command. */
 export interface CommandHeader {
@@ -64,8 +64,10 @@ export function levelOf(command: Encodable): number {
       return command.knows === undefined ? 1 : 2;
     case 'raise-level':
       return command.level;
-    default:
-      return writeTypeOf(command.kind).level(command);
+    default: {
+      const level = writeTypeOf(command.kind).level(command);
+      return command.schemas === undefined ? level : Math.max(level, SCHEMAS_LEVEL);
+    }
   }
 }
 
@@ -93,20 +95,29 @@ export function encodeCommand(
     default: {
       const type = writeTypeOf(command.kind);
       writer.u8(type.number);
-      if (level > 1) encodeHeader(writer, header);
+      if (level > 1) encodeHeader(writer, header, command.schemas);
       writer.bytes8(text(command.principal)).bytes8(text(command.namespace));
       type.encode(writer, command, level);
     }
   }
 }
 
-function encodeHeader(writer: ByteWriter, { allowedBy, trace }: CommandHeader = {}): void {
-  const access = allowedBy === undefined ? 0 : HeaderFlag.access;
-  writer.u8(access | (trace === undefined ? 0 : HeaderFlag.trace));
+function encodeHeader(
+  writer: ByteWriter,
+  { allowedBy, trace }: CommandHeader = {},
+  schemas?: number,
+): void {
+  writer.u8(
+    (allowedBy === undefined ? 0 : HeaderFlag.access) |
+      (trace === undefined ? 0 : HeaderFlag.trace) |
+      (schemas === undefined ? 0 : HeaderFlag.schemas),
+  );
   if (allowedBy !== undefined) writer.u64(allowedBy);
-  if (trace === undefined) return;
-  assert(trace.length === TRACE_BYTES, 'a trace context has 25 bytes');
-  writer.raw(trace);
+  if (trace !== undefined) {
+    assert(trace.length === TRACE_BYTES, 'a trace context has 25 bytes');
+    writer.raw(trace);
+  }
+  if (schemas !== undefined) writer.u64(schemas);
 }
 
 /** Upper bound of the bytes that `encodeCommand` will append. Batches are cut by it. */
@@ -138,7 +149,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 
 function decodeFields(reader: ByteReader, level: number): Command {
   const kind = reader.u8();
-  const allowedBy = level > 1 ? readHeader(reader) : undefined;
+  const header = level > 1 ? readHeader(reader, level) : undefined;
   if (kind === REGISTER_SESSION) return decodeRegistration(reader, level);
   if (kind === KEEP_ALIVE) return { kind: 'keep-alive' };
   const isKnown = kind <= (KINDS_OF_LEVEL[level] ?? Infinity);
@@ -148,15 +159,17 @@ function decodeFields(reader: ByteReader, level: number): Command {
   const principal = reader.name8();
   const namespace = reader.name8();
   const command = type.decode(reader, { principal, namespace }, level);
-  // Why not as a field of all commands: most stores have no access rules.
-  return allowedBy === undefined ? command : Object.assign(command, { allowedBy });
+  // Why not as fields of all commands: most stores have no access rules and no schemas.
+  return header === undefined ? command : Object.assign(command, header);
 }
 
-/** Returns the revision of the access rules, if there is one. */
-function readHeader(reader: ByteReader): number | undefined {
+/** Returns the fields that apply needs, if there are any. */
+function readHeader(reader: ByteReader, level: number): object | undefined {
   const flags = reader.u8();
-  if (flags > HEADER_FLAGS) throw new DecodeError('unknown flags of a command');
-  const allowedBy = (flags & HeaderFlag.access) === 0 ? undefined : reader.u64();
+  const known =
+    HeaderFlag.access | HeaderFlag.trace | (level < SCHEMAS_LEVEL ? 0 : HeaderFlag.schemas);
+  if (flags > known) throw new DecodeError('unknown flags of a command');
+  const access = (flags & HeaderFlag.access) === 0 ? undefined : { allowedBy: reader.u64() };
   if ((flags & HeaderFlag.trace) !== 0) reader.raw(TRACE_BYTES);
-  return allowedBy;
+  return (flags & HeaderFlag.schemas) === 0 ? access : { ...access, schemas: reader.u64() };
 }

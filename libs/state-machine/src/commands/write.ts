@@ -31,6 +31,8 @@ export interface Write {
   readonly digest: number;
   /** Revision of the access rules that allowed it. Absent: there were none. */
   readonly allowedBy?: number;
+  /** Digest of the schemas that it was validated with (`schema-digests.ts`). Absent: there were none. */
+  readonly schemas?: number;
 }
 
 /** A write of one key. */

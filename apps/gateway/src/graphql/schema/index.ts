@@ -7,6 +7,7 @@ import { ENTRIES } from './entries.ts';
 import { LEASES } from './leases.ts';
 import { LISTINGS } from './listings.ts';
 import { RETENTION } from './retention.ts';
+import { SCHEMAS } from './schemas.ts';
 import { STATUS } from './status.ts';
 import { TRANSACTIONS } from './transactions.ts';
 import { WATCHES } from './watches.ts';
@@ -18,6 +19,7 @@ export const SCHEMA = [
   TRANSACTIONS,
   LEASES,
   RETENTION,
+  SCHEMAS,
   STATUS,
   WATCHES,
 ].join('\n');

@@ -1,0 +1,43 @@
+/** Checks the text of the editor against the schemas of its key while the user types. The gateway decides, as for a write. */
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { KeyProps } from './editing.ts';
+
+export interface SchemaCheck {
+  readonly hasSchema: boolean;
+  readonly violation: string | undefined;
+}
+
+const UNKNOWN: SchemaCheck = { hasSchema: false, violation: undefined };
+const TYPING_PAUSE_MS = 300;
+
+/** Without `text` nothing is checked. A key without a schema is asked about only once. */
+export function useSchemaCheck(
+  { session, place }: KeyProps,
+  text: string | undefined,
+): SchemaCheck {
+  const [check, setCheck] = useState<SchemaCheck>();
+  const latest = useRef(text);
+  latest.current = text;
+  useEffect(() => {
+    if (text === undefined || check?.hasSchema === false) return undefined;
+    const ask = async (): Promise<void> => {
+      // The first request only asks whether there is a schema, so other values are not sent.
+      const request = {
+        namespace: place.namespace,
+        key: place.key,
+        value: check === undefined ? '' : text,
+      };
+      // A failure is not shown: saving reports it.
+      const reply = await session.kv.call('SchemaValidate', request).catch(() => undefined);
+      if (check === undefined)
+        return setCheck(reply && { ...UNKNOWN, hasSchema: reply.has_schema === true });
+      if (latest.current !== text) return;
+      const { prefix = '', detail } = reply?.violation ?? {};
+      const violation = detail && `Does not match the schema of "${prefix}": ${detail}`;
+      setCheck({ hasSchema: reply?.has_schema ?? true, violation });
+    };
+    const timer = setTimeout(() => void ask(), check === undefined ? 0 : TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [text, check?.hasSchema]);
+  return check ?? UNKNOWN;
+}

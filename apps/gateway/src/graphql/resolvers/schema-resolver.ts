@@ -1,0 +1,42 @@
+/** Resolves the fields of JSON Schemas. */
+import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
+import type { GraphqlContext } from '../graphql-context.ts';
+import { type ValueInput, valueOf } from './value-input.ts';
+
+type Input = Readonly<Record<string, unknown>>;
+
+@Resolver()
+export class SchemaResolver {
+  @Query()
+  async schema(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+    return (await context.run('SchemaGet', args)).schema;
+  }
+
+  @Query()
+  async schemas(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+    return (await context.run('SchemaList', args)).schemas;
+  }
+
+  @Query()
+  schemaCheck(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+    return context.run('SchemaCheck', args);
+  }
+
+  @Query()
+  schemaValidate(@Args() args: ValueInput, @Context() context: GraphqlContext): Promise<unknown> {
+    return context.run('SchemaValidate', { ...args, value: valueOf(args) });
+  }
+
+  @Mutation()
+  async schemaSet(
+    @Args('input') input: Input,
+    @Context() context: GraphqlContext,
+  ): Promise<unknown> {
+    return (await context.run('SchemaSet', input)).schema;
+  }
+
+  @Mutation()
+  schemaDelete(@Args('input') input: Input, @Context() context: GraphqlContext): Promise<unknown> {
+    return context.run('SchemaDelete', input);
+  }
+}

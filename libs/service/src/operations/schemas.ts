@@ -1,0 +1,14 @@
+/** The operations of schemas. Their code is loaded with the first request. */
+import type { Handlers } from './operation.ts';
+
+const admin = () => import('../schemas/schema-admin.ts');
+const checks = () => import('../schemas/schema-checks.ts');
+
+export const schemaHandlers = {
+  SchemaSet: async (...call) => (await admin()).set(...call),
+  SchemaGet: async (...call) => (await admin()).get(...call),
+  SchemaList: async (...call) => (await admin()).list(...call),
+  SchemaDelete: async (...call) => (await admin()).remove(...call),
+  SchemaCheck: async (...call) => (await checks()).check(...call),
+  SchemaValidate: async (...call) => (await checks()).validate(...call),
+} satisfies Pick<Handlers, Extract<keyof Handlers, `Schema${string}`>>;

@@ -1,0 +1,163 @@
+/** Sets, shows and deletes schemas. A gateway learns of a change by its next write in that namespace. */
+import type { Draft, Schema } from '@kvstore/api';
+import { Definitions } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
+import { type DefinitionId, type FoundDefinition, SCHEMA_KIND } from '@kvstore/state-machine';
+import { knownNamespace, refuseField } from '../operations/fields.ts';
+import type { Handler, OperationContext } from '../operations/operation.ts';
+import { TimeLeft } from '../operations/time-left.ts';
+import {
+  decodeVersions,
+  encodeVersions,
+  SCHEMA_BYTES_MAX,
+  schemaId,
+  type SchemaVersion,
+} from './stored-schema.ts';
+import { COMPATIBILITIES, type VetTask } from './worker/task.ts';
+
+/** Each write of the namespace is compared with all their prefixes. */
+const SCHEMAS_PER_NAMESPACE_MAX = 100;
+const PREFIX_BYTES_MAX = 255;
+/** Of a schema with its white space. */
+const SOURCE_LENGTH_MAX = 4 * SCHEMA_BYTES_MAX;
+const ATTEMPTS_MAX = 5;
+const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
+
+export const set: Handler<'SchemaSet'> = async (request, context) => {
+  const time = new TimeLeft(context.timeoutMs);
+  const needs = [{ service: 'cluster', verb: 'write' }] as const;
+  const denied = await context.client.refusalOfNeeds(needs, context.timeoutMs);
+  if (denied !== undefined) return denied;
+  const id = idOf(request);
+  const named = COMPATIBILITIES.find((each) => each === request.compatibility);
+  if (named === undefined && request.compatibility !== '') {
+    refuseField(`compatibility must be one of ${COMPATIBILITIES.join(', ')}`);
+  }
+  for (let attempt = 1; ; attempt++) {
+    const all = await (await context.schemas.open()).stored(id.namespace, Math.max(time.ms, 1));
+    if ('code' in all) return all;
+    const found = all.find((each) => each.id.name === id.name);
+    if (found === undefined && all.length >= SCHEMAS_PER_NAMESPACE_MAX) {
+      const detail = `The namespace has ${SCHEMAS_PER_NAMESPACE_MAX} schemas already. Delete one first.`;
+      return failure('QUOTA_EXCEEDED', detail);
+    }
+    const versions = found === undefined ? [] : decodeVersions(found);
+    const [newest] = versions;
+    const version = newest?.version ?? 0;
+    if (request.if_version !== undefined && request.if_version !== version) {
+      const detail = `A condition does not hold: the schema has version ${version}, not ${request.if_version}.`;
+      return failure('CONDITION_FAILED', detail, { extra: { version } });
+    }
+    const compatibility = named ?? newest?.compatibility ?? 'backward';
+    const previous = newest && { schema: newest.schema, compatibility };
+    const schema = await vetted({ schema: request.schema, previous }, context, time);
+    if (schema === newest?.schema && compatibility === newest.compatibility) {
+      return { schema: documentOf(id, newest, versions) };
+    }
+    const next = {
+      version: schema === newest?.schema ? version : version + 1,
+      compatibility,
+      schema,
+    };
+    const body = encodeVersions([next, ...versions.filter((each) => each.version < next.version)]);
+    const done = await definitionsOf(context).set(
+      id,
+      body,
+      found?.version ?? 0,
+      Math.max(time.ms, 1),
+    );
+    if (done.kind !== 'failure') return { schema: documentOf(id, next, decodeVersions({ body })) };
+    if (done.code !== 'CONDITION_FAILED') return done;
+    if (attempt === ATTEMPTS_MAX) {
+      return failure(
+        'UNAVAILABLE',
+        'Nothing was changed: other requests keep changing this schema.',
+      );
+    }
+  }
+};
+
+export const get: Handler<'SchemaGet'> = async (request, context) => {
+  const id = idOf(request);
+  const versions = await storedVersions(id, context);
+  const wanted = versions.find(
+    ({ version }) => request.version === 0 || version === request.version,
+  );
+  if (wanted !== undefined) return { schema: documentOf(id, wanted, versions) };
+  const kept = versions.map(({ version }) => version).join(', ');
+  return failure('KEY_NOT_FOUND', `The schema has no version ${request.version}. It has ${kept}.`);
+};
+
+export const list: Handler<'SchemaList'> = async (request, context) => {
+  const namespace = knownNamespace(request);
+  const all = await definitionsOf(context).listIn(SCHEMA_KIND, namespace, context.timeoutMs);
+  return 'code' in all ? all : { schemas: all.map(summaryOf) };
+};
+
+export const remove: Handler<'SchemaDelete'> = async (request, context) => {
+  const done = await definitionsOf(context).delete(idOf(request), undefined, context.timeoutMs);
+  return done.kind === 'failure' ? done : { existed: done.existed };
+};
+
+/** Throws `FailureException`. */
+export function idOf(request: {
+  readonly namespace: string;
+  readonly prefix: string;
+}): DefinitionId {
+  if (Buffer.byteLength(request.prefix) > PREFIX_BYTES_MAX) {
+    refuseField(`prefix has more than ${PREFIX_BYTES_MAX} bytes, the limit for a schema`);
+  }
+  return schemaId(knownNamespace(request), request.prefix);
+}
+
+/** At least one. Throws `FailureException`. */
+export async function storedVersions(
+  id: DefinitionId,
+  context: OperationContext,
+): Promise<readonly SchemaVersion[]> {
+  const found = await definitionsOf(context).get(id, context.timeoutMs);
+  if (found === undefined) {
+    const detail = `The prefix ${JSON.stringify(id.name)} has no schema in the namespace ${id.namespace}.`;
+    fail(failure('KEY_NOT_FOUND', detail));
+  }
+  return 'code' in found ? fail(found) : decodeVersions(found);
+}
+
+/** Returns the schema as it is stored. Throws `FailureException`. */
+export async function vetted(
+  task: Omit<VetTask, 'kind'>,
+  { schemas }: OperationContext,
+  time: TimeLeft,
+): Promise<string> {
+  if (task.schema.length > SOURCE_LENGTH_MAX) refuse(TOO_LARGE);
+  const result = await (await schemas.open()).validator.vet(task, performance.now() + time.ms);
+  if (result.kind === 'failure') fail(result);
+  if (result.kind === 'accepted') {
+    return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result.schema;
+  }
+  if (result.kind === 'invalid') refuse(`The schema cannot be used: ${result.why}.`);
+  const detail = `The schema breaks the compatibility ${task.previous?.compatibility}: ${result.why}. Check the stored values with it, then set it with the compatibility none.`;
+  return fail(failure('CONDITION_FAILED', detail));
+}
+
+function fail(why: Failure): never {
+  throw new FailureException(why);
+}
+
+function definitionsOf({ client, principal }: OperationContext): Definitions {
+  return new Definitions(client, principal);
+}
+
+function documentOf(
+  { namespace, name: prefix }: DefinitionId,
+  shown: SchemaVersion,
+  kept: readonly SchemaVersion[],
+): Draft<Schema> {
+  return { namespace, prefix, ...shown, oldest_version: kept.at(-1)?.version };
+}
+
+/** Without its text: a hundred of those would not fit an answer. */
+function summaryOf(found: FoundDefinition): Draft<Schema> {
+  const versions = decodeVersions(found);
+  return { ...documentOf(found.id, versions[0] as SchemaVersion, versions), schema: undefined };
+}

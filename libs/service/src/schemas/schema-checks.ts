@@ -1,0 +1,90 @@
+/** Validates without writing: the stored values of a prefix, or one value that a user is about to write. */
+import { Limits } from '@kvstore/contract';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import type { RangeQuery, ValueRecord } from '@kvstore/state-machine';
+import { needsOfQuery, needsOfStatus, needsOfWrite } from '../access/need.ts';
+import { checkKey, checkValue, DEFAULT_CONTENT_TYPE } from '../kv/kv-input.ts';
+import { decodeCursor, encodeCursor } from '../operations/cursor.ts';
+import { bytesOf, knownNamespace } from '../operations/fields.ts';
+import type { Handler } from '../operations/operation.ts';
+import { QueryRun, rangePages } from '../operations/query-run.ts';
+import { TimeLeft } from '../operations/time-left.ts';
+import { idOf, storedVersions, vetted } from './schema-admin.ts';
+import type { SchemaVersion } from './stored-schema.ts';
+import type { Verdict } from './validator.ts';
+import { COMPRESSED, TOO_LARGE, type Violation, violationOf } from './violation.ts';
+
+const VIOLATIONS_MAX = 1_000;
+/** Of the time of a request. After it no value begins, so that the last one can still take its second. */
+const CHECKING_SHARE = 0.5;
+
+/** A page ends with `VIOLATIONS_MAX`, or when its time is up. Each page reads the present. */
+export const check: Handler<'SchemaCheck'> = async (request, context) => {
+  const { client, timeoutMs } = context;
+  const time = new TimeLeft(timeoutMs);
+  const id = idOf(request);
+  const { namespace, name: prefix } = id;
+  const listing = ['schema-check', namespace, prefix];
+  const from =
+    request.cursor === '' ? bytesOf('') : decodeCursor(request.cursor, listing, (key) => key);
+  const query: RangeQuery = {
+    ...{ kind: 'range', namespace, prefix: bytesOf(prefix), from, to: undefined, reverse: false },
+    ...{ give: 'entries', delimiter: undefined, limit: 1_000, bytesMax: Limits.batchBytesMax },
+    ...{ at: undefined, resumeAt: undefined },
+  };
+  const denied = await client.refusalOfNeeds(
+    [...needsOfStatus(), ...needsOfQuery(query)],
+    timeoutMs,
+  );
+  if (denied !== undefined) return denied;
+  const { schema, version } =
+    request.schema === ''
+      ? ((await storedVersions(id, context))[0] as SchemaVersion)
+      : { schema: await vetted({ schema: request.schema }, context, time), version: 0 };
+  const { validator } = await context.schemas.open();
+  const endMs = performance.now() + time.ms * CHECKING_SHARE;
+  const verdictOf = async ({ chunks, contentEncoding, value }: ValueRecord): Promise<Verdict> => {
+    if (chunks !== undefined) return TOO_LARGE;
+    if (contentEncoding !== undefined) return COMPRESSED;
+    return validator.validateSlowly({ schema, value, endMs, flow: '' });
+  };
+  const violations: Violation[] = [];
+  let [checked, revision] = [0, 0];
+  for await (const page of rangePages(new QueryRun(client, LINEARIZABLE, time.ms), query)) {
+    ({ revision } = page.at);
+    const verdicts = await Promise.all(
+      page.entries.map(({ record }) => verdictOf(record as ValueRecord)),
+    );
+    for (const [at, { key }] of page.entries.entries()) {
+      const verdict = verdicts[at];
+      const isUnchecked = verdict !== undefined && 'code' in verdict;
+      if (isUnchecked && checked === 0) return verdict;
+      if (isUnchecked || violations.length === VIOLATIONS_MAX) {
+        return { checked, violations, revision, next_cursor: encodeCursor(listing, key) };
+      }
+      checked += 1;
+      if (verdict !== undefined) violations.push(violationOf(key, { prefix, version }, verdict));
+    }
+  }
+  return { checked, violations, revision };
+};
+
+export const validate: Handler<'SchemaValidate'> = async (request, context) => {
+  const { client, principal, timeoutMs } = context;
+  const time = new TimeLeft(timeoutMs);
+  const { value } = request;
+  const put = {
+    kind: 'put',
+    ...{ namespace: knownNamespace(request), key: bytesOf(request.key), value, principal },
+    ...{ idempotencyKey: undefined, conditions: [], tags: [], ttlMs: undefined },
+    contentType: DEFAULT_CONTENT_TYPE,
+  } as const;
+  const refusal =
+    checkKey(put.key) ??
+    checkValue(value) ??
+    (await client.refusalOfNeeds(needsOfWrite(put), timeoutMs));
+  if (refusal !== undefined) return refusal;
+  const tried = await (await context.schemas.open()).tryPut(put, Math.max(time.ms, 1));
+  if (tried !== undefined && 'code' in tried) return tried;
+  return { has_schema: tried !== undefined, violation: tried?.violation };
+};

@@ -1,0 +1,13 @@
+/** The refusal of a write that was validated with other schemas than the present ones. */
+import type { WriteResult } from '@kvstore/cluster-client';
+import { type Rejected, RejectCode } from '@kvstore/state-machine';
+
+export interface StaleSchemas {
+  readonly kind: 'decided';
+  readonly outcome: Rejected;
+}
+
+export function hasStaleSchemas(result: WriteResult): result is StaleSchemas {
+  if (result.kind === 'failure' || result.outcome.kind !== 'rejected') return false;
+  return result.outcome.code === RejectCode.schemasChanged;
+}

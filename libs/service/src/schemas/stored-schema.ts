@@ -1,0 +1,57 @@
+/**
+ * A schema as a stored definition. Its name is the prefix. Its body is a JSON list of its versions, the newest
+ * first: the last ten, as far as they fit.
+ */
+import {
+  DEFINITION_BYTES_MAX,
+  type DefinitionId,
+  type FoundDefinition,
+  SCHEMA_KIND,
+} from '@kvstore/state-machine';
+import type { Compatibility } from './worker/task.ts';
+
+export const SCHEMA_BYTES_MAX = 60 * 1024;
+const VERSIONS_MAX = 10;
+
+export interface SchemaVersion {
+  readonly version: number;
+  readonly compatibility: Compatibility;
+  /** JSON without white space. */
+  readonly schema: string;
+}
+
+/** The newest version of a schema. */
+export interface CurrentSchema extends SchemaVersion {
+  readonly prefix: string;
+  readonly prefixBytes: Buffer;
+}
+
+export function schemaId(namespace: string, prefix: string): DefinitionId {
+  return { kind: SCHEMA_KIND, namespace, name: prefix };
+}
+
+export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
+  const stored = versions
+    .slice(0, VERSIONS_MAX)
+    .map((each) => ({ ...each, schema: JSON.parse(each.schema) as unknown }));
+  for (; ; stored.pop()) {
+    const body = Buffer.from(JSON.stringify(stored));
+    if (body.length <= DEFINITION_BYTES_MAX || stored.length === 1) return body;
+  }
+}
+
+export function decodeVersions({ body }: Pick<FoundDefinition, 'body'>): readonly SchemaVersion[] {
+  const stored = JSON.parse(new TextDecoder().decode(body)) as readonly SchemaVersion[];
+  return stored.map((each) => ({ ...each, schema: JSON.stringify(each.schema) }));
+}
+
+export function currentSchema(found: FoundDefinition): CurrentSchema {
+  const { name: prefix } = found.id;
+  const [newest] = decodeVersions(found) as readonly [SchemaVersion];
+  return { ...newest, prefix, prefixBytes: Buffer.from(prefix) };
+}
+
+export function covers({ prefixBytes }: CurrentSchema, key: Uint8Array): boolean {
+  for (let at = 0; at < prefixBytes.length; at++) if (key[at] !== prefixBytes[at]) return false;
+  return true;
+}

@@ -1,0 +1,230 @@
+/**
+ * Writes in namespaces that have schemas. A gateway does not follow the schemas: it reads them when the cluster
+ * refuses a write that names others, and then retries it.
+ *
+ * A write that does not match is sent too, but names no schemas. Apply then answers the outcome of its idempotency
+ * key, or refuses it with the present digest. So a violation is only reported if the schemas are still in force.
+ *
+ * Invariant: a write names a digest only if all its values match all the schemas with that digest.
+ */
+import { Definitions, type KvClient, type WriteResult } from '@kvstore/cluster-client';
+import type { Failure } from '@kvstore/contract';
+import {
+  type FoundDefinition,
+  namesSchemas,
+  NO_SCHEMAS,
+  type Operation,
+  SCHEMA_KIND,
+  schemaDigest,
+  type WriteRequest,
+} from '@kvstore/state-machine';
+import { hasStaleSchemas, type StaleSchemas } from './stale-schemas.ts';
+import { covers, type CurrentSchema, currentSchema } from './stored-schema.ts';
+import { LATE, until, Validator, type Verdict } from './validator.ts';
+import {
+  ADDITION,
+  COMPRESSED,
+  TOO_LARGE,
+  type Violation,
+  violationFailure,
+  violationOf,
+} from './violation.ts';
+import { type Stage, WriteOrder } from './write-order.ts';
+
+/** The schemas of one namespace. */
+interface Known {
+  readonly digest: number;
+  readonly schemas: readonly CurrentSchema[];
+}
+
+/** What stores a value. */
+type Storing =
+  | Extract<Operation, { readonly kind: 'put' | 'add' }>
+  | { readonly kind: 'upload-begin' | 'put-upload'; readonly key: Uint8Array };
+
+type Finding = Violation | Failure | undefined;
+type Judged = { readonly digest: number; readonly finding: Finding };
+
+/** Schemas are changed by hand. */
+const CHANGES_MAX = 10;
+const READ_MS = 5_000;
+
+export class ValidatedWrites {
+  readonly validator = new Validator();
+  readonly #client: KvClient;
+  /** Only namespaces with schemas. A promise: they are being read. */
+  readonly #known = new Map<string, Known | Promise<Known | Failure>>();
+  /** By `flowOf`, while a write waits. */
+  readonly #orders = new Map<string, WriteOrder>();
+
+  constructor(client: KvClient) {
+    this.#client = client;
+  }
+
+  /** One attempt, with the schemas that are known. */
+  write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
+    const known = this.#known.get(request.namespace);
+    const isWaiting = this.#orders.size > 0 && this.#orders.has(flowOf(request));
+    if (!namesSchemas(request.kind) || (known === undefined && !isWaiting)) {
+      return this.#client.write(request, timeoutMs, allowedBy);
+    }
+    if (known !== undefined && 'digest' in known && !isWaiting) {
+      if (coveredBy(known, storingOf(request)).length === 0) {
+        return this.#client.write({ ...request, schemas: known.digest }, timeoutMs, allowedBy);
+      }
+    }
+    return this.#validateAndWrite(request, performance.now() + timeoutMs, allowedBy);
+  }
+
+  async retry(
+    request: WriteRequest,
+    refusal: StaleSchemas,
+    endMs: number,
+    allowedBy: number,
+  ): Promise<WriteResult> {
+    let result: WriteResult = refusal;
+    for (let changes = 0; changes < CHANGES_MAX && hasStaleSchemas(result); changes++) {
+      const known = this.#known.get(request.namespace) ?? NONE;
+      if ('digest' in known && known.digest !== result.outcome.actualVersion) {
+        this.#reload(request.namespace);
+      }
+      result = await this.#validateAndWrite(request, endMs, allowedBy);
+    }
+    return result;
+  }
+
+  /** The present schemas of a namespace, without an access check. */
+  stored(namespace: string, timeoutMs: number): Promise<readonly FoundDefinition[] | Failure> {
+    return new Definitions(this.#client, '').listIn(SCHEMA_KIND, namespace, timeoutMs);
+  }
+
+  /** What a put of this value would meet now. Undefined: no schema covers the key. */
+  async tryPut(
+    put: Extract<WriteRequest, { readonly kind: 'put' }>,
+    timeoutMs: number,
+  ): Promise<{ readonly violation: Violation | undefined } | Failure | undefined> {
+    const endMs = performance.now() + timeoutMs;
+    const known = await this.#read(put.namespace, timeoutMs);
+    if ('code' in known) return known;
+    if (coveredBy(known, [put]).length === 0) return undefined;
+    const stage = await this.#judge(put, known, endMs);
+    const { finding } = 'now' in stage ? stage.now : await stage.later;
+    return finding !== undefined && 'code' in finding ? finding : { violation: finding };
+  }
+
+  #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
+    const flow = flowOf(request);
+    const order = this.#orders.get(flow) ?? new WriteOrder();
+    this.#orders.set(flow, order);
+    const validation = this.#judge(request, this.#known.get(request.namespace) ?? NONE, endMs);
+    return new Promise((resolve, reject) => {
+      order
+        .inTurn(request, validation, (judged) =>
+          resolve(this.#send(request, judged, endMs, allowedBy)),
+        )
+        .catch(reject)
+        .finally(
+          () => order.isEmpty && this.#orders.get(flow) === order && this.#orders.delete(flow),
+        );
+    });
+  }
+
+  async #judge(
+    request: WriteRequest,
+    reading: Known | Promise<Known | Failure>,
+    endMs: number,
+  ): Promise<Stage<Judged>> {
+    const known = 'digest' in reading ? reading : await until(endMs, reading);
+    if ('code' in known) return { now: { digest: NO_SCHEMAS, finding: known } };
+    const covered = coveredBy(known, storingOf(request));
+    const judged = (verdicts: readonly Verdict[]): Judged => {
+      const at = verdicts.findIndex((verdict) => verdict !== undefined);
+      const [verdict, first] = [verdicts[at], covered[at]];
+      if (verdict === undefined || first === undefined) return { ...known, finding: undefined };
+      const finding = 'code' in verdict ? verdict : violationOf(first[0].key, first[1], verdict);
+      return { ...known, finding };
+    };
+    const stages = await Promise.all(
+      covered.map(async ([storing, { schema }]): Promise<Stage<Verdict>> => {
+        if (storing.kind !== 'put') return { now: storing.kind === 'add' ? ADDITION : TOO_LARGE };
+        if (storing.contentEncoding !== undefined) return { now: COMPRESSED };
+        const { value } = storing;
+        return this.validator.validate({ schema, value, endMs, flow: flowOf(request) });
+      }),
+    );
+    if (stages.every((stage) => 'now' in stage))
+      return { now: judged(stages.map(({ now }) => now)) };
+    const verdicts = stages.map(async (stage) => ('now' in stage ? stage.now : stage.later));
+    return {
+      later: until(endMs, Promise.all(verdicts)).then((all) => judged('code' in all ? [all] : all)),
+    };
+  }
+
+  async #send(
+    request: WriteRequest,
+    { digest, finding }: Judged,
+    endMs: number,
+    allowedBy: number,
+  ): Promise<WriteResult> {
+    const leftMs = Math.floor(endMs - performance.now());
+    if (finding !== undefined && 'code' in finding) return finding;
+    if (leftMs < 1) return LATE;
+    if (finding === undefined) {
+      const named = digest === NO_SCHEMAS ? request : { ...request, schemas: digest };
+      return this.#client.write(named, leftMs, allowedBy);
+    }
+    const result = await this.#client.write(request, leftMs, allowedBy);
+    if (hasStaleSchemas(result)) {
+      return result.outcome.actualVersion === digest ? violationFailure(finding) : result;
+    }
+    // The last schema may be gone.
+    const known = this.#known.get(request.namespace);
+    if (result.kind === 'decided' && known && 'digest' in known) this.#reload(request.namespace);
+    return result;
+  }
+
+  #reload(namespace: string): void {
+    const reading = this.#read(namespace, READ_MS).then((known) => {
+      if ('code' in known || known.digest === NO_SCHEMAS) this.#known.delete(namespace);
+      else this.#known.set(namespace, known);
+      return known;
+    });
+    // The writes that wait for it report an exception.
+    reading.catch(() => this.#known.delete(namespace));
+    this.#known.set(namespace, reading);
+  }
+
+  async #read(namespace: string, timeoutMs: number): Promise<Known | Failure> {
+    const found = await this.stored(namespace, timeoutMs);
+    return 'code' in found
+      ? found
+      : { digest: schemaDigest(found), schemas: found.map(currentSchema) };
+  }
+}
+
+const NONE: Known = { digest: NO_SCHEMAS, schemas: [] };
+
+function flowOf({ namespace, principal }: WriteRequest): string {
+  return `${namespace} ${principal}`;
+}
+
+/** Of a transaction both branches, because only apply knows which one runs. */
+function storingOf(request: WriteRequest): readonly Storing[] {
+  if (request.kind === 'transaction') {
+    const operations = [...request.success, ...request.failure];
+    return operations.filter((each) => each.kind === 'put' || each.kind === 'add');
+  }
+  const { kind } = request;
+  return kind === 'put' || kind === 'put-upload' || kind === 'upload-begin' ? [request] : [];
+}
+
+function coveredBy(
+  { schemas }: Known,
+  storing: readonly Storing[],
+): readonly (readonly [Storing, CurrentSchema])[] {
+  const covered: [Storing, CurrentSchema][] = [];
+  for (const each of storing) {
+    for (const schema of schemas) if (covers(schema, each.key)) covered.push([each, schema]);
+  }
+  return covered;
+}

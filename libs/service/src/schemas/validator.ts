@@ -1,0 +1,226 @@
+/**
+ * Validates values on two threads, so that no schema and no value can stall the gateway. The first thread gives a
+ * value 25 ms. One that needs more starts again on the second, where it has a second and delays only other slow work.
+ *
+ * Invariants
+ *   1. A value holds up the first thread once, for 30 ms at most. A flow with three such values under way uses only
+ *      the second thread until one is done.
+ *   2. Each queue is bounded, and work whose request has timed out is dropped.
+ */
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import { type Failure, failure } from '@kvstore/contract';
+import type { Mismatch, Task, Validated, Vetted, VetTask } from './worker/task.ts';
+import type { Stage } from './write-order.ts';
+
+export interface Job {
+  readonly schema: string;
+  readonly value: Uint8Array;
+  /** The deadline of its request, by `performance.now()`. */
+  readonly endMs: number;
+  /** Who sends it. */
+  readonly flow: string;
+}
+
+/** Undefined: the value matches. A failure says nothing about the value. */
+export type Verdict = Mismatch | Failure | undefined;
+
+export const LATE = failure(
+  'DEADLINE_EXCEEDED',
+  'The time ran out before the validation was done. Nothing was changed.',
+);
+
+const QUICK_MS = 25;
+const SLOW_MS = 1_000;
+const SLOW_VALUES_PER_FLOW = 3;
+const QUEUED_MAX = 100_000;
+const BATCH = { values: 512, bytes: 512 * 1024 } as const;
+const HEAP_MB = 128;
+
+const FULL = failure('OVERLOADED', 'Too many values wait for their validation.', {
+  retryAfterMs: 1_000,
+});
+const TOO_SLOW: Mismatch = {
+  pointer: '',
+  detail: `the validation was stopped, because it takes more than ${SLOW_MS} ms or ${HEAP_MB} MB: look for a pattern that backtracks, uniqueItems on a long array, or alternatives within alternatives`,
+};
+
+export class Validator {
+  /** Values that overran the first thread and are not done, by flow. */
+  readonly #overruns = new Map<string, number>();
+  readonly #quick = new Lane(
+    QUICK_MS,
+    ({ flow }) => (this.#overruns.get(flow) ?? 0) < SLOW_VALUES_PER_FLOW,
+    ({ flow }) => this.#count(flow, 1),
+  );
+  readonly #slow = new Lane(SLOW_MS);
+
+  async validate(job: Job): Promise<Stage<Verdict>> {
+    const verdict = await this.#quick.validate(job);
+    if (typeof verdict !== 'string') return { now: verdict };
+    const later = this.validateSlowly(job);
+    return {
+      later: verdict === 'declined' ? later : later.finally(() => this.#count(job.flow, -1)),
+    };
+  }
+
+  /** For work that writes must not wait for. */
+  async validateSlowly(job: Job): Promise<Verdict> {
+    const verdict = await this.#slow.validate(job);
+    return typeof verdict === 'string' ? TOO_SLOW : verdict;
+  }
+
+  /** Whether a schema may be used, and may replace the previous one. */
+  async vet(task: Omit<VetTask, 'kind'>, endMs: number): Promise<Vetted | Failure> {
+    const vetted = await until(endMs, this.#slow.run<Vetted>({ kind: 'vet', ...task }, endMs));
+    return vetted ?? { kind: 'invalid', why: `it needs more than ${HEAP_MB} MB to compile` };
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#quick.close(), this.#slow.close()]);
+  }
+
+  #count(flow: string, more: number): void {
+    const count = (this.#overruns.get(flow) ?? 0) + more;
+    if (count === 0) this.#overruns.delete(flow);
+    else this.#overruns.set(flow, count);
+  }
+}
+
+/** The result of `work`, or `LATE` at `endMs`. */
+export async function until<Result>(
+  endMs: number,
+  work: Promise<Result>,
+): Promise<Result | Failure> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<Failure>((resolve) => {
+    timer = setTimeout(resolve, endMs - performance.now(), LATE);
+  });
+  try {
+    return await Promise.race([work, late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+type LaneVerdict = Verdict | 'overrun' | 'declined';
+
+interface Queued extends Job {
+  readonly settle: (verdict: LaneVerdict) => void;
+  readonly fail: (error: unknown) => void;
+}
+
+/** One thread, which starts with its first task, and the values that wait for it. */
+class Lane {
+  readonly #limitMs: number;
+  readonly #admits: (job: Job) => boolean;
+  readonly #onOverrun: (job: Job) => void;
+  #queue: Queued[] = [];
+  #isDraining = false;
+  #worker: Worker | undefined;
+  #lastTask: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    limitMs: number,
+    admits = (_job: Job) => true,
+    onOverrun = (_job: Job): void => undefined,
+  ) {
+    this.#limitMs = limitMs;
+    this.#admits = admits;
+    this.#onOverrun = onOverrun;
+  }
+
+  validate(job: Job): Promise<LaneVerdict> {
+    if (this.#queue.length >= QUEUED_MAX) return Promise.resolve(FULL);
+    if (!this.#isDraining) setImmediate(() => void this.#drain());
+    this.#isDraining = true;
+    return new Promise((settle, fail) => this.#queue.push({ ...job, settle, fail }));
+  }
+
+  /** One task at a time. Undefined: the thread ran out of memory. Rejects if it fails otherwise. */
+  run<Reply>(task: Task, endMs = Infinity): Promise<Reply | Failure | undefined> {
+    const done = this.#lastTask.then(async () => {
+      if (performance.now() >= endMs) return LATE;
+      const worker = (this.#worker ??= this.#start());
+      worker.postMessage(task, task.kind === 'validate' ? [task.values.buffer] : []);
+      try {
+        return ((await once(worker, 'message')) as [Reply])[0];
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY') return undefined;
+        throw error;
+      }
+    });
+    this.#lastTask = done.catch(() => undefined);
+    return done;
+  }
+
+  async close(): Promise<void> {
+    for (const { settle } of this.#queue.splice(0)) settle(LATE);
+    await this.#lastTask;
+    await this.#worker?.terminate();
+    this.#worker = undefined;
+  }
+
+  async #drain(): Promise<void> {
+    /** After the thread ran out of memory, so many values go one by one, to find the cause. */
+    let singles = 0;
+    while (this.#queue.length > 0) {
+      const batch = this.#takeBatch(singles-- > 0 ? 1 : BATCH.values);
+      if (batch.length === 0) continue;
+      try {
+        const reply = (await this.run(taskOf(batch, this.#limitMs))) as Validated | undefined;
+        if (reply === undefined && batch.length > 1) singles = batch.length;
+        const verdicts = reply ?? (batch.length > 1 ? [] : (['overrun'] as const));
+        for (const [at, verdict] of verdicts.entries()) {
+          const job = batch[at] as Queued;
+          if (verdict === 'overrun') this.#onOverrun(job);
+          job.settle(verdict);
+        }
+        if (verdicts.length < batch.length) this.#queue.unshift(...batch.slice(verdicts.length));
+      } catch (error) {
+        for (const { fail } of batch) fail(error);
+      }
+    }
+    this.#isDraining = false;
+  }
+
+  #takeBatch(valuesMax: number): readonly Queued[] {
+    const batch: Queued[] = [];
+    const nowMs = performance.now();
+    let [taken, bytes] = [0, 0];
+    for (const job of this.#queue) {
+      if (batch.length === valuesMax || bytes >= BATCH.bytes) break;
+      taken += 1;
+      if (job.endMs <= nowMs) job.settle(LATE);
+      else if (!this.#admits(job)) job.settle('declined');
+      else {
+        batch.push(job);
+        bytes += job.value.length;
+      }
+    }
+    this.#queue = this.#queue.slice(taken);
+    return batch;
+  }
+
+  #start(): Worker {
+    const isSource = import.meta.url.endsWith('.ts');
+    const program = new URL(`./worker/main.${isSource ? 'ts' : 'js'}`, import.meta.url);
+    const execArgv = isSource ? ['--conditions=kvstore-source'] : [];
+    const resourceLimits = { maxOldGenerationSizeMb: HEAP_MB, maxYoungGenerationSizeMb: 8 };
+    const worker = new Worker(program, { execArgv, resourceLimits });
+    worker.on('error', () => (this.#worker = undefined)).unref();
+    return worker;
+  }
+}
+
+/** Why one buffer: a view would be copied with all of the buffer that it is a part of. */
+function taskOf(batch: readonly Job[], limitMs: number): Task {
+  const schemas = [...new Set(batch.map(({ schema }) => schema))];
+  const values = new Uint8Array(batch.reduce((sum, { value }) => sum + value.length, 0));
+  let end = 0;
+  const items = batch.map(({ schema, value }) => {
+    values.set(value, end);
+    return { schema: schemas.indexOf(schema), start: end, end: (end += value.length) };
+  });
+  return { kind: 'validate', limitMs, schemas, values, items };
+}

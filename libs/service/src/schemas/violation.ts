@@ -1,0 +1,42 @@
+/** Why a value is refused, and the values that are refused without being read. */
+import { type Failure, failure, Limits } from '@kvstore/contract';
+import { textOf } from '../operations/entry.ts';
+import type { CurrentSchema } from './stored-schema.ts';
+import type { Mismatch } from './worker/task.ts';
+
+export interface Violation extends Mismatch {
+  readonly key: string;
+  readonly prefix: string;
+  readonly version: number;
+}
+
+export const TOO_LARGE: Mismatch = {
+  pointer: '',
+  detail: `the value is larger than ${Limits.inlineBytesMax / 1024} KiB, the limit under a schema`,
+};
+export const COMPRESSED: Mismatch = {
+  pointer: '',
+  detail: 'a compressed value cannot be validated: send it without a content encoding',
+};
+export const ADDITION: Mismatch = {
+  pointer: '',
+  detail:
+    'the result of an addition cannot be validated: read the key, and put it with a condition',
+};
+
+export function violationOf(
+  key: Uint8Array,
+  { prefix, version }: Pick<CurrentSchema, 'prefix' | 'version'>,
+  mismatch: Mismatch,
+): Violation {
+  return { key: textOf(key), prefix, version, ...mismatch };
+}
+
+export function violationFailure({ key, prefix, version, pointer, detail }: Violation): Failure {
+  const schema = `version ${version} of the schema of ${JSON.stringify(prefix)}`;
+  return failure(
+    'SCHEMA_VIOLATION',
+    `Nothing was changed: ${JSON.stringify(key)} does not match ${schema}: ${detail}.`,
+    { extra: { key, prefix, schema_version: version, pointer } },
+  );
+}

@@ -1,0 +1,58 @@
+/** Reads JSON strictly. What parsers disagree about is refused, so that every reader sees the value that was validated. */
+import { repeatedName } from '@kvstore/api';
+import type { Mismatch } from './task.ts';
+
+export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
+export type JsonObject = { readonly [name: string]: Json | undefined };
+
+const DEPTH_MAX = 64;
+const NAME_SHOWN_MAX = 64;
+/** It skips a byte-order mark. */
+const decoder = new TextDecoder('utf-8', { fatal: true });
+
+/** `what` is the subject of a refusal. */
+export function readJson(bytes: Uint8Array, what: string): { readonly json: Json } | Mismatch {
+  const refusal = (why: string): Mismatch => ({ pointer: '', detail: `${what} ${why}` });
+  let text: string;
+  let json: Json;
+  try {
+    text = decoder.decode(bytes);
+    json = JSON.parse(text) as Json;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) return refusal('is not JSON: it is not UTF-8');
+    const [, place] = /\((line \d+ column \d+)\)$/.exec(error.message) ?? [];
+    return refusal(place === undefined ? 'is not JSON' : `is not JSON: see ${place}`);
+  }
+  const excess = excessOf(json, DEPTH_MAX);
+  if (excess !== undefined) return refusal(excess);
+  const repeated = repeatedName(text);
+  if (repeated === undefined) return { json };
+  return refusal(`has ${JSON.stringify(shortName(repeated))} twice in one object`);
+}
+
+export function isObject(json: Json | undefined): json is JsonObject {
+  return typeof json === 'object' && json !== null && !Array.isArray(json);
+}
+
+/** The pointer to a member of what `pointer` points to (RFC 6901). */
+export function below(pointer: string, name: string | number): string {
+  return `${pointer}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`;
+}
+
+/** Names may be as long as a value, and an error has to fit a header of gRPC. */
+export function shortName(name: string, lengthMax = NAME_SHOWN_MAX): string {
+  const short = name.length > lengthMax ? `${name.slice(0, lengthMax)}…` : name;
+  // Why converted: half of a surrogate pair has no UTF-8 form.
+  return Buffer.from(short).toString();
+}
+
+function excessOf(json: Json | undefined, levels: number): string | undefined {
+  if (json === Infinity || json === -Infinity) return 'has a number beyond the range of a double';
+  if (typeof json !== 'object' || json === null) return undefined;
+  if (levels === 0) return `has more than ${DEPTH_MAX} levels`;
+  for (const each of Object.values(json)) {
+    const excess = excessOf(each, levels - 1);
+    if (excess !== undefined) return excess;
+  }
+  return undefined;
+}

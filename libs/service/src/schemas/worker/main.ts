@@ -1,0 +1,89 @@
+/**
+ * A validation thread: an entry point of its own, and the only code that loads the validator. Work is stopped at its
+ * time limit by `node:vm`, also within a regular expression, so the thread keeps its compiled schemas.
+ */
+import { createContext, Script } from 'node:vm';
+import { parentPort } from 'node:worker_threads';
+import { incompatibility } from './compatibility.ts';
+import { compile, compileNew, type Validate } from './compile.ts';
+import { type Json, readJson } from './json.ts';
+import type { Task, Validated, ValidateTask, Vetted, VetTask } from './task.ts';
+
+/** Values share one timer if they begin within this time. Why: a timer starts a thread. */
+const SLICE_MS = 5;
+const VET_MS = 4_000;
+/** Of the texts of compiled schemas. Their code is many times as large. */
+const COMPILED_CHARACTERS_MAX = 1024 * 1024;
+
+const sandbox = createContext({ work: (): void => undefined });
+const callWork = new Script('work()');
+/** The one that was used longest ago comes first. */
+const compiled = new Map<string, Validate>();
+let compiledCharacters = 0;
+
+parentPort?.on('message', (task: Task) => {
+  parentPort?.postMessage(task.kind === 'vet' ? vet(task) : validate(task), []);
+});
+
+function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
+  const validators = schemas.map(compiledFor);
+  const verdicts: Validated[number][] = [];
+  while (verdicts.length < items.length) {
+    const isDone = within(limitMs + SLICE_MS, () => {
+      const endMs = performance.now() + SLICE_MS;
+      do {
+        const { schema, start, end } = items[verdicts.length] as ValidateTask['items'][number];
+        const read = readJson(values.subarray(start, end), 'the value');
+        verdicts.push('json' in read ? (validators[schema] as Validate)(read.json) : read);
+      } while (verdicts.length < items.length && performance.now() < endMs);
+    });
+    if (!isDone && verdicts.length < items.length) return [...verdicts, 'overrun'];
+  }
+  return verdicts;
+}
+
+function vet({ schema, previous }: VetTask): Vetted {
+  let vetted: Vetted = { kind: 'invalid', why: `it takes more than ${VET_MS} ms to compile` };
+  within(VET_MS, () => {
+    vetted = vetNow(schema, previous);
+  });
+  return vetted;
+}
+
+function vetNow(text: string, previous: VetTask['previous']): Vetted {
+  const read = readJson(Buffer.from(text), 'it');
+  if (!('json' in read)) return { kind: 'invalid', why: read.detail };
+  const invalid = compileNew(read.json);
+  if (invalid !== undefined) return { kind: 'invalid', why: invalid };
+  const why =
+    previous &&
+    incompatibility(JSON.parse(previous.schema) as Json, read.json, previous.compatibility);
+  return why === undefined
+    ? { kind: 'accepted', schema: JSON.stringify(read.json) }
+    : { kind: 'incompatible', why };
+}
+
+function compiledFor(schema: string): Validate {
+  const found = compiled.get(schema) ?? compile(JSON.parse(schema) as Json);
+  if (!compiled.delete(schema)) compiledCharacters += schema.length;
+  for (const oldest of compiled.keys()) {
+    if (compiledCharacters <= COMPILED_CHARACTERS_MAX) break;
+    compiled.delete(oldest);
+    compiledCharacters -= oldest.length;
+  }
+  compiled.set(schema, found);
+  return found;
+}
+
+/** Whether the work has ended by itself. One that overflows the stack has not. */
+function within(timeout: number, work: () => void): boolean {
+  try {
+    sandbox['work'] = work;
+    callWork.runInContext(sandbox, { timeout });
+    return true;
+  } catch (error) {
+    const isLate = (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+    if (isLate || error instanceof RangeError) return false;
+    throw error;
+  }
+}

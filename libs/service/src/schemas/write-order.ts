@@ -1,0 +1,75 @@
+/**
+ * Keeps the order of one principal's writes in one namespace while their values are validated, as pipelined
+ * requests and the items of a batch expect.
+ *
+ * Invariants
+ *   1. Writes are sent in the order in which they came, except that a slow one steps aside.
+ *   2. Writes of the same key are always sent in that order.
+ */
+import type { WriteRequest } from '@kvstore/state-machine';
+import { textOf } from '../operations/entry.ts';
+
+/** What a validation has found, or `later` if that takes long. */
+export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
+
+/** Stands for a range, which may have any key. No key is empty. */
+const ANY_KEY = '';
+
+export class WriteOrder {
+  #waiting = 0;
+  /** Resolves when the last write has been sent, or has stepped aside. */
+  #last: Promise<void> | undefined;
+  /** By key: resolves when the last write of it that stepped aside has been sent. */
+  readonly #aside = new Map<string, Promise<void>>();
+
+  get isEmpty(): boolean {
+    return this.#waiting === 0;
+  }
+
+  /** Calls `send` when it is the turn of this write. */
+  async inTurn<Result>(
+    request: WriteRequest,
+    validation: Promise<Stage<Result>>,
+    send: (result: Result) => void,
+  ): Promise<void> {
+    const before = this.#last;
+    const turn = signal();
+    this.#last = turn.passed;
+    this.#waiting += 1;
+    try {
+      const stage = await validation;
+      await before;
+      if ('now' in stage && this.#aside.size === 0) return send(stage.now);
+      const keys = keysOf(request);
+      const earlier = keys.includes(ANY_KEY)
+        ? [...this.#aside.values()]
+        : [...keys, ANY_KEY].flatMap((key) => this.#aside.get(key) ?? []);
+      if ('now' in stage && earlier.length === 0) return send(stage.now);
+      const sent = signal();
+      for (const key of keys) this.#aside.set(key, sent.passed);
+      turn.pass();
+      try {
+        const [result] = await Promise.all(['now' in stage ? stage.now : stage.later, ...earlier]);
+        send(result);
+      } finally {
+        for (const key of keys) if (this.#aside.get(key) === sent.passed) this.#aside.delete(key);
+        sent.pass();
+      }
+    } finally {
+      this.#waiting -= 1;
+      turn.pass();
+    }
+  }
+}
+
+function signal(): { readonly passed: Promise<void>; readonly pass: () => void } {
+  let pass = (): void => undefined;
+  const passed = new Promise<void>((resolve) => (pass = resolve));
+  return { passed, pass };
+}
+
+function keysOf(request: WriteRequest): readonly string[] {
+  if (request.kind !== 'transaction') return ['key' in request ? textOf(request.key) : ANY_KEY];
+  const { compares, success, failure } = request;
+  return [...compares, ...success, ...failure].map(({ key }) => textOf(key));
+}
