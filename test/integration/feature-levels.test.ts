@@ -26,18 +26,24 @@ import {
 import {
   type Compare,
   type Condition,
+  decodeResult,
   type DefinitionChange,
   type Encodable,
   encodeCommand as encode,
   encodeQuotaLimits,
   encodeSinkBody,
   EXEMPT,
+  type MirrorAction,
+  type MirrorItem,
+  type MirrorState,
+  MIRRORS_LEVEL,
   quotaId,
   SCHEMA_KIND,
   schemaDigest,
   SCHEMAS_LEVEL,
   SINK_KIND,
   StateMachine,
+  writeMirrorItem,
 } from '@kvstore/state-machine';
 import { MemoryOrderedStore } from '@kvstore/testing';
 
@@ -46,7 +52,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13;
   readonly hasLives: boolean;
 }
 
@@ -65,6 +71,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-10': { level: 10, hasLives: true },
   'level-11': { level: 11, hasLives: true },
   'level-12': { level: 12, hasLives: true },
+  'level-13': { level: 13, hasLives: true },
 };
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
@@ -180,9 +187,65 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       ...pick({}, { schemas: EXEMPT }, { schemas: schemaDigest([schema]) }),
     };
   };
+  const ofMirror = (): Encodable => {
+    const write = { principal: 'mirror', namespace: 'default', ...NOT_ONCE };
+    const state = decodeResult<{ kind: 'mirror' }>(
+      'mirror',
+      machine.query({ kind: 'mirror' }, () => false),
+    );
+    const { role, holder, turn, step, cursor, copy } = state as MirrorState;
+    if (holder === '' || random.below(20) === 0) {
+      const of = { source: 'a', sourceLineage: 0, namespace: '', prefix: new Uint8Array(0) };
+      const base = revision(index * 100_000);
+      const action = pick<MirrorAction>(
+        { kind: 'follow', role: 'standby', ...of, base, discards: role === 'demoted' },
+        { kind: 'claim', holder: pick('one', 'two') },
+        { kind: 'demote', copied: revision(3) },
+        role === 'primary' ? { kind: 'restore' } : { kind: 'promote', how: { kind: 'forced' } },
+      );
+      return { kind: 'mirror-control', ...write, action };
+    }
+    const at = { namespace: 'default', key: encodeUtf8(`k${random.below(30)}`) };
+    const content = {
+      value: encodeUtf8('v'),
+      contentType: 'text/plain',
+      tags: [],
+      expiresAt: pick(undefined, stampMs, stampMs + HOUR_MS),
+    };
+    const chunked = { content: { ...content, value: new Uint8Array(0) }, bytes: 1, checksum: 7 };
+    const end: MirrorItem = copy
+      ? { kind: 'copied', place: 'p' }
+      : { kind: 'commit', revision: revision(cursor + 2) };
+    const items = new ByteWriter();
+    for (const item of pick<readonly MirrorItem[]>(
+      [{ kind: 'put', ...at, content }],
+      [{ kind: 'put', ...at, content }, end],
+      [{ kind: 'delete', ...at, hasExpired: pick(true, false) }, end],
+      [
+        { kind: 'chunk', ...at, bytes: content.value },
+        { kind: 'put-chunks', ...at, ...chunked },
+        end,
+      ],
+      copy
+        ? [{ kind: 'sweep', ...at, from: at.key }, { kind: 'copy-end' }]
+        : [{ kind: 'copy', revision: cursor }],
+      [
+        {
+          kind: 'definition',
+          id: quotaId('other'),
+          body: pick(undefined, encodeQuotaLimits({ keys: 1, bytes: 9 })),
+        },
+      ],
+      [{ kind: 'progress', sourceRevision: cursor, syncedAt: 5, drained: 2, problem: 'ä' }],
+    ))
+      writeMirrorItem(items, item);
+    return { kind: 'mirror-apply', ...write, turn, step: step + 1, items: items.finish() };
+  };
   const command = (writer: ByteWriter): void => {
     if (level >= SCHEMAS_LEVEL && random.below(15) === 0)
       return encodeCommand(writer, underSchema());
+    if (level === MIRRORS_LEVEL && index > 150 && random.below(3) === 0)
+      return encodeCommand(writer, ofMirror());
     if (level >= 11 && random.below(60) === 0) return encodeCommand(writer, setSink());
     if (level >= 9 && random.below(12) === 0) return encodeCommand(writer, changeDefinition());
     if (level >= 7 && random.below(100) === 0) {

@@ -23,6 +23,7 @@ export type KvErrorCode =
   | 'RATE_LIMITED'
   | 'OVERLOADED'
   | 'NO_LEADER'
+  | 'NOT_PRIMARY'
   | 'UNAVAILABLE'
   | 'DEADLINE_EXCEEDED'
   | 'COMMIT_UNKNOWN'

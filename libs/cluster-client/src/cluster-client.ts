@@ -26,6 +26,7 @@ import {
   EXEMPT,
   type ChangePosition,
   levelOf,
+  MIRRORS_LEVEL,
   type Query,
   RejectCode,
   type RetainedOutcome,
@@ -109,6 +110,7 @@ const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
   chunk: 5,
   access: 7,
   definitions: 9,
+  mirror: MIRRORS_LEVEL,
 };
 const ENCRYPTION_LEVEL = 9;
 const RAISE_TIMEOUT_MS = 2_000;

@@ -189,6 +189,13 @@ const rows = {
     'No leader',
     'Retry after the time in Retry-After.',
   ),
+  NOT_PRIMARY: row(
+    503,
+    GrpcStatus.unavailable,
+    true,
+    'Not primary',
+    'Nothing was changed: send the request to the primary region.',
+  ),
   UNAVAILABLE: row(
     503,
     GrpcStatus.unavailable,

@@ -445,6 +445,30 @@ const commands: readonly Encodable[] = [
     chunks: { upload: 9, count: 2, bytes: 9 },
     checksum: 7,
   },
+  {
+    kind: 'mirror-apply',
+    ...write,
+    idempotencyKey: undefined,
+    turn: 2,
+    step: 3,
+    items: bytes('i'),
+  },
+  ...(
+    [
+      {
+        ...({ kind: 'follow', role: 'edge', source: 'a', sourceLineage: 1 } as const),
+        ...{ namespace: 'shop', prefix: bytes('p'), base: revision(9), discards: true },
+      },
+      { kind: 'claim', holder: 'g' },
+      { kind: 'promote', how: { kind: 'drained', turn: 2 } },
+      { kind: 'demote', copied: revision(9) },
+    ] as const
+  ).map((action): Encodable => ({
+    kind: 'mirror-control',
+    ...write,
+    idempotencyKey: undefined,
+    action,
+  })),
   { kind: 'upload-discard', ...write, idempotencyKey: undefined, upload: 9 },
   { kind: 'advance-revision', ...write, idempotencyKey: undefined, to: revision(9) },
   { kind: 'set-access', ...write, idempotencyKey: undefined, replaces: 3, document: bytes('{}') },

@@ -15,8 +15,9 @@
  * 10: a store that was made from the files of a backup hides their revisions.
  * 11: sinks, whose cursors hold history.
  * 12: schemas; a write names those that it was validated with.
+ * 13: mirrors, and the role of a store.
  */
-export const FEATURE_LEVEL = 12;
+export const FEATURE_LEVEL = 13;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

@@ -1,6 +1,13 @@
 /** Feeds damaged bytes to every decoder of this lib. */
 import { join } from 'node:path';
-import { DecodeError, encodeUtf8, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
+import {
+  ByteWriter,
+  DecodeError,
+  encodeUtf8,
+  logIndex,
+  type LogTimeMs,
+  type Revision,
+} from '@kvstore/std';
 import { hostileBytes } from '@kvstore/testing';
 import { DefinitionTable } from './definition-table.ts';
 import { ExpiryIndex } from './expiry-index.ts';
@@ -16,6 +23,7 @@ import {
   newestVersionKey,
   RETENTION_KEY,
 } from './ordered-keys.ts';
+import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from './mirror/items.ts';
 import { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
 import type { BatchOutcome } from './outcome.ts';
 import { Retention } from './retention.ts';
@@ -93,6 +101,7 @@ const outcomes: readonly BatchOutcome[] = [
       },
       { kind: 'upload', upload: 9, chunks: 2, bytes: 12 },
       { kind: 'access-set', access: 3 },
+      { kind: 'mirrored', turn: 3 },
       { kind: 'definition-changed', version: 3, existed: true },
     ],
   },
@@ -104,6 +113,39 @@ hostileBytes('outcomes', {
   samples: outcomes.map(encodeOutcomes),
   decode: decodeOutcomes,
   encode: encodeOutcomes,
+  corpus,
+});
+
+const at = { namespace: 'shop', key: encodeUtf8('k') };
+const content = {
+  value: at.key,
+  contentType: 'a/b',
+  tags: [],
+  expiresAt: 9,
+  contentEncoding: 'gzip',
+};
+const items: readonly MirrorItem[] = [
+  { kind: 'put', ...at, content },
+  { kind: 'put-chunks', ...at, content, bytes: 9, checksum: 7 },
+  { kind: 'delete', ...at, hasExpired: true },
+  { kind: 'chunk', namespace: 'shop', bytes: at.key },
+  { kind: 'commit', revision },
+  { kind: 'copied', place: 'p' },
+  { kind: 'sweep', namespace: 'shop', from: at.key },
+  { kind: 'progress', sourceRevision: revision, syncedAt: 1, drained: 2, problem: 'é' },
+  { kind: 'retention', rule: { ageMs: 1, revisions: 2 } },
+  { kind: 'definition', id: { kind: 'a', namespace: '', name: 'b' }, body: at.key },
+];
+function encodeItems(all: readonly MirrorItem[]): Uint8Array {
+  const writer = new ByteWriter();
+  for (const item of all) writeMirrorItem(writer, item);
+  return writer.finish();
+}
+hostileBytes('mirror items', {
+  samples: items.map((item) => encodeItems([item])),
+  decode: decodeMirrorItems,
+  refusalOf: (all) => (all.length === 1 ? undefined : 'not one item'),
+  encode: encodeItems,
   corpus,
 });
 

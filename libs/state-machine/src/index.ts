@@ -53,6 +53,12 @@ export { FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-leve
 export { idempotencyLife } from './idempotency-life.ts';
 export { keptPairs } from './kept-pairs.ts';
 export type { ReadResult } from './keyspace.ts';
+export { decodeMirrorItems, writeMirrorItem } from './mirror/items.ts';
+export type { MirrorItem } from './mirror/items.ts';
+export { holdName, isHoldName, isLocalDefinition } from './mirror/local-definitions.ts';
+export type { MirrorAction, Promotion } from './mirror/mirror-control.ts';
+export { MIRROR_CLAIM_MS, MIRROR_ROLES, MIRRORS_LEVEL } from './mirror/mirror-table.ts';
+export type { MirrorState } from './mirror/mirror-table.ts';
 export { KEY_RULES } from './ordered-keys.ts';
 export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PlacedPair } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';

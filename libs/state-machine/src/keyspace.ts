@@ -21,6 +21,7 @@ import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { after } from './log-time.ts';
+import { MirrorTable } from './mirror/mirror-table.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import {
   changeKey,
@@ -81,6 +82,7 @@ export interface NewValue extends Content {
 export class Keyspace {
   readonly access: AccessRules;
   readonly definitions: DefinitionTable;
+  readonly mirror: MirrorTable;
   readonly quotas: QuotaTable;
   readonly retention: Retention;
   readonly schemas: SchemaDigests;
@@ -105,6 +107,7 @@ export class Keyspace {
     this.leases = leases;
     this.access = new AccessRules(store, state);
     this.definitions = new DefinitionTable(store, state);
+    this.mirror = new MirrorTable(store, state);
     this.quotas = new QuotaTable(store, this.definitions);
     this.retention = new Retention(store, state, this.definitions);
     this.schemas = new SchemaDigests(this.definitions);
@@ -137,6 +140,10 @@ export class Keyspace {
 
   get revision(): Revision {
     return this.#state.revision;
+  }
+
+  get logTime(): LogTimeMs {
+    return this.#state.logTime;
   }
 
   get featureLevel(): number {
@@ -229,9 +236,9 @@ export class Keyspace {
   }
 
   /** `at` cannot be used afterwards. */
-  delete(at: KeyAtHand): DeletedOutcome {
+  delete(at: KeyAtHand, cause: TombstoneCause = 'delete'): DeletedOutcome {
     const existed = at.live !== undefined;
-    if (at.live !== undefined) this.#remove(at, at.live, 'delete');
+    if (at.live !== undefined) this.#remove(at, at.live, cause);
     return { kind: 'deleted', revision: this.#state.revision, existed };
   }
 

@@ -104,6 +104,12 @@ export class LeaseTable {
     return lease;
   }
 
+  /** Later leases get ids above this one. */
+  skipIdsTo(id: number): void {
+    this.#last = Math.max(this.#last, id);
+    this.#changeCount(0);
+  }
+
   find(id: number): Lease | undefined {
     const stored = this.#store.get(leaseKey(id));
     return stored && decodeLease(id, stored);

@@ -20,6 +20,8 @@
  *                0E · text kind · text namespace · text name stored definition
  *                0F · text namespace                         usage of a quota
  *                10                                          revision and time of a restore from files
+ *                11                                          role of the store, and its mirror
+ *                12 · u8 n                                   staged part of a mirrored revision
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -52,6 +54,8 @@ export const System = {
   definition: 14,
   quotaUsage: 15,
   restored: 16,
+  mirror: 17,
+  mirrorPart: 18,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -244,6 +248,11 @@ export const META_KEY: Uint8Array = Uint8Array.of(Space.system, System.meta);
 export const RETENTION_KEY: Uint8Array = Uint8Array.of(Space.system, System.retention);
 export const ACCESS_RULES_KEY: Uint8Array = Uint8Array.of(Space.system, System.accessRules);
 export const RESTORED_KEY: Uint8Array = Uint8Array.of(Space.system, System.restored);
+export const MIRROR_KEY: Uint8Array = Uint8Array.of(Space.system, System.mirror);
+
+export function mirrorPartKey(n: number): Uint8Array {
+  return Uint8Array.of(Space.system, System.mirrorPart, n);
+}
 
 export function sessionKey(session: number): Uint8Array {
   return systemKey(System.session, session);

@@ -23,6 +23,7 @@
  *     upload              u64 upload · u32 chunks · u64 bytes
  *     access-set          u64 revision of the access rules
  *     definition-changed  u64 version · u8 existed
+ *     mirrored            u64 turn
  */
 import {
   assertNever,
@@ -61,6 +62,7 @@ const OutcomeKind = {
   upload: 12,
   accessSet: 13,
   definitionChanged: 14,
+  mirrored: 15,
 } as const;
 const NOTHING = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
@@ -117,6 +119,9 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
       return;
     case 'upload':
       writer.u8(OutcomeKind.upload).u64(outcome.upload).u32(outcome.chunks).u64(outcome.bytes);
+      return;
+    case 'mirrored':
+      writer.u8(OutcomeKind.mirrored).u64(outcome.turn);
       return;
     case 'access-set':
       writer.u8(OutcomeKind.accessSet).u64(outcome.access);
@@ -250,6 +255,8 @@ function decodeOutcome(reader: ByteReader): Outcome {
       return { kind: 'retained', ...readRetained(reader) };
     case OutcomeKind.upload:
       return { kind: 'upload', upload: reader.u64(), chunks: reader.u32(), bytes: reader.u64() };
+    case OutcomeKind.mirrored:
+      return { kind: 'mirrored', turn: reader.u64() };
     case OutcomeKind.accessSet:
       return { kind: 'access-set', access: reader.u64() };
     case OutcomeKind.definitionChanged:

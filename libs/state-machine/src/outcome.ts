@@ -38,6 +38,8 @@ export const RejectCode = {
    * Nothing was decided, and an idempotency key does not remember this.
    */
   schemasChanged: 22,
+  /** The store is a mirror, or was demoted. An idempotency key does not remember this. */
+  notPrimary: 15,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -171,6 +173,7 @@ export type Outcome =
   | LeaseRevokedOutcome
   | UploadOutcome
   | AccessSetOutcome
+  | { readonly kind: 'mirrored'; readonly turn: number }
   | DefinitionChangedOutcome
   | Rejected;
 

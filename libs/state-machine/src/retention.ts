@@ -13,13 +13,16 @@
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
  *      until a command sets one.
  *   5. The watermark does not pass the cursor of a sink that is within `HOLD_MAX`, except by `beginAt`,
- *      which pauses every sink.
+ *      which pauses every sink. The hold of a standby has no limit of age: a primary that was down for
+ *      days must still have the writes that were not copied.
  *
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { DefinitionTable } from './definition-table.ts';
 import { after } from './log-time.ts';
+import { isHoldName } from './mirror/local-definitions.ts';
+import { MIRRORS_LEVEL } from './mirror/mirror-table.ts';
 import {
   changeKey,
   newestVersionKeyOf,
@@ -196,10 +199,12 @@ export class Retention {
 
   /** The cursors that hold history. */
   #holds(): readonly Revision[] {
-    const earliest = this.#state.logTime - HOLD_MAX.ageMs;
-    return this.sinks.flatMap(({ cursor, revisions, since }) =>
-      since !== undefined && since >= earliest && revisions <= HOLD_MAX.revisions ? cursor : [],
-    );
+    const { logTime, featureLevel } = this.#state;
+    return this.sinks.flatMap(({ name, cursor, revisions, since }) => {
+      if (since === undefined || revisions > HOLD_MAX.revisions) return [];
+      const isOfStandby = featureLevel >= MIRRORS_LEVEL && isHoldName(name);
+      return isOfStandby || since >= logTime - HOLD_MAX.ageMs ? cursor : [];
+    });
   }
 
   #applyRule(): void {

@@ -40,6 +40,7 @@ import { FEATURE_LEVEL } from './feature-level.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
 import { Keyspace, type ReadResult } from './keyspace.ts';
 import { LeaseTable } from './lease-table.ts';
+import { refusedByRole } from './mirror/read-only.ts';
 import { ExpiryOf } from './expiry-keys.ts';
 import { idempotencyTableKey } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
@@ -225,7 +226,7 @@ export class StateMachine {
    * called periodically; true ends the page early.
    */
   query(query: Query, isTimeUp: () => boolean, writer = new ByteWriter()): Uint8Array {
-    const { leases, retention, uploads, access, quotas } = this.#keyspace;
+    const { leases, retention, uploads, access, quotas, mirror } = this.#keyspace;
     const source = {
       store: this.#store,
       state: this.#state,
@@ -234,6 +235,7 @@ export class StateMachine {
       retention,
       uploads,
       access,
+      mirror,
       quotas,
     };
     runQuery(source, query, isTimeUp, writer);
@@ -283,6 +285,7 @@ export class StateMachine {
     const state = this.#state;
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     this.#keyspace.retention.beginAt(revision(state.revision + REVISIONS_AHEAD));
+    this.#keyspace.mirror.startsOver();
     state.save(this.#store);
   }
 
@@ -353,17 +356,19 @@ export class StateMachine {
       encodeOutcome(writer, accessChanged(this.#state.revision, access));
       return;
     }
-    const stale = this.#keyspace.schemas.refusal(command, this.#state.revision);
+    const refusal =
+      refusedByRole(this.#keyspace, command) ??
+      this.#keyspace.schemas.refusal(command, this.#state.revision);
     if (command.idempotencyKey === undefined) {
-      encodeOutcome(writer, stale ?? type.apply(this.#keyspace, command));
+      encodeOutcome(writer, refusal ?? type.apply(this.#keyspace, command));
       return;
     }
     const { principal, namespace, idempotencyKey, digest } = command;
     const tableKey = idempotencyTableKey(principal, namespace, idempotencyKey);
     const remembered = this.#idempotency.find(tableKey);
-    // Why only now: the retry of an applied write gets its outcome, whatever the schemas have become.
-    if (remembered === undefined && stale !== undefined) {
-      encodeOutcome(writer, stale);
+    // Why only now: the retry of an applied write gets its outcome, whatever role and schemas have become.
+    if (remembered === undefined && refusal !== undefined) {
+      encodeOutcome(writer, refusal);
     } else if (remembered === undefined) {
       const start = writer.length;
       const outcome = type.apply(this.#keyspace, command);

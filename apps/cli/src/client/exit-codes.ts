@@ -28,6 +28,7 @@ const BY_CODE: Partial<Record<KvErrorCode, number>> = {
   CONDITION_FAILED: ExitCode.unmet,
   UNAVAILABLE: ExitCode.noServer,
   NO_LEADER: ExitCode.noServer,
+  NOT_PRIMARY: ExitCode.noServer,
   DEADLINE_EXCEEDED: ExitCode.noServer,
   COMMIT_UNKNOWN: ExitCode.unknown,
 };

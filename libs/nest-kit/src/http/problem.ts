@@ -88,6 +88,7 @@ const withRetryAfter: ReadonlySet<ErrorCode> = new Set([
   'RATE_LIMITED',
   'OVERLOADED',
   'NO_LEADER',
+  'NOT_PRIMARY',
   'UNAVAILABLE',
 ]);
 

@@ -62,6 +62,8 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'compact':
     case 'set-retention':
     case 'advance-revision':
+    case 'mirror-apply':
+    case 'mirror-control':
     case 'change-definition':
       return [CLUSTER_WRITE];
     case 'set-access':
@@ -103,6 +105,7 @@ export function needsOfQuery(query: Query): readonly Need[] {
     case 'chunk':
       return NOTHING;
     case 'retention':
+    case 'mirror':
     case 'definitions':
       return [CLUSTER_READ];
     case 'access':

@@ -33,7 +33,7 @@ import {
 /** What clients can write. Only restores move the revision ahead, and access rules and definitions have checks of their own. */
 export type ClientWrite = Exclude<
   WriteRequest,
-  { readonly kind: 'advance-revision' | 'set-access' | 'change-definition' }
+  { readonly kind: 'advance-revision' | 'set-access' | 'change-definition' | `mirror-${string}` }
 >;
 
 export function checkWrite(request: ClientWrite): Failure | undefined {

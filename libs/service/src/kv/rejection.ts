@@ -51,6 +51,8 @@ export function rejection(outcome: Rejected): Failure {
         'QUOTA_EXCEEDED',
         `Nothing was changed: ${outcome.detail}. Delete keys there, or have the quota raised with \`kvstore quota set\`.`,
       );
+    case RejectCode.notPrimary:
+      return failure('NOT_PRIMARY', `Nothing was changed: ${outcome.detail}.`);
     // The caller judges the request again, so clients hardly ever see it.
     case RejectCode.accessChanged:
     case RejectCode.schemasChanged:

@@ -18,6 +18,7 @@ import {
 import { ALL_LOGINS, lockoutOf, mapsGroups } from '../access/logins.ts';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { refuseField } from './fields.ts';
+import { rejection } from '../kv/rejection.ts';
 import type { Handlers, OperationContext } from './operation.ts';
 import { TimeLeft } from './time-left.ts';
 
@@ -137,6 +138,9 @@ async function change(
     if (done.kind === 'failure') return done;
     const { outcome } = done;
     if (outcome.kind === 'access-set') return { access_revision: outcome.access, existed: true };
+    if (outcome.kind === 'rejected' && outcome.code === RejectCode.notPrimary) {
+      return rejection(outcome);
+    }
     const isTaken = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
     if (!isTaken) return refused('the store did not take the rules');
   }

@@ -38,7 +38,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     to: revision(reader.u64()),
   }),
   invalidReason: ({ to }) => (to > TO_MAX ? 'a revision advances to 2^52 at most' : undefined),
-  apply({ retention, revision: present, keys: all, leases, featureLevel }, { to }) {
+  apply({ retention, revision: present, keys: all, leases, mirror, featureLevel }, { to }) {
     if (to <= present) {
       const detail = `revision ${to} is not above the present one, ${present}`;
       return rejected(RejectCode.invalidArgument, present, detail);
@@ -48,6 +48,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     if (keys > 0)
       return rejected(RejectCode.notEmpty, present, `the store is not empty (keys: ${keys})`);
     retention.beginAt(to);
+    mirror.startsOver();
     return { kind: 'retained', ...retention.retained };
   },
 };

@@ -3,6 +3,8 @@
  * `malformed` command. Its outcome is INVALID_ARGUMENT on every replica, so apply never throws
  * because of its input.
  */
+import type { MirrorApplyCommand } from '../mirror/mirror-apply.ts';
+import type { MirrorControlCommand } from '../mirror/mirror-control.ts';
 import type { AdvanceRevisionCommand } from './advance-revision.ts';
 import type { ChangeDefinitionCommand } from './change-definition.ts';
 import type { CompactCommand } from './compact.ts';
@@ -46,6 +48,8 @@ export type WriteCommand =
   | UploadDiscardCommand
   | AdvanceRevisionCommand
   | SetAccessCommand
+  | MirrorApplyCommand
+  | MirrorControlCommand
   | ChangeDefinitionCommand;
 
 export type Command =

@@ -1,6 +1,8 @@
 /** Lists all kinds of writes. If a kind is missing here, the code does not compile. */
 import { assert } from '@kvstore/std';
 import { invalidWrite } from '../command-validity.ts';
+import { mirrorApply } from '../mirror/mirror-apply.ts';
+import { mirrorControl } from '../mirror/mirror-control.ts';
 import { advanceRevision } from './advance-revision.ts';
 import { changeDefinition } from './change-definition.ts';
 import type { WriteCommand } from './command.ts';
@@ -40,6 +42,8 @@ const writes: {
   'upload-discard': uploadDiscard,
   'advance-revision': advanceRevision,
   'set-access': setAccess,
+  'mirror-apply': mirrorApply,
+  'mirror-control': mirrorControl,
   'change-definition': changeDefinition,
 };
 

@@ -4,12 +4,13 @@
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions.
+ *   11 definitions, 12 mirror.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import type { Revision } from '@kvstore/std';
 import { readStoredRules, type StoredRules, writeStoredRules } from '../access-rules.ts';
+import { type MirrorState, readMirrorState, writeMirrorState } from '../mirror/mirror-table.ts';
 import { readRetained, type Retained, writeRetained } from '../retention.ts';
 import {
   type ChangesQuery,
@@ -75,6 +76,11 @@ export interface AccessQuery {
   readonly kind: 'access';
 }
 
+/** Asks for the role of the store. */
+interface MirrorQuery {
+  readonly kind: 'mirror';
+}
+
 export type Query =
   | RangeQuery
   | HistoryQuery
@@ -84,6 +90,7 @@ export type Query =
   | RetentionQuery
   | ChunkQuery
   | AccessQuery
+  | MirrorQuery
   | DefinitionsQuery;
 
 interface Results {
@@ -95,6 +102,8 @@ interface Results {
   readonly retention: Retained;
   readonly chunk: ChunkResult;
   readonly access: StoredRules;
+  /** `access`: revision of the access rules. */
+  readonly mirror: MirrorState & { readonly access: number };
   readonly definitions: DefinitionsResult;
 }
 
@@ -111,6 +120,7 @@ const QueryKind = {
   chunk: 9,
   access: 10,
   definitions: 11,
+  mirror: 12,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** Enough for most queries. */
@@ -126,6 +136,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
     case 'retention':
     case 'chunk':
     case 'access':
+    case 'mirror':
     case 'definitions':
       return undefined;
     default:
@@ -153,6 +164,7 @@ export function encodeQuery(query: Query): Uint8Array {
       break;
     case 'retention':
     case 'access':
+    case 'mirror':
       break;
     case 'chunk':
       writeChunkQuery(writer, query);
@@ -190,6 +202,8 @@ function readQuery(reader: ByteReader): Query {
       return { kind: 'retention' };
     case QueryKind.chunk:
       return readChunkQuery(reader);
+    case QueryKind.mirror:
+      return { kind: 'mirror' };
     case QueryKind.access:
       return { kind: 'access' };
     case QueryKind.definitions:
@@ -228,6 +242,8 @@ export function runQuery(
       return writeRetained(writer, source.retention.retained);
     case 'chunk':
       return runChunk(source.uploads, query, writer);
+    case 'mirror':
+      return writeMirrorState(writer.u64(source.access.revision), source.mirror.state);
     case 'access':
       return writeStoredRules(writer, source.access.stored);
     case 'definitions':
@@ -275,6 +291,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return readRetained(reader);
     case 'chunk':
       return readChunkResult(reader);
+    case 'mirror':
+      return { access: reader.u64(), ...readMirrorState(reader) };
     case 'access':
       return readStoredRules(reader);
     case 'definitions':

@@ -8,6 +8,7 @@ import { type ByteReader, type ByteWriter, type LogTimeMs, type Revision } from 
 import type { AccessRules } from '../access-rules.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
 import type { LeaseTable } from '../lease-table.ts';
+import type { MirrorTable } from '../mirror/mirror-table.ts';
 import type { OrderedStore } from '../ordered-store.ts';
 import type { QuotaTable } from '../quota-table.ts';
 import type { Retention } from '../retention.ts';
@@ -23,6 +24,7 @@ export interface Source {
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly access: AccessRules;
+  readonly mirror: MirrorTable;
   readonly quotas: QuotaTable;
 }
 

@@ -3,7 +3,7 @@
  * result is that of writing the keys, settings and definitions into an empty store.
  *
  * Removed: leases with their keys, expired keys, unfinished uploads, sessions, idempotency keys, the
- * claims of definitions, and all history.
+ * claims of definitions, all history, and the role: the store is a primary.
  *
  * Invariant: no log has these steps. So the store must not be served before the last one is durable,
  * and the new log has to begin after it.
@@ -17,6 +17,7 @@ import { readU64 } from '../fixed-fields.ts';
 import { Keyspace } from '../keyspace.ts';
 import { LeaseTable } from '../lease-table.ts';
 import { endLease } from '../leased-keys.ts';
+import { become } from '../mirror/mirror-control.ts';
 import { definitionBounds, Space, System } from '../ordered-keys.ts';
 import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
 import { SystemState } from '../system-state.ts';
@@ -87,6 +88,7 @@ export function* startOver(
   state.featureLevel = FEATURE_LEVEL;
   retention.beginAt(first);
   retention.setRule(rule);
+  if (keyspace.mirror.state.turn > 0) become(keyspace, { role: 'primary' });
   markRestored(store, { revision: first, at: now });
   endStep();
   yield;

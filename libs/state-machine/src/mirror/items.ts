@@ -1,0 +1,197 @@
+/**
+ * What a mirror applies: a stream of items. The source encodes most of them, and the mirror's gateway
+ * passes them on unread. So this is also the format between two clusters.
+ *
+ *   item: u8 kind
+ *     put         u8+namespace · u16+key · content · more; in place of the ttl: log time of the expiry
+ *     put-chunks  the same, with an empty value · u64 bytes · u32 CRC-32C
+ *     delete      u8+namespace · u16+key · u8 has expired
+ *     chunk       u8+namespace · u32+bytes
+ *     commit      u64 revision of the source
+ *     copy        u64 revision of the source
+ *     copied      u16+place
+ *     sweep       u8+namespace · u16+from
+ *     copy-end
+ *     progress    u64 revision of the source · u64 synced at · u64 drained · u16+problem
+ *     access      u32+document
+ *     retention   u64 age ms · u64 revisions
+ *     definition  id · u8 exists · [u32+body]
+ */
+import {
+  assertNever,
+  ByteReader,
+  type ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  revision,
+  type Revision,
+} from '@kvstore/std';
+import type { Content } from '../commands/content.ts';
+import {
+  readContent,
+  readKey,
+  readMore,
+  text,
+  writeContent,
+  writeMore,
+} from '../commands/wire-fields.ts';
+import { type DefinitionId, readDefinitionId, writeDefinitionId } from '../definition-table.ts';
+import type { UserKey } from '../ordered-keys.ts';
+import type { RetentionRule } from '../retention.ts';
+import { MIRRORS_LEVEL, type MirrorState } from './mirror-table.ts';
+
+/** It takes effect with the next `commit` or `copied`, together with the others before that. */
+export type MirroredChange = UserKey &
+  (
+    | { readonly kind: 'put'; readonly content: MirroredContent }
+    /** The value is the chunks since the last such item. */
+    | {
+        readonly kind: 'put-chunks';
+        readonly content: MirroredContent;
+        readonly bytes: number;
+        readonly checksum: number;
+      }
+    | { readonly kind: 'delete'; readonly hasExpired: boolean }
+  );
+
+export interface MirroredContent extends Omit<Content, 'ttlMs' | 'lease'> {
+  readonly expiresAt: number | undefined;
+}
+
+export type MirrorItem =
+  | MirroredChange
+  | { readonly kind: 'chunk'; readonly namespace: string; readonly bytes: Uint8Array }
+  /** All changes up to this revision have come. */
+  | { readonly kind: 'commit'; readonly revision: Revision }
+  /** A full copy of the keys as of this revision begins. */
+  | { readonly kind: 'copy'; readonly revision: Revision }
+  | { readonly kind: 'copied'; readonly place: string }
+  /** Deletes up to 1,000 keys that the copy has not written. The outcome says where to continue. */
+  | { readonly kind: 'sweep'; readonly namespace: string; readonly from: Uint8Array }
+  | { readonly kind: 'copy-end' }
+  | ({ readonly kind: 'progress' } & Progress)
+  | { readonly kind: 'access'; readonly document: Uint8Array }
+  | { readonly kind: 'retention'; readonly rule: RetentionRule }
+  /** Without a body it is deleted. */
+  | {
+      readonly kind: 'definition';
+      readonly id: DefinitionId;
+      readonly body: Uint8Array | undefined;
+    };
+
+type Progress = Pick<MirrorState, 'sourceRevision' | 'syncedAt' | 'drained' | 'problem'>;
+
+/** The position is the number on the wire. */
+const KINDS = [
+  'put',
+  'put-chunks',
+  'delete',
+  'chunk',
+  'commit',
+  'copy',
+  'copied',
+  'sweep',
+  'copy-end',
+  'progress',
+  'access',
+  'retention',
+  'definition',
+] as const;
+
+export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
+  writer.u8(KINDS.indexOf(item.kind));
+  switch (item.kind) {
+    case 'put':
+    case 'put-chunks': {
+      const { value, contentType, tags, contentEncoding, expiresAt } = item.content;
+      const content = { value, contentType, tags, contentEncoding, ttlMs: expiresAt };
+      writeContent(writer.bytes8(text(item.namespace)).bytes16(item.key), content);
+      writeMore(writer, content);
+      if (item.kind === 'put-chunks') writer.u64(item.bytes).u32(item.checksum);
+      return;
+    }
+    case 'delete':
+      return void writer.bytes8(text(item.namespace)).bytes16(item.key).u8(Number(item.hasExpired));
+    case 'chunk':
+      return void writer.bytes8(text(item.namespace)).bytes32(item.bytes);
+    case 'commit':
+    case 'copy':
+      return void writer.u64(item.revision);
+    case 'copied':
+      return void writer.bytes16(encodeUtf8(item.place));
+    case 'sweep':
+      return void writer.bytes8(text(item.namespace)).bytes16(item.from);
+    case 'copy-end':
+      return;
+    case 'progress':
+      writer.u64(item.sourceRevision).u64(item.syncedAt).u64(item.drained);
+      return void writer.bytes16(encodeUtf8(item.problem));
+    case 'access':
+      return void writer.bytes32(item.document);
+    case 'retention':
+      return void writer.u64(item.rule.ageMs).u64(item.rule.revisions);
+    case 'definition':
+      writeDefinitionId(writer, item.id);
+      return void (item.body === undefined ? writer.u8(0) : writer.u8(1).bytes32(item.body));
+    default:
+      assertNever(item);
+  }
+}
+
+/** Throws `DecodeError`. Byte strings are views. */
+export function decodeMirrorItems(bytes: Uint8Array): readonly MirrorItem[] {
+  const reader = new ByteReader(bytes);
+  const items: MirrorItem[] = [];
+  while (reader.remaining > 0) items.push(readItem(reader));
+  return items;
+}
+
+function readItem(reader: ByteReader): MirrorItem {
+  const kind = KINDS[reader.u8()];
+  switch (kind) {
+    case 'put':
+    case 'put-chunks': {
+      const [namespace, key, content] = [reader.name8(), readKey(reader), readMirrored(reader)];
+      if (kind === 'put') return { kind, namespace, key, content };
+      return { kind, namespace, key, content, bytes: reader.u64(), checksum: reader.u32() };
+    }
+    case 'delete':
+      return { kind, namespace: reader.name8(), key: readKey(reader), hasExpired: reader.flag() };
+    case 'chunk':
+      return { kind, namespace: reader.name8(), bytes: reader.bytes32() };
+    case 'commit':
+    case 'copy':
+      return { kind, revision: revision(reader.u64()) };
+    case 'copied':
+      return { kind, place: decodeUtf8(reader.bytes16()) };
+    case 'sweep':
+      return { kind, namespace: reader.name8(), from: reader.bytes16() };
+    case 'copy-end':
+      return { kind };
+    case 'progress':
+      return {
+        ...{ kind, sourceRevision: revision(reader.u64()), syncedAt: reader.u64() },
+        ...{ drained: reader.u64(), problem: decodeUtf8(reader.bytes16()) },
+      };
+    case 'access':
+      return { kind, document: reader.bytes32() };
+    case 'retention':
+      return { kind, rule: { ageMs: reader.u64(), revisions: reader.u64() } };
+    case 'definition':
+      return {
+        kind,
+        id: readDefinitionId(reader),
+        body: reader.flag() ? reader.bytes32() : undefined,
+      };
+    default:
+      throw new DecodeError('unknown item of a mirror');
+  }
+}
+
+function readMirrored(reader: ByteReader): MirroredContent {
+  const content = readMore(reader, readContent(reader), MIRRORS_LEVEL);
+  const { value, contentType, tags, contentEncoding, ttlMs: expiresAt, lease } = content;
+  if (expiresAt === 'keep' || lease !== undefined) throw new DecodeError('a mirrored lease');
+  return { value, contentType, tags, contentEncoding, expiresAt };
+}

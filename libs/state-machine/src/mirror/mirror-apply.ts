@@ -1,0 +1,209 @@
+/**
+ * Applies the next items of a mirror (`items.ts`). The namespace of the command only names the log.
+ *
+ *   u64 turn · u64 step · u32+items
+ *
+ * Invariants
+ *   1. Exactly once: a command is refused unless it is the next step of the present turn, and the cursor
+ *      moves in the same entry as the keys. A refused item ends the turn, because no later step fits.
+ *   2. A revision of the source is written as one revision. If it is larger than a command, its first
+ *      parts are staged until its end comes.
+ */
+import { assertNever, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
+import { isNamespace } from '../command-validity.ts';
+import {
+  changeDefinition,
+  type DefinitionChange,
+  definitionLevel,
+} from '../commands/change-definition.ts';
+import { deleteRange } from '../commands/delete-range.ts';
+import { setAccess } from '../commands/set-access.ts';
+import { setRetention } from '../commands/set-retention.ts';
+import { onKeyBytesMax } from '../commands/wire-fields.ts';
+import type { WriteType } from '../commands/write-type.ts';
+import type { Write } from '../commands/write.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { after } from '../log-time.ts';
+import { type Outcome, rejected, RejectCode } from '../outcome.ts';
+import { addChunk, applyChanges, discardIncomplete } from './apply-changes.ts';
+import {
+  decodeMirrorItems,
+  type MirroredChange,
+  type MirrorItem,
+  writeMirrorItem,
+} from './items.ts';
+import { isLocalDefinition } from './local-definitions.ts';
+import { MIRROR_CLAIM_MS, MIRRORS_LEVEL, type MirrorState } from './mirror-table.ts';
+
+export interface MirrorApplyCommand extends Write {
+  readonly kind: 'mirror-apply';
+  readonly turn: number;
+  /** 1, 2, 3… within the turn. */
+  readonly step: number;
+  readonly items: Uint8Array;
+}
+
+/** The largest revision has 512 values with 16 tags each, which is less than 20 parts. */
+const STAGED_PARTS_MAX = 64;
+/** Room for the key in the outcome of a sweep. */
+const LONGEST_KEY = new Uint8Array(1_024);
+const ORIGIN = {
+  namespace: 'default',
+  principal: 'mirror',
+  idempotencyKey: undefined,
+  digest: 0,
+} as const;
+
+export const mirrorApply: WriteType<MirrorApplyCommand> = {
+  number: 21,
+  level: () => MIRRORS_LEVEL,
+  bytesMax: ({ items }) => onKeyBytesMax(LONGEST_KEY, []) + items.length,
+  encode: (writer, { turn, step, items }) => void writer.u64(turn).u64(step).bytes32(items),
+  decode: (reader, origin) => ({
+    ...{ kind: 'mirror-apply', ...origin, idempotencyKey: undefined, digest: 0 },
+    ...{ turn: reader.u64(), step: reader.u64(), items: reader.bytes32() },
+  }),
+  invalidReason: () => undefined,
+  apply(keyspace, { turn, step, items }) {
+    const { mirror, revision, logTime } = keyspace;
+    const { state } = mirror;
+    if (state.holder === '' || turn !== state.turn || step !== state.step + 1) {
+      const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
+      return rejected(RejectCode.conditionFailed, revision, detail);
+    }
+    const outcome = new Step(keyspace).apply(items);
+    if (outcome.kind === 'rejected') mirror.update({ turn: turn + 1, holder: '' });
+    else mirror.update({ step, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
+    return outcome;
+  },
+};
+
+class Step {
+  readonly #keyspace: Keyspace;
+  #pending: MirroredChange[] = [];
+  /** Stored once, at the end. */
+  #cursor: MirrorState['cursor'];
+  #outcome: Outcome;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+    this.#cursor = keyspace.mirror.state.cursor;
+    this.#outcome = { kind: 'mirrored', turn: keyspace.mirror.state.turn };
+  }
+
+  apply(bytes: Uint8Array): Outcome {
+    let invalid: string | undefined;
+    for (const item of itemsOf(bytes) ?? [undefined]) {
+      invalid = item === undefined ? 'items that cannot be decoded' : this.#applyItem(item);
+      if (invalid !== undefined) break;
+    }
+    invalid ??= this.#stage();
+    const { mirror, revision } = this.#keyspace;
+    mirror.update({ cursor: this.#cursor });
+    if (invalid === undefined) return this.#outcome;
+    return rejected(RejectCode.invalidArgument, revision, invalid);
+  }
+
+  /** Returns why it is invalid. */
+  #applyItem(item: MirrorItem): string | undefined {
+    const keyspace = this.#keyspace;
+    const { mirror } = keyspace;
+    const { copy } = mirror.state;
+    switch (item.kind) {
+      case 'put':
+      case 'put-chunks':
+      case 'delete':
+        return void this.#pending.push(item);
+      case 'chunk':
+        return addChunk(keyspace, item.namespace, item.bytes);
+      case 'commit': {
+        if (copy !== undefined || item.revision <= this.#cursor) return 'a revision out of order';
+        const invalid = this.#flush();
+        if (invalid === undefined) this.#cursor = item.revision;
+        return invalid;
+      }
+      case 'copy':
+        this.#pending = [];
+        discardIncomplete(keyspace);
+        this.#cursor = item.revision;
+        mirror.update({ copy: { notAfter: keyspace.revision, place: '' } });
+        return undefined;
+      case 'copied': {
+        if (copy === undefined) return 'keys without a copy';
+        const invalid = this.#flush();
+        if (invalid === undefined) mirror.update({ copy: { ...copy, place: item.place } });
+        return invalid;
+      }
+      case 'sweep': {
+        const { namespace, from } = item;
+        if (copy === undefined || !isNamespace(namespace)) return 'an invalid sweep';
+        const range = { namespace, from, to: undefined, notAfter: copy.notAfter };
+        this.#outcome = deleteRange.apply(keyspace, { kind: 'delete-range', ...ORIGIN, ...range });
+        return undefined;
+      }
+      case 'copy-end':
+        mirror.update({ copy: undefined });
+        return undefined;
+      case 'progress': {
+        const { sourceRevision, syncedAt, drained, problem } = item;
+        mirror.update({ sourceRevision, syncedAt, drained, problem });
+        return undefined;
+      }
+      case 'access': {
+        if (compareBytes(item.document, keyspace.access.stored.document) === 0) return undefined;
+        const rules = { replaces: keyspace.access.revision, document: item.document };
+        return this.#run(setAccess, { kind: 'set-access', ...ORIGIN, ...rules });
+      }
+      case 'retention':
+        return this.#run(setRetention, { kind: 'set-retention', ...ORIGIN, ...item.rule });
+      case 'definition': {
+        const { id, body } = item;
+        if (isLocalDefinition(id) || definitionLevel(id) > keyspace.featureLevel) {
+          return `a definition of the kind ${id.kind} cannot be copied`;
+        }
+        const change: DefinitionChange = body ? { kind: 'set', body } : { kind: 'delete' };
+        const command = { ...ORIGIN, id, ifVersion: undefined, change };
+        return this.#run(changeDefinition, { kind: 'change-definition', ...command });
+      }
+      default:
+        return assertNever(item);
+    }
+  }
+
+  #run<Command extends Write>(type: WriteType<Command>, command: Command): string | undefined {
+    const invalid = type.invalidReason(command);
+    if (invalid !== undefined) return invalid;
+    const outcome = type.apply(this.#keyspace, command);
+    return outcome.kind === 'rejected' ? outcome.detail : undefined;
+  }
+
+  #flush(): string | undefined {
+    const { mirror } = this.#keyspace;
+    let changes = this.#pending;
+    this.#pending = [];
+    if (mirror.state.stagedParts > 0) {
+      const staged = mirror.takeStaged().flatMap(decodeMirrorItems) as MirroredChange[];
+      changes = staged.concat(changes);
+    }
+    return applyChanges(this.#keyspace, changes);
+  }
+
+  #stage(): string | undefined {
+    const { mirror } = this.#keyspace;
+    if (this.#pending.length === 0) return undefined;
+    if (mirror.state.stagedParts === STAGED_PARTS_MAX) return 'a revision that is too large';
+    const writer = new ByteWriter();
+    for (const change of this.#pending) writeMirrorItem(writer, change);
+    mirror.stage(writer.finish());
+    return undefined;
+  }
+}
+
+function itemsOf(bytes: Uint8Array): readonly MirrorItem[] | undefined {
+  try {
+    return decodeMirrorItems(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

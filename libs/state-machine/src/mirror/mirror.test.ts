@@ -1,0 +1,207 @@
+import { assert, ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
+import type { Command } from '../commands/command.ts';
+import { change, quota } from '../definitions.test-support.ts';
+import { del, put, TestMachine, write } from '../machine.test-support.ts';
+import { RejectCode } from '../outcome.ts';
+import { decodeResult } from '../queries/query.ts';
+import { encodeQuotaLimits, quotaId } from '../quota-table.ts';
+import { startOver } from '../restore/start-over.ts';
+import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../sink-cursors.ts';
+import { type MirrorItem, writeMirrorItem } from './items.ts';
+import { holdName } from './local-definitions.ts';
+import type { MirrorAction } from './mirror-control.ts';
+import { MIRROR_CLAIM_MS, type MirrorState } from './mirror-table.ts';
+
+const BASE = revision(2 ** 44);
+const NOTHING = new Uint8Array(0);
+const FOLLOW = {
+  ...({ kind: 'follow', role: 'standby', source: 'a', sourceLineage: 0 } as const),
+  ...{ namespace: '', prefix: NOTHING, base: BASE, discards: false },
+};
+const FORCE = { kind: 'promote', how: { kind: 'forced' } } as const;
+const REFUSED = { code: RejectCode.conditionFailed };
+const INVALID = { code: RejectCode.invalidArgument };
+
+const control = (action: MirrorAction): Command => ({ kind: 'mirror-control', ...write, action });
+const commit = (at: number): MirrorItem => ({ kind: 'commit', revision: revision(at) });
+const at = (key: string) => ({ namespace: 'default', key: encodeUtf8(key) });
+const contentOf = (value: string, expiresAt?: number) => ({
+  ...{ value: encodeUtf8(value), contentType: 'text/plain', tags: [], expiresAt },
+});
+const set = (key: string, value: string, expiresAt?: number): MirrorItem => ({
+  ...{ kind: 'put', ...at(key), content: contentOf(value, expiresAt) },
+});
+
+class Store extends TestMachine {
+  constructor() {
+    super();
+    this.raise();
+  }
+
+  get state(): MirrorState {
+    const state = decodeResult(
+      'mirror',
+      this.machine.query({ kind: 'mirror' }, () => false),
+    );
+    assert('role' in state, 'a role has no revision');
+    return state;
+  }
+
+  do(action: MirrorAction) {
+    return this.run([control(action)])[0];
+  }
+
+  next(...items: readonly MirrorItem[]): Command {
+    const writer = new ByteWriter();
+    for (const item of items) writeMirrorItem(writer, item);
+    const { turn, step } = this.state;
+    return { kind: 'mirror-apply', ...write, turn, step: step + 1, items: writer.finish() };
+  }
+
+  step(...items: readonly MirrorItem[]) {
+    return this.run([this.next(...items)])[0];
+  }
+}
+
+function standby(): Store {
+  const store = new Store();
+  store.run([control(FOLLOW), control({ kind: 'claim', holder: 'one' })]);
+  store.step({ kind: 'copy-end' });
+  return store;
+}
+
+test('a step is applied once, in its order, and only within its turn', () => {
+  const store = standby();
+  const first = store.next(set('a', '1'), commit(1));
+  expect(store.run([first, first])).toMatchObject([{ kind: 'mirrored' }, REFUSED]);
+  const late = store.next(set('a', 'late'), commit(2));
+  expect(store.do({ kind: 'claim', holder: 'two' })).toMatchObject(REFUSED);
+  store.clock(MIRROR_CLAIM_MS);
+  store.do({ kind: 'claim', holder: 'two' });
+  store.step(set('b', '2'), commit(2));
+  expect(store.run([late])).toMatchObject([REFUSED]);
+  expect(store.step(set('a', 'again'), commit(2))).toMatchObject(INVALID);
+  expect(store.get('a')).toMatchObject({ version: 1, modRevision: BASE + 1 });
+  expect(store.state.cursor).toBe(2);
+});
+
+test('a revision in several commands appears at once, also across a restart, or not at all', () => {
+  const store = standby();
+  store.step(set('a', '1'));
+  store.restart();
+  store.step(set('b', '2'));
+  expect(store.text('a')).toBe('not-found');
+  store.step(set('c', '3'), commit(1), set('lost', ''));
+  expect(['a', 'b', 'c'].map((key) => store.text(key, BASE + 1))).toEqual(['1', '2', '3']);
+  store.do({ kind: 'claim', holder: 'one' });
+  store.step(commit(2));
+  expect(store.machine.statistics.keys).toBe(3);
+});
+
+test('expiry is absolute, chunks become one value, and a quota refuses nothing', () => {
+  const store = standby();
+  const body = encodeQuotaLimits({ keys: 1, bytes: 1 });
+  const chunk = (text: string): MirrorItem => ({
+    kind: 'chunk',
+    ...at(''),
+    bytes: encodeUtf8(text),
+  });
+  const large = (key: string, expiresAt?: number): MirrorItem => ({
+    ...{ kind: 'put-chunks', ...at(key), content: contentOf('', expiresAt), bytes: 4, checksum: 7 },
+  });
+  store.step({ kind: 'definition', id: quotaId('default'), body });
+  store.clock(1_000);
+  store.step(set('a', '1', 3_000), commit(1), chunk('ab'));
+  store.step(chunk('cd'), large('b'), commit(2), chunk('abcd'), large('past', 1_000), commit(3));
+  expect(store.get('a')).toMatchObject({ expiresAt: 3_000 });
+  expect([store.text('b'), store.text('past')]).toEqual(['abcd', 'not-found']);
+  expect(store.machine.staged.uploads).toBe(0);
+  expect(store.machine.quotas).toMatchObject([{ keys: 2 }]);
+  expect(store.step(chunk('ab'), large('short'), commit(4))).toMatchObject(INVALID);
+});
+
+test('invalid items write nothing of their revision, and end the turn', () => {
+  const store = standby();
+  const refused = store.step(set('a', '1'), commit(1), set('b', ''), set('b', ''), commit(2));
+  expect([refused, store.text('b'), store.state.cursor]).toMatchObject([INVALID, 'not-found', 1]);
+  expect(store.step(commit(3))).toMatchObject(REFUSED);
+  store.do({ kind: 'claim', holder: 'two' });
+  const garbage = { ...store.next(), items: Uint8Array.of(99) };
+  expect(store.run([garbage])).toMatchObject([INVALID]);
+});
+
+test('a full copy removes the keys that it has not written, and cannot be promoted before its end', () => {
+  const store = standby();
+  store.step(set('gone', ''), set('kept', '1'), commit(1));
+  store.step({ kind: 'copy', revision: revision(9) }, set('kept', '2'), {
+    kind: 'copied',
+    place: 'p',
+  });
+  expect(store.do(FORCE)).toMatchObject(REFUSED);
+  store.step({ kind: 'sweep', namespace: 'default', from: NOTHING }, { kind: 'copy-end' });
+  store.do(FORCE);
+  expect([store.text('gone'), store.text('kept')]).toEqual(['not-found', '2']);
+  expect(store.state).toMatchObject({ role: 'primary', cursor: 9, isForced: true });
+});
+
+test('a planned promotion needs all writes before that very demotion, and ends the turn', () => {
+  const store = standby();
+  const promote = { kind: 'promote', how: { kind: 'drained', turn: 3 } } as const;
+  const progress = {
+    kind: 'progress',
+    sourceRevision: revision(0),
+    syncedAt: 1,
+    problem: '',
+  } as const;
+  store.step({ ...progress, drained: 1 });
+  expect(store.do(promote)).toMatchObject(REFUSED);
+  store.step({ ...progress, drained: 3 });
+  const late = store.next(set('a', 'late'), commit(1));
+  store.do(promote);
+  expect(
+    store.run([late, put('b', ''), { kind: 'lease-grant', ...write, ttlMs: 1_000 }]),
+  ).toMatchObject([REFUSED, { revision: BASE + 1 }, { lease: BASE + 1 }]);
+});
+
+test('only a primary takes writes, and a retry of an applied one still gets its outcome', () => {
+  const store = new Store();
+  const [applied, refused] = [
+    put('a', '', { idempotencyKey: 'x' }),
+    put('b', '', { idempotencyKey: 'y' }),
+  ];
+  const own = change({ kind: 'audit-anchors', namespace: '', name: 'g' }, { kind: 'delete' });
+  store.run([applied, control({ kind: 'demote', copied: revision(0) })]);
+  store.restart();
+  const writes = [refused, del('a'), quota({ keys: 1 }), control({ kind: 'restore' })];
+  expect(store.run(writes)).toMatchObject(writes.map(() => ({ code: RejectCode.notPrimary })));
+  expect(store.run([applied, own])).toMatchObject([
+    { revision: 1 },
+    { kind: 'definition-changed' },
+  ]);
+  expect(store.do(FOLLOW)).toMatchObject({
+    ...REFUSED,
+    detail: 'the store is not empty (keys: 1)',
+  });
+  expect(store.run([control(FORCE), refused])[1]).toMatchObject({ revision: 2 });
+});
+
+test('a store that starts over has another lineage, and one from the files of a standby is a primary', () => {
+  const store = new Store();
+  store.do({ kind: 'restore' });
+  store.run([{ kind: 'advance-revision', ...write, to: revision(9) }]);
+  store.machine.passOverLost();
+  expect(store.state.lineage).toBe(3);
+  const copy = standby();
+  Array.from(startOver(copy.store, revision(BASE + 9), logTimeMs(1)));
+  copy.restart();
+  expect(copy.state).toMatchObject({ role: 'primary', source: '' });
+});
+
+test('the hold of a standby outlasts a long outage', () => {
+  const store = new Store();
+  const body = encodeSinkBody({ mode: 'active', cursor: revision(1), rest: NOTHING });
+  const id = { kind: SINK_KIND, namespace: '', name: holdName('0123456789abc') };
+  store.run([change(id, { kind: 'set', body }), put('a', '1'), put('a', '2'), put('a', '3')]);
+  store.clock(9 * HOLD_MAX.ageMs);
+  expect(store.machine.retained.oldest).toBe(1);
+});

@@ -1,0 +1,13 @@
+/** The refusal of a store that takes no writes. */
+import type { Keyspace } from '../keyspace.ts';
+import { rejected, RejectCode, type Rejected } from '../outcome.ts';
+
+const ROLES = {
+  demoted: 'this store was demoted',
+  standby: 'this store is a standby',
+  edge: 'this store is an edge',
+} as const;
+
+export function notPrimary({ revision }: Keyspace, role: keyof typeof ROLES): Rejected {
+  return rejected(RejectCode.notPrimary, revision, `${ROLES[role]}, and takes no writes`);
+}

@@ -1,0 +1,43 @@
+/** Which writes a store refuses unless it is a primary. A new kind of write does not compile until it is listed. */
+import type { WriteCommand } from '../commands/command.ts';
+import type { Keyspace } from '../keyspace.ts';
+import type { Rejected } from '../outcome.ts';
+import { isLocalDefinition } from './local-definitions.ts';
+import { notPrimary } from './not-primary.ts';
+
+export function refusedByRole(keyspace: Keyspace, command: WriteCommand): Rejected | undefined {
+  const { role } = keyspace.mirror.state;
+  if (role === 'primary' || isAllowed(keyspace, command, role === 'edge')) return undefined;
+  return notPrimary(keyspace, role);
+}
+
+/** An edge has users and definitions of its own. A standby has those of its source. */
+function isAllowed({ access }: Keyspace, command: WriteCommand, isEdge: boolean): boolean {
+  switch (command.kind) {
+    case 'put':
+    case 'delete':
+    case 'set-ttl':
+    case 'delete-range':
+    case 'transaction':
+    case 'lease-grant':
+    case 'lease-keep-alive':
+    case 'lease-revoke':
+    case 'upload-begin':
+    case 'upload-chunk':
+    case 'put-upload':
+    case 'advance-revision':
+      return false;
+    case 'set-retention':
+      return isEdge;
+    // The first rules come from the configuration.
+    case 'set-access':
+      return isEdge || access.revision === 0;
+    case 'change-definition':
+      return isEdge || command.change.kind === 'claim' || isLocalDefinition(command.id);
+    case 'upload-discard':
+    case 'compact':
+    case 'mirror-apply':
+    case 'mirror-control':
+      return true;
+  }
+}
