@@ -25,7 +25,6 @@ const NATS = '@nats-io/nats-core';
 const LARGE = [
   ...[NEST, 'fastify', 'typeorm', NATS, 'zod', 'graphql', 'yaml', 'jose', 'ldapts', 'ws'],
   ...['@opentelemetry/api', '@aws-sdk/client-s3', 'libs/backup', 'libs/audit', 'libs/sinks'],
-  'ajv',
 ];
 
 test.each([
@@ -50,6 +49,8 @@ test.each([
   expect(put.status).toBe(201);
   const lines = readFileSync(join(directory.path, 'loaded.txt'), 'utf8').split('\n');
   expect(await cluster.stop()).toBe(0);
+  // Why by file: Fastify has ajv, too.
+  expect(lines.filter((line) => /validated-writes|schemas.worker/.test(line))).toEqual([]);
 
   const packagesByChunk = JSON.parse(
     readFileSync(join(root, 'dist/chunks.json'), 'utf8'),

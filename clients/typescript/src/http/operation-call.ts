@@ -26,6 +26,12 @@ export type ReplyOf<Name extends OperationName> = Operations[Name]['reply'];
 type Fields = Record<string, unknown>;
 
 const ENTRY = 'application/vnd.kvstore.entry+json';
+/** They change nothing, so they are retried like any read. */
+const READS_WITH_A_BODY: ReadonlySet<OperationName> = new Set([
+  'BatchGet',
+  'SchemaCheck',
+  'SchemaValidate',
+]);
 
 interface Conditions {
   readonly exists?: boolean;
@@ -84,7 +90,7 @@ export function callOf<Name extends OperationName>(
   const headers: Record<string, string> = {};
   const key = once ? take('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
-  const writes = method !== 'GET' && name !== 'BatchGet';
+  const writes = method !== 'GET' && !READS_WITH_A_BODY.has(name);
   const sort = { writes, needsKey: once && key === '' };
   if (body === '*') {
     headers['content-type'] = 'application/json';

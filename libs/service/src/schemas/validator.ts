@@ -3,8 +3,8 @@
  * value 25 ms. One that needs more starts again on the second, where it has a second and delays only other slow work.
  *
  * Invariants
- *   1. A value holds up the first thread once, for 30 ms at most. A flow with three such values under way uses only
- *      the second thread until one is done.
+ *   1. A value holds up the first thread once, for 30 ms if the thread has a core. A flow with three such values
+ *      under way uses only the second thread until one is done.
  *   2. Each queue is bounded, and work whose request has timed out is dropped.
  */
 import { once } from 'node:events';
@@ -117,6 +117,7 @@ class Lane {
   readonly #onOverrun: (job: Job) => void;
   #queue: Queued[] = [];
   #isDraining = false;
+  #isClosed = false;
   #worker: Worker | undefined;
   #lastTask: Promise<unknown> = Promise.resolve();
 
@@ -155,7 +156,7 @@ class Lane {
   }
 
   async close(): Promise<void> {
-    for (const { settle } of this.#queue.splice(0)) settle(LATE);
+    this.#isClosed = true;
     await this.#lastTask;
     await this.#worker?.terminate();
     this.#worker = undefined;
@@ -191,7 +192,7 @@ class Lane {
     for (const job of this.#queue) {
       if (batch.length === valuesMax || bytes >= BATCH.bytes) break;
       taken += 1;
-      if (job.endMs <= nowMs) job.settle(LATE);
+      if (job.endMs <= nowMs || this.#isClosed) job.settle(LATE);
       else if (!this.#admits(job)) job.settle('declined');
       else {
         batch.push(job);

@@ -2,6 +2,7 @@
 import { type Failure, failure, Limits } from '@kvstore/contract';
 import { textOf } from '../operations/entry.ts';
 import type { CurrentSchema } from './stored-schema.ts';
+import { shortName } from './worker/json.ts';
 import type { Mismatch } from './worker/task.ts';
 
 export interface Violation extends Mismatch {
@@ -36,7 +37,7 @@ export function violationFailure({ key, prefix, version, pointer, detail }: Viol
   const schema = `version ${version} of the schema of ${JSON.stringify(prefix)}`;
   return failure(
     'SCHEMA_VIOLATION',
-    `Nothing was changed: ${JSON.stringify(key)} does not match ${schema}: ${detail}.`,
+    `Nothing was changed: ${JSON.stringify(shortName(key))} does not match ${schema}: ${detail}.`,
     { extra: { key, prefix, schema_version: version, pointer } },
   );
 }

@@ -12,6 +12,8 @@ import type { Task, Validated, ValidateTask, Vetted, VetTask } from './task.ts';
 /** Values share one timer if they begin within this time. Why: a timer starts a thread. */
 const SLICE_MS = 5;
 const VET_MS = 4_000;
+/** Of a value whose time ran out while the thread waited for a core. */
+const ATTEMPTS_MAX = 4;
 /** Of the texts of compiled schemas. Their code is many times as large. */
 const COMPILED_CHARACTERS_MAX = 1024 * 1024;
 
@@ -28,7 +30,10 @@ parentPort?.on('message', (task: Task) => {
 function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
   const validators = schemas.map(compiledFor);
   const verdicts: Validated[number][] = [];
+  /** The value that was stopped last. */
+  let stopped = { at: -1, attempts: 0, cpuMs: 0 };
   while (verdicts.length < items.length) {
+    const before = process.threadCpuUsage();
     const isDone = within(limitMs + SLICE_MS, () => {
       const endMs = performance.now() + SLICE_MS;
       do {
@@ -37,7 +42,13 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
         verdicts.push('json' in read ? (validators[schema] as Validate)(read.json) : read);
       } while (verdicts.length < items.length && performance.now() < endMs);
     });
-    if (!isDone && verdicts.length < items.length) return [...verdicts, 'overrun'];
+    if (isDone || verdicts.length === items.length) continue;
+    if (stopped.at !== verdicts.length) stopped = { at: verdicts.length, attempts: 0, cpuMs: 0 };
+    stopped.attempts += 1;
+    const { user, system } = process.threadCpuUsage(before);
+    stopped.cpuMs += (user + system) / 1_000;
+    if (stopped.cpuMs >= limitMs / 2 || stopped.attempts === ATTEMPTS_MAX)
+      return [...verdicts, 'overrun'];
   }
   return verdicts;
 }

@@ -3,6 +3,7 @@ import 'reflect-metadata';
 import { gzipSync } from 'node:zlib';
 import type { ServiceError } from '@grpc/grpc-js';
 import { KvClient } from '@kvstore/client';
+import { longTest } from '@kvstore/testing';
 import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
@@ -163,7 +164,7 @@ test('a pattern that backtracks is stopped, and other requests are answered mean
   expect(same?.mod_revision).toBeGreaterThan(next?.mod_revision ?? Infinity);
 });
 
-test('alternatives that multiply with the depth of a value are stopped', async () => {
+longTest()('alternatives that multiply with the depth of a value are stopped', async () => {
   const inner = { type: 'array', items: { $ref: '#' } };
   await setSchema('p/', { anyOf: [inner, inner, inner] });
   const answer = await put('p/a', `${'['.repeat(60)}1${']'.repeat(60)}`);
@@ -171,14 +172,17 @@ test('alternatives that multiply with the depth of a value are stopped', async (
   expect((await put('p/a', '[[]]')).status).toBe(201);
 });
 
-test('uniqueItems on a long array is stopped', async () => {
+longTest()('uniqueItems on a long array is stopped', async () => {
   await setSchema('p/', { uniqueItems: true });
   const items = Array.from({ length: 40_000 }, (_, n) => [n]);
   expect(problemOf(await put('p/a', JSON.stringify(items))).detail).toMatch(/uniqueItems/);
 });
 
-test('a write whose time runs out during its validation says that nothing was changed', async () => {
-  await setSchema('p/', BACKTRACKS);
-  const answer = await gateway.put(`${KEYS}p/a?timeout=200ms`, ENDLESS);
-  expect(problemOf(answer).code).toBe('DEADLINE_EXCEEDED');
-});
+longTest()(
+  'a write whose time runs out during its validation says that nothing was changed',
+  async () => {
+    await setSchema('p/', BACKTRACKS);
+    const answer = await gateway.put(`${KEYS}p/a?timeout=200ms`, ENDLESS);
+    expect(problemOf(answer).code).toBe('DEADLINE_EXCEEDED');
+  },
+);
