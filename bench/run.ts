@@ -6,6 +6,7 @@ import { benchCompare } from './compare.ts';
 import { benchCount } from './count.ts';
 import { benchEngine } from './engine.ts';
 import { benchIdle } from './idle.ts';
+import { benchIndexes } from './indexes.ts';
 import { benchLog } from './log.ts';
 import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
@@ -25,6 +26,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   peers: benchPeers,
   compare: benchCompare,
   count: benchCount,
+  indexes: benchIndexes,
   watch: benchWatch,
   sinks: benchSinks,
   client: benchClient,

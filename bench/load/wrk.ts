@@ -42,7 +42,17 @@ export async function runWrk(run: WrkRun, teardown: Teardown): Promise<ToolResul
 
 const RESULT = 'result: ';
 
-/** `done` sees what wrk prints, and the percentiles that it does not print. */
+/** The end of every script. `done` sees what wrk prints, and the percentiles that it does not print. */
+export const WRK_REPORT = `function done(summary, latency)
+  local errors = summary.errors
+  io.write(string.format(
+    '${RESULT}{"requests":%d,"bytes":%d,"micros":%d,"errors":%d,"status":%d,"p50":%d,"p95":%d,"p99":%d}\\n',
+    summary.requests, summary.bytes, summary.duration,
+    errors.connect + errors.read + errors.write + errors.timeout, errors.status,
+    latency:percentile(50), latency:percentile(95), latency:percentile(99)))
+end
+`;
+
 function lua(list: string, method: string): string {
   return `
 local requests = {}
@@ -55,15 +65,7 @@ end
 function request()
   return requests[math.random(#requests)]
 end
-function done(summary, latency)
-  local errors = summary.errors
-  io.write(string.format(
-    '${RESULT}{"requests":%d,"bytes":%d,"micros":%d,"errors":%d,"status":%d,"p50":%d,"p95":%d,"p99":%d}\\n',
-    summary.requests, summary.bytes, summary.duration,
-    errors.connect + errors.read + errors.write + errors.timeout, errors.status,
-    latency:percentile(50), latency:percentile(95), latency:percentile(99)))
-end
-`;
+${WRK_REPORT}`;
 }
 
 interface Summary {

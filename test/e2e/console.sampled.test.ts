@@ -212,6 +212,17 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     },
   );
 
+  longTest()('indexes are listed, a failed one with its cause', async () => {
+    await kv.put('indexed/a', { mail: 1 });
+    await kv.call('IndexAdd', { name: 'mail', prefix: 'indexed/', fields: ['/mail'] });
+    await kv.call('IndexAdd', { name: 'number', prefix: 'indexed/', fields: ['number:/mail'] });
+    await page.click('Indexes');
+    await page.shows('number default/indexed/* number:/mail no ready 1');
+    await page.shows('"indexed/a": /mail has the type number, not string');
+    await page.look('indexes');
+    await kv.delete('indexed/a');
+  });
+
   longTest()('a sink is added, paused and removed', async () => {
     await page.click('Sinks');
     await page.fill('Name', 'billing');

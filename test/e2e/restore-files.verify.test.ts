@@ -59,6 +59,7 @@ async function contentOf(rest: string) {
     ...{ namespaces, ageSeconds, quotas: (await kv.call('Status', {})).quotas },
     schemas: (await kv.call('SchemaList', {})).schemas,
     refusal: await kv.put('checked/a', 1).catch(({ code }: { code: string }) => code),
+    indexed: (await kv.call('IndexQuery', { name: 'tag' })).entries?.map(({ key }) => key),
     sinks: (await kv.call('SinkList', {})).sinks?.map(({ name, state }) => `${name} ${state}`),
   };
 }
@@ -82,6 +83,7 @@ test('a point after the backup equals its restore through the log, also on nodes
   await kv.put('checked/old', 1);
   await kv.call('SchemaSet', { prefix: 'checked/', schema: 'false' });
   await write(0);
+  await kv.call('IndexAdd', { name: 'tag', fields: ['tag:round'] });
   await backUp(old);
   await write(1);
   await writeMarkers(old.rest, 'large');
@@ -118,6 +120,7 @@ test('a point after the backup equals its restore through the log, also on nodes
     schemas: [{ prefix: 'checked/' }],
     refusal: 'SCHEMA_VIOLATION',
   });
+  expect(expected.indexed?.length).toBeGreaterThan(5);
   expect(expected.sinks).toEqual(['old paused']);
   await byLog.stop();
 

@@ -304,6 +304,35 @@ test('a protected store comes back protected, with its settings, and a lock stay
   await node.stop();
 });
 
+longTest()(
+  'indexes are built again, and one that would refuse a key stops the restore first',
+  async () => {
+    const old = await start('old');
+    let kv = new KvClient(old.rest, { timeout: '60s' });
+    await Promise.all(Array.from({ length: 600 }, (_, n) => kv.put(`u/${n}`, { n, team: 'a' })));
+    await kv.call('IndexAdd', { name: 'n', prefix: 'u/', fields: ['number:/n'], unique: true });
+    expect(backup(old, 'now').status).toBe(0);
+    await old.stop();
+    const node = await start('new');
+    kv = new KvClient(node.rest, { timeout: '60s' });
+    await kv.call('IndexAdd', { name: 'team', fields: ['/team'], unique: true });
+    await kv.call('IndexAdd', { name: 'own', fields: ['/team'] });
+    expect(backup(node, 'restore').stderr).toMatch(
+      /Nothing was changed: the index team .*two keys/,
+    );
+    await kv.call('IndexRemove', { name: 'team' });
+    expect(backup(node, 'restore').status).toBe(0);
+    const isReady = async () => (await kv.call('IndexGet', { name: 'n' })).index?.state === 'ready';
+    await eventually('it is built', isReady);
+    expect(await kv.call('IndexList', {})).toMatchObject({
+      indexes: [{ keys: 600 }, { keys: 600 }],
+    });
+    expect(await kv.findOne('n', 599)).toMatchObject({ key: 'u/599' });
+    await expect(kv.put('u/x', { n: 1 })).rejects.toMatchObject({ code: 'UNIQUE_VIOLATION' });
+    await node.stop();
+  },
+);
+
 longTest()('a wrong key harms nothing', async () => {
   const old = await start('old');
   await fetch(old.url('a'), { method: 'PUT', body: '1' });

@@ -30,9 +30,13 @@ import {
   type DefinitionChange,
   type Encodable,
   encodeCommand as encode,
+  encodeIndexSpec,
   encodeQuotaLimits,
   encodeSinkBody,
   EXEMPT,
+  INDEXES_LEVEL,
+  indexId,
+  type IndexSpec,
   type MirrorAction,
   type MirrorItem,
   type MirrorState,
@@ -52,7 +56,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14;
   readonly hasLives: boolean;
 }
 
@@ -72,6 +76,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-11': { level: 11, hasLives: true },
   'level-12': { level: 12, hasLives: true },
   'level-13': { level: 13, hasLives: true },
+  'level-14': { level: 14, hasLives: true },
 };
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
@@ -241,7 +246,39 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       writeMirrorItem(items, item);
     return { kind: 'mirror-apply', ...write, turn, step: step + 1, items: items.finish() };
   };
+  const changeIndex = (): Encodable => {
+    const fields = pick<IndexSpec['fields']>(
+      [{ type: 'string', path: '/s' }],
+      [{ type: 'number', path: '/n/0' }],
+      [
+        { type: 'tag', path: 'team' },
+        { type: 'boolean', path: '/b' },
+      ],
+    );
+    const spec = { prefix: encodeUtf8(pick('j', 'j', '')), fields, isUnique: pick(true, false) };
+    const set = { kind: 'set', body: encodeIndexSpec(spec) } as const;
+    return {
+      ...{ kind: 'change-definition', principal: 'alice', namespace: 'default', ...NOT_ONCE },
+      ...{ id: indexId('indexed', pick('a', 'b', 'c')), ifVersion: undefined },
+      change: pick<DefinitionChange>(set, set, set, { kind: 'delete' }),
+    };
+  };
+  const putJson = (): Encodable => {
+    const number = pick('0', '-0.0', '1e2', '-12.50', '"1"', `${random.below(500)}`);
+    const text = pick('é', '\\u00e9', '\\ud83d', `${random.below(500)}`, `${random.below(500)}`);
+    const rest = pick('}', '}', '}', '}', ',"s":1}', '', `}${' '.repeat(70_000)}`);
+    return {
+      ...{ kind: 'put', principal: 'alice', namespace: 'indexed', ...NOT_ONCE, conditions: [] },
+      key: encodeUtf8(`j${random.below(30)}`),
+      value: encodeUtf8(`{"s":"${text}","n":[${number}],"b":${pick(true, false, null)}${rest}`),
+      ...{ contentType: '', tags: pick([], [{ name: 'team', value: 'ö' }]) },
+      ttlMs: 1 + random.below(10 * HOUR_MS),
+    };
+  };
   const command = (writer: ByteWriter): void => {
+    if (level >= INDEXES_LEVEL && random.below(4) === 0) {
+      return encodeCommand(writer, random.below(8) === 0 ? changeIndex() : putJson());
+    }
     if (level >= SCHEMAS_LEVEL && random.below(15) === 0)
       return encodeCommand(writer, underSchema());
     if (level === MIRRORS_LEVEL && index > 150 && random.below(3) === 0)

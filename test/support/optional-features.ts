@@ -20,11 +20,12 @@ export async function optionalFeatures(folder: string): Promise<Record<string, s
   };
 }
 
-/** The metrics of requests, quotas and sinks begin with the first of each. */
+/** The metrics of requests, indexes, quotas and sinks begin with the first of each. */
 export async function useOptionalFeatures(url: string): Promise<void> {
   const put = (path: string, body: string) =>
     fetch(`${url}/api/v1/${path}`, { method: 'PUT', body });
   await put('keys/a', 'a');
+  await put('admin/indexes/team', '{"fields":["tag:team"]}');
   await put('admin/quotas/default', '{"keys":9}');
   await put('admin/sinks/all', '{"destination":"hook"}');
 }

@@ -6,6 +6,7 @@ import { BackupsView } from './backups/backups-view.tsx';
 import { ClusterView } from './cluster/cluster-view.tsx';
 import { linkTo } from './keys/address.ts';
 import { othersWithDrafts, useDrafts } from './keys/drafts.ts';
+import { IndexesView } from './indexes-view.tsx';
 import { KeysView } from './keys/keys-view.tsx';
 import { LocksView } from './locks-view.tsx';
 import { MembersView } from './members-view.tsx';
@@ -28,6 +29,7 @@ interface View {
 const VIEWS: readonly View[] = [
   { title: 'Cluster', needs: ['cluster:read'], Content: ClusterView },
   { title: 'Keys', needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'], Content: KeysView },
+  { title: 'Indexes', needs: ['cluster:read'], Content: IndexesView },
   { title: 'Watch', needs: ['kvstore:read'], Content: WatchView },
   { title: 'Sinks', needs: ['cluster:read'], Content: SinksView },
   { title: 'Locks', needs: ['kvstore:list'], Content: LocksView },

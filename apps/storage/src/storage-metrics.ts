@@ -1,7 +1,7 @@
 /** Metrics of the replica. They are read at each scrape. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import type { Quota, SinkLag } from '@kvstore/state-machine';
+import type { IndexSummary, Quota, SinkLag } from '@kvstore/state-machine';
 import { observeEngine } from './engine-metrics.ts';
 
 export function observeStorage(metrics: MetricRegistry, replica: Replica, group: string): void {
@@ -44,6 +44,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     () => replica.staged.chunks,
   );
   gauge('live_bytes', 'Bytes of live keys and their values.', () => replica.status().bytes);
+  observeIndexes(metrics, replica, labels);
   observeQuotas(metrics, replica, labels);
   observeSinks(metrics, replica, labels);
   gauge('segments', 'Segment files.', () => replica.status().segments);
@@ -145,6 +146,23 @@ function observeQuotas(metrics: MetricRegistry, replica: Replica, labels: Labels
     'Keys or bytes of a namespace that has a quota, with large values that are arriving.',
     ({ keys, bytes, uploadBytes }) => ({ keys, bytes: bytes + uploadBytes }),
   );
+}
+
+function observeIndexes(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
+  const observe = (
+    name: string,
+    help: string,
+    read: (of: IndexSummary) => number | boolean,
+  ): void =>
+    metrics.observe('gauge', `kvstore_storage_index_${name}`, help, () =>
+      replica.indexes.map((index) => ({
+        value: Number(read(index)),
+        labels: { ...labels, kv_namespace: index.namespace, index: index.name },
+      })),
+    );
+  observe('keys', 'Keys that an index has.', ({ rows }) => rows);
+  observe('building', '1 while an index is being built.', ({ phase }) => phase === 'building');
+  observe('failed', '1 if the build of an index has failed.', ({ phase }) => phase === 'failed');
 }
 
 /** Why here: a storage knows every sink, also one that no gateway delivers. */

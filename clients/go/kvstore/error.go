@@ -22,6 +22,7 @@ var (
 	ErrNotFound        = &Error{Code: "KEY_NOT_FOUND"}
 	ErrConditionFailed = &Error{Code: "CONDITION_FAILED"}
 	ErrQuotaExceeded   = &Error{Code: "QUOTA_EXCEEDED"}
+	ErrUniqueViolation = &Error{Code: "UNIQUE_VIOLATION"}
 	errCompacted       = &Error{Code: "REVISION_COMPACTED"}
 	errInvalid         = &Error{Code: "INVALID_ARGUMENT"}
 )

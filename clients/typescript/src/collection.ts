@@ -2,9 +2,10 @@
  * Typed values below a prefix, checked by a schema that the program brings: of Zod, Valibot, ArkType or any other library of
  * https://standardschema.dev. Keys are without the prefix here.
  */
-import { checkFunction, checkText, isThenable, rule } from './checks.ts';
+import { checkFunction, checkObject, checkText, isThenable, rule } from './checks.ts';
 import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
+import type { FindOptions, Match } from './find.ts';
 import type { CallOptions } from './http/transport.ts';
 import type { DeleteOptions, ListOptions, PutOptions, ReadOptions } from './options.ts';
 import { putEvent, type WatchEvent } from './watch/events.ts';
@@ -44,6 +45,7 @@ interface Keys {
     options?: CallOptions,
   ): Promise<Written | undefined>;
   list(prefix: string, options?: ListOptions): AsyncIterable<Entry>;
+  find(index: string, match: Match, options?: FindOptions): AsyncIterable<Entry>;
   watch(prefix: string, options?: WatchOptions): Watch;
 }
 
@@ -111,6 +113,28 @@ export class Collection<Schema extends StandardSchema> {
 
   async *list(options?: ListOptions): AsyncGenerator<Entry<OutputOf<Schema>>, void, undefined> {
     for await (const entry of this.#kv.list(this.#prefix, options)) yield this.#checked(entry);
+  }
+
+  /** The entries of this collection that an index finds: see `KvClient.find`. */
+  async *find(
+    index: string,
+    match: Match,
+    options: ListOptions = {},
+  ): AsyncGenerator<Entry<OutputOf<Schema>>, void, undefined> {
+    checkObject(options, 'options');
+    const entries = this.#kv.find(index, match, { ...options, prefix: this.#prefix });
+    for await (const entry of entries) yield this.#checked(entry);
+  }
+
+  /** The first entry of `find`. Undefined when there is none. */
+  async findOne(
+    index: string,
+    match: Match,
+    options: Omit<ListOptions, 'limit'> = {},
+  ): Promise<Entry<OutputOf<Schema>> | undefined> {
+    checkObject(options, 'options');
+    for await (const entry of this.find(index, match, { ...options, limit: 1 })) return entry;
+    return undefined;
   }
 
   /** As `KvClient.watch`. A value that does not fit the schema throws when it is read, and the watch continues. */

@@ -19,6 +19,7 @@ import {
 } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
+import { type FindOptions, found, type Match } from './find.ts';
 import { pagesOf } from './listing.ts';
 import { Lock, type LockOptions } from './lock.ts';
 import {
@@ -195,6 +196,29 @@ export class KvClient implements AsyncDisposable {
     for await (const { entries } of pagesOf(this.#call, rangeOf(range), options, true)) {
       for (const { key } of entries) yield key;
     }
+  }
+
+  /** Entries in the order of an index, of one revision: `for await (const entry of kv.find('age', { from: 18 }))`. */
+  async *find<Value = unknown>(
+    index: string,
+    match: Match,
+    options: FindOptions = {},
+  ): AsyncGenerator<Entry<Value>, void, undefined> {
+    for await (const json of found(this.#call, index, match, options)) {
+      yield await this.#entryOf<Value>(json, options);
+    }
+  }
+
+  /** The first entry of `find`. Undefined when there is none. */
+  async findOne<Value = unknown>(
+    index: string,
+    match: Match,
+    options: Omit<FindOptions, 'limit'> = {},
+  ): Promise<Entry<Value> | undefined> {
+    checkOptions(options, READ_RULES);
+    for await (const entry of this.find<Value>(index, match, { ...options, limit: 1 }))
+      return entry;
+    return undefined;
   }
 
   async count(range: KeyRange = '', options: ReadOptions = {}): Promise<number> {

@@ -25,6 +25,7 @@ import {
 import {
   EXEMPT,
   type ChangePosition,
+  INDEXES_LEVEL,
   levelOf,
   MIRRORS_LEVEL,
   type Query,
@@ -111,6 +112,7 @@ const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
   access: 7,
   definitions: 9,
   mirror: MIRRORS_LEVEL,
+  index: INDEXES_LEVEL,
 };
 const ENCRYPTION_LEVEL = 9;
 const RAISE_TIMEOUT_MS = 2_000;

@@ -22,6 +22,7 @@ export const GrpcStatus = {
   invalidArgument: 3,
   deadlineExceeded: 4,
   notFound: 5,
+  alreadyExists: 6,
   permissionDenied: 7,
   resourceExhausted: 8,
   failedPrecondition: 9,
@@ -125,6 +126,13 @@ const rows = {
     false,
     'Condition failed',
     'Read the key again and decide on its current state.',
+  ),
+  UNIQUE_VIOLATION: row(
+    409,
+    GrpcStatus.alreadyExists,
+    false,
+    'Unique violation',
+    'Use another value, or change or delete the key that has this one.',
   ),
   REVISION_COMPACTED: row(
     410,

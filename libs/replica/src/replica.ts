@@ -39,7 +39,13 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
-import { type Quota, type SinkLag, type StagedTotals, StateMachine } from '@kvstore/state-machine';
+import {
+  type IndexSummary,
+  type Quota,
+  type SinkLag,
+  type StagedTotals,
+  StateMachine,
+} from '@kvstore/state-machine';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
 import { Beacons } from './beacons.ts';
@@ -298,6 +304,11 @@ export class Replica {
   /** With their usage, in no order. */
   get quotas(): readonly Quota[] {
     return this.#stateMachine.quotas;
+  }
+
+  /** In no order. */
+  get indexes(): readonly IndexSummary[] {
+    return this.#stateMachine.indexes;
   }
 
   /** None while the store cannot be read. */

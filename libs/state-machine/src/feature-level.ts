@@ -16,8 +16,9 @@
  * 11: sinks, whose cursors hold history.
  * 12: schemas; a write names those that it was validated with.
  * 13: mirrors, and the role of a store.
+ * 14: secondary indexes.
  */
-export const FEATURE_LEVEL = 13;
+export const FEATURE_LEVEL = 14;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

@@ -51,6 +51,21 @@ export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL } from './definition-table.ts';
 export type { DefinitionId } from './definition-table.ts';
 export { FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-level.ts';
 export { idempotencyLife } from './idempotency-life.ts';
+export type { IndexQuery, IndexResult } from './indexes/index-query.ts';
+export {
+  decodeIndexSpec,
+  encodeIndexSpec,
+  fieldText,
+  INDEX_KIND,
+  INDEXES_LEVEL,
+  indexId,
+  invalidIndexSpec,
+  parseField,
+} from './indexes/index-spec.ts';
+export type { IndexSpec } from './indexes/index-spec.ts';
+export { decodeIndexState } from './indexes/index-state.ts';
+export type { IndexSummary } from './indexes/index-table.ts';
+export { TermReader } from './indexes/terms.ts';
 export { keptPairs } from './kept-pairs.ts';
 export type { ReadResult } from './keyspace.ts';
 export { decodeMirrorItems, writeMirrorItem } from './mirror/items.ts';

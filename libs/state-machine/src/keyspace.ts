@@ -12,6 +12,7 @@
  *   4. A live version with a lease is listed by that lease, and has no expiry of its own.
  *   5. All changes of one command share a revision. No key changes twice in a revision.
  *   6. The chunks of a live version are stored, and those of older versions down to the watermark.
+ *   7. The rows of a key in indexes change in the same revision as the key.
  */
 import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import { AccessRules } from './access-rules.ts';
@@ -19,6 +20,8 @@ import { isKey, isNamespace } from './command-validity.ts';
 import type { Content } from './commands/content.ts';
 import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
+import { encodeBareRecord } from './indexes/index-rows.ts';
+import { type IndexedKey, IndexTable } from './indexes/index-table.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { after } from './log-time.ts';
 import { MirrorTable } from './mirror/mirror-table.ts';
@@ -30,6 +33,7 @@ import {
   namespaceEnd,
   namespacePrefix,
   newestVersionKey,
+  RESERVED,
   revisionOf,
   setRevision,
   type UserKey,
@@ -72,6 +76,8 @@ export type ReadResult =
 
 const NOT_FOUND: ReadResult = { kind: 'not-found' };
 const FUTURE: ReadResult = { kind: 'future' };
+/** The key whose versions give a time to the revisions that change no key of a user. */
+const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
 /** The new value of a key. If it consists of chunks, its own bytes are empty. */
 export interface NewValue extends Content {
@@ -82,6 +88,7 @@ export interface NewValue extends Content {
 export class Keyspace {
   readonly access: AccessRules;
   readonly definitions: DefinitionTable;
+  readonly indexes: IndexTable;
   readonly mirror: MirrorTable;
   readonly quotas: QuotaTable;
   readonly retention: Retention;
@@ -107,6 +114,7 @@ export class Keyspace {
     this.leases = leases;
     this.access = new AccessRules(store, state);
     this.definitions = new DefinitionTable(store, state);
+    this.indexes = new IndexTable(store, this.definitions);
     this.mirror = new MirrorTable(store, state);
     this.quotas = new QuotaTable(store, this.definitions);
     this.retention = new Retention(store, state, this.definitions);
@@ -119,12 +127,12 @@ export class Keyspace {
    * here with its own revision. So no command sees an expired key.
    */
   touch(namespace: string, key: Uint8Array): KeyAtHand {
-    const stored = this.#newest(namespace, key);
-    const live = stored && readVersion(stored);
-    const at = { namespace, key, live, stored };
+    const at = this.#lookUp(namespace, key);
+    const { live } = at;
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return at;
     this.#remove(at, live, 'expire');
-    return { namespace, key, live: undefined, stored: undefined };
+    const indexed = this.indexes.lookUp(namespace, key, undefined);
+    return { namespace, key, live: undefined, stored: undefined, indexed };
   }
 
   /**
@@ -164,6 +172,14 @@ export class Keyspace {
     const result = write();
     this.#joined = undefined;
     return result;
+  }
+
+  /** Takes a revision for a step of an index. Its change is that of a reserved key, which no reader sees. */
+  takeRevision(): Revision {
+    const revision = this.#nextRevision();
+    const record = encodeBareRecord(revision, this.#state.logTime, new Uint8Array(0));
+    this.#write(this.#versionKeyOf(STEP_KEY, revision), revision, record);
+    return revision;
   }
 
   /**
@@ -232,6 +248,7 @@ export class Keyspace {
     else this.#count(at, versionKey, 0, valueLength - live.valueLength);
     this.#moveEnd(identity, live?.expiresAt, expiresAt);
     this.leases.move(identity, live?.lease, lease);
+    if (at.indexed !== undefined) this.indexes.changed(at.indexed, at.key, revision, content);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
@@ -300,18 +317,18 @@ export class Keyspace {
 
   /** Removes the key that is due at `dueAt` by the expiry index. */
   expire(identity: Uint8Array, dueAt: LogTimeMs): void {
-    const name = decodeIdentity(identity);
-    const newest = this.#live(name);
-    assert(newest?.expiresAt === dueAt, 'the expiry index disagrees with the key');
-    this.#remove(name, newest, 'expire');
+    const { namespace, key } = decodeIdentity(identity);
+    const at = this.#lookUp(namespace, key);
+    assert(at.live?.expiresAt === dueAt, 'the expiry index disagrees with the key');
+    this.#remove(at, at.live, 'expire');
   }
 
   /** Removes a key whose lease was removed just before. */
   endWithLease(identity: Uint8Array, lease: number, cause: TombstoneCause): void {
-    const name = decodeIdentity(identity);
-    const newest = this.#live(name);
-    assert(newest?.lease === lease, 'a lease lists a key that is not its own');
-    this.#remove(name, { ...newest, lease: undefined }, cause);
+    const { namespace, key } = decodeIdentity(identity);
+    const at = this.#lookUp(namespace, key);
+    assert(at.live?.lease === lease, 'a lease lists a key that is not its own');
+    this.#remove(at, { ...at.live, lease: undefined }, cause);
   }
 
   /**
@@ -342,12 +359,14 @@ export class Keyspace {
     return this.#store.newest(probe, versionPrefixLength(probe));
   }
 
-  #live({ namespace, key }: UserKey): Version | undefined {
-    const record = this.#newest(namespace, key);
-    return record && readVersion(record);
+  #lookUp(namespace: string, key: Uint8Array): KeyAtHand {
+    const stored = this.#newest(namespace, key);
+    const live = stored && readVersion(stored);
+    const indexed = this.indexes.lookUp(namespace, key, live && stored);
+    return { namespace, key, live, stored, indexed };
   }
 
-  #remove(at: UserKey, live: Version, cause: TombstoneCause): void {
+  #remove(at: KeyAtHand, live: Version, cause: TombstoneCause): void {
     const revision = this.#nextRevision();
     const versionKey = this.#versionKeyOf(at, revision);
     const identity = this.#write(
@@ -360,6 +379,7 @@ export class Keyspace {
     this.#moveEnd(identity, live.expiresAt, undefined);
     this.leases.move(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
+    if (at.indexed !== undefined) this.indexes.changed(at.indexed, at.key, revision);
   }
 
   #count({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
@@ -415,4 +435,6 @@ export interface KeyAtHand extends UserKey {
   readonly live: Version | undefined;
   /** The record of `live`: a view, valid until the next write of any key. */
   readonly stored: Uint8Array | undefined;
+  /** Its rows. Undefined: no index covers it. */
+  readonly indexed: readonly IndexedKey[] | undefined;
 }

@@ -22,6 +22,8 @@
  *                10                                          revision and time of a restore from files
  *                11                                          role of the store, and its mirror
  *                12 · u8 n                                   staged part of a mirrored revision
+ *                13 · text namespace · text name             state of an index
+ *                14 · u64 id                                 rows of an index that are being removed
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -56,6 +58,8 @@ export const System = {
   restored: 16,
   mirror: 17,
   mirrorPart: 18,
+  indexState: 19,
+  droppedRows: 20,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -158,6 +162,10 @@ export function namespaceEnd(namespace: string): Uint8Array {
   end[end.length - 1] = TERMINATOR + 1;
   return end;
 }
+
+/** Namespaces that begin with it hold the rows of indexes. They sort after those of users. */
+export const RESERVED = '~';
+export const RESERVED_START: Uint8Array = Uint8Array.of(Space.versions, RESERVED.charCodeAt(0));
 
 /** Bounds of the version keys of all namespaces. */
 export const VERSIONS_START: Uint8Array = Uint8Array.of(Space.versions);
@@ -304,6 +312,22 @@ export function quotaUsageKey(namespace: string): Uint8Array {
   writeAsciiText(bytes, 2, namespace);
   return bytes;
 }
+
+export function indexStateKey(namespace: string, name: string): Uint8Array {
+  const bytes = new Uint8Array(2 + asciiTextLength(namespace) + asciiTextLength(name));
+  bytes[1] = System.indexState;
+  writeAsciiText(bytes, writeAsciiText(bytes, 2, namespace), name);
+  return bytes;
+}
+
+export function droppedRowsKey(id: number): Uint8Array {
+  return systemKey(System.droppedRows, id);
+}
+
+export const DROPPED_ROWS = {
+  from: droppedRowsKey(0),
+  to: Uint8Array.of(Space.system, System.droppedRows + 1),
+} as const;
 
 export const LEASE_COUNT_KEY: Uint8Array = Uint8Array.of(Space.system, System.lease);
 

@@ -33,6 +33,10 @@ export const RejectCode = {
   definitionsFull: 13,
   /** The namespace would grow beyond its quota. An idempotency key does not remember this. */
   quotaExceeded: 14,
+  /** Another key has the same term in a unique index. */
+  uniqueViolation: 18,
+  /** An index covers the key, and cannot read the value. */
+  notIndexable: 19,
   /**
    * The command was validated with other schemas than the present ones, whose digest is `actualVersion`.
    * Nothing was decided, and an idempotency key does not remember this.

@@ -10,8 +10,8 @@
  *   3. Everything that apply reads was written to the store by apply. Memory holds only bounded
  *      caches.
  *   4. Apply never throws because of a command. The outcome of an invalid one is `invalidArgument`.
- *   5. The revision grows by one per command that changes something, and per expiry. Only a command
- *      for empty stores moves it further, and `passOverLost`.
+ *   5. The revision grows by one per command that changes something, per expiry, and per step of an
+ *      index. Only a command for empty stores moves it further, and `passOverLost`.
  *   6. A command has the same effect on every build that knows the state's feature level.
  *
  * The replica provides durability, chooses the entries, and waits for an index or a revision. The
@@ -38,6 +38,8 @@ import { Expirer } from './expirer.ts';
 import { ExpiryIndex } from './expiry-index.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
+import { stepIndexes } from './indexes/index-steps.ts';
+import type { IndexSummary } from './indexes/index-table.ts';
 import { Keyspace, type ReadResult } from './keyspace.ts';
 import { LeaseTable } from './lease-table.ts';
 import { refusedByRole } from './mirror/read-only.ts';
@@ -178,6 +180,11 @@ export class StateMachine {
     return this.#keyspace.quotas.all;
   }
 
+  /** In no order. */
+  get indexes(): readonly IndexSummary[] {
+    return this.#keyspace.indexes.all;
+  }
+
   /** By name. It reads the store. */
   get sinks(): readonly SinkLag[] {
     return this.#keyspace.retention.sinks;
@@ -189,15 +196,15 @@ export class StateMachine {
 
   /** When something expires next: log time should reach this. Undefined if nothing expires. */
   get nextDue(): LogTimeMs | undefined {
-    if (this.#isCounting) return this.#state.logTime;
+    if (this.#hasSteps) return this.#state.logTime;
     const { earliest: other = Infinity } = this.#expiry;
     const { earliest: lease = Infinity } = this.#leaseExpiry;
     const earliest = Math.min(other, lease, this.#chunksDue ?? Infinity);
     return earliest === Infinity ? undefined : (earliest as LogTimeMs);
   }
 
-  get #isCounting(): boolean {
-    return this.#keyspace.quotas.nextToCount !== undefined;
+  get #hasSteps(): boolean {
+    return this.#keyspace.quotas.nextToCount !== undefined || this.#keyspace.indexes.hasWork;
   }
 
   /** When the history ends that needs the first of the chunks that were replaced. */
@@ -209,7 +216,7 @@ export class StateMachine {
   }
 
   /**
-   * Whether the last entry has left something that is expired, or not counted yet. Then another entry should
+   * Whether the last entry has left something that is expired, or not counted or indexed yet. Then another entry should
    * follow soon.
    */
   get isBehind(): boolean {
@@ -226,7 +233,7 @@ export class StateMachine {
    * called periodically; true ends the page early.
    */
   query(query: Query, isTimeUp: () => boolean, writer = new ByteWriter()): Uint8Array {
-    const { leases, retention, uploads, access, quotas, mirror } = this.#keyspace;
+    const { leases, retention, uploads, access, quotas, mirror, indexes } = this.#keyspace;
     const source = {
       store: this.#store,
       state: this.#state,
@@ -237,6 +244,7 @@ export class StateMachine {
       access,
       mirror,
       quotas,
+      indexes,
     };
     runQuery(source, query, isTimeUp, writer);
     return writer.view();
@@ -263,6 +271,7 @@ export class StateMachine {
     this.#isBehind = this.#expirer.expireDue(entry.batches.length > 0);
     this.#keyspace.retention.timePassed(before);
     countUsage(this.#keyspace, entry.batches.length > 0);
+    if (entry.batches.length === 0) stepIndexes(this.#keyspace);
     const encoded: Uint8Array[] = [];
     let position = 0;
     for (const batch of entry.batches) {
@@ -270,8 +279,9 @@ export class StateMachine {
       position += batch.commands.length;
     }
     // Why here: the watermark may have risen in this entry.
-    this.#isBehind ||= this.#keyspace.uploads.ended.isDue || this.#isCounting;
+    this.#isBehind ||= this.#keyspace.uploads.ended.isDue || this.#hasSteps;
     this.#keyspace.quotas.flush();
+    this.#keyspace.indexes.flush();
     this.#sessions.flush();
     state.save(this.#store);
     return new AppliedResult(encoded, state.revision);

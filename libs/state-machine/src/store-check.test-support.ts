@@ -14,6 +14,7 @@ import {
   LEASE_COUNT_KEY,
   memberOf,
   newestVersionKeyOf,
+  RESERVED,
   setRevision,
 } from './ordered-keys.ts';
 import type { KeyValue } from './ordered-store.ts';
@@ -34,15 +35,18 @@ export function checkStore(store: MemoryStore): void {
   const chunked = new Map<number, number>();
   let versions = 0;
   for (const { key, value } of pairs.filter((pair) => pair.key[0] === 1)) {
-    versions += 1;
     const identity = identityOf(key);
-    const { key: userKey } = decodeIdentity(identity);
+    const { namespace, key: userKey } = decodeIdentity(identity);
     const record = decodeRecord(value);
     const revision = record.modRevision;
     const expectedKey = newestVersionKeyOf(identity);
     setRevision(expectedKey, revision);
     assert(equalBytes(key, expectedKey), 'a record under the key of another revision');
+    // The rows of indexes have no changes. Their steps have, but count as no keys.
+    if (namespace.startsWith(RESERVED) && namespace !== RESERVED) continue;
+    versions += 1;
     assert(changes.has(`${revision} ${hex(identity)}`), 'a version without its change');
+    if (namespace === RESERVED) continue;
     const id = hex(identity);
     if (record.kind === 'value' && record.chunks !== undefined) {
       const { upload, count } = record.chunks;
@@ -118,7 +122,7 @@ function checkLeases(store: MemoryStore, leased: ReadonlyMap<number, readonly st
   const listed: string[] = [];
   const indexed: string[] = [];
   for (const { key, value } of store.pairs().filter((pair) => pair.key[0] === 0)) {
-    const id = (key[1] ?? 0) < 6 || key.length < 10 ? 0 : readU64(key, 2);
+    const id = ![6, 7, 8].includes(key[1] ?? 0) || key.length < 10 ? 0 : readU64(key, 2);
     if (key[1] === 6 && key.length === 10) {
       const { keys, indexedAt } = decodeLease(id, value);
       assert(keys === (leased.get(id)?.length ?? 0), 'keys of a lease are miscounted');

@@ -6,6 +6,7 @@ import { testLargeValues } from './client-large-values.ts';
 import { testExamplesOf } from './examples.ts';
 import { testGraphql } from './graphql.ts';
 import { testGrpc } from './grpc.ts';
+import { testIndexes } from './indexes.ts';
 import { testLeases } from './leases.ts';
 import { testRecipes } from './recipes.ts';
 import { testRest } from './rest.ts';
@@ -15,6 +16,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   REST: testRest,
   gRPC: testGrpc,
   GraphQL: testGraphql,
+  indexes: testIndexes,
   'leases and locks': testLeases,
   'the client in TypeScript': testClient,
   'its recipes': testRecipes,

@@ -5,6 +5,7 @@ import { backupCommands } from './commands/backups.ts';
 import { callCommands } from './commands/calls.ts';
 import { declaredCommand } from './commands/declared.ts';
 import { encryptionCommands } from './commands/encryption.ts';
+import { indexCommands } from './commands/indexes.ts';
 import { keyCommands } from './commands/keys.ts';
 import { listingCommands } from './commands/listings.ts';
 import { overviewCommands } from './commands/overview.ts';
@@ -20,6 +21,7 @@ import { watch } from './commands/watch.ts';
 const written: readonly ClientCommand[] = [
   ...keyCommands,
   ...listingCommands,
+  ...indexCommands,
   watch,
   ...programCommands,
   ...transferCommands,

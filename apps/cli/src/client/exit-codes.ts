@@ -26,6 +26,7 @@ const BY_CODE: Partial<Record<KvErrorCode, number>> = {
   KEY_NOT_FOUND: ExitCode.unmet,
   LEASE_NOT_FOUND: ExitCode.unmet,
   CONDITION_FAILED: ExitCode.unmet,
+  UNIQUE_VIOLATION: ExitCode.unmet,
   UNAVAILABLE: ExitCode.noServer,
   NO_LEADER: ExitCode.noServer,
   NOT_PRIMARY: ExitCode.noServer,

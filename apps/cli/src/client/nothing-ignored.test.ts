@@ -76,9 +76,11 @@ function sampleOf([name, { value }]: readonly [string, Option]): readonly string
 const commands = allClientCommands().map((command) => [command.name, command] as const);
 
 /** The options whose help gives an empty value a meaning, and those that may be repeated. */
-const MAY_BE_EMPTY = ['ls --start', 'lock --value', 'lock acquire --value'];
+const MAY_BE_EMPTY = ['ls --start', 'lock --value', 'lock acquire --value', 'index query --eq'];
 const REPEATABLE = [
   'audit verify --audit-key-file',
+  'index add --field',
+  'index query --eq',
   'put --tag',
   'user set --role',
   'user set --in-namespace',

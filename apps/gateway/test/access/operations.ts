@@ -22,6 +22,15 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   Delete: { request: { key }, needs: ['kvstore:write'] },
   List: { request: { prefix: 'own/' }, needs: ['kvstore:list', 'kvstore:read'] },
   History: { request: { key }, needs: ['kvstore:read'] },
+  IndexAdd: {
+    request: { name: 'own', prefix: 'own/', fields: ['tag:team'] },
+    needs: ['cluster:write', 'cluster:read', 'kvstore:list', 'kvstore:read'],
+  },
+  // It asks the index that the row above has added.
+  IndexQuery: { request: { name: 'own' }, needs: ['kvstore:list', 'kvstore:read'] },
+  IndexGet: { request: { name: 'own' }, needs: ['cluster:read'] },
+  IndexList: { request: {}, needs: ['cluster:read'] },
+  IndexRemove: { request: { name: 'none' }, needs: ['cluster:write'] },
   Namespaces: { request: {}, needs: [] },
   SetTtl: { request: { key, ttl_seconds: 60 }, needs: ['kvstore:write'] },
   DeleteRange: { request: { prefix: 'own/' }, needs: ['kvstore:write'] },
@@ -96,6 +105,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
 export const fields: Readonly<Record<string, readonly [OperationName, string]>> = {
   key: ['Get', 'key(key: "own/a") { text }'],
   keys: ['List', 'keys(prefix: "own/") { nodes { text } }'],
+  index: ['IndexQuery', 'index(name: "own") { nodes { text } }'],
   history: ['History', 'history(key: "own/a") { nodes { text } }'],
   batchGet: ['BatchGet', 'batchGet(keys: ["own/a"]) { text }'],
   namespaces: ['Namespaces', 'namespaces { name }'],

@@ -37,6 +37,8 @@ export type Write =
     }
   /** The first lease of an empty store is `FIRST_LEASE`. */
   | { readonly grantMs: number }
+  /** Adds an index of this name. */
+  | { readonly index: string; readonly prefix: string; readonly fields: readonly string[] }
   | { readonly delete: string; readonly namespace?: string }
   | {
       readonly quota: { readonly keys?: number; readonly bytes?: number };

@@ -5,6 +5,7 @@ import { backup, backupList, backupVerify, restore } from './cases/backups.ts';
 import { batchDelete, batchGet, batchPut } from './cases/batch.ts';
 import { deleteRange } from './cases/delete-range.ts';
 import { history } from './cases/history.ts';
+import { indexAdd, indexGet, indexList, indexQuery, indexRemove } from './cases/indexes.ts';
 import { leaseGet, leaseGrant, leaseKeepAlive, leaseRevoke } from './cases/leases.ts';
 import { list } from './cases/list.ts';
 import { lockAcquire, lockGet, lockRelease } from './cases/locks.ts';
@@ -44,6 +45,11 @@ type Elsewhere =
 const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases>> = {
   List: list,
   History: history,
+  IndexAdd: indexAdd,
+  IndexQuery: indexQuery,
+  IndexGet: indexGet,
+  IndexList: indexList,
+  IndexRemove: indexRemove,
   Namespaces: namespaces,
   SetTtl: setTtl,
   DeleteRange: deleteRange,

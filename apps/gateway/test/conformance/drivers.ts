@@ -48,7 +48,9 @@ class RestDriver implements Driver {
     const once = left.get('idempotency_key');
     if (!hasBody) left.delete('idempotency_key');
     const headers = hasBody || typeof once !== 'string' ? {} : { 'idempotency-key': once };
-    const query = hasBody ? '' : `?${new URLSearchParams([...left].map(texts)).toString()}`;
+    const query = hasBody
+      ? ''
+      : `?${new URLSearchParams([...left].flatMap(parameters)).toString()}`;
     const body = hasBody ? JSON.stringify(Object.fromEntries(left)) : undefined;
     const answer = await this.#gateway.request(path + query, {
       method,
@@ -72,6 +74,10 @@ class RestDriver implements Driver {
   close(): void {
     // Nothing is kept open.
   }
+}
+
+function parameters([name, value]: readonly [string, unknown]): [string, string][] {
+  return [value].flat().map((each) => texts([name, each]));
 }
 
 function texts([name, value]: readonly [string, unknown]): [string, string] {

@@ -61,6 +61,19 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
       },
     };
   },
+  IndexQuery: ({ limit, cursor, ...rest }) => ({
+    document: `query (
+      $name: String!, $eq: [String!], $from: String, $to: String, $first: Int, $after: String, $reverse: Boolean,
+      $namespace: String, $revision: BigInt
+    ) {
+      index(
+        name: $name, eq: $eq, from: $from, to: $to, first: $first, after: $after, reverse: $reverse,
+        namespace: $namespace, revision: $revision
+      ) { revision nextCursor entries: nodes { ${ENTRY} } }
+    }`,
+    variables: { ...rest, first: limit, after: cursor },
+    reply: ({ index }) => index as Fields,
+  }),
   History: ({ limit, cursor, ...rest }) => ({
     document: `query (
       $key: String!, $first: Int, $after: String, $namespace: String, $consistency: Consistency, $minRevision: BigInt

@@ -50,6 +50,11 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
     const body = JSON.stringify({ prefix: step.prefix, schema: JSON.stringify(step.schema) });
     return expect((await gateway.put('/api/v1/admin/schema', body)).status).toBe(200);
   }
+  if ('index' in step) {
+    const { index, ...settings } = step;
+    const added = await gateway.put(`/api/v1/admin/indexes/${index}`, JSON.stringify(settings));
+    return expect(added.status).toBe(200);
+  }
   if ('passMs' in step) {
     client.nowMs += step.passMs;
     return;

@@ -36,6 +36,23 @@ type KVStoreClient interface {
 	// Lists the namespaces that have a key, and how much is in each.
 	// Example: {}
 	Namespaces(ctx context.Context, in *NamespacesRequest, opts ...grpc.CallOption) (*NamespacesResponse, error)
+	// Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
+	// or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+	// Example: {"name": "mail", "prefix": "users/", "fields": ["/mail"], "unique": true}
+	IndexAdd(ctx context.Context, in *IndexAddRequest, opts ...grpc.CallOption) (*IndexAddResponse, error)
+	// Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
+	// there is no such index, CONDITION_FAILED if it is not ready.
+	// Example: {"name": "mail", "eq": ["ann@example.org"]}
+	IndexQuery(ctx context.Context, in *IndexQueryRequest, opts ...grpc.CallOption) (*IndexQueryResponse, error)
+	// Shows an index and its state. KEY_NOT_FOUND if there is none.
+	// Example: {"name": "mail"}
+	IndexGet(ctx context.Context, in *IndexGetRequest, opts ...grpc.CallOption) (*IndexGetResponse, error)
+	// Lists the indexes of all namespaces, with their state.
+	// Example: {}
+	IndexList(ctx context.Context, in *IndexListRequest, opts ...grpc.CallOption) (*IndexListResponse, error)
+	// Removes an index, and no key. It succeeds also when there is none.
+	// Example: {"name": "mail"}
+	IndexRemove(ctx context.Context, in *IndexRemoveRequest, opts ...grpc.CallOption) (*IndexRemoveResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -307,6 +324,51 @@ func (c *kVStoreClient) History(ctx context.Context, in *HistoryRequest, opts ..
 func (c *kVStoreClient) Namespaces(ctx context.Context, in *NamespacesRequest, opts ...grpc.CallOption) (*NamespacesResponse, error) {
 	out := new(NamespacesResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Namespaces", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) IndexAdd(ctx context.Context, in *IndexAddRequest, opts ...grpc.CallOption) (*IndexAddResponse, error) {
+	out := new(IndexAddResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/IndexAdd", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) IndexQuery(ctx context.Context, in *IndexQueryRequest, opts ...grpc.CallOption) (*IndexQueryResponse, error) {
+	out := new(IndexQueryResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/IndexQuery", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) IndexGet(ctx context.Context, in *IndexGetRequest, opts ...grpc.CallOption) (*IndexGetResponse, error) {
+	out := new(IndexGetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/IndexGet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) IndexList(ctx context.Context, in *IndexListRequest, opts ...grpc.CallOption) (*IndexListResponse, error) {
+	out := new(IndexListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/IndexList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) IndexRemove(ctx context.Context, in *IndexRemoveRequest, opts ...grpc.CallOption) (*IndexRemoveResponse, error) {
+	out := new(IndexRemoveResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/IndexRemove", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -890,6 +952,23 @@ type KVStoreServer interface {
 	// Lists the namespaces that have a key, and how much is in each.
 	// Example: {}
 	Namespaces(context.Context, *NamespacesRequest) (*NamespacesResponse, error)
+	// Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
+	// or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+	// Example: {"name": "mail", "prefix": "users/", "fields": ["/mail"], "unique": true}
+	IndexAdd(context.Context, *IndexAddRequest) (*IndexAddResponse, error)
+	// Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
+	// there is no such index, CONDITION_FAILED if it is not ready.
+	// Example: {"name": "mail", "eq": ["ann@example.org"]}
+	IndexQuery(context.Context, *IndexQueryRequest) (*IndexQueryResponse, error)
+	// Shows an index and its state. KEY_NOT_FOUND if there is none.
+	// Example: {"name": "mail"}
+	IndexGet(context.Context, *IndexGetRequest) (*IndexGetResponse, error)
+	// Lists the indexes of all namespaces, with their state.
+	// Example: {}
+	IndexList(context.Context, *IndexListRequest) (*IndexListResponse, error)
+	// Removes an index, and no key. It succeeds also when there is none.
+	// Example: {"name": "mail"}
+	IndexRemove(context.Context, *IndexRemoveRequest) (*IndexRemoveResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -1127,6 +1206,21 @@ func (UnimplementedKVStoreServer) History(context.Context, *HistoryRequest) (*Hi
 }
 func (UnimplementedKVStoreServer) Namespaces(context.Context, *NamespacesRequest) (*NamespacesResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Namespaces not implemented")
+}
+func (UnimplementedKVStoreServer) IndexAdd(context.Context, *IndexAddRequest) (*IndexAddResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method IndexAdd not implemented")
+}
+func (UnimplementedKVStoreServer) IndexQuery(context.Context, *IndexQueryRequest) (*IndexQueryResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method IndexQuery not implemented")
+}
+func (UnimplementedKVStoreServer) IndexGet(context.Context, *IndexGetRequest) (*IndexGetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method IndexGet not implemented")
+}
+func (UnimplementedKVStoreServer) IndexList(context.Context, *IndexListRequest) (*IndexListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method IndexList not implemented")
+}
+func (UnimplementedKVStoreServer) IndexRemove(context.Context, *IndexRemoveRequest) (*IndexRemoveResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method IndexRemove not implemented")
 }
 func (UnimplementedKVStoreServer) Watch(*WatchRequest, KVStore_WatchServer) error {
 	return status.Errorf(codes.Unimplemented, "method Watch not implemented")
@@ -1422,6 +1516,96 @@ func _KVStore_Namespaces_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).Namespaces(ctx, req.(*NamespacesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_IndexAdd_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(IndexAddRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).IndexAdd(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/IndexAdd",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).IndexAdd(ctx, req.(*IndexAddRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_IndexQuery_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(IndexQueryRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).IndexQuery(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/IndexQuery",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).IndexQuery(ctx, req.(*IndexQueryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_IndexGet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(IndexGetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).IndexGet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/IndexGet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).IndexGet(ctx, req.(*IndexGetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_IndexList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(IndexListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).IndexList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/IndexList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).IndexList(ctx, req.(*IndexListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_IndexRemove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(IndexRemoveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).IndexRemove(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/IndexRemove",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).IndexRemove(ctx, req.(*IndexRemoveRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2518,6 +2702,26 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Namespaces",
 			Handler:    _KVStore_Namespaces_Handler,
+		},
+		{
+			MethodName: "IndexAdd",
+			Handler:    _KVStore_IndexAdd_Handler,
+		},
+		{
+			MethodName: "IndexQuery",
+			Handler:    _KVStore_IndexQuery_Handler,
+		},
+		{
+			MethodName: "IndexGet",
+			Handler:    _KVStore_IndexGet_Handler,
+		},
+		{
+			MethodName: "IndexList",
+			Handler:    _KVStore_IndexList_Handler,
+		},
+		{
+			MethodName: "IndexRemove",
+			Handler:    _KVStore_IndexRemove_Handler,
 		},
 		{
 			MethodName: "Changes",

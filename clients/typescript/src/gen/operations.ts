@@ -222,6 +222,99 @@ export interface ChangesResponse {
   readonly more?: boolean;
 }
 
+export interface Index {
+  readonly namespace?: string;
+  readonly name?: string;
+  /** Empty: all keys of the namespace. */
+  readonly prefix?: string;
+  readonly fields?: readonly string[];
+  readonly unique?: boolean;
+  /** "building", "ready" or "failed". */
+  readonly state?: string;
+  /** How many keys it has. A key that lacks one of the fields is not among them. */
+  readonly keys?: number;
+  /** When ready: the first revision at which it can be read. */
+  readonly ready_revision?: number;
+  /** When failed: at which keys and why. */
+  readonly detail?: string;
+}
+
+export interface IndexAddRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  readonly name: string;
+  /** It covers the keys that begin with it; empty: all. */
+  readonly prefix?: string;
+  /** One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team". */
+  readonly fields?: readonly string[];
+  /** A write that would give a second key the same values fails with UNIQUE_VIOLATION. */
+  readonly unique?: boolean;
+}
+
+export interface IndexAddResponse {
+  readonly index?: Index;
+}
+
+export interface IndexQueryRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  readonly name: string;
+  /** The values of the first fields, as text: a number is written as in JSON. None: any values. */
+  readonly eq?: readonly string[];
+  /** Keys whose next field has at least this value; empty: no bound. */
+  readonly from?: string;
+  /** Keys whose next field is below this value; empty: no bound. */
+  readonly to?: string;
+  /** Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  readonly limit?: number;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor?: string;
+  /** From the highest value to the lowest one. */
+  readonly reverse?: boolean;
+  /** Entries have no more than key, version and mod_revision. */
+  readonly keys_only?: boolean;
+  /** Read the past; 0: the present. */
+  readonly revision?: number;
+  readonly consistency?: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision?: number;
+}
+
+export interface IndexQueryResponse {
+  readonly entries?: readonly Entry[];
+  /** Unset: this was the last page. */
+  readonly next_cursor?: string;
+  /** What was read. */
+  readonly revision?: number;
+}
+
+export interface IndexGetRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  readonly name: string;
+}
+
+export interface IndexGetResponse {
+  readonly index?: Index;
+}
+
+export interface IndexListRequest {}
+
+export interface IndexListResponse {
+  /** By namespace and name. */
+  readonly indexes?: readonly Index[];
+}
+
+export interface IndexRemoveRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  readonly name: string;
+}
+
+export interface IndexRemoveResponse {
+  readonly existed?: boolean;
+}
+
 export interface HistoryRequest {
   readonly namespace?: string;
   readonly key?: string;
@@ -1567,6 +1660,22 @@ export interface Operations {
   /** Lists the namespaces that have a key, and how much is in each. */
   readonly Namespaces: { readonly request: NamespacesRequest; readonly reply: NamespacesResponse };
   /**
+   * Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
+   * or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+   */
+  readonly IndexAdd: { readonly request: IndexAddRequest; readonly reply: IndexAddResponse };
+  /**
+   * Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
+   * there is no such index, CONDITION_FAILED if it is not ready.
+   */
+  readonly IndexQuery: { readonly request: IndexQueryRequest; readonly reply: IndexQueryResponse };
+  /** Shows an index and its state. KEY_NOT_FOUND if there is none. */
+  readonly IndexGet: { readonly request: IndexGetRequest; readonly reply: IndexGetResponse };
+  /** Lists the indexes of all namespaces, with their state. */
+  readonly IndexList: { readonly request: IndexListRequest; readonly reply: IndexListResponse };
+  /** Removes an index, and no key. It succeeds also when there is none. */
+  readonly IndexRemove: { readonly request: IndexRemoveRequest; readonly reply: IndexRemoveResponse };
+  /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.
    */
@@ -1741,6 +1850,11 @@ export const routes = {
   List: {"method":"GET","path":"/api/v1/keys","body":"","answer":"","once":false,"namespaced":true},
   History: {"method":"GET","path":"/api/v1/history/{key=**}","body":"","answer":"","once":false,"namespaced":true},
   Namespaces: {"method":"GET","path":"/api/v1/namespaces","body":"","answer":"","once":false,"namespaced":false},
+  IndexAdd: {"method":"PUT","path":"/api/v1/admin/indexes/{name}","body":"*","answer":"index","once":false,"namespaced":true},
+  IndexQuery: {"method":"GET","path":"/api/v1/indexes/{name}","body":"","answer":"","once":false,"namespaced":true},
+  IndexGet: {"method":"GET","path":"/api/v1/admin/indexes/{name}","body":"","answer":"index","once":false,"namespaced":true},
+  IndexList: {"method":"GET","path":"/api/v1/admin/indexes","body":"","answer":"","once":false,"namespaced":false},
+  IndexRemove: {"method":"DELETE","path":"/api/v1/admin/indexes/{name}","body":"","answer":"","once":false,"namespaced":true},
   Changes: {"method":"GET","path":"/api/v1/changes","body":"","answer":"","once":false,"namespaced":false},
   SetTtl: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"","answer":"","once":true,"namespaced":true},
   DeleteRange: {"method":"DELETE","path":"/api/v1/keys","body":"","answer":"","once":true,"namespaced":true},

@@ -181,6 +181,9 @@ function queryInto(query: URLSearchParams, operation: string, name: string, valu
     checkTags(value, name);
     for (const [tag, text] of Object.entries(value as object))
       query.append('tag', `${tag}=${text}`);
+  } else if (name === 'eq') {
+    checkArray(value, name);
+    for (const each of value as readonly unknown[]) query.append(name, scalarText(each, name));
   } else if (name === 'ttl_seconds') {
     const isNone = value === 0;
     const ms = checkDuration(

@@ -9,6 +9,11 @@ export const declarationTexts = (): DeclarationTexts => ({
     "List": "Lists the keys of a namespace, or a part of them. They come in the order of their bytes, a page at a time. Every page of a listing shows the same revision.",
     "History": "Lists the versions of a key. The newest comes first; removals are among them.",
     "Namespaces": "Lists the namespaces that have a key, and how much is in each.",
+    "IndexAdd": "Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed, or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.",
+    "IndexQuery": "Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if there is no such index, CONDITION_FAILED if it is not ready.",
+    "IndexGet": "Shows an index and its state. KEY_NOT_FOUND if there is none.",
+    "IndexList": "Lists the indexes of all namespaces, with their state.",
+    "IndexRemove": "Removes an index, and no key. It succeeds also when there is none.",
     "Watch": "Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does not reach back so far: list the keys, and watch from the revision of the listing.",
     "Changes": "Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone, CURSOR_INVALID for a cursor of another cluster.",
     "SetTtl": "Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.",
@@ -131,6 +136,30 @@ export const declarationTexts = (): DeclarationTexts => ({
     "ChangesResponse.changes": "In the order of their revisions.",
     "ChangesResponse.next": "`after` of the next request. It also moves past changes of other keys.",
     "ChangesResponse.more": "More changes may be there already.",
+    "Index.prefix": "Empty: all keys of the namespace.",
+    "Index.state": "\"building\", \"ready\" or \"failed\".",
+    "Index.keys": "How many keys it has. A key that lacks one of the fields is not among them.",
+    "Index.ready_revision": "When ready: the first revision at which it can be read.",
+    "Index.detail": "When failed: at which keys and why.",
+    "IndexAddRequest.namespace": "Empty: \"default\".",
+    "IndexAddRequest.prefix": "It covers the keys that begin with it; empty: all.",
+    "IndexAddRequest.fields": "One to three: a JSON pointer to a string such as \"/mail\", or \"number:/age\", \"boolean:/active\" or \"tag:team\".",
+    "IndexAddRequest.unique": "A write that would give a second key the same values fails with UNIQUE_VIOLATION.",
+    "IndexQueryRequest.namespace": "Empty: \"default\".",
+    "IndexQueryRequest.eq": "The values of the first fields, as text: a number is written as in JSON. None: any values.",
+    "IndexQueryRequest.from": "Keys whose next field has at least this value; empty: no bound.",
+    "IndexQueryRequest.to": "Keys whose next field is below this value; empty: no bound.",
+    "IndexQueryRequest.limit": "Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too.",
+    "IndexQueryRequest.cursor": "next_cursor of the page before, with the same request otherwise.",
+    "IndexQueryRequest.reverse": "From the highest value to the lowest one.",
+    "IndexQueryRequest.keys_only": "Entries have no more than key, version and mod_revision.",
+    "IndexQueryRequest.revision": "Read the past; 0: the present.",
+    "IndexQueryRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
+    "IndexQueryResponse.next_cursor": "Unset: this was the last page.",
+    "IndexQueryResponse.revision": "What was read.",
+    "IndexGetRequest.namespace": "Empty: \"default\".",
+    "IndexListResponse.indexes": "By namespace and name.",
+    "IndexRemoveRequest.namespace": "Empty: \"default\".",
     "HistoryRequest.limit": "Versions in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too.",
     "HistoryRequest.cursor": "next_cursor of the page before.",
     "HistoryRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
@@ -439,6 +468,37 @@ export const declarationTexts = (): DeclarationTexts => ({
     ],
     "Namespaces": [
       {}
+    ],
+    "IndexAdd": [
+      {
+        "name": "mail",
+        "prefix": "users/",
+        "fields": [
+          "/mail"
+        ],
+        "unique": true
+      }
+    ],
+    "IndexQuery": [
+      {
+        "name": "mail",
+        "eq": [
+          "ann@example.org"
+        ]
+      }
+    ],
+    "IndexGet": [
+      {
+        "name": "mail"
+      }
+    ],
+    "IndexList": [
+      {}
+    ],
+    "IndexRemove": [
+      {
+        "name": "mail"
+      }
     ],
     "Watch": [
       {

@@ -240,6 +240,99 @@ export interface ChangesResponse {
   readonly more: boolean;
 }
 
+export interface Index {
+  readonly namespace: string;
+  readonly name: string;
+  /** Empty: all keys of the namespace. */
+  readonly prefix: string;
+  readonly fields: readonly string[];
+  readonly unique: boolean;
+  /** "building", "ready" or "failed". */
+  readonly state: string;
+  /** How many keys it has. A key that lacks one of the fields is not among them. */
+  readonly keys: number;
+  /** When ready: the first revision at which it can be read. */
+  readonly ready_revision: number | undefined;
+  /** When failed: at which keys and why. */
+  readonly detail: string | undefined;
+}
+
+export interface IndexAddRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly name: string;
+  /** It covers the keys that begin with it; empty: all. */
+  readonly prefix: string;
+  /** One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team". */
+  readonly fields: readonly string[];
+  /** A write that would give a second key the same values fails with UNIQUE_VIOLATION. */
+  readonly unique: boolean;
+}
+
+export interface IndexAddResponse {
+  readonly index: Index | undefined;
+}
+
+export interface IndexQueryRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly name: string;
+  /** The values of the first fields, as text: a number is written as in JSON. None: any values. */
+  readonly eq: readonly string[];
+  /** Keys whose next field has at least this value; empty: no bound. */
+  readonly from: string;
+  /** Keys whose next field is below this value; empty: no bound. */
+  readonly to: string;
+  /** Keys in a page, at most 1,000; 0: 100. A page ends at 4 MiB, too. */
+  readonly limit: number;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor: string;
+  /** From the highest value to the lowest one. */
+  readonly reverse: boolean;
+  /** Entries have no more than key, version and mod_revision. */
+  readonly keys_only: boolean;
+  /** Read the past; 0: the present. */
+  readonly revision: number;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+}
+
+export interface IndexQueryResponse {
+  readonly entries: readonly Entry[];
+  /** Unset: this was the last page. */
+  readonly next_cursor: string | undefined;
+  /** What was read. */
+  readonly revision: number;
+}
+
+export interface IndexGetRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface IndexGetResponse {
+  readonly index: Index | undefined;
+}
+
+export type IndexListRequest = Readonly<Record<never, never>>;
+
+export interface IndexListResponse {
+  /** By namespace and name. */
+  readonly indexes: readonly Index[];
+}
+
+export interface IndexRemoveRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface IndexRemoveResponse {
+  readonly existed: boolean;
+}
+
 export interface HistoryRequest {
   readonly namespace: string;
   readonly key: string;

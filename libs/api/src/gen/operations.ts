@@ -155,6 +155,64 @@ const ChangesResponse = message('ChangesResponse', [
   ['next', 2, 'text', 'one'],
   ['more', 3, 'bool', 'one'],
 ]);
+const Index = message('Index', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['prefix', 3, 'text', 'one'],
+  ['fields', 4, 'text', 'list'],
+  ['unique', 5, 'bool', 'one'],
+  ['state', 6, 'text', 'one'],
+  ['keys', 7, 'uint64', 'one'],
+  ['ready_revision', 8, 'uint64', 'optional'],
+  ['detail', 9, 'text', 'optional'],
+]);
+const IndexAddRequest = message('IndexAddRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+  ['prefix', 3, 'text', 'one'],
+  ['fields', 4, 'text', 'list'],
+  ['unique', 5, 'bool', 'one'],
+]);
+const IndexAddResponse = message('IndexAddResponse', [
+  ['index', 1, Index, 'optional'],
+]);
+const IndexQueryRequest = message('IndexQueryRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+  ['eq', 3, 'text', 'list'],
+  ['from', 4, 'text', 'one'],
+  ['to', 5, 'text', 'one'],
+  ['limit', 6, 'uint32', 'one'],
+  ['cursor', 7, 'text', 'one'],
+  ['reverse', 8, 'bool', 'one'],
+  ['keys_only', 9, 'bool', 'one'],
+  ['revision', 10, 'uint64', 'one'],
+  ['consistency', 11, Consistency, 'one'],
+  ['min_revision', 12, 'uint64', 'one'],
+]);
+const IndexQueryResponse = message('IndexQueryResponse', [
+  ['entries', 1, Entry, 'list'],
+  ['next_cursor', 2, 'text', 'optional'],
+  ['revision', 3, 'uint64', 'one'],
+]);
+const IndexGetRequest = message('IndexGetRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+]);
+const IndexGetResponse = message('IndexGetResponse', [
+  ['index', 1, Index, 'optional'],
+]);
+const IndexListRequest = message('IndexListRequest', []);
+const IndexListResponse = message('IndexListResponse', [
+  ['indexes', 1, Index, 'list'],
+]);
+const IndexRemoveRequest = message('IndexRemoveRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'required'],
+]);
+const IndexRemoveResponse = message('IndexRemoveResponse', [
+  ['existed', 1, 'bool', 'one'],
+]);
 const HistoryRequest = message('HistoryRequest', [
   ['namespace', 1, 'text', 'one'],
   ['key', 2, 'text', 'one'],
@@ -1069,6 +1127,52 @@ export const operations = {
     request: NamespacesRequest,
     reply: NamespacesResponse,
   } as Operation<messages.NamespacesRequest, messages.NamespacesResponse>,
+  /**
+   * Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed,
+   * or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.
+   */
+  IndexAdd: {
+    name: 'IndexAdd',
+    path: '/kvstore.v1.KVStore/IndexAdd',
+    routes: [{"method":"PUT","path":"/api/v1/admin/indexes/{name}","body":"*","answer":"index"}],
+    request: IndexAddRequest,
+    reply: IndexAddResponse,
+  } as Operation<messages.IndexAddRequest, messages.IndexAddResponse>,
+  /**
+   * Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if
+   * there is no such index, CONDITION_FAILED if it is not ready.
+   */
+  IndexQuery: {
+    name: 'IndexQuery',
+    path: '/kvstore.v1.KVStore/IndexQuery',
+    routes: [{"method":"GET","path":"/api/v1/indexes/{name}","body":"","answer":""}],
+    request: IndexQueryRequest,
+    reply: IndexQueryResponse,
+  } as Operation<messages.IndexQueryRequest, messages.IndexQueryResponse>,
+  /** Shows an index and its state. KEY_NOT_FOUND if there is none. */
+  IndexGet: {
+    name: 'IndexGet',
+    path: '/kvstore.v1.KVStore/IndexGet',
+    routes: [{"method":"GET","path":"/api/v1/admin/indexes/{name}","body":"","answer":"index"}],
+    request: IndexGetRequest,
+    reply: IndexGetResponse,
+  } as Operation<messages.IndexGetRequest, messages.IndexGetResponse>,
+  /** Lists the indexes of all namespaces, with their state. */
+  IndexList: {
+    name: 'IndexList',
+    path: '/kvstore.v1.KVStore/IndexList',
+    routes: [{"method":"GET","path":"/api/v1/admin/indexes","body":"","answer":""}],
+    request: IndexListRequest,
+    reply: IndexListResponse,
+  } as Operation<messages.IndexListRequest, messages.IndexListResponse>,
+  /** Removes an index, and no key. It succeeds also when there is none. */
+  IndexRemove: {
+    name: 'IndexRemove',
+    path: '/kvstore.v1.KVStore/IndexRemove',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/indexes/{name}","body":"","answer":""}],
+    request: IndexRemoveRequest,
+    reply: IndexRemoveResponse,
+  } as Operation<messages.IndexRemoveRequest, messages.IndexRemoveResponse>,
   /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.

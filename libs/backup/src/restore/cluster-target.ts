@@ -8,6 +8,8 @@ import {
   definitionLevel,
   DEFINITIONS_LEVEL,
   type FoundDefinition,
+  INDEX_KIND,
+  INDEXES_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
   type PutOutcome,
@@ -135,6 +137,15 @@ export class ClusterTarget implements RestoreTarget {
       const found = await this.#definitions.list(QUOTA_KIND, TIMEOUT_MS);
       if (!('code' in found)) return found.map(decodeQuota);
       if (this.#isBelow(DEFINITIONS_LEVEL)) return [];
+      throw unavailable(found);
+    });
+  }
+
+  indexes(): Promise<readonly FoundDefinition[]> {
+    return this.#retrier.until(async () => {
+      const found = await this.#definitions.list(INDEX_KIND, TIMEOUT_MS);
+      if (!('code' in found)) return found;
+      if (this.#isBelow(INDEXES_LEVEL)) return [];
       throw unavailable(found);
     });
   }

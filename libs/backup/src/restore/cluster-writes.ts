@@ -19,6 +19,7 @@ import {
 } from '@kvstore/state-machine';
 import { crc32c, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import { INDEX_REMEDY } from './restore-indexes.ts';
 
 export interface ClusterCalls extends Pick<
   KvClient,
@@ -37,6 +38,12 @@ export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
 /** A chunked value is uploaded again if its upload has expired meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
+const REMEDIES: Partial<Record<RejectCode, string>> = {
+  [RejectCode.quotaExceeded]:
+    'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',
+  [RejectCode.uniqueViolation]: INDEX_REMEDY,
+  [RejectCode.notIndexable]: INDEX_REMEDY,
+};
 
 export const ORIGIN = { principal: PRINCIPAL, idempotencyKey: undefined } as const;
 
@@ -74,9 +81,8 @@ function expected<Kind extends OutcomeKind>(outcome: Outcome, kind: Kind): Decid
   throw new BackupError(
     'REFUSED',
     `the cluster refuses a write of the restore: ${why}`,
-    outcome.kind === 'rejected' && outcome.code === RejectCode.quotaExceeded
-      ? 'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.'
-      : 'Check that all its processes run the version of kvstore that restores.',
+    (outcome.kind === 'rejected' ? REMEDIES[outcome.code] : undefined) ??
+      'Check that all its processes run the version of kvstore that restores.',
   );
 }
 

@@ -79,6 +79,10 @@ export class MemoryCluster implements RestoreTarget {
     return [];
   }
 
+  async indexes(): Promise<readonly never[]> {
+    return [];
+  }
+
   sizeOf(): Promise<Size> {
     return Promise.reject(new Error('only a quota needs a size'));
   }

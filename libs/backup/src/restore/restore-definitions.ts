@@ -22,7 +22,7 @@ import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget, Size } from './restore-target.ts';
 import { outcomeOf } from './settings-plan.ts';
 
-interface Restored {
+export interface Restored {
   readonly scratch: ScratchStore;
   readonly at: Revision;
   readonly range: KeyChoice;

@@ -89,7 +89,8 @@ function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   const { changes } = scratch.ask({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
   const record = changes[0]?.record;
-  if (record?.kind === 'tombstone' && record.cause === 'expire') return;
+  // Without a change, it is the step of an index.
+  if (record === undefined || (record.kind === 'tombstone' && record.cause === 'expire')) return;
   throw new BackupError(
     'OUT_OF_RANGE',
     `revision ${at} is the expiry of a key within the write of revision ${last}`,

@@ -15,6 +15,7 @@ import { firstRevisionAfter } from './first-revision.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
 import { copyDefinitions, pausedSinkWarnings, planQuotas } from './restore-definitions.ts';
+import { expectIndexable } from './restore-indexes.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
@@ -73,6 +74,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isEmptied !== true || state.settings === undefined) {
       const nowMs = scratchOptions.clock.wallMs();
       const quotas = await planQuotas({ scratch, at, range, nowMs }, options.cluster);
+      await expectIndexable({ scratch, at, range, nowMs }, await options.cluster.indexes());
       await restoreSettings(settingsOf(scratch), options.cluster, progress, quotas);
     }
     if (isEmptied !== true) await makeRoom(options, range, at);

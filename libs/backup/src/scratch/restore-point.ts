@@ -85,18 +85,16 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
   return known as Revision;
 }
 
+/** Of the first change from this revision on. The steps of indexes have none, and may fill whole pages. */
 function writtenAt(scratch: ScratchStore, revision: Revision): number {
-  const { changes } = scratch.ask({
-    kind: 'changes',
-    namespace: '',
-    from: new Uint8Array(0),
-    to: undefined,
-    at: { revision, taken: 0 },
-    bytesMax: 0,
-  });
-  const record = changes[0]?.record;
-  if (record === undefined) return Infinity;
-  return record.kind === 'value' ? record.updatedAt : record.removedAt;
+  const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
+  for (let at = { revision, taken: 0 }; at.revision <= scratch.machine.revision;) {
+    const { changes, next } = scratch.ask({ kind: 'changes', ...all, at });
+    const record = changes[0]?.record;
+    if (record !== undefined) return record.kind === 'value' ? record.updatedAt : record.removedAt;
+    at = next;
+  }
+  return Infinity;
 }
 
 function outOfRange(message: string, remedy: string): BackupError {

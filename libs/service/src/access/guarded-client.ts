@@ -29,6 +29,7 @@ import {
   type MemberRequest,
 } from '@kvstore/contract';
 import {
+  type IndexResult,
   type LeaseResult,
   type NamespacesResult,
   type Query,
@@ -48,6 +49,7 @@ import {
   needsOfBackups,
   needsOfEncryption,
   needsOfGet,
+  needsOfIndex,
   needsOfMembers,
   needsOfQuery,
   needsOfSinks,
@@ -202,6 +204,10 @@ export class GuardedClient implements KvClient {
     const answer = await this.#client.query(query, options, timeoutMs);
     const late = await this.#judge(needsOfQuery, query);
     if (late !== undefined || answer.kind === 'failure') return late ?? answer;
+    if (query.kind === 'index') {
+      const needs = () => needsOfIndex(query, answer.result as IndexResult);
+      return this.#refusal(needs, undefined) ?? answer;
+    }
     return { ...answer, result: this.#visible(query, answer.result) };
   }
 

@@ -5,7 +5,14 @@
  */
 import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
 import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
-import type { Operation, Query, RangeQuery, WriteRequest } from '@kvstore/state-machine';
+import type {
+  IndexQuery,
+  IndexResult,
+  Operation,
+  Query,
+  RangeQuery,
+  WriteRequest,
+} from '@kvstore/state-machine';
 import { common, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
 import type { KeyVerb, Service, Verb } from './permission.ts';
 
@@ -89,6 +96,9 @@ export function needsOfQuery(query: Query): readonly Need[] {
   switch (query.kind) {
     case 'range':
       return ofRange(query);
+    // Only the answer names its prefix: see `needsOfIndex`.
+    case 'index':
+      return ofIndexedKeys(query, 'some');
     case 'history':
       return [of('read', query.namespace, onlyKey(query.key))];
     case 'changes': {
@@ -120,6 +130,16 @@ function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readon
   if (keys === undefined) return [of('list', namespace, 'some')];
   const list = of('list', namespace, keys);
   return give === 'entries' ? [list, of('read', namespace, keys)] : [list];
+}
+
+/** For any answer of an index, also a refusal: all keys that it covers. */
+export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
+  return spec === undefined ? NOTHING : ofIndexedKeys(query, keysWithPrefix(spec.prefix));
+}
+
+/** Also without values, because a match tells a part of the value. */
+function ofIndexedKeys({ namespace }: IndexQuery, keys: KeyRange | 'some'): readonly Need[] {
+  return [of('list', namespace, keys), of('read', namespace, keys)];
 }
 
 function ofChanges(namespace: string | undefined, keys: KeyRange): readonly Need[] {

@@ -40,6 +40,7 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   ...['id', 'time', 'backup', 'only_namespace', 'prefix', 'from'],
   ...['name', 'destination', 'after', 'on_gap', 'reader'],
   'compatibility',
+  'fields',
 ]);
 
 /** Of an operation on keys, leases or locks. */
@@ -47,6 +48,11 @@ export function subjectOf(operation: string, input: object): Subject {
   if (operation === 'Put') return oneKey(input as PutInput);
   if (operation === 'Get') return oneKey((input as GetInput).read);
   if (operation === 'Delete') return oneKey((input as DeleteInput).command);
+  if (operation === 'IndexQuery') {
+    // What it searches for is a part of a value, and values are never recorded.
+    const { namespace, name } = input as { namespace: string; name: string };
+    return { namespace: namespace || DEFAULT_NAMESPACE, parameters: { index: name } };
+  }
   const message = input as Message;
   const items = KEY_FIELDS.flatMap((field) => message[field] || []) as (string | { key: string })[];
   const keys = [...new Set(items.map((item) => (typeof item === 'string' ? item : item.key)))];

@@ -53,6 +53,13 @@ export function rejection(outcome: Rejected): Failure {
       );
     case RejectCode.notPrimary:
       return failure('NOT_PRIMARY', `Nothing was changed: ${outcome.detail}.`);
+    case RejectCode.uniqueViolation:
+      return failure('UNIQUE_VIOLATION', `Nothing was changed: ${outcome.detail}.`);
+    case RejectCode.notIndexable:
+      return failure(
+        'INVALID_ARGUMENT',
+        `Nothing was changed: ${outcome.detail}. Correct the value, or use a key outside the prefix of the index.`,
+      );
     // The caller judges the request again, so clients hardly ever see it.
     case RejectCode.accessChanged:
     case RejectCode.schemasChanged:

@@ -6,6 +6,7 @@ import { batchDelete, batchGet, batchPut } from './batch.ts';
 import { deleteRange } from './delete-range.ts';
 import { encryptionHandlers } from './encryption.ts';
 import { history } from './history.ts';
+import { indexHandlers } from './indexes.ts';
 import { invite } from './invite.ts';
 import { deleteKey, get, put } from './key.ts';
 import { leaseHandlers } from './leases.ts';
@@ -31,6 +32,7 @@ export const handlers: Handlers = {
   List: list,
   ListAll: listAll,
   History: history,
+  ...indexHandlers,
   Namespaces: namespaces,
   Status: status,
   Metrics: metrics,

@@ -24,6 +24,13 @@ import {
   writeDefinitionId,
 } from '../definition-table.ts';
 import { utf8Length } from '../fixed-fields.ts';
+import {
+  INDEX_KIND,
+  INDEXES_LEVEL,
+  INDEXES_PER_NAMESPACE_MAX,
+  invalidIndex,
+} from '../indexes/index-spec.ts';
+import { isCopy, setIndex } from '../indexes/index-steps.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
 import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../quota-table.ts';
 import { setQuota } from '../quotas.ts';
@@ -76,7 +83,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   }),
   invalidReason: invalidDefinitionChange,
   apply(keyspace, { id, ifVersion, change }) {
-    const { definitions, quotas, revision } = keyspace;
+    const { definitions, indexes, quotas, revision } = keyspace;
     const present = definitions.find(id);
     const version = present?.version ?? 0;
     const unmet = (detail: string): Outcome =>
@@ -96,16 +103,25 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
           const detail = `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;
           return rejected(RejectCode.definitionsFull, revision, detail);
         }
+        // Why not on a standby: it may get a new index before the removal of the one that made room.
+        const isNewIndex = present === undefined && id.kind === INDEX_KIND && !isCopy(keyspace);
+        if (isNewIndex && !indexes.hasRoom(id.namespace)) {
+          const detail = `a namespace has at most ${INDEXES_PER_NAMESPACE_MAX} indexes`;
+          return rejected(RejectCode.definitionsFull, revision, detail);
+        }
         if (id.kind === QUOTA_KIND)
           setQuota(keyspace, id.namespace, decodeQuotaLimits(change.body));
         if (id.kind === SCHEMA_KIND) keyspace.schemas.changed(id, change.body);
-        return changed(definitions.set(id, change.body, present));
+        const next = definitions.set(id, change.body, present);
+        if (id.kind === INDEX_KIND) setIndex(keyspace, id, change.body, next);
+        return changed(next);
       }
       case 'delete':
         if (present === undefined) return changed(0);
         definitions.delete(present);
         if (id.kind === QUOTA_KIND) quotas.delete(id.namespace);
         if (id.kind === SCHEMA_KIND) keyspace.schemas.changed(id, undefined);
+        if (id.kind === INDEX_KIND) indexes.delete(id);
         return changed(0);
       case 'claim':
         if (present === undefined) return unmet('there is no such definition');
@@ -121,6 +137,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
 /** The feature level from which a definition can be stored. */
 export function definitionLevel({ kind }: DefinitionId): number {
   if (kind === SCHEMA_KIND) return SCHEMAS_LEVEL;
+  if (kind === INDEX_KIND) return INDEXES_LEVEL;
   return kind === SINK_KIND ? SINKS_LEVEL : DEFINITIONS_LEVEL;
 }
 
@@ -141,6 +158,7 @@ export function invalidDefinitionChange({
   if (change.body.length > DEFINITION_BYTES_MAX) {
     return `a definition has at most ${DEFINITION_BYTES_MAX} bytes`;
   }
+  if (id.kind === INDEX_KIND) return invalidIndex(id, change.body);
   if (id.kind === SINK_KIND) return invalidSink(id, change.body);
   return id.kind === QUOTA_KIND ? invalidQuota(id, change.body) : undefined;
 }

@@ -7,6 +7,7 @@
  */
 import { invalidContent, invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
+import { putRefusedByIndex } from '../indexes/index-refusals.ts';
 import { refusedByLease } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import { putRefusedByQuota } from '../quotas.ts';
@@ -77,7 +78,9 @@ export const putUpload: WriteType<PutUploadCommand> = {
     const { namespace, key, conditions, lease, chunks } = command;
     const at = keyspace.touch(namespace, key);
     const refusal =
-      refusedBy(keyspace, conditions, at) ?? refusedByLease(keyspace, namespace, [{ at, lease }]);
+      refusedBy(keyspace, conditions, at) ??
+      refusedByLease(keyspace, namespace, [{ at, lease }]) ??
+      putRefusedByIndex(keyspace, at, command);
     if (refusal !== undefined) return refusal;
     const upload = keyspace.uploads.find(namespace, chunks.upload);
     if (upload === undefined) return uploadNotFound(keyspace);

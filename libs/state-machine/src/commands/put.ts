@@ -6,6 +6,7 @@
 import type { OnKey } from './write.ts';
 import { invalidContent, invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
+import { putRefusedByIndex } from '../indexes/index-refusals.ts';
 import { refusedByLease } from '../leased-keys.ts';
 import { putRefusedByQuota } from '../quotas.ts';
 import type { Content } from './content.ts';
@@ -78,6 +79,7 @@ export const put: WriteType<PutCommand> = {
     return (
       refusedBy(keyspace, command.conditions, at) ??
       refusedByLease(keyspace, command.namespace, [{ at, lease: command.lease }]) ??
+      putRefusedByIndex(keyspace, at, command) ??
       putRefusedByQuota(keyspace, at, command.value.length) ??
       keyspace.put(at, command)
     );

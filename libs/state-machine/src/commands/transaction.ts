@@ -15,6 +15,7 @@ import {
 } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';
 import { type Compare, compareLevel, holds, readCompare, writeCompare } from '../compare.ts';
+import { refusedByIndex } from '../indexes/index-refusals.ts';
 import type { KeyAtHand, Keyspace } from '../keyspace.ts';
 import {
   type FailedCompare,
@@ -165,6 +166,7 @@ function carryOut(
   const refusal =
     refusedByLease(keyspace, namespace, steps) ??
     addUp(keyspace, steps) ??
+    (steps.some(isIndexed) ? refusedByIndex(keyspace, steps.map(writeOf)) : undefined) ??
     (keyspace.quotas.has(namespace)
       ? refusedByQuota(keyspace, namespace, netGrowth(steps))
       : undefined);
@@ -192,6 +194,14 @@ function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): St
   const content = operation.kind === 'put' ? operation : undefined;
   const record = operation.kind === 'get' ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
   return { operation, at, lease: content?.lease, record, content, sum: 0 };
+}
+
+function isIndexed({ at }: Step): boolean {
+  return at.indexed !== undefined;
+}
+
+function writeOf(step: Step): Step | undefined {
+  return step.operation.kind === 'get' ? undefined : step;
 }
 
 /** Computes what the additions store. Returns the rejection if one of them is impossible. */

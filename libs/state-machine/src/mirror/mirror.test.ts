@@ -1,6 +1,7 @@
 import { assert, ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import { change, quota } from '../definitions.test-support.ts';
+import { addIndex, found, indexQuery } from '../indexes/indexes.test-support.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
 import { decodeResult } from '../queries/query.ts';
@@ -83,6 +84,26 @@ test('a step is applied once, in its order, and only within its turn', () => {
   expect(store.step(set('a', 'again'), commit(2))).toMatchObject(INVALID);
   expect(store.get('a')).toMatchObject({ version: 1, modRevision: BASE + 1 });
   expect(store.state.cursor).toBe(2);
+});
+
+test('a unique index of a standby refuses no mirrored write, and is enforced after a promotion', () => {
+  const store = standby();
+  const index = (name: string): MirrorItem => {
+    const { id, change: adding } = addIndex(name, ['/mail'], { isUnique: true });
+    return { kind: 'definition', id, body: 'body' in adding ? adding.body : undefined };
+  };
+  const holders = (name: string) => found(store, indexQuery(name, { equal: ['x'] }));
+  const [x, copied] = ['{"mail":"x"}', { kind: 'copied', place: '' } as const];
+  store.step(set('old', x), commit(1), index('early'));
+  // A resync writes the new holder before it sweeps the old one.
+  store.step({ kind: 'copy', revision: revision(9) }, set('new', x), set('bad', '{'), copied);
+  const late = Array.from({ length: 8 }, (_, n) => index(`late${n}`));
+  expect(store.step(...late)).toMatchObject({ kind: 'mirrored' });
+  expect(holders('early')).toEqual(['new', 'old']);
+  store.step({ kind: 'sweep', namespace: 'default', from: NOTHING }, { kind: 'copy-end' });
+  expect([holders('early'), holders('late7')]).toEqual([['new'], ['new']]);
+  store.do(FORCE);
+  expect(store.run([put('other', x)])).toMatchObject([{ code: RejectCode.uniqueViolation }]);
 });
 
 test('a revision in several commands appears at once, also across a restart, or not at all', () => {

@@ -26,6 +26,7 @@ import {
   namespaceEnd,
   newestVersionKey,
   newestVersionKeyOf,
+  RESERVED_START,
   setRevision,
   versionPrefixLength,
 } from '../ordered-keys.ts';
@@ -173,7 +174,8 @@ export function runChanges(
 
 /** Identities are in the same order as version keys. */
 function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
-  if (namespace === '') return () => true;
+  // The steps of indexes have changes only to give their revisions a time.
+  if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
   const first = identityOf(newestVersionKey(namespace, from));
   const isWhole = to === undefined || to.length === 0;
   const last = isWhole

@@ -19,8 +19,9 @@ import {
   readDefinition,
   writeDefinition,
 } from '../definition-table.ts';
+import type { IndexedSource } from '../indexes/index-query.ts';
+import { INDEX_KIND } from '../indexes/index-spec.ts';
 import { definitionBounds } from '../ordered-keys.ts';
-import type { Source } from './read-point.ts';
 
 export interface DefinitionsQuery {
   readonly kind: 'definitions';
@@ -44,7 +45,11 @@ const PARTS_MAX = 3;
 const PAGE = { definitions: 500, bytes: 128 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
 
-export function runDefinitions(source: Source, query: DefinitionsQuery, writer: ByteWriter): void {
+export function runDefinitions(
+  source: IndexedSource,
+  query: DefinitionsQuery,
+  writer: ByteWriter,
+): void {
   const { from: first, to } = definitionBounds(query.prefix);
   const { resumeAt = first } = query;
   const from = compareBytes(resumeAt, first) > 0 ? resumeAt : first;
@@ -57,7 +62,9 @@ export function runDefinitions(source: Source, query: DefinitionsQuery, writer: 
       break;
     }
     const definition = decodeDefinition(pair.value);
-    const state = source.quotas.storedUsage(definition.id);
+    const { id } = definition;
+    const state =
+      id.kind === INDEX_KIND ? source.indexes.storedState(id) : source.quotas.storedUsage(id);
     page.push({ ...definition, state });
     bytes += pair.value.length + state.length;
   }

@@ -4,6 +4,7 @@ import { encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { changes, history, hostileBytes, lease, range } from '@kvstore/testing';
 import { decodeQuota } from '../quota-table.ts';
 import { quota } from '../definitions.test-support.ts';
+import { indexQuery } from '../indexes/indexes.test-support.ts';
 import { del, put, TestMachine } from '../machine.test-support.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query } from './query.ts';
 
@@ -22,6 +23,7 @@ hostileBytes('query', {
     encodeQuery({ kind: 'chunk', upload: 9, n: 3 }),
     encodeQuery({ kind: 'namespaces', at: undefined, resumeAt: undefined }),
     encodeQuery(lease(9)),
+    encodeQuery(indexQuery('a', { equal: ['b'], from: '', to: 'c', at, resumeAt: key })),
     encodeQuery({ kind: 'definitions', prefix: ['quota', 'a'], resumeAt: key }),
     encodeQuery({ kind: 'namespaces', at, resumeAt: { namespace: 'default', key } }),
   ],

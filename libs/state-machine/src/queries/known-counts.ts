@@ -8,9 +8,9 @@ import {
   identityOf,
   namespaceEnd,
   namespacePrefix,
+  RESERVED_START,
   userKeyLength,
   userKeyOf,
-  VERSIONS_END,
   VERSIONS_START,
 } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
@@ -96,9 +96,9 @@ export function countFrom(
   }
 }
 
-/** The namespace of the first version at or after `from`. */
+/** The namespace of the first version at or after `from`, except the reserved ones. */
 export function namespaceAt(store: OrderedStore, from: Uint8Array): string | undefined {
-  for (const { key } of store.scan({ from, to: VERSIONS_END })) {
+  for (const { key } of store.scan({ from, to: RESERVED_START })) {
     return decodeIdentity(identityOf(key)).namespace;
   }
   return undefined;

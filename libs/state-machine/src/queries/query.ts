@@ -4,12 +4,21 @@
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions, 12 mirror.
+ *   11 definitions, 12 mirror, 14 index.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import type { Revision } from '@kvstore/std';
 import { readStoredRules, type StoredRules, writeStoredRules } from '../access-rules.ts';
+import {
+  type IndexedSource,
+  type IndexQuery,
+  type IndexResult,
+  readIndexQuery,
+  readIndexResult,
+  runIndexQuery,
+  writeIndexQuery,
+} from '../indexes/index-query.ts';
 import { type MirrorState, readMirrorState, writeMirrorState } from '../mirror/mirror-table.ts';
 import { readRetained, type Retained, writeRetained } from '../retention.ts';
 import {
@@ -63,7 +72,7 @@ import {
 } from './namespaces.ts';
 import { RangeResult } from './range-result.ts';
 import { type RangeQuery, readRangeQuery, runRange, writeRangeQuery } from './range.ts';
-import { readPointOf, type Source, type Unreadable } from './read-point.ts';
+import { readPointOf, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
 
 /** Asks how much history is kept. */
@@ -83,6 +92,7 @@ interface MirrorQuery {
 
 export type Query =
   | RangeQuery
+  | IndexQuery
   | HistoryQuery
   | NamespacesQuery
   | ChangesQuery
@@ -95,6 +105,7 @@ export type Query =
 
 interface Results {
   readonly range: RangeResult;
+  readonly index: IndexResult;
   readonly history: HistoryResult;
   readonly namespaces: NamespacesResult;
   readonly lease: LeaseResult;
@@ -121,6 +132,7 @@ const QueryKind = {
   access: 10,
   definitions: 11,
   mirror: 12,
+  index: 14,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** Enough for most queries. */
@@ -149,6 +161,9 @@ export function encodeQuery(query: Query): Uint8Array {
   switch (query.kind) {
     case 'range':
       writeRangeQuery(writer, query);
+      break;
+    case 'index':
+      writeIndexQuery(writer, query);
       break;
     case 'history':
       writeHistoryQuery(writer, query);
@@ -190,6 +205,8 @@ function readQuery(reader: ByteReader): Query {
   switch (reader.u8()) {
     case QueryKind.range:
       return readRangeQuery(reader);
+    case QueryKind.index:
+      return readIndexQuery(reader);
     case QueryKind.history:
       return readHistoryQuery(reader);
     case QueryKind.namespaces:
@@ -215,17 +232,19 @@ function readQuery(reader: ByteReader): Query {
 
 /** Appends the encoded result. The page ends early when `isTimeUp` returns true. */
 export function runQuery(
-  source: Source,
+  source: IndexedSource,
   query: Query,
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
   const { store, state } = source;
-  if (query.kind === 'range' || query.kind === 'namespaces') {
+  if (query.kind === 'range' || query.kind === 'namespaces' || query.kind === 'index') {
     const at = readPointOf(state, query.at);
     if ('kind' in at) return writeUnreadable(writer, at);
     writer.u8(QueryKind[query.kind]);
     if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
+    if (query.kind === 'index')
+      return runIndexQuery(source, query, at, new Slice(isTimeUp), writer);
     return runNamespaces(source, query, at, isTimeUp, writer);
   }
   const why = query.kind === 'changes' ? unreadableChanges(state, query.at) : undefined;
@@ -279,6 +298,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
   switch (asked) {
     case 'range':
       return new RangeResult(reader);
+    case 'index':
+      return readIndexResult(reader);
     case 'history':
       return readHistoryResult(reader);
     case 'namespaces':

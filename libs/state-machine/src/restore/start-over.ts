@@ -47,12 +47,13 @@ export function* startOver(
   const expiry = new ExpiryIndex(store);
   const leases = new LeaseTable(store, state, new ExpiryIndex(store, ExpiryOf.leases));
   const keyspace = new Keyspace(store, state, expiry, leases);
-  const { retention, definitions, uploads, quotas } = keyspace;
+  const { retention, definitions, uploads, quotas, indexes } = keyspace;
   const rule = retention.retained;
   // Why also backwards: the clock of the old cluster may have been wrong.
   state.logTime = state.openedAt = now;
   const endStep = (): void => {
     quotas.flush();
+    indexes.flush();
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     state.save(store);
   };

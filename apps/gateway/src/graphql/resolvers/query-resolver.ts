@@ -64,6 +64,13 @@ export class QueryResolver {
   }
 
   @Query()
+  async index(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<object> {
+    const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
+    const { entries, ...page } = await context.run('IndexQuery', asked);
+    return { ...page, nodes: (args['revision'] ? entries?.map(asPast) : entries) ?? [] };
+  }
+
+  @Query()
   async batchGet(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<unknown> {
     const { results } = await context.run('BatchGet', args);
     const entries = results?.map(({ status, code, detail, ...entry }) => {

@@ -4,6 +4,7 @@
  */
 import { BATCHES } from './batches.ts';
 import { ENTRIES } from './entries.ts';
+import { INDEXES } from './indexes.ts';
 import { LEASES } from './leases.ts';
 import { LISTINGS } from './listings.ts';
 import { RETENTION } from './retention.ts';
@@ -15,6 +16,7 @@ import { WATCHES } from './watches.ts';
 export const SCHEMA = [
   ENTRIES,
   LISTINGS,
+  INDEXES,
   BATCHES,
   TRANSACTIONS,
   LEASES,

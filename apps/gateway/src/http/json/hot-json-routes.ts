@@ -1,6 +1,6 @@
 /**
- * Transactions, batches and pages of listings as hot routes of `HttpApp`. They are decoded, run and
- * encoded as by `declaredRoute` and `listRoute`, without Nest and Fastify.
+ * Transactions, batches, and pages of listings and of indexes as hot routes of `HttpApp`. They are
+ * decoded, run and encoded as by `declaredRoute` and `listRoute`, without Nest and Fastify.
  */
 import { operationOf, type Route } from '@kvstore/api';
 import { type HotRoutes, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
@@ -14,6 +14,9 @@ import { hotRequestDecoder } from './request.ts';
 
 const OPERATIONS = ['Transaction', 'BatchPut', 'BatchGet', 'BatchDelete'] as const;
 const LIST = operationOf('List').routes[0] as Route;
+const INDEX = operationOf('IndexQuery');
+/** A name that needs decoding is left to the router. */
+const INDEX_TARGET = /^\/api\/v1\/indexes\/([a-z0-9][a-z0-9._-]{0,62})(?:\?|$)/;
 const JSON_LINES = 'content-type: application/json\r\ncache-control: no-store\r\n';
 
 /** `others` have no POST, and their prefix is longer than the path of listings. */
@@ -26,38 +29,46 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
     }),
   );
   const list = hotRoute(calls, 'List', (page) => page.json());
+  const index = hotRoute(
+    calls,
+    'IndexQuery',
+    (page) => documentOf(INDEX.reply, page, INDEX.routes[0] as Route),
+    (target) => ({ name: INDEX_TARGET.exec(target)?.[1] }),
+  );
   return {
     ...others,
     methods: {
       ...others.methods,
-      GET: { body: false, prefix: LIST.path },
+      GET: { body: false, prefix: '/api/v1/' },
       POST: { body: true, prefix: '/api/v1/' },
     },
     serves: (target, head) => {
       if (head.method === 'POST') return posted.has(pathOf(target));
       if (target.startsWith(others.prefix)) return others.serves(target, head);
+      if (INDEX_TARGET.test(target)) return true;
       return pathOf(target) === LIST.path && !wantsStream(head.field('accept'));
     },
     handler: (request) => {
       const { method, target } = request;
       if (method === 'POST') void posted.get(pathOf(target))?.(new HotExchange(request));
       else if (target.startsWith(others.prefix)) others.handler(request);
-      else void list(new HotExchange(request));
+      else void (INDEX_TARGET.test(target) ? index : list)(new HotExchange(request));
     },
   };
 }
 
-function hotRoute<Name extends (typeof OPERATIONS)[number] | 'List'>(
+function hotRoute<Name extends (typeof OPERATIONS)[number] | 'List' | 'IndexQuery'>(
   calls: Calls,
   name: Name,
   write: (output: OutputOf<Name>) => Promise<Uint8Array>,
+  pathValues?: (target: string) => object,
 ): Endpoint<HotExchange> {
   const { request, routes } = operationOf(name);
   const decode = hotRequestDecoder<InputOf<Name>>(request, routes[0] as Route);
   return calls.endpoint('rest', name, {
     decode(exchange: HotExchange) {
       requireJson(exchange.field('accept'));
-      return decode(exchange);
+      return Object.assign(decode(exchange), pathValues?.(exchange.target));
     },
     async encode(exchange, output) {
       const lines = `kv-revision: ${output.revision}\r\n${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;

@@ -54,14 +54,15 @@ export function requestDecoder<Message>(
   };
 }
 
-/** The same for the hot edge, where a body has arrived. The route has no field in its path. */
+/** The same for the hot edge, where a body has arrived. The caller reads the fields of the path. */
 export function hotRequestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
 ): (exchange: HotExchange) => Message {
+  const inPath = pathFields(route.path);
   const inQuery = queryFields(schema, route);
   return (exchange) => {
-    const query = orThrow(parseQuery(queryOf(exchange.target), inQuery.table));
+    const query = orThrow(parseQuery(queryOf(exchange.target), inQuery.table, inPath));
     const elsewhere = Object.assign(inQuery.read(query), headerValues(exchange, schema, query));
     const message =
       route.body === '*' ? messageIn(arrivedBody(exchange), schema, elsewhere) : newMessage(schema);

@@ -115,6 +115,7 @@ const KEY: Told = {
 const IN_PATH: Readonly<Record<string, Told>> = {
   key: KEY,
   'locks/name': { ...KEY, description: `The key that is the lock. ${KEY.description}` },
+  'indexes/name': { description: 'The name of an index.', schema: { type: 'string' } },
   'sinks/name': { description: 'The name of a sink.', schema: { type: 'string' } },
   prefix: { description: 'What the keys begin with.', schema: { type: 'string' } },
   node: { description: 'The name of a member.', schema: { type: 'string' } },

@@ -1,0 +1,40 @@
+/** Queries of secondary indexes. */
+export const INDEXES = `
+extend type Query {
+  "The keys that an index finds, in the order of its fields, a page at a time. Pages that follow each other by cursor show one revision."
+  index(
+    "The name of the index."
+    name: String!
+    "The values of its first fields, as text: a number is written as in JSON."
+    eq: [String!]
+    "Keys whose next field has at least this value."
+    from: String
+    "Keys whose next field is below this value."
+    to: String
+    "1 to 1000 entries in a page; a page ends at 3.5 MiB, too."
+    first: Int = 100
+    "The nextCursor of the page before; all other arguments stay as they were."
+    after: String
+    "From the highest value to the lowest one."
+    reverse: Boolean
+    "\\"default\\" when it is left out."
+    namespace: String
+    "Read the past: the keys as they were in this revision of the store."
+    revision: BigInt
+    "How new the answer is."
+    consistency: Consistency = LINEARIZABLE
+    "Wait until the store has reached this revision."
+    minRevision: BigInt
+  ): IndexPage
+}
+
+"A page of the entries that an index finds."
+type IndexPage {
+  "The entries."
+  nodes: [Entry!]!
+  "With this as after, the next page follows. Null: this is the last one."
+  nextCursor: String
+  "The revision of the store that was read."
+  revision: BigInt!
+}
+`;

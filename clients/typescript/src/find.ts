@@ -1,0 +1,75 @@
+/** Queries of an index: what to match, and the pages of the result, all of one revision. */
+import { checkMembers, checkName, checkOptions, checkText, rule, typeOf } from './checks.ts';
+import type { JsonEntry } from './entry.ts';
+import type { ReplyOf } from './http/operation-call.ts';
+import type { Call } from './lease.ts';
+import { callOptionsOf, LIST_RULES, type ListOptions, readFields } from './options.ts';
+
+/** Of the type that the index has for its field. */
+export type FieldValue = string | number | bigint | boolean;
+
+/** The value of the first field, the values of the first fields, or these and a range of the next one. */
+export type Match = FieldValue | readonly FieldValue[] | FieldRange;
+
+export interface FieldRange {
+  readonly eq?: FieldValue | readonly FieldValue[];
+  /** Included. */
+  readonly from?: FieldValue;
+  /** Excluded. */
+  readonly to?: FieldValue;
+}
+
+export interface FindOptions extends ListOptions {
+  /** Leaves out the keys that do not begin with it. */
+  readonly prefix?: string;
+}
+
+const PAGE = 1_000;
+const FIND_RULES = { ...LIST_RULES, prefix: checkText };
+
+const checkValue = rule(
+  'a string, a finite number, a BigInt or a boolean',
+  (value) => ['string', 'bigint', 'boolean'].includes(typeof value) || Number.isFinite(value),
+);
+
+function textsOf(values: unknown, name: string): string[] {
+  return Array.from(Array.isArray(values) ? values : [values], (value: unknown) => {
+    checkValue(value, name);
+    return String(value);
+  });
+}
+
+function fieldsOf(match: Match) {
+  if (typeOf(match) !== 'Object') return { eq: textsOf(match, 'the value to find') };
+  checkMembers(match, 'the range to find', { eq: textsOf, from: checkValue, to: checkValue });
+  const range = match as FieldRange;
+  return {
+    // Why by its presence: `{ eq: user.mail }` must not find everyone if that is undefined.
+    eq: 'eq' in range ? textsOf(range.eq, 'eq') : [],
+    ...(range.from !== undefined && { from: String(range.from) }),
+    ...(range.to !== undefined && { to: String(range.to) }),
+  };
+}
+
+export async function* found(
+  call: Call,
+  name: string,
+  match: Match,
+  options: FindOptions,
+): AsyncGenerator<JsonEntry, void, undefined> {
+  checkName(name, 'the name of the index');
+  checkOptions(options, FIND_RULES);
+  const { reverse = false, limit = Infinity, prefix = '' } = options;
+  const fields = { name, ...fieldsOf(match), ...readFields(options), reverse };
+  // In a request it would mean no bound.
+  if ('to' in fields && fields.to === '') return;
+  for (let left = limit, cursor: string | undefined = ''; cursor !== undefined && left > 0;) {
+    const request = { ...fields, limit: Math.min(limit, PAGE), cursor };
+    const page: ReplyOf<'IndexQuery'> = await call('IndexQuery', request, callOptionsOf(options));
+    const entries = (page.entries ?? []) as readonly JsonEntry[];
+    const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, left);
+    yield* wanted;
+    left -= wanted.length;
+    cursor = page.next_cursor;
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * Refuses the writes that an index cannot take: a value that it cannot read, or a second key with the
+ * term of a unique index. It runs before the first write of a command, because nothing is rolled back.
+ *
+ * A refusal names no other key and no term: the writer may not be allowed to read them.
+ */
+import { equalBytes } from '@kvstore/std';
+import type { KeyAtHand, Keyspace } from '../keyspace.ts';
+import { rejected, RejectCode, type Rejected } from '../outcome.ts';
+import { hasSameTerm } from './index-rows.ts';
+import { type Index, nextRow } from './index-table.ts';
+import type { Indexable } from './terms.ts';
+
+export interface IndexedWrite {
+  readonly at: KeyAtHand;
+  /** Undefined: the key is deleted. */
+  readonly content: Indexable | undefined;
+}
+
+/** For a write of one key. */
+export function putRefusedByIndex(
+  keyspace: Keyspace,
+  at: KeyAtHand,
+  content: Indexable,
+): Rejected | undefined {
+  return at.indexed && refusedByIndex(keyspace, [{ at, content }]);
+}
+
+/**
+ * For writes of one namespace that share a revision. Only their result counts, so two keys can swap
+ * their terms. Undefined among them: an operation that writes nothing.
+ */
+export function refusedByIndex(
+  keyspace: Keyspace,
+  writes: readonly (IndexedWrite | undefined)[],
+): Rejected | undefined {
+  const claims = new Set<string>();
+  for (const [place, write] of writes.entries()) {
+    if (write?.content === undefined) continue;
+    const where = writes.length > 1 ? `operation ${place}: ` : '';
+    for (const indexed of write.at.indexed ?? []) {
+      const { index } = indexed;
+      const row = nextRow(indexed, write.content);
+      if (typeof row === 'string') {
+        const detail = `${where}the index ${index.name} covers this key, and ${row}`;
+        return rejected(RejectCode.notIndexable, keyspace.revision, detail);
+      }
+      if (row === undefined || !index.spec.isUnique) continue;
+      const isTwice = writes.length > 1 && !isFirstClaim(claims, index, row.term);
+      const isNew = !hasSameTerm(indexed.row, row);
+      if (isTwice || (isNew && holderOf(keyspace, index, row.term, writes) !== undefined)) {
+        const detail = `${where}another key has the same value in the unique index ${index.name}`;
+        return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
+      }
+    }
+  }
+  return undefined;
+}
+
+function isFirstClaim(claims: Set<string>, { name }: Index, term: Uint8Array): boolean {
+  const { size } = claims;
+  return claims.add(`${name} ${termText(term)}`).size > size;
+}
+
+/** For sets and maps. */
+export function termText(term: Uint8Array): string {
+  return String.fromCharCode(...term);
+}
+
+/**
+ * A key that has the term and is not among the writes. A holder that has expired is removed here, with
+ * its own revision.
+ */
+export function holderOf(
+  keyspace: Keyspace,
+  index: Index,
+  term: Uint8Array,
+  writes: readonly (IndexedWrite | undefined)[],
+): Uint8Array | undefined {
+  const { indexes, revision } = keyspace;
+  return indexes.rows
+    .holders(index.rows, term, revision, writes.length + 1)
+    .filter((key) => !writes.some((write) => write && equalBytes(write.at.key, key)))
+    .find((key) => keyspace.touch(index.namespace, key).live !== undefined);
+}

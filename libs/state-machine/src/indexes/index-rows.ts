@@ -1,0 +1,194 @@
+/**
+ * The rows of one index. They are versions of keys in the reserved namespace `~` + id, so they share
+ * reads at a revision, compaction, snapshots and the comparison of replicas with all other keys. They have
+ * no changes, and count as no keys.
+ *
+ *   row          term · key  →  u16 length of the term
+ *   reverse row  FF · key    →  term
+ *
+ * Only a large value has a reverse row. The term of a small one is found sooner by scanning it again.
+ */
+import { assert, equalBytes, type LogTimeMs, prefixEnd, type Revision } from '@kvstore/std';
+import {
+  namespacePrefix,
+  newestVersionKey,
+  RESERVED,
+  setRevision,
+  userKeyOf,
+  versionPrefixLength,
+} from '../ordered-keys.ts';
+import type { OrderedStore } from '../ordered-store.ts';
+import { KeyWalk } from '../queries/key-walk.ts';
+import { Slice } from '../queries/slice.ts';
+import { Scratch } from '../scratch.ts';
+import { decodeRecord, encodeTombstone, encodeValueRecord } from '../stored-record.ts';
+
+/** What an index has for one key. */
+export interface Row {
+  readonly term: Uint8Array;
+  readonly hasReverse: boolean;
+}
+
+/** Must never change. */
+const SMALL_VALUE_BYTES_MAX = 2_048;
+/** No term begins with it. */
+const REVERSE = Uint8Array.of(0xff);
+const NO_TIME = 0 as LogTimeMs;
+const NO_REVISION = 0 as Revision;
+
+export function needsReverse(valueLength: number): boolean {
+  return valueLength > SMALL_VALUE_BYTES_MAX;
+}
+
+export function hasSameTerm(a: Row | undefined, b: Row | undefined): boolean {
+  return a !== undefined && b !== undefined && equalBytes(a.term, b.term);
+}
+
+export function rowsNamespace(id: number): string {
+  return `${RESERVED}${id.toString(36)}`;
+}
+
+/** Writes the rows of all indexes. Each method takes the namespace of the rows. */
+export class IndexRows {
+  readonly #store: OrderedStore;
+  readonly #rowKey = new Scratch();
+  readonly #versionKey = new Scratch();
+  readonly #record = new Scratch();
+
+  constructor(store: OrderedStore) {
+    this.#store = store;
+  }
+
+  /** Writes only what differs. */
+  replace(rows: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
+    const keepsTerm = hasSameTerm(before, after);
+    if (!keepsTerm && before !== undefined) this.remove(rows, this.#join(before.term, key), at);
+    if (!keepsTerm && after !== undefined) {
+      const { length } = after.term;
+      this.#put(rows, this.#join(after.term, key), at, Uint8Array.of(length >> 8, length & 0xff));
+    }
+    if (after?.hasReverse !== true) {
+      if (before?.hasReverse === true) this.remove(rows, this.#join(REVERSE, key), at);
+    } else if (!keepsTerm || before?.hasReverse !== true) {
+      this.#put(rows, this.#join(REVERSE, key), at, after.term);
+    }
+  }
+
+  remove(rows: string, rowKey: Uint8Array, at: Revision): void {
+    this.#store.put(this.#versionOf(rows, rowKey, at), encodeTombstone(at, 'delete', NO_TIME));
+  }
+
+  /** A copy of the present term of a key with a large value. */
+  reverse(rows: string, key: Uint8Array): Uint8Array | undefined {
+    const probe = newestVersionKey(rows, this.#join(REVERSE, key), this.#versionKey);
+    const stored = this.#store.newest(probe, versionPrefixLength(probe));
+    const record = stored && decodeRecord(stored);
+    return record?.kind === 'value' ? new Uint8Array(record.value) : undefined;
+  }
+
+  /** The first `limit` keys that have this term at the revision. */
+  holders(rows: string, term: Uint8Array, revision: Revision, limit: number): Uint8Array[] {
+    // Why no bound on the work: replicas store different amounts of history, and must find the same.
+    const slice = new Slice(() => false, Infinity);
+    const bounds = { from: term, to: prefixEnd(term, term.length), reverse: false };
+    const walk = new RowWalk(this.#store, rows, bounds, revision, slice);
+    const keys: Uint8Array[] = [];
+    try {
+      while (keys.length < limit && walk.next()) keys.push(walk.key);
+    } finally {
+      walk.close();
+    }
+    return keys;
+  }
+
+  #put(rows: string, rowKey: Uint8Array, at: Revision, value: Uint8Array): void {
+    const record = encodeBareRecord(at, NO_TIME, value, this.#record);
+    this.#store.put(this.#versionOf(rows, rowKey, at), record);
+  }
+
+  #versionOf(rows: string, rowKey: Uint8Array, at: Revision): Uint8Array {
+    const versionKey = newestVersionKey(rows, rowKey, this.#versionKey);
+    setRevision(versionKey, at);
+    return versionKey;
+  }
+
+  /** Valid until the next call. */
+  #join(head: Uint8Array, key: Uint8Array): Uint8Array {
+    const rowKey = this.#rowKey.take(head.length + key.length);
+    rowKey.set(head);
+    rowKey.set(key, head.length);
+    return rowKey;
+  }
+}
+
+/** A record in a reserved namespace. Its other fields are zero, which compresses well. */
+export function encodeBareRecord(
+  modRevision: Revision,
+  updatedAt: LogTimeMs,
+  value: Uint8Array,
+  scratch?: Scratch,
+): Uint8Array {
+  return encodeValueRecord(
+    {
+      modRevision,
+      createRevision: NO_REVISION,
+      version: 0,
+      createdAt: NO_TIME,
+      updatedAt,
+      expiresAt: undefined,
+      contentType: '',
+      tags: [],
+      value,
+    },
+    scratch,
+  );
+}
+
+export interface RowBounds {
+  /** Keys of rows. `from` is included, `to` is not. Undefined: all that follow. */
+  readonly from: Uint8Array;
+  readonly to: Uint8Array | undefined;
+  readonly reverse: boolean;
+}
+
+/** Visits the rows that were there at a revision, without the reverse ones. */
+export class RowWalk {
+  readonly #walk: KeyWalk;
+  readonly #keyAt: number;
+
+  constructor(store: OrderedStore, rows: string, within: RowBounds, at: Revision, slice: Slice) {
+    const from = newestVersionKey(rows, within.from);
+    const to = newestVersionKey(rows, within.to ?? REVERSE);
+    const point = { revision: at, logTime: undefined };
+    this.#walk = new KeyWalk(store, { from, to, reverse: within.reverse }, point, slice);
+    this.#keyAt = namespacePrefix(rows).length;
+  }
+
+  /** False at the end, or when the slice is spent. */
+  next(): boolean {
+    return this.#walk.next();
+  }
+
+  /** A copy of the key of the present row. */
+  get rowKey(): Uint8Array {
+    return userKeyOf(this.#walk.versionKey, this.#keyAt);
+  }
+
+  /** A copy of the key that the present row points to. */
+  get key(): Uint8Array {
+    const record = decodeRecord(this.#walk.record as Uint8Array);
+    assert(record.kind === 'value', 'a removed row among live ones');
+    const [high = 0, low = 0] = record.value;
+    return this.rowKey.slice((high << 8) | low);
+  }
+
+  /** The key of the next row, live or not. Undefined at the end. */
+  get ahead(): Uint8Array | undefined {
+    const { ahead } = this.#walk;
+    return ahead && userKeyOf(ahead, this.#keyAt);
+  }
+
+  close(): void {
+    this.#walk.close();
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * What apply maintains for an index, beside its definition.
+ *
+ *   u64 id · u8 phase · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
+ */
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  type Revision,
+} from '@kvstore/std';
+
+const PHASES = ['building', 'ready', 'failed'] as const;
+
+export interface IndexState {
+  /** Names its rows. Each build has a new one. */
+  readonly id: number;
+  phase: (typeof PHASES)[number];
+  /** Number of keys that have a row. */
+  rows: number;
+  /** When ready: the first revision at which it can be read. */
+  readyAt: Revision;
+  /** While building: the first key that is not indexed yet. When failed: the key that caused it. */
+  key: Uint8Array;
+  /** When failed on a duplicate: the other key. */
+  otherKey: Uint8Array;
+  /** When failed: why. It has no part of a key or value. */
+  problem: string;
+}
+
+export function encodeIndexState(state: IndexState): Uint8Array {
+  const writer = new ByteWriter(64).u64(state.id).u8(PHASES.indexOf(state.phase));
+  writer.u64(state.rows).u64(state.readyAt).bytes16(state.key).bytes16(state.otherKey);
+  return writer.bytes16(encodeUtf8(state.problem)).finish();
+}
+
+/** Throws `DecodeError`. The keys are views. */
+export function decodeIndexState(stored: Uint8Array): IndexState {
+  const reader = new ByteReader(stored);
+  const [id, phase] = [reader.u64(), PHASES[reader.u8()]];
+  if (phase === undefined) throw new DecodeError('unknown phase of an index');
+  const [rows, readyAt] = [reader.u64(), reader.u64() as Revision];
+  const [key, otherKey] = [reader.bytes16(), reader.bytes16()];
+  const problem = decodeUtf8(reader.bytes16());
+  reader.end();
+  return { id, phase, rows, readyAt, key, otherKey, problem };
+}

@@ -1,0 +1,123 @@
+/**
+ * Builds indexes, and removes the rows of dropped ones, in small steps. A step runs in an entry without
+ * commands, and the leader adds such entries at its own pace while work is left. So no process has to
+ * drive a build, and it goes on after any crash.
+ *
+ * Invariant: a step that writes rows takes a revision of its own. Rows at an earlier revision would change
+ * what replicas have already compared (`state-sum.ts`).
+ */
+import { prefixEnd } from '@kvstore/std';
+import type { DefinitionId } from '../definition-table.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { decodeRecord } from '../stored-record.ts';
+import { holderOf, termText } from './index-refusals.ts';
+import { type Row, rowsNamespace } from './index-rows.ts';
+import type { IndexState } from './index-state.ts';
+import { type Index, rowFor } from './index-table.ts';
+
+/** Keys in one step. These must never change. A unique index also searches for each term. */
+const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
+/** So many bytes of a record count as another key, because they are scanned with it. */
+const BYTES_PER_KEY = 1_024;
+const NOTHING = new Uint8Array(0);
+
+type Failed = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
+
+interface Page {
+  readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
+  readonly expired: Uint8Array[];
+  /** The first value that cannot be indexed. */
+  unreadable: Failed | undefined;
+  /** Undefined: these were the last keys. */
+  next: Uint8Array | undefined;
+}
+
+/** A new index takes its first step at once, so one over few keys is ready for the next command. */
+export function setIndex(
+  keyspace: Keyspace,
+  id: DefinitionId,
+  body: Uint8Array,
+  version: number,
+): void {
+  const index = keyspace.indexes.set(id, body, version);
+  if (index !== undefined) build(keyspace, index);
+}
+
+/** Takes the step of an entry without commands. Builds come first: users wait for them. */
+export function stepIndexes(keyspace: Keyspace): void {
+  const { indexes } = keyspace;
+  if (!indexes.hasWork) return;
+  const { nextToBuild: index, nextToDrop: dropped } = indexes;
+  if (index !== undefined) build(keyspace, index);
+  else if (dropped !== undefined) drop(keyspace, ...dropped);
+}
+
+/**
+ * A standby gets only the indexes that are ready at its source. Its keys may violate one for a moment,
+ * during a resync or while they are older than the definition, and that must not fail its build.
+ */
+export function isCopy({ mirror }: Keyspace): boolean {
+  return mirror.state.role === 'standby';
+}
+
+function build(keyspace: Keyspace, index: Index): void {
+  const { indexes } = keyspace;
+  const { rows, expired, unreadable, next } = readPage(keyspace, index);
+  for (const key of expired) keyspace.touch(index.namespace, key);
+  const failed = isCopy(keyspace)
+    ? undefined
+    : (unreadable ?? firstDuplicate(keyspace, index, rows));
+  if (failed !== undefined) return indexes.update(index, { phase: 'failed', ...failed });
+  const at = rows.length > 0 ? keyspace.takeRevision() : keyspace.revision;
+  for (const { key, row } of rows) indexes.write(index, key, at, undefined, row);
+  if (next !== undefined) return indexes.update(index, { key: next });
+  indexes.update(index, { phase: 'ready', readyAt: at, key: NOTHING });
+}
+
+function readPage(keyspace: Keyspace, index: Index): Page {
+  const { prefix, isUnique } = index.spec;
+  const page: Page = { rows: [], expired: [], unreadable: undefined, next: undefined };
+  let left: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
+  const end = prefixEnd(prefix, prefix.length);
+  for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
+    const { key } = stored;
+    if (left <= 0) return { ...page, next: key };
+    left -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
+    const record = stored.record && decodeRecord(stored.record);
+    if (record?.kind !== 'value') continue;
+    const row = stored.isLive ? rowFor(index, record) : undefined;
+    if (!stored.isLive) page.expired.push(key);
+    else if (typeof row === 'string') page.unreadable ??= { key, otherKey: NOTHING, problem: row };
+    else if (row !== undefined) page.rows.push({ key, row });
+  }
+  return page;
+}
+
+function firstDuplicate(keyspace: Keyspace, index: Index, rows: Page['rows']): Failed | undefined {
+  if (!index.spec.isUnique) return undefined;
+  const inPage = new Map<string, Uint8Array>();
+  for (const { key, row } of rows) {
+    const text = termText(row.term);
+    const otherKey = inPage.get(text) ?? holderOf(keyspace, index, row.term, []);
+    if (otherKey !== undefined) return { key, otherKey, problem: 'two keys have the same value' };
+    inPage.set(text, key);
+  }
+  return undefined;
+}
+
+function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
+  const rows = rowsNamespace(id);
+  const live: Uint8Array[] = [];
+  let next: Uint8Array | undefined;
+  let left: number = StepMax.drop;
+  for (const { key, isLive } of keyspace.storedKeys(rows, from, undefined)) {
+    if (left-- === 0) {
+      next = key;
+      break;
+    }
+    if (isLive) live.push(key);
+  }
+  const at = live.length > 0 ? keyspace.takeRevision() : keyspace.revision;
+  for (const key of live) keyspace.indexes.rows.remove(rows, key, at);
+  keyspace.indexes.droppedUpTo(id, next);
+}

@@ -1,0 +1,252 @@
+/**
+ * The indexes of all namespaces, and the upkeep of their rows. `Keyspace` calls it for every key that it
+ * writes or removes, so no writer can miss an index. It refuses nothing: `index-refusals.ts` does, before.
+ *
+ * Invariants
+ *   1. An index maintains the keys with its prefix: all of them when ready, those below its cursor while
+ *      building, none when failed. Such a key has a row exactly if its newest version is a value with a term.
+ *   2. Rows are written at the revision of their key's change, or at that of a step (`index-steps.ts`).
+ *   3. An id is never used again. So the rows of a dropped index can be removed while a new one is built.
+ *   4. Between two entries, the store has what memory has.
+ */
+import { assert, compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
+import type { DefinitionId, DefinitionTable } from '../definition-table.ts';
+import { readU64 } from '../fixed-fields.ts';
+import { DROPPED_ROWS, droppedRowsKey, indexStateKey } from '../ordered-keys.ts';
+import type { OrderedStore } from '../ordered-store.ts';
+import { decodeRecord, readValueLength } from '../stored-record.ts';
+import { IndexRows, needsReverse, type Row, rowsNamespace } from './index-rows.ts';
+import {
+  decodeIndexSpec,
+  INDEX_KIND,
+  INDEXES_PER_NAMESPACE_MAX,
+  type IndexSpec,
+} from './index-spec.ts';
+import { decodeIndexState, encodeIndexState, type IndexState } from './index-state.ts';
+import { type Indexable, TermReader } from './terms.ts';
+
+export interface Index {
+  readonly namespace: string;
+  readonly name: string;
+  readonly body: Uint8Array;
+  readonly spec: IndexSpec;
+  readonly state: IndexState;
+  /** The namespace of its rows. */
+  readonly rows: string;
+  readonly terms: TermReader;
+}
+
+/** A key that was looked up, in one of the indexes that cover it. */
+export interface IndexedKey {
+  readonly index: Index;
+  /** False: a later step of the build indexes the key as it is then. */
+  readonly isMaintained: boolean;
+  readonly row: Row | undefined;
+  /** The last new value that was scanned, so that its check and its write share one scan. */
+  next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
+}
+
+export interface IndexSummary extends Readonly<Pick<IndexState, 'phase' | 'rows'>> {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+const NOTHING = new Uint8Array(0);
+const NO_INDEXES: readonly Index[] = [];
+
+export class IndexTable {
+  readonly rows: IndexRows;
+  readonly #store: OrderedStore;
+  /** Each list is sorted by name. */
+  readonly #byNamespace = new Map<string, readonly Index[]>();
+  readonly #building = new Set<Index>();
+  /** By the id of rows that no index has any more: the first that is not removed yet. */
+  readonly #dropped = new Map<number, Uint8Array>();
+  /** Whose state has changed in this entry. */
+  readonly #dirty = new Set<Index>();
+
+  /** Throws `DecodeError`. */
+  constructor(store: OrderedStore, definitions: DefinitionTable) {
+    this.#store = store;
+    this.rows = new IndexRows(store);
+    for (const { id, body } of definitions.ofKind(INDEX_KIND)) {
+      this.#insert(id, body, decodeIndexState(new Uint8Array(this.storedState(id))));
+    }
+    for (const { key, value } of store.scan(DROPPED_ROWS)) {
+      this.#dropped.set(readU64(key, 2), new Uint8Array(value));
+    }
+  }
+
+  find(namespace: string, name: string): Index | undefined {
+    return this.#of(namespace).find((index) => index.name === name);
+  }
+
+  /** In no order. */
+  get all(): readonly IndexSummary[] {
+    return [...this.#byNamespace.values()].flat().map(({ namespace, name, state }) => {
+      return { namespace, name, phase: state.phase, rows: state.rows };
+    });
+  }
+
+  /** Whether another index may be added to the namespace. */
+  hasRoom(namespace: string): boolean {
+    return this.#of(namespace).length < INDEXES_PER_NAMESPACE_MAX;
+  }
+
+  /** Whether an index is being built, or rows are being removed. */
+  get hasWork(): boolean {
+    return this.#building.size + this.#dropped.size > 0;
+  }
+
+  /** The oldest build, which is the same on every replica. */
+  get nextToBuild(): Index | undefined {
+    return [...this.#building].toSorted((a, b) => a.state.id - b.state.id)[0];
+  }
+
+  get nextToDrop(): readonly [id: number, from: Uint8Array] | undefined {
+    return [...this.#dropped].toSorted(([a], [b]) => a - b)[0];
+  }
+
+  /** As `decodeIndexState` reads it. A view. */
+  storedState({ namespace, name }: DefinitionId): Uint8Array {
+    return this.#store.get(indexStateKey(namespace, name)) ?? NOTHING;
+  }
+
+  /**
+   * Begins a build, and returns its index. `version` is that of the definition. An index with the same
+   * body stays as it is, unless it has failed.
+   */
+  set(id: DefinitionId, body: Uint8Array, version: number): Index | undefined {
+    const present = this.find(id.namespace, id.name);
+    if (present && present.state.phase !== 'failed' && equalBytes(present.body, body)) {
+      return undefined;
+    }
+    this.delete(id);
+    const index = this.#insert(id, body, {
+      ...{ id: version, phase: 'building', rows: 0, readyAt: 0 as Revision },
+      ...{ key: new Uint8Array(decodeIndexSpec(body).prefix), otherKey: NOTHING, problem: '' },
+    });
+    this.#dirty.add(index);
+    return index;
+  }
+
+  delete({ namespace, name }: DefinitionId): void {
+    const index = this.find(namespace, name);
+    if (index === undefined) return;
+    const others = this.#of(namespace).filter((each) => each !== index);
+    if (others.length === 0) this.#byNamespace.delete(namespace);
+    else this.#byNamespace.set(namespace, others);
+    this.#building.delete(index);
+    this.#dirty.delete(index);
+    this.#store.delete(indexStateKey(namespace, name));
+    if (index.state.rows > 0) this.droppedUpTo(index.state.id, NOTHING);
+  }
+
+  /** After a step of its build. */
+  update(index: Index, changes: Partial<IndexState>): void {
+    const { state } = index;
+    Object.assign(state, changes);
+    this.#dirty.add(index);
+    if (state.phase !== 'building') this.#building.delete(index);
+    if (state.phase !== 'failed' || state.rows === 0) return;
+    state.rows = 0;
+    this.droppedUpTo(state.id, NOTHING);
+  }
+
+  /** The rows of this id are removed up to `next`. Undefined: all of them. */
+  droppedUpTo(id: number, next: Uint8Array | undefined): void {
+    if (next === undefined) {
+      this.#dropped.delete(id);
+      this.#store.delete(droppedRowsKey(id));
+    } else {
+      this.#dropped.set(id, next);
+      this.#store.put(droppedRowsKey(id), next);
+    }
+  }
+
+  /** `live`: the record of the key, if it is a value. Undefined: no index covers the key. */
+  lookUp(
+    namespace: string,
+    key: Uint8Array,
+    live: Uint8Array | undefined,
+  ): readonly IndexedKey[] | undefined {
+    const indexes = this.#byNamespace.get(namespace);
+    if (indexes === undefined) return undefined;
+    let found: IndexedKey[] | undefined;
+    for (const index of indexes) {
+      const { spec, state } = index;
+      if (state.phase === 'failed' || !sharesPrefix(key, spec.prefix, spec.prefix.length)) continue;
+      const isMaintained = state.phase === 'ready' || compareBytes(key, state.key) < 0;
+      const row = isMaintained && live !== undefined ? this.#rowOf(index, key, live) : undefined;
+      (found ??= []).push({ index, isMaintained, row, next: undefined });
+    }
+    return found;
+  }
+
+  /** The key has got a new value at this revision. Undefined: it was removed. */
+  changed(indexed: readonly IndexedKey[], key: Uint8Array, at: Revision, to?: Indexable): void {
+    for (const each of indexed) {
+      if (!each.isMaintained) continue;
+      const next = to && nextRow(each, to);
+      this.write(each.index, key, at, each.row, typeof next === 'string' ? undefined : next);
+    }
+  }
+
+  write(index: Index, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
+    this.rows.replace(index.rows, key, at, before, after);
+    if ((before === undefined) === (after === undefined)) return;
+    index.state.rows += before === undefined ? 1 : -1;
+    assert(index.state.rows >= 0, 'rows of an index below zero');
+    this.#dirty.add(index);
+  }
+
+  /** Writes each changed state once, at the end of an entry. */
+  flush(): void {
+    if (this.#dirty.size === 0) return;
+    for (const { namespace, name, state } of this.#dirty) {
+      this.#store.put(indexStateKey(namespace, name), encodeIndexState(state));
+    }
+    this.#dirty.clear();
+  }
+
+  #of(namespace: string): readonly Index[] {
+    return this.#byNamespace.get(namespace) ?? NO_INDEXES;
+  }
+
+  #insert({ namespace, name }: DefinitionId, view: Uint8Array, state: IndexState): Index {
+    const body = new Uint8Array(view);
+    const spec = decodeIndexSpec(body);
+    const [rows, terms] = [rowsNamespace(state.id), new TermReader(spec.fields)];
+    const index = { namespace, name, body, spec, state, rows, terms };
+    const all = [...this.#of(namespace), index].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    this.#byNamespace.set(namespace, all);
+    if (state.phase === 'building') this.#building.add(index);
+    return index;
+  }
+
+  #rowOf(index: Index, key: Uint8Array, live: Uint8Array): Row | undefined {
+    if (needsReverse(readValueLength(live))) {
+      const term = this.rows.reverse(index.rows, key);
+      return term && { term, hasReverse: true };
+    }
+    const record = decodeRecord(live);
+    assert(record.kind === 'value', 'a live key without a value');
+    const row = rowFor(index, record);
+    return typeof row === 'string' ? undefined : row;
+  }
+}
+
+/** The row of a value. A string: why it cannot have one. */
+export function rowFor({ terms }: Index, content: Indexable): Row | string | undefined {
+  const term = terms.termOf(content);
+  if (term === undefined || typeof term === 'string') return term;
+  return { term, hasReverse: needsReverse(content.chunks?.bytes ?? content.value.length) };
+}
+
+/** As `rowFor`, for a new value of a key. */
+export function nextRow(indexed: IndexedKey, content: Indexable): Row | string | undefined {
+  if (indexed.next?.content !== content) {
+    indexed.next = { content, row: rowFor(indexed.index, content) };
+  }
+  return indexed.next.row;
+}

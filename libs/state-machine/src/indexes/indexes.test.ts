@@ -1,0 +1,187 @@
+/** Single cases of indexes. `model.sampled.test.ts` mixes everything. */
+import { join } from 'node:path';
+import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
+import { changes, hostileBytes } from '@kvstore/testing';
+import type { Command } from '../commands/command.ts';
+import type { Operation } from '../commands/transaction.ts';
+import { quota } from '../definitions.test-support.ts';
+import { del, put, putUpload, TestMachine, write } from '../machine.test-support.ts';
+import { RejectCode } from '../outcome.ts';
+import { decodeResult } from '../queries/query.ts';
+import { startOver } from '../restore/start-over.ts';
+import { INDEXES_LEVEL } from './index-spec.ts';
+import {
+  addIndex,
+  ask,
+  found,
+  indexQuery,
+  removeIndex,
+  settle,
+  stateOf,
+} from './indexes.test-support.ts';
+
+const UNIQUE = addIndex('mail', ['/mail'], { isUnique: true });
+const TAKEN = { code: RejectCode.uniqueViolation };
+const WRITTEN = { kind: 'put' };
+
+const user = (key: string, mail: string, more = {}) => put(key, JSON.stringify({ mail }), more);
+const users = (count: number) =>
+  Array.from({ length: count }, (_, n) => user(`k${1_000 + n}`, `m${1_000 + n}`));
+const withMail = (mail: string) => found(machine, indexQuery('mail', { equal: [mail] }));
+
+function transaction(...success: readonly Operation[]): Command {
+  return { kind: 'transaction', ...write, compares: [], success, failure: [] };
+}
+
+let machine: TestMachine;
+beforeEach(() => {
+  machine = new TestMachine();
+  machine.raise();
+});
+
+test('a unique index over duplicates fails and is never ready; without them it is built', () => {
+  machine.run([...users(300), user('z', 'm1000'), UNIQUE]);
+  settle(machine);
+  const failed = { phase: 'failed', key: 'z', otherKey: 'k1000', rows: 0 };
+  expect(stateOf(machine, 'mail')).toMatchObject(failed);
+  expect(ask(machine, indexQuery('mail')).status).toBe('failed');
+  expect(machine.run([put('z', 'no JSON'), del('z'), UNIQUE])).toMatchObject([WRITTEN, {}, {}]);
+  settle(machine);
+  expect(stateOf(machine, 'mail')).toMatchObject({ phase: 'ready', rows: 300 });
+  expect(withMail('m1000')).toEqual(['k1000']);
+});
+
+test('a duplicate that is written during a build fails the write, or else the build', () => {
+  machine.run([...users(300), UNIQUE]);
+  expect(ask(machine, indexQuery('mail')).status).toBe('building');
+  const outcomes = machine.run([user('a', 'm1000'), user('z', 'm1000'), user('a', 'm1299')]);
+  expect(outcomes).toMatchObject([TAKEN, TAKEN, WRITTEN]);
+  settle(machine);
+  expect(stateOf(machine, 'mail')).toMatchObject({ phase: 'failed', key: 'k1299', otherKey: 'a' });
+});
+
+test('keys that are deleted and compacted during a build have no rows', () => {
+  machine.run([...users(600), addIndex('mail', ['/mail'])]);
+  machine.run([del('k1000'), del('k1599')]);
+  const last = machine.machine.revision;
+  machine.run([{ kind: 'compact', ...write, revision: last }], { stamp: 200_000 });
+  expect(machine.machine.retained.oldest).toBe(last);
+  expect(settle(machine)).toBe(2);
+  expect(found(machine, indexQuery('mail'))).toHaveLength(598);
+  expect(ask(machine, indexQuery('mail', { at: { revision: last, logTime: undefined } }))).toEqual(
+    expect.objectContaining({ status: 'too-early', readyAt: last + 2 }),
+  );
+});
+
+test('a transaction may swap values, and one that would leave a duplicate writes nothing', () => {
+  machine.run([UNIQUE, user('a', '1'), user('b', '2')]);
+  expect(
+    machine.run([
+      transaction(user('a', '2'), user('b', '1')),
+      transaction(user('c', '3'), user('d', '3')),
+      transaction(user('c', '3'), { kind: 'get', key: encodeUtf8('a') }, user('d', '2')),
+      transaction(user('c', '2'), { kind: 'delete', key: encodeUtf8('a') }),
+    ]),
+  ).toMatchObject([
+    { revision: 3 },
+    { ...TAKEN, detail: 'operation 1: another key has the same value in the unique index mail' },
+    TAKEN,
+    { revision: 4 },
+  ]);
+  expect(found(machine, indexQuery('mail'))).toEqual(['b', 'c']);
+});
+
+test('a holder that has expired is not found and does not keep its value', () => {
+  const brief = users(100).map((command) => ({ ...command, ttlMs: 1_000 }));
+  machine.run([UNIQUE, ...brief]);
+  machine.run([], { stamp: 1_000 });
+  expect(stateOf(machine, 'mail')?.rows).toBeGreaterThan(1);
+  expect(found(machine, indexQuery('mail'))).toEqual([]);
+  const session = machine.register();
+  const batch = { session, batchNo: 1, doneBelow: 1, commands: [user('new', 'm1099')] };
+  expect(machine.entry([batch])).toMatchObject([{ outcomes: [WRITTEN] }]);
+});
+
+test('a value that a JSON index cannot read is refused, and an index of tags takes it', () => {
+  machine.run([addIndex('mail', ['/mail'], { prefix: 'u' }), addIndex('team', ['tag:team'])]);
+  const more = { tags: [{ name: 'team', value: 'x' }] };
+  const chunked = (key: string) =>
+    putUpload(key, { upload: machine.upload(['x'.repeat(3_000)]), count: 1, bytes: 3_000 }, more);
+  const refused = (detail: RegExp) => ({
+    code: RejectCode.notIndexable,
+    detail: expect.stringMatching(detail) as string,
+  });
+  const zipped = { ...more, contentEncoding: 'gzip' };
+  expect(
+    machine.run([
+      ...[put('u1', 'x'), user('u1', 'm', zipped), chunked('u1')],
+      ...[put('a', 'x', zipped), chunked('b')],
+    ]),
+  ).toMatchObject([
+    ...[refused(/index mail .* not JSON/), refused(/compressed/), refused(/larger than/)],
+    ...[WRITTEN, WRITTEN],
+  ]);
+  machine.run([del('b')]);
+  expect(found(machine, indexQuery('team', { equal: ['x'] }))).toEqual(['a']);
+});
+
+test('rows and steps are no keys: counts, quotas and changes leave them out', () => {
+  machine.run([quota({ keys: 300 }), ...users(300), UNIQUE]);
+  settle(machine);
+  const query = { kind: 'namespaces', at: undefined, resumeAt: undefined } as const;
+  const answers = [query, changes(299)].map((each) =>
+    decodeResult(
+      each.kind,
+      machine.machine.query(each, () => false),
+    ),
+  );
+  expect(answers).toMatchObject([
+    { namespaces: [{ name: 'default', keys: 300 }] },
+    { changes: [{ namespace: 'default' }], next: { revision: 304 } },
+  ]);
+  expect(machine.machine).toMatchObject({ statistics: { keys: 300 }, quotas: [{ keys: 300 }] });
+  expect(machine.run([user('z', 'z')])).toMatchObject([{ code: RejectCode.quotaExceeded }]);
+  expect(withMail('z')).toEqual([]);
+});
+
+test('an index needs its feature level, a valid definition, and room', () => {
+  const nine = Array.from({ length: 9 }, (_, n) => addIndex(`i${n}`, ['/a']));
+  expect(machine.run(nine).at(-1)).toMatchObject({ code: RejectCode.definitionsFull });
+  expect(machine.run([removeIndex('i0'), UNIQUE])[1]).toMatchObject({ existed: false });
+  const bad = [['/a', '/a'], [], ['/~'], ['number:a'], ['tag:A'], ['/a', '/b', '/c', '/d']];
+  for (const outcome of machine.run(bad.map((fields) => addIndex('i1', fields)))) {
+    expect(outcome).toMatchObject({ code: RejectCode.invalidArgument });
+  }
+  const older = new TestMachine();
+  older.raise(INDEXES_LEVEL - 1);
+  expect(older.run([UNIQUE])).toMatchObject([{ code: RejectCode.featureLevel }]);
+});
+
+test('after a restore from files an index works, and a build goes on', () => {
+  machine.run([UNIQUE, ...users(300), user('brief', 'b', { ttlMs: 1_000 })]);
+  machine.run([addIndex('again', ['/mail'])]);
+  const steps = startOver(machine.store, revision(5_000_000_000), logTimeMs(50_000));
+  while (steps.next().done !== true);
+  machine.restart();
+  expect(machine.machine.nextDue).toBe(50_000);
+  machine.entry([]);
+  const outcomes = machine.run([user('a', 'm1000'), user('a', 'b'), del('k1001')]);
+  expect(outcomes).toMatchObject([TAKEN, WRITTEN, {}]);
+  expect(machine.machine.indexes).toMatchObject([{ rows: 300 }, { rows: 300 }]);
+  expect(found(machine, indexQuery('again'))).toEqual(found(machine, indexQuery('mail')));
+  const { page } = ask(machine, indexQuery('mail', { equal: ['m1000'] }));
+  expect(page?.entries).toMatchObject([{ modRevision: 5_000_000_000 }]);
+});
+
+const sample = new TestMachine();
+sample.raise();
+sample.run([UNIQUE, user('a', '1'), user('b', '2')]);
+hostileBytes('index result', {
+  samples: [
+    indexQuery('none'),
+    indexQuery('mail', { limit: 1 }),
+    indexQuery('mail', { equal: ['1', '2'] }),
+  ].map((query) => sample.machine.query(query, () => false)),
+  decode: (bytes) => decodeResult('index', bytes),
+  corpus: join(import.meta.dirname, '../../testdata/hostile'),
+});

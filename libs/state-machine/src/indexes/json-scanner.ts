@@ -1,0 +1,258 @@
+/**
+ * Finds the members that JSON pointers name, in one pass that checks the whole text (RFC 8259) and
+ * builds no tree. Apply cannot use `JSON.parse`: it rounds numbers, hides repeated members, and its
+ * limits differ between versions of Node.js.
+ *
+ * What it accepts is part of a feature level, and must never change. It refuses more than `JSON.parse`:
+ * deep nesting, and a repeated member on the path of a pointer. It skips a byte order mark.
+ */
+import { encodeUtf8 } from '@kvstore/std';
+
+/** Objects and arrays within each other. */
+export const DEPTH_MAX = 64;
+
+interface Segment {
+  readonly name: Uint8Array;
+  /** The position in an array that it names, or -1. */
+  readonly position: number;
+}
+
+const FAILED = -1;
+const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
+const [OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARRAY] = [0x7b, 0x7d, 0x5b, 0x5d];
+const [MINUS, PLUS, DOT, ZERO, LETTER_U] = [0x2d, 0x2b, 0x2e, 0x30, 0x75];
+const LITERALS = ['true', 'false', 'null'].map(encodeUtf8);
+const ESCAPES = encodeUtf8('"\\/bfnrt');
+const ESCAPED = encodeUtf8('"\\/\b\f\n\r\t');
+const NOTHING: Uint8Array = new Uint8Array(0);
+
+export class JsonScanner {
+  /** After `scan`, for each pointer: where its value begins and ends. -1: there is none. */
+  readonly starts: number[];
+  readonly ends: number[];
+  readonly #paths: readonly (readonly Segment[])[];
+  #bytes = NOTHING;
+  #problem = '';
+  /** Of the string that was scanned last. */
+  #hasEscape = false;
+
+  constructor(pointers: readonly string[]) {
+    this.#paths = pointers.map((pointer) => pointer.split('/').slice(1).map(segmentOf));
+    this.starts = pointers.map(() => -1);
+    this.ends = pointers.map(() => -1);
+  }
+
+  /** Returns what is wrong with the text, worded to follow "the value". Undefined: nothing. */
+  scan(bytes: Uint8Array): string | undefined {
+    this.#bytes = bytes;
+    this.starts.fill(-1);
+    const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
+    let end = this.#value(this.#space(hasMark ? 3 : 0), 0, (1 << this.#paths.length) - 1);
+    if (end !== FAILED && this.#space(end) < bytes.length) end = this.#invalid(this.#space(end));
+    this.#bytes = NOTHING;
+    return end === FAILED ? this.#problem : undefined;
+  }
+
+  /**
+   * Here and below, the result is the offset after what was scanned. `onPath` has a bit for each pointer
+   * whose first `depth` segments lead here.
+   */
+  #value(at: number, depth: number, onPath: number): number {
+    const first = this.#bytes[at];
+    let end: number;
+    if (first === QUOTE) end = this.#string(at);
+    else if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) end = this.#scalar(at);
+    else if (depth === DEPTH_MAX) end = this.#fail(`is nested deeper than ${DEPTH_MAX} levels`);
+    else end = this.#container(at, depth, onPath);
+    for (let n = 0; onPath >> n !== 0; n++) {
+      if ((onPath & (1 << n)) === 0 || this.#paths[n]?.length !== depth) continue;
+      this.starts[n] = at;
+      this.ends[n] = end;
+    }
+    return end;
+  }
+
+  #container(open: number, depth: number, onPath: number): number {
+    const bytes = this.#bytes;
+    const isObject = bytes[open] === OPEN_OBJECT;
+    const close = isObject ? CLOSE_OBJECT : CLOSE_ARRAY;
+    let at = this.#space(open + 1);
+    if (bytes[at] === close) return at + 1;
+    for (let position = 0, seen = 0; ; position++) {
+      let next: number;
+      if (isObject) {
+        const end = bytes[at] === QUOTE ? this.#string(at) : this.#invalid(at);
+        if (end === FAILED) return FAILED;
+        next = this.#withName(at + 1, end - 1, depth, onPath);
+        if ((next & seen) !== 0) return this.#fail(`has an indexed member twice (at byte ${at})`);
+        seen |= next;
+        at = this.#space(end);
+        if (bytes[at] !== COLON) return this.#invalid(at);
+        at = this.#space(at + 1);
+      } else {
+        next = this.#withPosition(position, depth, onPath);
+      }
+      at = this.#value(at, depth + 1, next);
+      if (at === FAILED) return FAILED;
+      at = this.#space(at);
+      if (bytes[at] === close) return at + 1;
+      if (bytes[at] !== COMMA) return this.#invalid(at);
+      at = this.#space(at + 1);
+    }
+  }
+
+  /** Those of `onPath` that continue with the name between `from` and `to`. */
+  #withName(from: number, to: number, depth: number, onPath: number): number {
+    if (onPath === 0) return 0;
+    const text = this.#hasEscape ? unescaped(this.#bytes, from, to) : this.#bytes;
+    const start = this.#hasEscape ? 0 : from;
+    const length = this.#hasEscape ? text.length : to - from;
+    let next = 0;
+    for (let n = 0; onPath >> n !== 0; n++) {
+      const name = this.#paths[n]?.[depth]?.name;
+      if (name?.length === length && isAt(text, start, name)) next |= 1 << n;
+    }
+    return next & onPath;
+  }
+
+  #withPosition(position: number, depth: number, onPath: number): number {
+    let next = 0;
+    for (let n = 0; onPath >> n !== 0; n++) {
+      if (this.#paths[n]?.[depth]?.position === position) next |= 1 << n;
+    }
+    return next & onPath;
+  }
+
+  #string(open: number): number {
+    const bytes = this.#bytes;
+    this.#hasEscape = false;
+    let at = open + 1;
+    while (at < bytes.length) {
+      const byte = bytes[at] as number;
+      if (byte === QUOTE) return at + 1;
+      let length = byte < 0x20 ? 0 : 1;
+      if (byte >= 0x80) length = sequenceLength(bytes, at);
+      else if (byte === BACKSLASH) {
+        length = escapeLength(bytes, at);
+        this.#hasEscape = true;
+      }
+      if (length === 0) break;
+      at += length;
+    }
+    return this.#invalid(at);
+  }
+
+  #scalar(at: number): number {
+    const end = numberEnd(this.#bytes, at);
+    if (end !== FAILED) return end;
+    for (const literal of LITERALS) if (isAt(this.#bytes, at, literal)) return at + literal.length;
+    return this.#invalid(at);
+  }
+
+  #space(from: number): number {
+    const bytes = this.#bytes;
+    let at = from;
+    for (; at < bytes.length; at++) {
+      const byte = bytes[at];
+      if (byte !== 0x20 && byte !== 0x0a && byte !== 0x0d && byte !== 0x09) break;
+    }
+    return at;
+  }
+
+  #invalid(at: number): number {
+    return this.#fail(`is not JSON (at byte ${at})`);
+  }
+
+  #fail(problem: string): number {
+    this.#problem = problem;
+    return FAILED;
+  }
+}
+
+/** The offset after the JSON number at `from`. -1: there is none. */
+export function numberEnd(bytes: Uint8Array, from: number): number {
+  let at = bytes[from] === MINUS ? from + 1 : from;
+  at = bytes[at] === ZERO ? at + 1 : digitsEnd(bytes, at);
+  if (at !== FAILED && bytes[at] === DOT) at = digitsEnd(bytes, at + 1);
+  if (at === FAILED || (bytes[at] !== 0x65 && bytes[at] !== 0x45)) return at;
+  return digitsEnd(bytes, bytes[at + 1] === PLUS || bytes[at + 1] === MINUS ? at + 2 : at + 1);
+}
+
+/**
+ * The UTF-8 of a string that was scanned, between its quotes. A lone surrogate is written like any other
+ * code point, so it equals no well-formed text.
+ */
+export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Array {
+  const text: number[] = [];
+  for (let at = from; at < to;) {
+    if (bytes[at] !== BACKSLASH) {
+      text.push(bytes[at++] as number);
+    } else if (bytes[at + 1] !== LETTER_U) {
+      text.push(ESCAPED[ESCAPES.indexOf(bytes[at + 1] as number)] as number);
+      at += 2;
+    } else {
+      const unit = hexAt(bytes, at + 2);
+      const low = bytes[at + 6] === BACKSLASH && bytes[at + 7] === LETTER_U && hexAt(bytes, at + 8);
+      const isPair = unit >> 10 === 0x36 && low !== false && low >> 10 === 0x37;
+      pushUtf8(text, isPair ? 0x1_0000 + ((unit & 0x3ff) << 10) + (low & 0x3ff) : unit);
+      at += isPair ? 12 : 6;
+    }
+  }
+  return Uint8Array.from(text);
+}
+
+function pushUtf8(text: number[], code: number): void {
+  const more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
+  text.push(more === 0 ? code : ((0xff80 >> more) & 0xff) | (code >> (6 * more)));
+  for (let n = more - 1; n >= 0; n--) text.push(0x80 | ((code >> (6 * n)) & 0x3f));
+}
+
+function segmentOf(text: string): Segment {
+  const name = encodeUtf8(text.replaceAll('~1', '/').replaceAll('~0', '~'));
+  return { name, position: /^(0|[1-9]\d{0,8})$/.test(text) ? Number(text) : -1 };
+}
+
+function digitsEnd(bytes: Uint8Array, from: number): number {
+  let at = from;
+  while (at < bytes.length && isWithin(bytes[at], ZERO, ZERO + 9)) at += 1;
+  return at === from ? FAILED : at;
+}
+
+/** 0: it is no valid escape. */
+function escapeLength(bytes: Uint8Array, at: number): number {
+  const kind = bytes[at + 1] ?? 0;
+  if (kind === LETTER_U) return hexAt(bytes, at + 2) < 0 ? 0 : 6;
+  return ESCAPES.includes(kind) ? 2 : 0;
+}
+
+/** Of four hexadecimal digits. -1: they are none. */
+function hexAt(bytes: Uint8Array, from: number): number {
+  let unit = 0;
+  for (let at = from; at < from + 4; at++) {
+    const byte = bytes[at] ?? 0;
+    if (isWithin(byte, ZERO, ZERO + 9)) unit = 16 * unit + byte - ZERO;
+    else if (isWithin(byte | 0x20, 0x61, 0x66)) unit = 16 * unit + (byte | 0x20) - 0x57;
+    else return -1;
+  }
+  return unit;
+}
+
+/** Of the UTF-8 sequence of several bytes at `at`. 0: it is not well-formed (Unicode, table 3-7). */
+function sequenceLength(bytes: Uint8Array, at: number): number {
+  const first = bytes[at] as number;
+  if (!isWithin(first, 0xc2, 0xf4)) return 0;
+  const low = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
+  const high = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
+  const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  for (let n = 2; n < length; n++) if (!isWithin(bytes[at + n], 0x80, 0xbf)) return 0;
+  return isWithin(bytes[at + 1], low, high) ? length : 0;
+}
+
+function isWithin(byte: number | undefined, low: number, high: number): boolean {
+  return byte !== undefined && byte >= low && byte <= high;
+}
+
+function isAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
+  for (let i = 0; i < part.length; i++) if (bytes[at + i] !== part[i]) return false;
+  return true;
+}

@@ -1,0 +1,173 @@
+/**
+ * The term of a value: its indexed fields, encoded so that byte order is the order of the fields. No
+ * field's encoding is the beginning of another one's, so the leading fields of a term are a prefix of it.
+ *
+ *   string   each byte of UTF-8 + 2 · 01
+ *   boolean  01 false · 02 true
+ *   number   02 zero · 03 magnitude · 01 magnitude with all bits flipped
+ *   magnitude of 0.d1d2… × 10^e, d1 and the last digit not 0:   u24 e + 808080 · digits · 01
+ *
+ * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its own.
+ * All of this is part of a feature level, and must never change.
+ */
+import { ByteWriter, encodeUtf8 } from '@kvstore/std';
+import type { Tag } from '../commands/write.ts';
+import type { Chunks } from '../stored-record.ts';
+import { fieldText, type IndexField } from './index-spec.ts';
+import { JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
+
+/** Of one field, as text. */
+const FIELD_BYTES_MAX = 256;
+const EXPONENT_MAX = 999_999;
+const EXPONENT_BIAS = 0x80_8080;
+const END = 1;
+const NumberSign = { negative: 1, zero: 2, positive: 3 } as const;
+const [QUOTE, BACKSLASH, MINUS, DOT, ZERO] = [0x22, 0x5c, 0x2d, 0x2e, 0x30];
+/** By the first byte of a value. All others are numbers. */
+const JSON_TYPES = new Map(
+  Object.entries({
+    '"': 'string',
+    t: 'boolean',
+    f: 'boolean',
+    n: 'null',
+    '{': 'object',
+    '[': 'array',
+  }).map(([first, type]) => [first.charCodeAt(0), type]),
+);
+
+/** A new value of a key, or a stored one. */
+export interface Indexable {
+  readonly value: Uint8Array;
+  readonly tags: readonly Tag[];
+  readonly contentEncoding?: string | undefined;
+  readonly chunks?: Chunks | undefined;
+}
+
+/** A string says why the value cannot be indexed. Undefined: a field is missing or null. */
+export type Extracted = Uint8Array | string | undefined;
+
+export class TermReader {
+  readonly #fields: readonly IndexField[];
+  /** Undefined: all fields are tags, so the value can be anything. */
+  readonly #scanner: JsonScanner | undefined;
+  readonly #term = new ByteWriter(0);
+
+  constructor(fields: readonly IndexField[]) {
+    const pointers = fields.filter(({ type }) => type !== 'tag').map(({ path }) => path);
+    this.#fields = fields;
+    this.#scanner = pointers.length === 0 ? undefined : new JsonScanner(pointers);
+  }
+
+  /** The caller owns the term. */
+  termOf(content: Indexable): Extracted {
+    const unreadable = this.#scan(content);
+    if (unreadable !== undefined) return `the value ${unreadable}`;
+    const term = this.#term.clear();
+    let isComplete = true;
+    let pointer = 0;
+    for (const field of this.#fields) {
+      const added =
+        field.type === 'tag'
+          ? addTag(term, content.tags, field.path)
+          : this.#addMember(field, content.value, pointer++);
+      if (typeof added === 'string') return `${field.path} ${added}`;
+      isComplete &&= added;
+    }
+    return isComplete ? term.finishCopy() : undefined;
+  }
+
+  /** The beginning of the terms whose leading fields are these texts. A string: why there is none. */
+  termOfTexts(texts: readonly string[]): Uint8Array | string {
+    const term = this.#term.clear();
+    for (const [place, text] of texts.entries()) {
+      const field = this.#fields[place];
+      if (field === undefined) {
+        return `the query names ${texts.length} fields, and the index has ${place}`;
+      }
+      const added = addText(term, field.type, text);
+      if (added !== true) return `the value for ${fieldText(field)} ${added}`;
+    }
+    return term.finishCopy();
+  }
+
+  #scan({ value, contentEncoding, chunks }: Indexable): string | undefined {
+    if (this.#scanner === undefined) return undefined;
+    if (chunks !== undefined) return 'is larger than 320 KiB';
+    return contentEncoding === undefined ? this.#scanner.scan(value) : 'is compressed';
+  }
+
+  /** Here and below: whether the field is there, or what is wrong with it. */
+  #addMember({ type }: IndexField, value: Uint8Array, pointer: number): boolean | string {
+    const from = this.#scanner?.starts[pointer] as number;
+    const to = this.#scanner?.ends[pointer] as number;
+    const found = from < 0 ? 'null' : (JSON_TYPES.get(value[from] as number) ?? 'number');
+    if (found === 'null') return false;
+    if (found !== type) return `has the type ${found}, not ${type}`;
+    if (found === 'number') return addNumber(this.#term, value, from, to);
+    if (value[from] !== QUOTE) return addBoolean(this.#term, to - from === 'true'.length);
+    let at = from;
+    while (at < to && value[at] !== BACKSLASH) at += 1;
+    if (at === to) return addString(this.#term, value, from + 1, to - 1);
+    const text = unescaped(value, from + 1, to - 1);
+    const hasSurrogate = text.some((byte, n) => byte === 0xed && (text[n + 1] as number) >= 0xa0);
+    return hasSurrogate ? 'has a lone surrogate' : addString(this.#term, text, 0, text.length);
+  }
+}
+
+function addTag(term: ByteWriter, tags: readonly Tag[], name: string): boolean | string {
+  const tag = tags.find((each) => each.name === name);
+  return tag !== undefined && addText(term, 'tag', tag.value);
+}
+
+function addText(term: ByteWriter, type: IndexField['type'], text: string): true | string {
+  if (type === 'boolean') {
+    const isBoolean = text === 'true' || text === 'false';
+    return isBoolean ? addBoolean(term, text === 'true') : 'is not true or false';
+  }
+  const bytes = encodeUtf8(text);
+  if (type !== 'number') return addString(term, bytes, 0, bytes.length);
+  const isNumber = numberEnd(bytes, 0) === bytes.length;
+  return isNumber ? addNumber(term, bytes, 0, bytes.length) : 'is not a number';
+}
+
+function addBoolean(term: ByteWriter, value: boolean): true {
+  term.u8(value ? 2 : 1);
+  return true;
+}
+
+function addString(term: ByteWriter, bytes: Uint8Array, from: number, to: number): true | string {
+  if (to - from > FIELD_BYTES_MAX) return `is longer than ${FIELD_BYTES_MAX} bytes`;
+  for (let at = from; at < to; at++) term.u8((bytes[at] as number) + 2);
+  term.u8(END);
+  return true;
+}
+
+/** The bytes are a JSON number. */
+function addNumber(term: ByteWriter, bytes: Uint8Array, from: number, to: number): true | string {
+  if (to - from > FIELD_BYTES_MAX) return `is longer than ${FIELD_BYTES_MAX} bytes`;
+  const isNegative = bytes[from] === MINUS;
+  const digits: number[] = [];
+  let exponent = 0;
+  let isFraction = false;
+  let at = isNegative ? from + 1 : from;
+  for (; at < to && (bytes[at] as number) <= ZERO + 9; at++) {
+    if (bytes[at] === DOT) isFraction = true;
+    else if (digits.length > 0 || bytes[at] !== ZERO) {
+      digits.push(bytes[at] as number);
+      if (!isFraction) exponent += 1;
+    } else if (isFraction) exponent -= 1;
+  }
+  if (at < to) exponent += Number(String.fromCharCode(...bytes.subarray(at + 1, to)));
+  while (digits.at(-1) === ZERO) digits.pop();
+  if (digits.length === 0) {
+    term.u8(NumberSign.zero);
+    return true;
+  }
+  if (Math.abs(exponent) > EXPONENT_MAX) return `has an exponent beyond ${EXPONENT_MAX}`;
+  const biased = exponent + EXPONENT_BIAS;
+  term.u8(isNegative ? NumberSign.negative : NumberSign.positive);
+  for (const byte of [biased >> 16, (biased >> 8) & 0xff, biased & 0xff, ...digits, END]) {
+    term.u8(isNegative ? 0xff - byte : byte);
+  }
+  return true;
+}
