@@ -10,6 +10,7 @@ const layers = [
   ['lifecycle'],
   ['config', 'identity', 'metrics', 'tls', 'tracing'],
   ['process', 'audit', 'sinks'],
+  ['mirrors'],
   ['nest-kit', 'service'],
 ];
 const above = (layer) =>

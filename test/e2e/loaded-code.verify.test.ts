@@ -24,7 +24,14 @@ const NEST = '@nestjs/core';
 const NATS = '@nats-io/nats-core';
 const LARGE = [
   ...[NEST, 'fastify', 'typeorm', NATS, 'zod', 'graphql', 'yaml', 'jose', 'ldapts', 'ws'],
-  ...['@opentelemetry/api', '@aws-sdk/client-s3', 'libs/backup', 'libs/audit', 'libs/sinks'],
+  ...[
+    '@opentelemetry/api',
+    '@aws-sdk/client-s3',
+    'libs/backup',
+    'libs/audit',
+    'libs/sinks',
+    'libs/mirrors',
+  ],
 ];
 
 test.each([

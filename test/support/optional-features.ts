@@ -1,4 +1,4 @@
-/** A store with the optional features that have metrics of their own: encryption, audit, quotas and sinks. */
+/** A store with the optional features that have metrics of their own: encryption, audit, quotas, sinks and mirrors. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ export async function optionalFeatures(folder: string): Promise<Record<string, s
   return {
     KVSTORE_ENCRYPTION_KEY_FILE: keyFile,
     KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([{ type: 'file', path: join(folder, 'audit') }]),
+    KVSTORE_MIRROR_PEER: `http://127.0.0.1:${await freePort()}`,
     KVSTORE_SINK_DESTINATIONS: JSON.stringify([
       {
         ...{ name: 'hook', type: 'webhook', url: `http://127.0.0.1:${await freePort()}` },

@@ -134,6 +134,7 @@ export class Gateway {
       throw error;
     }
     this.#openGateways?.start();
+    this.#options.identity.mirror?.follower.start();
     this.#delivery = this.#options.sinks?.start(this.service.stores);
     return this;
   }
@@ -156,6 +157,7 @@ export class Gateway {
       this.http.close(graceMs),
       this.#grpc.close(graceMs),
       this.#delivery?.stop(),
+      this.#options.identity.mirror?.follower.stop(),
     ]);
     await this.service.stores.schemas.close();
     await this.service.audit?.log.close();

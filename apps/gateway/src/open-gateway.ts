@@ -4,8 +4,9 @@
  */
 import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { type Config, hasEncryption } from '@kvstore/config';
+import { type Config, hasEncryption, mirrorFault } from '@kvstore/config';
 import { type Bus, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
+import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
 import {
@@ -57,6 +58,8 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const { config, memory, log, shutdown } = start;
   const { metrics, imports = [] } = host;
   const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
+  const fault = mirrorFault(config);
+  if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   const isAlone = host.cluster.isAlone === true;
   const role = SenderRole.gateway;
   const frames = new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } });
@@ -96,6 +99,17 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   );
   logPlainTraffic(log, plain);
   const plainTraffic = [...plain, ...plainToBackups(config)].map(({ what }) => what);
+  const authenticator = await openAuthenticator(config, { log, shutdown, access });
+  const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
+  const mirror =
+    (config.follow ?? config.mirrorPeer) &&
+    (await import('./open-mirror.ts')).openMirror(start, {
+      client,
+      gateway: name,
+      metrics,
+      health,
+      isProtected,
+    });
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
     ...{ client, access, audit, sinks, tls, self, imports, metrics, health, log },
@@ -105,9 +119,17 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     corsOrigins: config.corsOrigins,
     bodiesBytesMax: memory.bodyBytes,
     ...connectionLimits(config),
-    identity: { cluster, group, gateway: name, version, plainTraffic, ...host.identity },
+    identity: {
+      cluster,
+      group,
+      gateway: name,
+      version,
+      plainTraffic,
+      ...host.identity,
+      ...(mirror && { mirror }),
+    },
     monitor: openRequestMonitor(start, metrics, name),
-    authenticator: await openAuthenticator(config, { log, shutdown, access }),
+    authenticator,
     control: new ControlTransport({ bus: lanes.control, subjects, services, log }),
     ...(!isAlone && { exchangeProtection: client.exchangeProtection.bind(client) }),
   });

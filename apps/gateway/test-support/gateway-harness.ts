@@ -5,6 +5,7 @@
 import {
   Access,
   type Authenticator,
+  type GatewayIdentity,
   NO_AUTHENTICATION,
   type RequestAudit,
   RequestMonitor,
@@ -43,6 +44,8 @@ export class GatewayHarness {
   audit: RequestAudit | undefined;
   /** Set it before `start`. */
   sinks: SinkDelivery | undefined;
+  /** Set it before `start`. */
+  mirror: GatewayIdentity['mirror'];
   #gateway: Gateway | undefined;
 
   async start(
@@ -62,6 +65,7 @@ export class GatewayHarness {
         gateway: 'gateway-1',
         version: '0.1.0',
         nats: () => null,
+        ...(this.mirror && { mirror: this.mirror }),
         invite: async () => ({
           node: nodeId('node-2'),
           inviter: nodeId('node-1'),

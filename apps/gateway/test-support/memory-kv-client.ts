@@ -58,7 +58,7 @@ export class MemoryKvClient implements KvClient {
   notReady: string | undefined;
   upgradePending: readonly string[] = [];
   featureLevel = FEATURE_LEVEL;
-  readonly clusterTag = 0xc1;
+  clusterTag = 0xc1;
   /** While this is set, it is returned instead of carrying out anything. */
   failing: Failure | undefined;
   nodes: readonly NodeStatus[] = [];

@@ -101,6 +101,10 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   for (const [part, { frames }] of Object.entries({ consensus: sequencer, storage: replica })) {
     monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
   }
+  if (config.follow !== undefined) {
+    await untilReady(client);
+    await gateway.service.identity.mirror?.follower.prepareEdge();
+  }
   await gateway.listen();
   shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
   const source = {

@@ -19,6 +19,9 @@ import {
   name,
   names,
   gatewayUrl,
+  gatewayUrls,
+  keyPrefix,
+  namespace,
   natsUrls,
   peers,
   period,
@@ -459,6 +462,40 @@ export const configTable = {
     ),
     ...within('sinks', 'destinations'),
   },
+  follow: optionalRow(
+    'follow',
+    gatewayUrls,
+    'Makes this store an edge: a read-only copy of some keys of the store with these gateways.',
+  ),
+  followNamespace: optionalRow(
+    'follow_namespace',
+    namespace,
+    'The namespace that the edge copies; unset: default.',
+  ),
+  prefix: optionalRow(
+    'prefix',
+    keyPrefix,
+    'The edge copies the keys that begin with it; unset: all of the namespace.',
+  ),
+  mirrorPeer: mirrorRow(
+    'peer',
+    gatewayUrls,
+    'Gateways of the other region. Set it in both: `kvstore mirror follow` makes one the standby.',
+  ),
+  mirrorTokenFile: mirrorRow(
+    'token_file',
+    path,
+    'File with the token for the other region, or for the source of an edge.',
+  ),
+  mirrorUser: mirrorRow('user', text('name'), 'A user of the other store, in place of a token.'),
+  mirrorPasswordFile: mirrorRow('password_file', path, 'File with the password of that user.'),
+  mirrorCaFile: mirrorRow(
+    'ca_file',
+    path,
+    'The authorities of the certificates of the other store; unset: those of the system.',
+  ),
+  mirrorCertFile: mirrorRow('cert_file', path, 'A client certificate for the other store.'),
+  mirrorKeyFile: mirrorRow('key_file', path, 'The private key of that certificate.'),
   tracingEndpoint: {
     ...optionalRow(
       'tracing_endpoint',
@@ -889,6 +926,10 @@ type OptionalField =
   | 'auditDestinations'
   | 'auditKey'
   | 'sinkDestinations'
+  | 'follow'
+  | 'followNamespace'
+  | 'prefix'
+  | `mirror${'Peer' | 'User' | `${'Token' | 'Password' | 'Ca' | 'Cert' | 'Key'}File`}`
   | 'tracingEndpoint'
   | 'memoryLimit'
   | 'encryptionKeyFile'
@@ -1028,6 +1069,10 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, of:
     ),
     ...within('backup.retention', period),
   };
+}
+
+function mirrorRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
+  return { ...optionalRow(`mirror_${name}`, type, doc), ...within('mirror', name) };
 }
 
 function copyRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {

@@ -173,10 +173,33 @@ export const peers = listType(
 export const gatewayUrl = optionType(
   'url',
   'the address of a gateway, as http://10.0.0.1:8080',
-  (value) => {
-    if (!/^https?:\/\/[^/?#@\\]+\/?$/i.test(value) || !URL.canParse(value)) return undefined;
-    return new URL(value).origin;
+  gatewayOrigin,
+);
+
+/** Gateways of one store, all with TLS or all without. */
+export const gatewayUrls = listType(
+  'url,…',
+  'addresses of gateways like https://10.0.0.1:8080, comma-separated, with the same scheme',
+  (list) => {
+    const urls = list.map(gatewayOrigin);
+    const schemes = new Set(urls.map((url) => url?.split(':')[0]));
+    return schemes.size === 1 && !schemes.has(undefined) ? (urls as readonly string[]) : undefined;
   },
+);
+
+function gatewayOrigin(value: string): string | undefined {
+  if (!/^https?:\/\/[^/?#@\\]+\/?$/i.test(value) || !URL.canParse(value)) return undefined;
+  return new URL(value).origin;
+}
+
+export const namespace = optionType('namespace', 'a name of [a-z0-9][a-z0-9._-]{0,62}', (value) =>
+  /^[a-z0-9][a-z0-9._-]{0,62}$/.test(value) ? value : undefined,
+);
+
+export const keyPrefix = optionType(
+  'prefix',
+  'the beginning of keys, at most 1024 bytes',
+  (value) => (value !== '' && Buffer.byteLength(value) <= 1024 ? value : undefined),
 );
 
 /** Of a receiver of OTLP. A user and password in it would end up in logs. */

@@ -102,11 +102,20 @@ export class Calls {
     const handler = handlers[name] as Handler<Name>;
     const audit = this.#parts.audit?.operation(protocol, name === 'ListAll' ? 'List' : name);
     const route = { name, handler, codec, monitor: monitor.operation(protocol, label), audit };
-    if (monitor.tracer === undefined) return (call) => this.#run(route, call, undefined);
-    return (call) =>
-      isTraceable(call)
-        ? this.#traced(call, (trace) => this.#run(route, call, trace))
-        : this.#run(route, call, undefined);
+    const run: Endpoint<C, Answer> =
+      monitor.tracer === undefined
+        ? (call) => this.#run(route, call, undefined)
+        : (call) =>
+            isTraceable(call)
+              ? this.#traced(call, (trace) => this.#run(route, call, trace))
+              : this.#run(route, call, undefined);
+    const { mirror } = this.#parts.identity;
+    if (mirror === undefined) return run;
+    return (call) => {
+      const { ageMs } = mirror.follower;
+      if (ageMs !== undefined) call.setMirrorAge?.(Math.ceil(ageMs / 1_000));
+      return run(call);
+    };
   }
 
   /** Gives one trace to a request that consists of several calls. */

@@ -8,6 +8,7 @@ import { encryptionCommands } from './commands/encryption.ts';
 import { indexCommands } from './commands/indexes.ts';
 import { keyCommands } from './commands/keys.ts';
 import { listingCommands } from './commands/listings.ts';
+import { mirrorCommands } from './commands/mirrors.ts';
 import { overviewCommands } from './commands/overview.ts';
 import { programCommands } from './commands/programs.ts';
 import { quotaCommands } from './commands/quotas.ts';
@@ -35,6 +36,7 @@ const written: readonly ClientCommand[] = [
   ...quotaCommands,
   ...schemaCommands,
   ...sinkCommands,
+  ...mirrorCommands,
 ];
 
 /** Built lazily: most invocations need none of them. */

@@ -37,6 +37,10 @@ export class HttpCall implements TraceableCall {
     return this.socket.destroyed;
   }
 
+  setMirrorAge(seconds: number): void {
+    this.reply.raw.setHeader('kv-mirror-age', seconds);
+  }
+
   setTraceResponse(value: string): void {
     this.reply.raw.setHeader(TRACE_RESPONSE, value);
   }

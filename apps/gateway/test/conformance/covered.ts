@@ -39,7 +39,7 @@ type Elsewhere =
   | 'AuditAnchors'
   | 'Invite'
   | 'WhoAmI'
-  | `${'Encryption' | 'Member' | 'Role' | 'User' | 'Limit'}${string}`;
+  | `${'Encryption' | 'Member' | 'Mirror' | 'Role' | 'User' | 'Limit'}${string}`;
 
 /** If an operation has no cases, the code does not compile. */
 const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases>> = {

@@ -192,6 +192,22 @@ type KVStoreClient interface {
 	// Removes a sink, which frees the history that it holds. It succeeds also when there is none.
 	// Example: {"name": "search"}
 	SinkRemove(ctx context.Context, in *SinkRemoveRequest, opts ...grpc.CallOption) (*SinkRemoveResponse, error)
+	// Shows the role of this store, and how far a mirror is behind its source.
+	// Example: {}
+	MirrorStatus(ctx context.Context, in *MirrorStatusRequest, opts ...grpc.CallOption) (*MirrorStatusResponse, error)
+	// Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
+	// has writes that the peer lacks, or if the peer is this store or a mirror.
+	// Example: {}
+	MirrorFollow(ctx context.Context, in *MirrorFollowRequest, opts ...grpc.CallOption) (*MirrorFollowResponse, error)
+	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby.
+	// Example: {}
+	MirrorDemote(ctx context.Context, in *MirrorDemoteRequest, opts ...grpc.CallOption) (*MirrorDemoteResponse, error)
+	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
+	// Example: {"force": true}
+	MirrorPromote(ctx context.Context, in *MirrorPromoteRequest, opts ...grpc.CallOption) (*MirrorPromoteResponse, error)
+	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
+	// Example: {"mirror": "3f9c2a71b04de"}
+	MirrorRead(ctx context.Context, in *MirrorReadRequest, opts ...grpc.CallOption) (*MirrorReadResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error)
@@ -731,6 +747,51 @@ func (c *kVStoreClient) SinkRemove(ctx context.Context, in *SinkRemoveRequest, o
 	return out, nil
 }
 
+func (c *kVStoreClient) MirrorStatus(ctx context.Context, in *MirrorStatusRequest, opts ...grpc.CallOption) (*MirrorStatusResponse, error) {
+	out := new(MirrorStatusResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MirrorStatus", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) MirrorFollow(ctx context.Context, in *MirrorFollowRequest, opts ...grpc.CallOption) (*MirrorFollowResponse, error) {
+	out := new(MirrorFollowResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MirrorFollow", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) MirrorDemote(ctx context.Context, in *MirrorDemoteRequest, opts ...grpc.CallOption) (*MirrorDemoteResponse, error) {
+	out := new(MirrorDemoteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MirrorDemote", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) MirrorPromote(ctx context.Context, in *MirrorPromoteRequest, opts ...grpc.CallOption) (*MirrorPromoteResponse, error) {
+	out := new(MirrorPromoteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MirrorPromote", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) MirrorRead(ctx context.Context, in *MirrorReadRequest, opts ...grpc.CallOption) (*MirrorReadResponse, error) {
+	out := new(MirrorReadResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MirrorRead", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error) {
 	out := new(MemberListResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MemberList", in, out, opts...)
@@ -1108,6 +1169,22 @@ type KVStoreServer interface {
 	// Removes a sink, which frees the history that it holds. It succeeds also when there is none.
 	// Example: {"name": "search"}
 	SinkRemove(context.Context, *SinkRemoveRequest) (*SinkRemoveResponse, error)
+	// Shows the role of this store, and how far a mirror is behind its source.
+	// Example: {}
+	MirrorStatus(context.Context, *MirrorStatusRequest) (*MirrorStatusResponse, error)
+	// Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
+	// has writes that the peer lacks, or if the peer is this store or a mirror.
+	// Example: {}
+	MirrorFollow(context.Context, *MirrorFollowRequest) (*MirrorFollowResponse, error)
+	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby.
+	// Example: {}
+	MirrorDemote(context.Context, *MirrorDemoteRequest) (*MirrorDemoteResponse, error)
+	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
+	// Example: {"force": true}
+	MirrorPromote(context.Context, *MirrorPromoteRequest) (*MirrorPromoteResponse, error)
+	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
+	// Example: {"mirror": "3f9c2a71b04de"}
+	MirrorRead(context.Context, *MirrorReadRequest) (*MirrorReadResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error)
@@ -1332,6 +1409,21 @@ func (UnimplementedKVStoreServer) SinkResume(context.Context, *SinkResumeRequest
 }
 func (UnimplementedKVStoreServer) SinkRemove(context.Context, *SinkRemoveRequest) (*SinkRemoveResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SinkRemove not implemented")
+}
+func (UnimplementedKVStoreServer) MirrorStatus(context.Context, *MirrorStatusRequest) (*MirrorStatusResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method MirrorStatus not implemented")
+}
+func (UnimplementedKVStoreServer) MirrorFollow(context.Context, *MirrorFollowRequest) (*MirrorFollowResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method MirrorFollow not implemented")
+}
+func (UnimplementedKVStoreServer) MirrorDemote(context.Context, *MirrorDemoteRequest) (*MirrorDemoteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method MirrorDemote not implemented")
+}
+func (UnimplementedKVStoreServer) MirrorPromote(context.Context, *MirrorPromoteRequest) (*MirrorPromoteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method MirrorPromote not implemented")
+}
+func (UnimplementedKVStoreServer) MirrorRead(context.Context, *MirrorReadRequest) (*MirrorReadResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method MirrorRead not implemented")
 }
 func (UnimplementedKVStoreServer) MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberList not implemented")
@@ -2279,6 +2371,96 @@ func _KVStore_SinkRemove_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_MirrorStatus_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MirrorStatusRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).MirrorStatus(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/MirrorStatus",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).MirrorStatus(ctx, req.(*MirrorStatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_MirrorFollow_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MirrorFollowRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).MirrorFollow(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/MirrorFollow",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).MirrorFollow(ctx, req.(*MirrorFollowRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_MirrorDemote_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MirrorDemoteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).MirrorDemote(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/MirrorDemote",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).MirrorDemote(ctx, req.(*MirrorDemoteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_MirrorPromote_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MirrorPromoteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).MirrorPromote(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/MirrorPromote",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).MirrorPromote(ctx, req.(*MirrorPromoteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_MirrorRead_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MirrorReadRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).MirrorRead(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/MirrorRead",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).MirrorRead(ctx, req.(*MirrorReadRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_MemberList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(MemberListRequest)
 	if err := dec(in); err != nil {
@@ -2866,6 +3048,26 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SinkRemove",
 			Handler:    _KVStore_SinkRemove_Handler,
+		},
+		{
+			MethodName: "MirrorStatus",
+			Handler:    _KVStore_MirrorStatus_Handler,
+		},
+		{
+			MethodName: "MirrorFollow",
+			Handler:    _KVStore_MirrorFollow_Handler,
+		},
+		{
+			MethodName: "MirrorDemote",
+			Handler:    _KVStore_MirrorDemote_Handler,
+		},
+		{
+			MethodName: "MirrorPromote",
+			Handler:    _KVStore_MirrorPromote_Handler,
+		},
+		{
+			MethodName: "MirrorRead",
+			Handler:    _KVStore_MirrorRead_Handler,
 		},
 		{
 			MethodName: "MemberList",

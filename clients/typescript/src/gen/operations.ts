@@ -785,6 +785,41 @@ export interface Quota {
   readonly warning?: string;
 }
 
+export interface Mirror {
+  /** "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
+  readonly role?: string;
+  /** Of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or "failing". */
+  readonly state?: string;
+  /** What an operator should know, and what to do. */
+  readonly detail?: string;
+  /** Revisions of the source that it has heard of and not copied. */
+  readonly lag?: number;
+  /** Milliseconds since it last had all writes of its source. Absent: it never had. */
+  readonly age_ms?: number;
+  /** A copy of all keys is under way: it has no state that its source had. */
+  readonly is_incomplete?: boolean;
+  /** The cluster that it follows, or followed until its promotion. */
+  readonly source?: string;
+  /** Every revision of the source up to this one is copied. */
+  readonly cursor?: number;
+  /** After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied. */
+  readonly lost_from?: number;
+  /** The range of an edge. */
+  readonly only_namespace?: string;
+  readonly prefix?: string;
+  /** The gateway that copies. */
+  readonly gateway?: string;
+  /** When it took its role. */
+  readonly changed_at?: string;
+  /** The first 13 digits of this cluster's id. */
+  readonly cluster?: string;
+  /** Rises when this store starts over, as by a restore. */
+  readonly lineage?: number;
+  readonly source_lineage?: number;
+  /** Rises with every change of the role, and of the gateway that copies. */
+  readonly turn?: number;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id?: string;
@@ -815,6 +850,8 @@ export interface StatusResponse {
   readonly plain_traffic?: readonly string[];
   /** The 20 quotas of which most is used, the fullest first. */
   readonly quotas?: readonly Quota[];
+  /** Unset unless the gateway has `mirror.peer` or `follow`. */
+  readonly mirror?: Mirror;
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -965,6 +1002,82 @@ export interface QuotaDeleteRequest {
 
 export interface QuotaDeleteResponse {
   readonly existed?: boolean;
+}
+
+export interface MirrorStatusRequest {}
+
+export interface MirrorStatusResponse {
+  readonly mirror?: Mirror;
+}
+
+export interface MirrorFollowRequest {
+  /** Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes. */
+  readonly discard?: boolean;
+}
+
+export interface MirrorFollowResponse {
+  readonly mirror?: Mirror;
+}
+
+export interface MirrorPromoteRequest {
+  /** Does not ask the source: for one that is lost. Its last writes may be missing. */
+  readonly force?: boolean;
+  /** With force: even within a copy of all keys. */
+  readonly incomplete?: boolean;
+}
+
+export interface MirrorPromoteResponse {
+  readonly mirror?: Mirror;
+}
+
+export interface MirrorDemoteRequest {
+  /** Only if this is the cluster with these first 13 digits. Empty: any. */
+  readonly if_cluster?: string;
+}
+
+export interface MirrorDemoteResponse {
+  readonly mirror?: Mirror;
+}
+
+export interface MirrorReadRequest {
+  /** The first 13 digits of the id of the cluster that asks. */
+  readonly mirror: string;
+  /** The source that it expects. Empty: the answer only says who this is. */
+  readonly source?: string;
+  readonly lineage?: number;
+  /** The range of an edge. Both empty: a standby, which also gets users and definitions. */
+  readonly only_namespace?: string;
+  readonly prefix?: string;
+  /** `next` of the page before. Empty: a copy of all keys begins. */
+  readonly position?: string;
+  /** History is held from here on, and settings are compared. Absent: neither. */
+  readonly acknowledged?: number;
+  /** Of the last answers that had them. */
+  readonly access?: number;
+  readonly digest?: string;
+  /** The feature level of the mirror. */
+  readonly level?: number;
+}
+
+export interface MirrorReadResponse {
+  readonly source?: string;
+  readonly lineage?: number;
+  readonly revision?: number;
+  /** Items of keys and changes, in base64. Each part fits one command. */
+  readonly parts?: readonly string[];
+  readonly next?: string;
+  /** The page ends before `revision`. */
+  readonly more?: boolean;
+  /** The access rules in base64, and their revision, if the mirror has others. */
+  readonly access?: number;
+  readonly rules?: string;
+  /** Items of the definitions and the retention in base64, and their digest, if the mirror has others. */
+  readonly digest?: string;
+  readonly settings?: string;
+  /** The turn in which the source was demoted, if the mirror has everything with this page. Otherwise 0. */
+  readonly drained?: number;
+  /** The source asks for credentials although it has no users. */
+  readonly needs_protection?: boolean;
 }
 
 export interface Sink {
@@ -1777,6 +1890,19 @@ export interface Operations {
   readonly SinkResume: { readonly request: SinkResumeRequest; readonly reply: SinkResumeResponse };
   /** Removes a sink, which frees the history that it holds. It succeeds also when there is none. */
   readonly SinkRemove: { readonly request: SinkRemoveRequest; readonly reply: SinkRemoveResponse };
+  /** Shows the role of this store, and how far a mirror is behind its source. */
+  readonly MirrorStatus: { readonly request: MirrorStatusRequest; readonly reply: MirrorStatusResponse };
+  /**
+   * Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
+   * has writes that the peer lacks, or if the peer is this store or a mirror.
+   */
+  readonly MirrorFollow: { readonly request: MirrorFollowRequest; readonly reply: MirrorFollowResponse };
+  /** Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby. */
+  readonly MirrorDemote: { readonly request: MirrorDemoteRequest; readonly reply: MirrorDemoteResponse };
+  /** Makes a standby the primary. It demotes its source first, and waits until all writes are copied. */
+  readonly MirrorPromote: { readonly request: MirrorPromoteRequest; readonly reply: MirrorPromoteResponse };
+  /** Reads the next page for a mirror. Stores call it; programs use `Changes`. */
+  readonly MirrorRead: { readonly request: MirrorReadRequest; readonly reply: MirrorReadResponse };
   /** Lists the members of the cluster. */
   readonly MemberList: { readonly request: MemberListRequest; readonly reply: MemberListResponse };
   /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
@@ -1891,6 +2017,11 @@ export const routes = {
   SinkPause: {"method":"POST","path":"/api/v1/admin/sinks/{name}/pause","body":"*","answer":"sink","once":false,"namespaced":false},
   SinkResume: {"method":"POST","path":"/api/v1/admin/sinks/{name}/resume","body":"*","answer":"sink","once":false,"namespaced":false},
   SinkRemove: {"method":"DELETE","path":"/api/v1/admin/sinks/{name}","body":"","answer":"","once":false,"namespaced":false},
+  MirrorStatus: {"method":"GET","path":"/api/v1/admin/mirror","body":"","answer":"mirror","once":false,"namespaced":false},
+  MirrorFollow: {"method":"POST","path":"/api/v1/admin/mirror/follow","body":"*","answer":"mirror","once":false,"namespaced":false},
+  MirrorDemote: {"method":"POST","path":"/api/v1/admin/mirror/demote","body":"*","answer":"mirror","once":false,"namespaced":false},
+  MirrorPromote: {"method":"POST","path":"/api/v1/admin/mirror/promote","body":"*","answer":"mirror","once":false,"namespaced":false},
+  MirrorRead: {"method":"GET","path":"/api/v1/mirror/page","body":"","answer":"","once":false,"namespaced":false},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},
   Invite: {"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":"","once":false,"namespaced":false},

@@ -51,6 +51,11 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SinkPause": "Pauses a sink. Delivery stops within about a second, and its cursor goes on holding history.",
     "SinkResume": "Resumes a sink, with the permissions of the caller from then on. REVISION_COMPACTED if changes after its cursor are gone, unless it resyncs.",
     "SinkRemove": "Removes a sink, which frees the history that it holds. It succeeds also when there is none.",
+    "MirrorStatus": "Shows the role of this store, and how far a mirror is behind its source.",
+    "MirrorFollow": "Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it has writes that the peer lacks, or if the peer is this store or a mirror.",
+    "MirrorDemote": "Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby.",
+    "MirrorPromote": "Makes a standby the primary. It demotes its source first, and waits until all writes are copied.",
+    "MirrorRead": "Reads the next page for a mirror. Stores call it; programs use `Changes`.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
     "Invite": "Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds. CONDITION_FAILED: the cluster has nats-servers.",
@@ -228,6 +233,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.backups": "Which node makes backups. Unset for a single node, and where the backup service is a process of its own.",
     "StatusResponse.plain_traffic": "What this gateway and the members send beyond their machine without encryption, one sentence each.",
     "StatusResponse.quotas": "The 20 quotas of which most is used, the fullest first.",
+    "StatusResponse.mirror": "Unset unless the gateway has `mirror.peer` or `follow`.",
     "Schema": "The limits of a namespace, and its usage. History does not count.",
     "Schema.version": "1, 2, 3…",
     "Schema.oldest_version": "The oldest version that is kept.",
@@ -269,6 +275,38 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaSetRequest.keys": "The most keys that it may have. Unset: unlimited. 0 allows none.",
     "QuotaSetRequest.bytes": "The most bytes of keys and values that it may have. Unset: unlimited. At least one of the limits is needed.",
     "QuotaListResponse.quotas": "By namespace.",
+    "Mirror.role": "\"primary\", \"demoted\", \"standby\" or \"edge\". Only a primary takes writes.",
+    "Mirror.state": "Of a standby or an edge: \"following\", \"copying\" (all keys), \"waiting\" (for a gateway) or \"failing\".",
+    "Mirror.detail": "What an operator should know, and what to do.",
+    "Mirror.lag": "Revisions of the source that it has heard of and not copied.",
+    "Mirror.age_ms": "Milliseconds since it last had all writes of its source. Absent: it never had.",
+    "Mirror.is_incomplete": "A copy of all keys is under way: it has no state that its source had.",
+    "Mirror.source": "The cluster that it follows, or followed until its promotion.",
+    "Mirror.cursor": "Every revision of the source up to this one is copied.",
+    "Mirror.lost_from": "After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied.",
+    "Mirror.only_namespace": "The range of an edge.",
+    "Mirror.gateway": "The gateway that copies.",
+    "Mirror.changed_at": "When it took its role.",
+    "Mirror.cluster": "The first 13 digits of this cluster's id.",
+    "Mirror.lineage": "Rises when this store starts over, as by a restore.",
+    "Mirror.turn": "Rises with every change of the role, and of the gateway that copies.",
+    "MirrorFollowRequest.discard": "Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes.",
+    "MirrorPromoteRequest.force": "Does not ask the source: for one that is lost. Its last writes may be missing.",
+    "MirrorPromoteRequest.incomplete": "With force: even within a copy of all keys.",
+    "MirrorDemoteRequest.if_cluster": "Only if this is the cluster with these first 13 digits. Empty: any.",
+    "MirrorReadRequest.mirror": "The first 13 digits of the id of the cluster that asks.",
+    "MirrorReadRequest.source": "The source that it expects. Empty: the answer only says who this is.",
+    "MirrorReadRequest.only_namespace": "The range of an edge. Both empty: a standby, which also gets users and definitions.",
+    "MirrorReadRequest.position": "`next` of the page before. Empty: a copy of all keys begins.",
+    "MirrorReadRequest.acknowledged": "History is held from here on, and settings are compared. Absent: neither.",
+    "MirrorReadRequest.access": "Of the last answers that had them.",
+    "MirrorReadRequest.level": "The feature level of the mirror.",
+    "MirrorReadResponse.parts": "Items of keys and changes, in base64. Each part fits one command.",
+    "MirrorReadResponse.more": "The page ends before `revision`.",
+    "MirrorReadResponse.access": "The access rules in base64, and their revision, if the mirror has others.",
+    "MirrorReadResponse.digest": "Items of the definitions and the retention in base64, and their digest, if the mirror has others.",
+    "MirrorReadResponse.drained": "The turn in which the source was demoted, if the mirror has everything with this page. Otherwise 0.",
+    "MirrorReadResponse.needs_protection": "The source asks for credentials although it has no users.",
     "Sink.only_namespace": "Empty: all namespaces.",
     "Sink.on_gap": "\"stop\" or \"resync\".",
     "Sink.owner": "It carries only what this principal may read.",
@@ -736,6 +774,25 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SinkRemove": [
       {
         "name": "search"
+      }
+    ],
+    "MirrorStatus": [
+      {}
+    ],
+    "MirrorFollow": [
+      {}
+    ],
+    "MirrorDemote": [
+      {}
+    ],
+    "MirrorPromote": [
+      {
+        "force": true
+      }
+    ],
+    "MirrorRead": [
+      {
+        "mirror": "3f9c2a71b04de"
       }
     ],
     "MemberList": [

@@ -789,6 +789,41 @@ export interface Quota {
   readonly warning: string | undefined;
 }
 
+export interface Mirror {
+  /** "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
+  readonly role: string;
+  /** Of a standby or an edge: "following", "copying" (all keys), "waiting" (for a gateway) or "failing". */
+  readonly state: string | undefined;
+  /** What an operator should know, and what to do. */
+  readonly detail: string | undefined;
+  /** Revisions of the source that it has heard of and not copied. */
+  readonly lag: number | undefined;
+  /** Milliseconds since it last had all writes of its source. Absent: it never had. */
+  readonly age_ms: number | undefined;
+  /** A copy of all keys is under way: it has no state that its source had. */
+  readonly is_incomplete: boolean | undefined;
+  /** The cluster that it follows, or followed until its promotion. */
+  readonly source: string | undefined;
+  /** Every revision of the source up to this one is copied. */
+  readonly cursor: number | undefined;
+  /** After a forced promotion, and of a demoted store: the first revision of the former primary that may not be copied. */
+  readonly lost_from: number | undefined;
+  /** The range of an edge. */
+  readonly only_namespace: string | undefined;
+  readonly prefix: string | undefined;
+  /** The gateway that copies. */
+  readonly gateway: string | undefined;
+  /** When it took its role. */
+  readonly changed_at: number | undefined;
+  /** The first 13 digits of this cluster's id. */
+  readonly cluster: string;
+  /** Rises when this store starts over, as by a restore. */
+  readonly lineage: number;
+  readonly source_lineage: number | undefined;
+  /** Rises with every change of the role, and of the gateway that copies. */
+  readonly turn: number;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id: string;
@@ -819,6 +854,8 @@ export interface StatusResponse {
   readonly plain_traffic: readonly string[];
   /** The 20 quotas of which most is used, the fullest first. */
   readonly quotas: readonly Quota[];
+  /** Unset unless the gateway has `mirror.peer` or `follow`. */
+  readonly mirror: Mirror | undefined;
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -967,6 +1004,82 @@ export interface QuotaDeleteRequest {
 
 export interface QuotaDeleteResponse {
   readonly existed: boolean;
+}
+
+export type MirrorStatusRequest = Readonly<Record<never, never>>;
+
+export interface MirrorStatusResponse {
+  readonly mirror: Mirror | undefined;
+}
+
+export interface MirrorFollowRequest {
+  /** Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes. */
+  readonly discard: boolean;
+}
+
+export interface MirrorFollowResponse {
+  readonly mirror: Mirror | undefined;
+}
+
+export interface MirrorPromoteRequest {
+  /** Does not ask the source: for one that is lost. Its last writes may be missing. */
+  readonly force: boolean;
+  /** With force: even within a copy of all keys. */
+  readonly incomplete: boolean;
+}
+
+export interface MirrorPromoteResponse {
+  readonly mirror: Mirror | undefined;
+}
+
+export interface MirrorDemoteRequest {
+  /** Only if this is the cluster with these first 13 digits. Empty: any. */
+  readonly if_cluster: string;
+}
+
+export interface MirrorDemoteResponse {
+  readonly mirror: Mirror | undefined;
+}
+
+export interface MirrorReadRequest {
+  /** The first 13 digits of the id of the cluster that asks. */
+  readonly mirror: string;
+  /** The source that it expects. Empty: the answer only says who this is. */
+  readonly source: string;
+  readonly lineage: number;
+  /** The range of an edge. Both empty: a standby, which also gets users and definitions. */
+  readonly only_namespace: string;
+  readonly prefix: string;
+  /** `next` of the page before. Empty: a copy of all keys begins. */
+  readonly position: string;
+  /** History is held from here on, and settings are compared. Absent: neither. */
+  readonly acknowledged: number | undefined;
+  /** Of the last answers that had them. */
+  readonly access: number;
+  readonly digest: string;
+  /** The feature level of the mirror. */
+  readonly level: number;
+}
+
+export interface MirrorReadResponse {
+  readonly source: string;
+  readonly lineage: number;
+  readonly revision: number;
+  /** Items of keys and changes, in base64. Each part fits one command. */
+  readonly parts: readonly string[];
+  readonly next: string;
+  /** The page ends before `revision`. */
+  readonly more: boolean;
+  /** The access rules in base64, and their revision, if the mirror has others. */
+  readonly access: number | undefined;
+  readonly rules: string | undefined;
+  /** Items of the definitions and the retention in base64, and their digest, if the mirror has others. */
+  readonly digest: string | undefined;
+  readonly settings: string | undefined;
+  /** The turn in which the source was demoted, if the mirror has everything with this page. Otherwise 0. */
+  readonly drained: number;
+  /** The source asks for credentials although it has no users. */
+  readonly needs_protection: boolean;
 }
 
 export interface Sink {

@@ -538,6 +538,25 @@ const Quota = message('Quota', [
   ['counting', 8, 'bool', 'one'],
   ['warning', 9, 'text', 'optional'],
 ]);
+const Mirror = message('Mirror', [
+  ['role', 1, 'text', 'one'],
+  ['state', 2, 'text', 'optional'],
+  ['detail', 3, 'text', 'optional'],
+  ['lag', 4, 'uint64', 'optional'],
+  ['age_ms', 5, 'uint64', 'optional'],
+  ['is_incomplete', 6, 'bool', 'optional'],
+  ['source', 7, 'text', 'optional'],
+  ['cursor', 8, 'uint64', 'optional'],
+  ['lost_from', 9, 'uint64', 'optional'],
+  ['only_namespace', 10, 'text', 'optional'],
+  ['prefix', 11, 'text', 'optional'],
+  ['gateway', 12, 'text', 'optional'],
+  ['changed_at', 13, 'time', 'optional'],
+  ['cluster', 14, 'text', 'one'],
+  ['lineage', 15, 'uint64', 'one'],
+  ['source_lineage', 16, 'uint64', 'optional'],
+  ['turn', 17, 'uint64', 'one'],
+]);
 const StatusResponse = message('StatusResponse', [
   ['cluster_id', 1, 'text', 'one'],
   ['cluster', 2, 'text', 'one'],
@@ -555,6 +574,7 @@ const StatusResponse = message('StatusResponse', [
   ['backups', 14, BackupStatus, 'optional'],
   ['plain_traffic', 15, 'text', 'list'],
   ['quotas', 16, Quota, 'list'],
+  ['mirror', 20, Mirror, 'optional'],
 ]);
 const Schema = message('Schema', [
   ['namespace', 1, 'text', 'one'],
@@ -646,6 +666,55 @@ const QuotaDeleteRequest = message('QuotaDeleteRequest', [
 ]);
 const QuotaDeleteResponse = message('QuotaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
+]);
+const MirrorStatusRequest = message('MirrorStatusRequest', []);
+const MirrorStatusResponse = message('MirrorStatusResponse', [
+  ['mirror', 1, Mirror, 'optional'],
+]);
+const MirrorFollowRequest = message('MirrorFollowRequest', [
+  ['discard', 1, 'bool', 'one'],
+]);
+const MirrorFollowResponse = message('MirrorFollowResponse', [
+  ['mirror', 1, Mirror, 'optional'],
+]);
+const MirrorPromoteRequest = message('MirrorPromoteRequest', [
+  ['force', 1, 'bool', 'one'],
+  ['incomplete', 2, 'bool', 'one'],
+]);
+const MirrorPromoteResponse = message('MirrorPromoteResponse', [
+  ['mirror', 1, Mirror, 'optional'],
+]);
+const MirrorDemoteRequest = message('MirrorDemoteRequest', [
+  ['if_cluster', 1, 'text', 'one'],
+]);
+const MirrorDemoteResponse = message('MirrorDemoteResponse', [
+  ['mirror', 1, Mirror, 'optional'],
+]);
+const MirrorReadRequest = message('MirrorReadRequest', [
+  ['mirror', 1, 'text', 'required'],
+  ['source', 2, 'text', 'one'],
+  ['lineage', 3, 'uint64', 'one'],
+  ['only_namespace', 4, 'text', 'one'],
+  ['prefix', 5, 'text', 'one'],
+  ['position', 6, 'text', 'one'],
+  ['acknowledged', 7, 'uint64', 'optional'],
+  ['access', 8, 'uint64', 'one'],
+  ['digest', 9, 'text', 'one'],
+  ['level', 10, 'uint32', 'one'],
+]);
+const MirrorReadResponse = message('MirrorReadResponse', [
+  ['source', 1, 'text', 'one'],
+  ['lineage', 2, 'uint64', 'one'],
+  ['revision', 3, 'uint64', 'one'],
+  ['parts', 4, 'text', 'list'],
+  ['next', 5, 'text', 'one'],
+  ['more', 6, 'bool', 'one'],
+  ['access', 7, 'uint64', 'optional'],
+  ['rules', 8, 'text', 'optional'],
+  ['digest', 9, 'text', 'optional'],
+  ['settings', 10, 'text', 'optional'],
+  ['drained', 11, 'uint64', 'one'],
+  ['needs_protection', 12, 'bool', 'one'],
 ]);
 const Sink = message('Sink', [
   ['name', 1, 'text', 'one'],
@@ -1491,6 +1560,49 @@ export const operations = {
     request: SinkRemoveRequest,
     reply: SinkRemoveResponse,
   } as Operation<messages.SinkRemoveRequest, messages.SinkRemoveResponse>,
+  /** Shows the role of this store, and how far a mirror is behind its source. */
+  MirrorStatus: {
+    name: 'MirrorStatus',
+    path: '/kvstore.v1.KVStore/MirrorStatus',
+    routes: [{"method":"GET","path":"/api/v1/admin/mirror","body":"","answer":"mirror"}],
+    request: MirrorStatusRequest,
+    reply: MirrorStatusResponse,
+  } as Operation<messages.MirrorStatusRequest, messages.MirrorStatusResponse>,
+  /**
+   * Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it
+   * has writes that the peer lacks, or if the peer is this store or a mirror.
+   */
+  MirrorFollow: {
+    name: 'MirrorFollow',
+    path: '/kvstore.v1.KVStore/MirrorFollow',
+    routes: [{"method":"POST","path":"/api/v1/admin/mirror/follow","body":"*","answer":"mirror"}],
+    request: MirrorFollowRequest,
+    reply: MirrorFollowResponse,
+  } as Operation<messages.MirrorFollowRequest, messages.MirrorFollowResponse>,
+  /** Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby. */
+  MirrorDemote: {
+    name: 'MirrorDemote',
+    path: '/kvstore.v1.KVStore/MirrorDemote',
+    routes: [{"method":"POST","path":"/api/v1/admin/mirror/demote","body":"*","answer":"mirror"}],
+    request: MirrorDemoteRequest,
+    reply: MirrorDemoteResponse,
+  } as Operation<messages.MirrorDemoteRequest, messages.MirrorDemoteResponse>,
+  /** Makes a standby the primary. It demotes its source first, and waits until all writes are copied. */
+  MirrorPromote: {
+    name: 'MirrorPromote',
+    path: '/kvstore.v1.KVStore/MirrorPromote',
+    routes: [{"method":"POST","path":"/api/v1/admin/mirror/promote","body":"*","answer":"mirror"}],
+    request: MirrorPromoteRequest,
+    reply: MirrorPromoteResponse,
+  } as Operation<messages.MirrorPromoteRequest, messages.MirrorPromoteResponse>,
+  /** Reads the next page for a mirror. Stores call it; programs use `Changes`. */
+  MirrorRead: {
+    name: 'MirrorRead',
+    path: '/kvstore.v1.KVStore/MirrorRead',
+    routes: [{"method":"GET","path":"/api/v1/mirror/page","body":"","answer":""}],
+    request: MirrorReadRequest,
+    reply: MirrorReadResponse,
+  } as Operation<messages.MirrorReadRequest, messages.MirrorReadResponse>,
   /** Lists the members of the cluster. */
   MemberList: {
     name: 'MemberList',

@@ -10,6 +10,7 @@ import {
   type FoundDefinition,
   INDEX_KIND,
   INDEXES_LEVEL,
+  MIRRORS_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
   type PutOutcome,
@@ -24,6 +25,7 @@ import {
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { type Clock, revision, type Revision } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
 import { presentReader } from '../scratch/cluster-reader.ts';
 import { countQuery } from '../scratch/count-live.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
@@ -71,6 +73,25 @@ export class ClusterTarget implements RestoreTarget {
     this.#clock = clock;
     this.#retrier = retrier;
     this.#definitions = new Definitions(client, ORIGIN.principal);
+  }
+
+  async expectPrimary(): Promise<void> {
+    const role = await this.#retrier.until(async () =>
+      this.#isBelow(MIRRORS_LEVEL) ? 'primary' : (await ask(this.#client, { kind: 'mirror' })).role,
+    );
+    if (role === 'primary') return;
+    throw new BackupError(
+      'REFUSED',
+      `the role of this store is ${role}, and only a primary takes writes`,
+      'Restore at the primary, or promote this store first.',
+    );
+  }
+
+  async detachMirrors(): Promise<void> {
+    const request = { kind: 'mirror-control', ...OF_STORE, action: { kind: 'restore' } } as const;
+    await this.#retrier.until(async () => {
+      if (!this.#isBelow(MIRRORS_LEVEL)) await write(this.#client, request, 'mirrored');
+    });
   }
 
   async revision(): Promise<Revision> {

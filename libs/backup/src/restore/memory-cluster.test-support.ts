@@ -95,6 +95,10 @@ export class MemoryCluster implements RestoreTarget {
     return [];
   }
 
+  async expectPrimary(): Promise<void> {}
+
+  async detachMirrors(): Promise<void> {}
+
   async pauseSinks(): Promise<void> {}
 
   /** Writes that are on their way arrive in any order. */

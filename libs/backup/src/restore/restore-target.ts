@@ -12,6 +12,8 @@ export interface Size {
 
 /** Each method waits while the cluster does not answer, with a limit. Then it rejects with `BackupError`. */
 export interface RestoreTarget {
+  /** Rejects if the cluster is a mirror, or was demoted. */
+  expectPrimary(): Promise<void>;
   /** 0: nothing was ever written. */
   revision(): Promise<Revision>;
   /** Number of live keys. */
@@ -34,6 +36,8 @@ export interface RestoreTarget {
   /** One of the same id stays as it is. Returns why the cluster cannot take it, if so. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;
   sinks(): Promise<readonly DefinitionId[]>;
+  /** Its standbys and edges keep what they have, and copy nothing that follows. */
+  detachMirrors(): Promise<void>;
   /** Pauses every sink as restored, and resolves when no gateway delivers one. */
   pauseSinks(): Promise<void>;
   /**

@@ -41,6 +41,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const { request, isEmptied, state } = progress.note;
   const range = rangeOf(request);
   progress.begin('choosing');
+  await options.cluster.expectPrimary();
   if (isEmptied !== true) await expectEmpty(options, range);
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await sourceOf(options, isRollback);
@@ -150,8 +151,11 @@ async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision)
   const { cluster, progress } = options;
   const { request } = progress.note;
   await progress.save({ isChanging: true });
-  // Otherwise receivers would get the removal of every key, and none of the restored ones.
-  if (request.namespace === undefined) await cluster.pauseSinks();
+  // Otherwise receivers and mirrors would get the removal of every key, and none of the restored ones.
+  if (request.namespace === undefined) {
+    await cluster.detachMirrors();
+    await cluster.pauseSinks();
+  }
   for (let tries = 1; ; tries++) {
     await expectEmpty(options, range);
     if (request.replace) {

@@ -21,7 +21,7 @@ const METHODS = 'GET, HEAD, PUT, POST, PATCH, DELETE';
 const REQUEST_FIELDS =
   '*, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id';
 const ANSWER_FIELDS =
-  '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, Retry-After, X-Request-Id';
+  '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, KV-Mirror-Age, Retry-After, X-Request-Id';
 const PREFLIGHT_SECONDS = '600';
 
 /** Names and values in turn. */

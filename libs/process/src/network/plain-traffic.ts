@@ -31,7 +31,9 @@ export function plainAtGateway(
     what: `changes to ${place}`,
     remedy: 'use TLS in sinks.destinations',
   }));
-  return [...ports, ...plainOverHttp('traces', tracingEndpoint), ...audit, ...sinks];
+  const peers = config.follow ?? config.mirrorPeer ?? [];
+  const mirror = peers.flatMap((url) => plainOverHttp('the mirror', url));
+  return [...ports, ...plainOverHttp('traces', tracingEndpoint), ...mirror, ...audit, ...sinks];
 }
 
 export function plainToBackups(config: Config): readonly PlainTraffic[] {

@@ -6,7 +6,7 @@
  *   kvstore:list      which keys there are               kvstore:*            all three, on all keys
  *   cluster:read      status, members, quotas            backup:read          which backups there are
  *   cluster:write     members, leader, history, quotas,  backup:write         back up, verify, restore
- *                     reseal, sinks, schemas
+ *                     reseal, sinks, mirrors, schemas
  *   cluster:access    roles and users
  *
  * A restore also needs kvstore:write for all keys of its range.

@@ -28,6 +28,10 @@ export class RestoreAccess {
     return this.#parts.authenticator.isProtected || this.#parts.requiresClientCertificate === true;
   }
 
+  get hasUsers(): boolean {
+    return this.#parts.access.rules.hasUsers;
+  }
+
   /** All that a ticket allows. */
   async stateOf(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
     const state = await restoreOfTicket(this.#parts.client, ticket, timeoutMs);

@@ -38,7 +38,7 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   ...['namespace', 'node', 'role', 'permissions'],
   ...['username', 'roles', 'auth_method', 'namespace_prefix', 'namespaces'],
   ...['id', 'time', 'backup', 'only_namespace', 'prefix', 'from'],
-  ...['name', 'destination', 'after', 'on_gap', 'reader'],
+  ...['name', 'destination', 'after', 'on_gap', 'reader', 'if_cluster'],
   'compatibility',
   'fields',
 ]);

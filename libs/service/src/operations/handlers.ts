@@ -15,6 +15,7 @@ import { list } from './list.ts';
 import { lockHandlers } from './locks.ts';
 import { memberHandlers } from './members.ts';
 import { metrics } from './metrics.ts';
+import { mirrorHandlers } from './mirrors.ts';
 import { namespaces } from './namespaces.ts';
 import type { Handlers } from './operation.ts';
 import { quotaHandlers } from './quotas.ts';
@@ -51,6 +52,7 @@ export const handlers: Handlers = {
   ...quotaHandlers,
   ...schemaHandlers,
   ...sinkHandlers,
+  ...mirrorHandlers,
   ...memberHandlers,
   Invite: invite,
   ...encryptionHandlers,

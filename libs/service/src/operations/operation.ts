@@ -36,6 +36,8 @@ export interface Call extends RequestFacts {
   readonly timeoutMs: number;
   /** Whether the client has gone and cannot receive the answer. */
   hasLeft(): boolean;
+  /** Adds the age of a mirror's keys to the answer, if the protocol has a place for it. */
+  setMirrorAge?(seconds: number): void;
 }
 
 /** The value of a put is whole, or comes in parts. */

@@ -19,6 +19,7 @@ export const status: Handler<'Status'> = async (_request, { kv, identity, timeou
     ...clusterStatus(identity, nodes, kv, addresses),
     open_gateways: open,
     backups: backups ?? null,
+    mirror: identity.mirror?.follower.document ?? null,
     plain_traffic: [
       ...(identity.plainTraffic ?? []).map((what) => `${identity.gateway}: ${what}`),
       ...nodes.flatMap(({ node, consensus }) =>

@@ -36,7 +36,7 @@ export function gapText(name: string, { cursor }: Sink, oldest: number): string 
 function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
   const { mode, settings } = sink;
   if (mode === 'restored') {
-    const detail = `The store was restored or recovered. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`.`;
+    const detail = `The store was restored or recovered, or has copied it as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`.`;
     return { state: 'paused', detail };
   }
   if (hasGap(sink, oldest)) {

@@ -4,6 +4,7 @@ import { faultsOf } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import { mirrorLine } from './mirrors.ts';
 import { quotaRow } from './quotas.ts';
 
 type Status = ReplyOf<'Status'>;
@@ -47,6 +48,7 @@ export function statusRow(reply: Status): Row {
       open_gateways: `${reply.open_gateways.join(', ')} (no credentials needed there)`,
     }),
     ...(reply.plain_traffic?.length && { not_encrypted: reply.plain_traffic.join('; ') }),
+    ...(reply.mirror && { mirror: mirrorLine(reply.mirror) }),
     leader: leader || 'none, so nothing is written',
     healthy: `${healthy.length} of ${members.length} members`,
     ...(reply.backups && { backups: backupsOf(reply.backups) }),

@@ -155,6 +155,10 @@ export class HotExchange implements KeyExchange {
     return this.socket.destroyed;
   }
 
+  setMirrorAge(seconds: number): void {
+    this.#request.moreFields += `kv-mirror-age: ${seconds}\r\n`;
+  }
+
   setTraceResponse(value: string): void {
     this.#request.moreFields += `${TRACE_RESPONSE}: ${value}\r\n`;
   }

@@ -109,6 +109,8 @@ test('each example answers as the document says', async () => {
   const routes = routesOf(documented)
     // A watch never ends.
     .filter((route) => !route.includes('/watch/'))
+    // It needs a second store.
+    .filter((route) => !route.endsWith('/mirror/follow'))
     .toSorted((a, b) => placeOf(a) - placeOf(b));
   await gateway.put('/api/v1/keys/greeting');
   let lease = '4096';

@@ -1,0 +1,113 @@
+/** Commands for the role of a store. */
+import type { ReplyOf } from '@kvstore/client';
+import { CommandError } from '../../command-error.ts';
+import { notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+import type { Row } from '../output.ts';
+import type { Session } from '../session.ts';
+
+type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
+type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
+
+const status: ClientCommand = {
+  name: 'mirror status',
+  usage: '',
+  operations: ['MirrorStatus'],
+  run: async (session) => show(session, await session.kv.call('MirrorStatus', {})),
+};
+
+const follow: ClientCommand = {
+  name: 'mirror follow',
+  usage: '',
+  operations: ['MirrorFollow'],
+  options: { discard: { text: 'replace its keys, even if the peer lacks their writes' } },
+  run: async (session, given) =>
+    show(session, await session.kv.call('MirrorFollow', { discard: given.has('discard') })),
+};
+
+const promote: ClientCommand = {
+  name: 'mirror promote',
+  usage: '',
+  operations: ['MirrorPromote'],
+  options: {
+    force: { text: 'do not ask the primary: it is lost, and its last writes may be, too' },
+    incomplete: { text: 'with --force: even within a copy of all keys' },
+  },
+  async run(session, given) {
+    const request = { force: given.has('force'), incomplete: given.has('incomplete') };
+    await show(session, await session.kv.call('MirrorPromote', request));
+  },
+};
+
+const demote: ClientCommand = {
+  name: 'mirror demote',
+  usage: '',
+  operations: ['MirrorDemote'],
+  options: { 'if-cluster': { value: 'ID', text: 'only if mirror status shows this cluster' } },
+  async run(session, given) {
+    const request = { if_cluster: given.text('if-cluster') ?? '' };
+    await show(session, await session.kv.call('MirrorDemote', request));
+  },
+};
+
+const exportWrites: ClientCommand = {
+  name: 'mirror export',
+  usage: '',
+  operations: [],
+  printsTables: false,
+  summary: 'Prints the writes of a demoted store that its successor may lack, as JSON lines',
+  details:
+    'They are changes as `kvstore changes` prints them, of all namespaces and in order, with large values. Keys of leases are left out.',
+  options: { from: { value: 'REVISION', text: 'the first one; else lost_from of mirror status' } },
+  async run(session, given) {
+    const { mirror = {} } = await session.kv.call('MirrorStatus', {});
+    if (mirror.role !== 'demoted') {
+      throw new CommandError(
+        `the role of this store is ${mirror.role}: run it at the former primary, after \`kvstore mirror demote\``,
+      );
+    }
+    const from = given.number('from', 1) ?? mirror.lost_from;
+    if (typeof from !== 'number') return notice('all writes of this store were copied');
+    await session.output.jsonLines(changesFrom(session, from), (change) => change);
+  },
+};
+
+export const mirrorCommands: readonly ClientCommand[] = [
+  status,
+  follow,
+  promote,
+  demote,
+  exportWrites,
+];
+
+/** For `kvstore status`. */
+export function mirrorLine({ role, state, lag, age_ms: ageMs, detail }: Mirror): string {
+  const age = typeof ageMs === 'number' ? `, ${(ageMs / 1_000).toFixed(1)} s old` : '';
+  const copying = state ? `, ${state}, lag ${lag ?? 0}${age}` : '';
+  return `${role}${copying}${detail ? `. ${detail}` : ''}`;
+}
+
+async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'>): Promise<void> {
+  const { detail, lineage: _, source_lineage: __, turn: ___, ...shown } = mirror;
+  await output.document(output.isJson ? { ...mirror } : shown);
+  if (detail) notice(detail);
+}
+
+async function* changesFrom(session: Session, from: number): AsyncGenerator<Row, void> {
+  for (let after = String(from - 1), more = true; more;) {
+    const page = await session.kv.call('Changes', { after });
+    for (const change of page.changes ?? []) {
+      if (!change.lease) yield await withValue(session, change);
+    }
+    [after, more] = [page.next ?? '', page.more === true];
+  }
+}
+
+async function withValue({ kv }: Session, change: Change): Promise<Row> {
+  const { omitted_bytes: omitted, ...others } = change;
+  const { namespace = '', key = '', mod_revision: revision = 0 } = change;
+  if (!omitted) return others;
+  const entry = await kv.namespace(namespace).get(key, { revision });
+  const { value, encoding, content_encoding } = entry?.toJSON() ?? {};
+  return { ...others, value, encoding, content_encoding };
+}

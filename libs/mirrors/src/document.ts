@@ -1,0 +1,61 @@
+/** The role of a store as the API shows it. It is derived from what is stored, so every gateway says the same. */
+import type { Draft, Mirror } from '@kvstore/api';
+import type { MirrorState } from '@kvstore/state-machine';
+import { decodeUtf8 } from '@kvstore/std';
+
+/** `held`: what a standby has acknowledged, if that is known. */
+export function mirrorDocument(state: MirrorState, cluster: string, held?: number): Draft<Mirror> {
+  const { role, lineage, turn, changedAt, source, sourceLineage, cursor } = state;
+  return {
+    ...{ role, cluster, lineage, turn, changed_at: changedAt || undefined },
+    ...(source !== '' && { source, source_lineage: sourceLineage, cursor }),
+    ...(role === 'demoted'
+      ? ofDemoted(state, held)
+      : role === 'primary'
+        ? ofPrimary(state)
+        : ofMirror(state)),
+  };
+}
+
+/** Time since the source was last seen to have nothing newer. Undefined: it never was, or this is no mirror. */
+export function ageMsOf(state: MirrorState): number | undefined {
+  const { syncedAt } = state;
+  return isMirror(state) && syncedAt > 0 ? Math.max(Date.now() - syncedAt, 0) : undefined;
+}
+
+export function isMirror({ role }: MirrorState): boolean {
+  return role === 'standby' || role === 'edge';
+}
+
+export function lagOf({ sourceRevision, cursor }: MirrorState): number {
+  return Math.max(sourceRevision - cursor, 0);
+}
+
+function ofPrimary({ isForced, source, cursor, syncedAt }: MirrorState): Draft<Mirror> {
+  if (!isForced) return {};
+  const since = syncedAt === 0 ? '' : `, and none before ${new Date(syncedAt).toISOString()}`;
+  const detail = `It was promoted by force. Writes of the cluster ${source} from revision ${cursor + 1} on may be lost${since}.`;
+  return { lost_from: cursor + 1, detail };
+}
+
+function ofDemoted({ cursor, changedRevision }: MirrorState, held = 0): Draft<Mirror> {
+  const copied = cursor || held;
+  if (copied >= changedRevision)
+    return { detail: 'It takes no writes. All that it has are copied.' };
+  const detail = `It takes no writes. Those from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;
+  return { lost_from: copied + 1, detail };
+}
+
+function ofMirror(state: MirrorState): Draft<Mirror> {
+  const { namespace, prefix, holder, claimExpiresAt, copy, problem } = state;
+  const isClaimed = holder !== '' && claimExpiresAt > Date.now();
+  const waiting =
+    'No gateway copies now. If this lasts, check that one has follow or mirror.peer in its configuration.';
+  return {
+    ...{ only_namespace: namespace || undefined, prefix: decodeUtf8(prefix) || undefined },
+    state: problem ? 'failing' : !isClaimed ? 'waiting' : copy ? 'copying' : 'following',
+    detail: problem || (isClaimed ? undefined : waiting),
+    ...{ gateway: isClaimed ? holder : undefined, is_incomplete: copy !== undefined },
+    ...{ lag: lagOf(state), age_ms: ageMsOf(state) },
+  };
+}

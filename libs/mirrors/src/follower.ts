@@ -1,0 +1,237 @@
+/**
+ * What a gateway does for the role of its store, once a second. For a mirror it claims the copying, and
+ * the store decides between gateways that claim at once. For a primary it asks the peer, and demotes the
+ * store if the peer was promoted in its place.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Draft, Mirror } from '@kvstore/api';
+import type { QueryOptions } from '@kvstore/cluster-client';
+import type { Failure } from '@kvstore/contract';
+import { StartError } from '@kvstore/lifecycle';
+import type { MetricRegistry } from '@kvstore/metrics';
+import { clusterOf } from '@kvstore/sinks';
+import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
+import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
+import { ageMsOf, isMirror, lagOf, mirrorDocument } from './document.ts';
+import type { MirrorLink } from './link.ts';
+import { control, demote, follow, isSuccessor, mirrorState, peerStatus } from './roles.ts';
+import { isFailure, TIMEOUT_MS } from './store.ts';
+import { Turn, type TurnParts } from './turn.ts';
+
+export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
+  readonly link: MirrorLink;
+  readonly gateway: string;
+  readonly metrics: MetricRegistry;
+}
+
+const POLL_MS = 500;
+const ASK_PEER_MS = 2_000;
+/** A holder writes every two seconds. A claim that may still be valid is tried only after this silence. */
+const SILENT_MS = 3_000;
+/** It does not wake an idle leader. */
+const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
+
+export class Follower {
+  readonly #parts: FollowerParts;
+  readonly #stop = new AbortController();
+  #state: MirrorState | undefined;
+  /** When the turn or the step of the state was first seen. */
+  #sinceMs = 0;
+  #askedMs = -Infinity;
+  #turn: Turn | undefined;
+  #work: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
+  /** Why this gateway cannot copy, where that cannot be stored. */
+  #problem = '';
+
+  constructor(parts: FollowerParts) {
+    this.#parts = parts;
+    const { metrics } = parts;
+    metrics.observe(
+      'gauge',
+      'kvstore_gateway_mirror_role',
+      '1 for the role that the store has.',
+      () =>
+        MIRROR_ROLES.map((role) => ({
+          value: Number(this.#state?.role === role),
+          labels: { role },
+        })),
+    );
+    const gauge = (name: string, help: string, read: (state: MirrorState) => number): void =>
+      metrics.gauge(
+        `kvstore_gateway_mirror_${name}`,
+        `${help} 0 unless the store is a mirror.`,
+        () => {
+          const state = this.#state;
+          return state && (isMirror(state) ? read(this.withProblem(state)) : 0);
+        },
+      );
+    gauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
+    gauge(
+      'age_seconds',
+      'Time since it last had all writes of its source, or took its role.',
+      (state) => (ageMsOf(state) ?? Math.max(Date.now() - state.changedAt, 0)) / 1_000,
+    );
+    gauge('failing', '1 while it cannot copy.', ({ problem }) => Number(problem !== ''));
+  }
+
+  /** As last read from a storage, less than a second ago. */
+  get state(): MirrorState | undefined {
+    return this.#state;
+  }
+
+  get document(): Draft<Mirror> | undefined {
+    const { client } = this.#parts;
+    if (this.#state === undefined || client.clusterTag === undefined) return undefined;
+    return mirrorDocument(this.withProblem(this.#state), clusterOf(client));
+  }
+
+  get ageMs(): number | undefined {
+    return this.#state && ageMsOf(this.#state);
+  }
+
+  /** An edge without its first copy would answer that keys do not exist. */
+  get notReady(): string | undefined {
+    if (this.#parts.link.edge === undefined || this.ageMs !== undefined) return undefined;
+    return `the edge has no copy yet. ${this.#problem || (this.#state?.problem ?? '')}`.trim();
+  }
+
+  /** Adds what only this gateway knows. */
+  withProblem(state: MirrorState): MirrorState {
+    return this.#problem === '' ? state : { ...state, problem: this.#problem };
+  }
+
+  /** Makes a new store an edge, so that it never takes a write. Throws `StartError` if it has other data. */
+  async prepareEdge(): Promise<void> {
+    const refusal = await this.#becomeEdge();
+    if (refusal === undefined || isFailure(refusal)) return;
+    throw new StartError('CONFIGURATION', refusal.cause, 'Give the edge a data_dir of its own.');
+  }
+
+  start(): void {
+    this.#polling = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    this.#turn?.stop();
+    this.#parts.link.peer.close();
+    await this.#polling;
+    await this.#work;
+  }
+
+  async #run(): Promise<void> {
+    const { client, log } = this.#parts;
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      const state = await mirrorState(client, POLL_MS, EVENTUAL);
+      if (!isFailure(state) && client.clusterTag !== undefined && !signal.aborted) {
+        this.#see(state);
+        // Why the process goes on: reads do not depend on it, and the next turn begins at the stored cursor.
+        this.#work ??= this.#act(state)
+          .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
+          .finally(() => (this.#work = undefined));
+      }
+      await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  #see(state: MirrorState): void {
+    const before = this.#state;
+    this.#state = state;
+    if (before?.turn !== state.turn || before.step !== state.step)
+      this.#sinceMs = performance.now();
+    if (before?.role !== state.role)
+      this.#parts.log.event('info', `the role of this store is ${state.role}`);
+  }
+
+  async #act(state: MirrorState): Promise<void> {
+    const { client, link } = this.#parts;
+    if (link.edge !== undefined) {
+      const refusal = await this.#becomeEdge();
+      if (refusal !== undefined) return this.#report(isFailure(refusal) ? '' : refusal.cause);
+      if (state.source !== '') return this.#copy(state);
+      const done = await follow(client, link, {
+        discards: false,
+        isProtected: true,
+        timeoutMs: TIMEOUT_MS,
+      });
+      return this.#report(isFailure(done) ? done.detail : '');
+    }
+    if (state.role === 'standby') return this.#copy(state);
+    this.#report(
+      state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
+    );
+    if (state.role === 'primary' || (state.role === 'demoted' && state.cursor === 0))
+      await this.#askPeer(state);
+  }
+
+  async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
+    const { client, link, gateway, log } = this.#parts;
+    const isLive = holder !== '' && holder !== gateway && claimExpiresAt > Date.now();
+    if (isLive && performance.now() - this.#sinceMs < SILENT_MS) return this.#report('');
+    const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
+    if (isFailure(state) || state.holder !== gateway || this.#stop.signal.aborted) return;
+    this.#turn = new Turn(
+      { client, peer: link.peer, log, onApplied: () => this.#report('') },
+      state,
+    );
+    const why = await this.#turn.run();
+    if (why?.code === 'INVALID_ARGUMENT')
+      this.#report(`This store refuses what its source sends: ${why.detail}.`);
+  }
+
+  async #askPeer(state: MirrorState): Promise<void> {
+    const { client, link, log } = this.#parts;
+    if (performance.now() - this.#askedMs < ASK_PEER_MS) return;
+    this.#askedMs = performance.now();
+    const other = await peerStatus(link.peer, ASK_PEER_MS, this.#stop.signal);
+    if (isFailure(other) || !isSuccessor(other, clusterOf(client), state)) return;
+    // Why again: the role may have changed while the peer was asked.
+    const present = await mirrorState(client, TIMEOUT_MS);
+    if (isFailure(present) || present.turn !== state.turn) return;
+    const done = await demote(client, TIMEOUT_MS, other.cursor);
+    if (isFailure(done) || state.role !== 'primary') return;
+    const remedy = 'run kvstore mirror status, and see docs/regions.md';
+    log.event('error', 'this store is demoted, because its standby was promoted', { remedy });
+  }
+
+  /** Undefined: it is the edge that the configuration describes. */
+  async #becomeEdge(): Promise<Failure | { readonly cause: string } | undefined> {
+    const { client, link } = this.#parts;
+    const { namespace = '', prefix = '' } = link.edge ?? {};
+    const found = await client.query({ kind: 'mirror' }, EVENTUAL, TIMEOUT_MS);
+    if (found.kind === 'failure') return found;
+    let state: MirrorState | Failure = found.result;
+    if (state.role === 'primary') {
+      const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };
+      const unknown = { source: '', sourceLineage: 0, discards: false };
+      state = await control(
+        client,
+        { kind: 'follow', role: 'edge', ...unknown, ...range },
+        TIMEOUT_MS,
+      );
+    }
+    if (isFailure(state)) {
+      return state.code === 'CONDITION_FAILED'
+        ? { cause: 'follow: this store has keys of its own' }
+        : state;
+    }
+    this.#state ??= state;
+    if (state.role !== 'edge') return { cause: `follow: the role of this store is ${state.role}` };
+    const [copied, wanted] = [
+      `${state.namespace}/${decodeUtf8(state.prefix)}`,
+      `${namespace}/${prefix}`,
+    ];
+    if (copied === wanted) return undefined;
+    return {
+      cause: `follow: this store is an edge of ${JSON.stringify(copied)}, not of ${JSON.stringify(wanted)}`,
+    };
+  }
+
+  #report(problem: string): void {
+    if (problem !== '' && this.#problem === '')
+      this.#parts.log.event('warn', `the mirror does not copy: ${problem}`);
+    this.#problem = problem;
+  }
+}

@@ -1,0 +1,11 @@
+/**
+ * mirrors: a store that follows another one, as a standby or an edge. `readPage` is the source's side,
+ * `Follower` the mirror's, and `roles.ts` switches between the two. See DESIGN.md.
+ */
+export { mirrorDocument } from './document.ts';
+export { Follower } from './follower.ts';
+export { type MirrorLink, openLink } from './link.ts';
+export { Peer } from './peer.ts';
+export { demote, follow, mirrorState, promote, switchOver } from './roles.ts';
+export { heldCursor } from './source/hold.ts';
+export { readPage } from './source/read-page.ts';

@@ -1,0 +1,51 @@
+/** Cuts a stream of items into parts, each of which fits one command. */
+import { type MirrorItem, writeMirrorItem } from '@kvstore/state-machine';
+import { ByteWriter } from '@kvstore/std';
+
+/** One item always fits. The number keeps other entries from waiting long. */
+const PART_MAX = { bytes: 224 * 1024, items: 2_000 } as const;
+
+export class Parts {
+  readonly #parts: Uint8Array[] = [];
+  #writer = new ByteWriter();
+  #items = 0;
+  #bytes = 0;
+
+  get bytes(): number {
+    return this.#bytes + this.#writer.length;
+  }
+
+  add(item: MirrorItem): void {
+    const isFull = this.#writer.length + payloadOf(item) > PART_MAX.bytes;
+    if (isFull || this.#items === PART_MAX.items) this.#cut();
+    writeMirrorItem(this.#writer, item);
+    this.#items += 1;
+  }
+
+  finish(): readonly Uint8Array[] {
+    this.#cut();
+    return this.#parts;
+  }
+
+  #cut(): void {
+    if (this.#items === 0) return;
+    this.#bytes = this.bytes;
+    this.#parts.push(this.#writer.finish());
+    this.#writer = new ByteWriter();
+    this.#items = 0;
+  }
+}
+
+export function partsOf(items: Iterable<MirrorItem>): readonly Uint8Array[] {
+  const parts = new Parts();
+  for (const item of items) parts.add(item);
+  return parts.finish();
+}
+
+/** Without key and attributes, for which a command has room to spare. */
+function payloadOf(item: MirrorItem): number {
+  if (item.kind === 'put') return item.content.value.length;
+  if (item.kind === 'chunk') return item.bytes.length;
+  if (item.kind === 'access') return item.document.length;
+  return item.kind === 'definition' ? (item.body?.length ?? 0) : 0;
+}

@@ -1,0 +1,45 @@
+/**
+ * Where the next page of a mirror begins. The source keeps no state, so any of its gateways continues.
+ *
+ *   <revision>.<taken>.<chunk>.<place>
+ */
+import { failure, FailureException } from '@kvstore/contract';
+import type { MirrorState } from '@kvstore/state-machine';
+import { isCount, type Revision } from '@kvstore/std';
+
+export interface Position {
+  /** The changes up to it are behind. Within a full copy: the revision whose keys are copied. */
+  readonly revision: Revision;
+  /** So many changes of the next revision are behind, too. */
+  readonly taken: number;
+  /** So many chunks of the next value are behind. */
+  readonly chunk: number;
+  /** Of a full copy: `<namespace>/<next key in base64url>`, or `END`. Otherwise empty. */
+  readonly place: string;
+}
+
+/** All keys are behind. The mirror still has to delete those that have not come. */
+export const END = '~';
+/** Asks for a new full copy. */
+export const START = '';
+const TEXT = /^(\d{1,16})[.](\d{1,9})[.](\d{1,2})[.](|~|[a-z0-9._-]{0,63}\/[\w-]{0,1400})$/;
+
+export function positionText({ revision, taken, chunk, place }: Position): string {
+  return `${revision}.${taken}.${chunk}.${place}`;
+}
+
+/** Throws `FailureException`. */
+export function parsePosition(text: string): Position {
+  const [, revision, taken, chunk, place = ''] = TEXT.exec(text) ?? [];
+  if (!isCount(Number(revision))) {
+    throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page as it came.'));
+  }
+  const numbers = { taken: Number(taken), chunk: Number(chunk) };
+  return { revision: Number(revision) as Revision, ...numbers, place };
+}
+
+/** Where a new turn begins. */
+export function storedPosition({ cursor: revision, copy }: MirrorState): string {
+  if (copy?.place === '') return START;
+  return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });
+}

@@ -1,0 +1,195 @@
+/** Changes the role of a store. Each function may be called again after a failure, and answers with a value. */
+import { randomInt } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Mirror, MirrorReadResponse } from '@kvstore/api';
+import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { clusterOf } from '@kvstore/sinks';
+import {
+  type MirrorAction,
+  type MirrorState,
+  type Promotion,
+  RejectCode,
+} from '@kvstore/state-machine';
+import { encodeUtf8, revision } from '@kvstore/std';
+import type { MirrorLink } from './link.ts';
+import type { Peer } from './peer.ts';
+import { isFailure, type MirrorClient, must, ORIGIN, refuse } from './store.ts';
+
+type Client = Pick<KvClient, 'query' | 'write'>;
+type Changed = Promise<MirrorState | Failure>;
+
+export interface FollowOptions {
+  /** Its keys may be replaced, even if the source does not have their writes. */
+  readonly discards: boolean;
+  /** This gateway asks for credentials even if the store has no users. */
+  readonly isProtected: boolean;
+  readonly timeoutMs: number;
+}
+
+/** A mirror begins at the next multiple above its source, which the source never reaches. */
+const REVISIONS_APART = 2 ** 44;
+const DRAIN_POLL_MS = 100;
+/** A standby that is further behind would keep both regions from writing for too long. */
+const SWITCH_AGE_MS_MAX = 10_000;
+
+export async function mirrorState(
+  client: Pick<KvClient, 'query'>,
+  timeoutMs: number,
+  options = LINEARIZABLE,
+): Changed {
+  const answer = await client.query({ kind: 'mirror' }, options, timeoutMs);
+  return answer.kind === 'failure' ? answer : answer.result;
+}
+
+/** From then on the store takes no writes. `copied`: its successor has the revisions up to this one. */
+export function demote(client: Client, timeoutMs: number, copied = 0): Changed {
+  return control(client, { kind: 'demote', copied: revision(copied) }, timeoutMs);
+}
+
+/** It does not ask the source. Unless that takes no writes any more, there are two primaries. */
+export function promote(client: Client, how: Promotion, timeoutMs: number): Changed {
+  return control(client, { kind: 'promote', how }, timeoutMs);
+}
+
+/** Demotes the source, waits until all its writes are copied, and promotes the standby. */
+export function switchOver(client: Client, peer: Peer, timeoutMs: number): Changed {
+  const endMs = performance.now() + timeoutMs;
+  return caught(async () => {
+    const state = must(await mirrorState(client, timeoutMs));
+    if (state.role === 'primary') return state;
+    expectCurrent(state);
+    const source = await peerStatus(peer, timeoutMs);
+    if (isFailure(source)) {
+      refuse(`Nothing was changed. ${source.detail} If the primary is lost, promote with --force.`);
+    }
+    if (source.cluster !== state.source || (source.lineage ?? 0) !== state.sourceLineage) {
+      refuse('Nothing was changed: the peer is not the store that this one has copied.');
+    }
+    const fields = { if_cluster: state.source };
+    const demoted = await peer.call<Partial<Mirror>>(
+      'POST',
+      '/admin/mirror/demote',
+      fields,
+      timeoutMs,
+    );
+    let done = isFailure(demoted) ? demoted : undefined;
+    while (!isFailure(demoted) && performance.now() + DRAIN_POLL_MS < endMs) {
+      const promoted = await promote(
+        client,
+        { kind: 'drained', turn: demoted.turn ?? 0 },
+        timeoutMs,
+      );
+      if (!isFailure(promoted)) return promoted;
+      done = promoted;
+      await sleep(DRAIN_POLL_MS);
+    }
+    const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${done?.detail ?? ''}`;
+    return failure('UNAVAILABLE', detail.trim());
+  });
+}
+
+/** Makes the store a mirror of its peer. The copy itself is the work of a `Follower`. */
+export function follow(client: MirrorClient, link: MirrorLink, options: FollowOptions): Changed {
+  const { peer, edge } = link;
+  const { timeoutMs } = options;
+  return caught(async () => {
+    const cluster = clusterOf(client);
+    const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
+    const hello = must(
+      await peer.call<Partial<MirrorReadResponse>>('GET', '/mirror/page', fields, timeoutMs),
+    );
+    const { source = '', lineage: sourceLineage = 0 } = hello;
+    if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not answer as a KVStore does.');
+    if (edge === undefined && hello.needs_protection === true && !options.isProtected) {
+      refuse(
+        'The source asks for credentials that are not stored in it, and this store would serve its keys to all. Set auth_token_file or tls.client_auth here, too.',
+      );
+    }
+    const { result: state, revision: own } = must(
+      await client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs),
+    );
+    const role = edge === undefined ? 'standby' : 'edge';
+    const isSame =
+      state.role === role && state.source === source && state.sourceLineage === sourceLineage;
+    if (isSame && !options.discards) return state;
+    const discards = options.discards || (await isCopiedBy(peer, cluster, state, timeoutMs));
+    const above =
+      (Math.floor(Math.max(hello.revision ?? 0, own) / REVISIONS_APART) + 1) * REVISIONS_APART;
+    // Why the offset: an edge must not share revisions with a standby, or with another edge.
+    const base = revision(above + (edge === undefined ? 0 : randomInt(2 ** 9, 2 ** 10) * 2 ** 34));
+    const range = { namespace: edge?.namespace ?? '', prefix: encodeUtf8(edge?.prefix ?? '') };
+    const action = {
+      kind: 'follow',
+      role,
+      source,
+      sourceLineage,
+      ...range,
+      base,
+      discards,
+    } as const;
+    const done = await control(client, action, timeoutMs);
+    if (!isFailure(done) || !done.detail.includes('not empty')) return done;
+    return { ...done, detail: `${done.detail} ${remedyOf(state)}` };
+  });
+}
+
+export function peerStatus(peer: Peer, timeoutMs: number, signal?: AbortSignal) {
+  return peer.call<Partial<Mirror>>('GET', '/admin/mirror', {}, timeoutMs, signal);
+}
+
+/** Whether `other` was promoted in place of the store with this id and state. */
+export function isSuccessor(
+  other: Partial<Mirror>,
+  cluster: string,
+  { lineage }: MirrorState,
+): boolean {
+  const isOfThis = other.source === cluster && (other.source_lineage ?? 0) === lineage;
+  return other.role === 'primary' && isOfThis;
+}
+
+export async function control(client: Client, action: MirrorAction, timeoutMs: number): Changed {
+  const done = await client.write({ kind: 'mirror-control', ...ORIGIN, action }, timeoutMs);
+  if (done.kind === 'failure') return done;
+  if (done.outcome.kind !== 'rejected') return mirrorState(client, timeoutMs);
+  const { code, detail } = done.outcome;
+  const isPassing = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
+  return failure(isPassing ? 'UNAVAILABLE' : 'CONDITION_FAILED', `Nothing was changed: ${detail}.`);
+}
+
+function expectCurrent({ role, copy, problem, syncedAt }: MirrorState): void {
+  if (role === 'edge') refuse('An edge has only a part of the keys, and cannot be promoted.');
+  if (role === 'demoted') {
+    refuse(
+      'This store was demoted. Make sure that the other region takes no writes, and promote with --force.',
+    );
+  }
+  if (copy !== undefined) refuse('Nothing was changed: the copy of the keys is not complete yet.');
+  if (problem === '' && Date.now() - syncedAt <= SWITCH_AGE_MS_MAX) return;
+  refuse(
+    `Nothing was changed: the standby is behind. ${problem} If the primary is lost, promote with --force.`,
+  );
+}
+
+/** Whether the peer has every write of this store, which is demoted. */
+async function isCopiedBy(peer: Peer, cluster: string, state: MirrorState, timeoutMs: number) {
+  if (state.role !== 'demoted') return false;
+  const other = must(await peerStatus(peer, timeoutMs));
+  return isSuccessor(other, cluster, state) && (other.cursor ?? 0) >= state.changedRevision;
+}
+
+function remedyOf({ role }: MirrorState): string {
+  if (role === 'primary') return 'To replace its keys, demote it, and follow with --discard.';
+  return role === 'demoted'
+    ? 'The peer may not have all its writes. Save them with `kvstore mirror export`, and follow with --discard.'
+    : 'It has the keys of another source. To replace them, follow with --discard.';
+}
+
+async function caught(work: () => Changed): Changed {
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof FailureException) return error.failure;
+    throw error;
+  }
+}

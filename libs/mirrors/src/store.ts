@@ -1,0 +1,48 @@
+/** The calls of mirrors to their own cluster. They throw `FailureException`. */
+import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
+import type { FoundDefinition, Query, ResultOf } from '@kvstore/state-machine';
+import { isLocalDefinition } from '@kvstore/state-machine';
+
+export type MirrorClient = Pick<KvClient, 'query' | 'write'> & FeedSource;
+
+export const TIMEOUT_MS = 5_000;
+/** These commands concern all namespaces, but every write names one. */
+export const ORIGIN = {
+  namespace: 'default',
+  principal: 'mirror',
+  idempotencyKey: undefined,
+} as const;
+export const NOTHING = new Uint8Array(0);
+
+export async function ask<const Asked extends Query>(
+  client: Pick<KvClient, 'query'>,
+  query: Asked,
+): Promise<ResultOf<Asked>> {
+  return must(await client.query(query, LINEARIZABLE, TIMEOUT_MS)).result;
+}
+
+/** Those that a standby shares with its source. */
+export async function sharedDefinitions(client: MirrorClient): Promise<FoundDefinition[]> {
+  const found: FoundDefinition[] = [];
+  let resumeAt: Uint8Array | undefined;
+  do {
+    const page = await ask(client, { kind: 'definitions', prefix: [], resumeAt });
+    found.push(...page.definitions.filter(({ id }) => !isLocalDefinition(id)));
+    ({ resumeAt } = page);
+  } while (resumeAt !== undefined);
+  return found;
+}
+
+export function isFailure(answer: object): answer is Failure {
+  return 'kind' in answer && answer.kind === 'failure';
+}
+
+export function must<Answer extends object>(answer: Answer): Exclude<Answer, Failure> {
+  if (isFailure(answer)) throw new FailureException(answer);
+  return answer as Exclude<Answer, Failure>;
+}
+
+export function refuse(detail: string): never {
+  throw new FailureException(failure('CONDITION_FAILED', detail));
+}

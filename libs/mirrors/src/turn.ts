@@ -1,0 +1,260 @@
+/**
+ * One gateway's turn at the mirror, from its claim until a step fails. It fetches the next page while
+ * it applies the last one. There is no recovery but a new turn, which begins at the stored cursor.
+ *
+ * Invariants
+ *   1. Steps are numbered as they are sent, and apply refuses any but the next one. So a step that is lost,
+ *      late or of unknown outcome ends the turn, and nothing is applied twice or out of order.
+ *   2. Two pages at most are in memory.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { MirrorReadResponse } from '@kvstore/api';
+import type { KvClient } from '@kvstore/cluster-client';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { clusterOf } from '@kvstore/sinks';
+import {
+  decodeMirrorItems,
+  type DefinitionId,
+  type MirrorItem,
+  type MirrorState,
+  type NamespacesResult,
+  type Outcome,
+  RejectCode,
+} from '@kvstore/state-machine';
+import { compareBytes, decodeUtf8, revision } from '@kvstore/std';
+import { partsOf } from './parts.ts';
+import type { Peer } from './peer.ts';
+import { END, parsePosition, positionText, START, storedPosition } from './position.ts';
+import {
+  ask,
+  isFailure,
+  type MirrorClient,
+  must,
+  NOTHING,
+  ORIGIN,
+  sharedDefinitions,
+  TIMEOUT_MS,
+} from './store.ts';
+
+export interface TurnParts {
+  readonly client: MirrorClient & Pick<KvClient, 'featureLevel'>;
+  readonly peer: Peer;
+  readonly log: EventLog;
+  /** After each page. */
+  readonly onApplied: () => void;
+}
+
+type Page = Partial<MirrorReadResponse> & { readonly askedAt: number };
+type Progress = Extract<MirrorItem, { kind: 'progress' }>;
+
+const STEPS_IN_FLIGHT = 4;
+const SILENCE_MS = 5_000;
+const RETRY_MS = 1_000;
+const RENEW_MS = 2_000;
+const ACKNOWLEDGE_MS = 1_000;
+/** The pause before the next page of a mirror that has caught up. Each page costs more than what is in it. */
+const GATHER_MS = 25;
+
+export class Turn {
+  readonly #parts: TurnParts;
+  readonly #state: MirrorState;
+  readonly #stop = new AbortController();
+  readonly #inFlight: Promise<unknown>[] = [];
+  #step = 0;
+  #progress: Progress;
+  /** Of the source, as last applied in this turn. */
+  #access = 0;
+  #digest = '';
+  /** All up to this revision of the source is applied. */
+  #applied: number;
+  #acknowledgedMs = -Infinity;
+
+  /** `state`: right after the claim. */
+  constructor(parts: TurnParts, state: MirrorState) {
+    const { sourceRevision, syncedAt, drained, problem } = state;
+    this.#parts = parts;
+    this.#state = state;
+    this.#progress = { kind: 'progress', sourceRevision, syncedAt, drained, problem };
+    this.#applied = state.cursor;
+  }
+
+  /** Resolves after `stop`, or with the reason why it cannot go on. Rejects only on a bug. */
+  async run(): Promise<Failure | undefined> {
+    const renewal = setInterval(() => void this.#write(NOTHING).catch(() => this.stop()), RENEW_MS);
+    try {
+      await this.#copy();
+      return undefined;
+    } catch (error) {
+      if (error instanceof FailureException) return error.failure;
+      throw error;
+    } finally {
+      clearInterval(renewal);
+      this.stop();
+    }
+  }
+
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  async #copy(): Promise<void> {
+    const { signal } = this.#stop;
+    let position = storedPosition(this.#state);
+    let fetched: Promise<Page | Failure> | undefined;
+    while (!signal.aborted) {
+      if (position.endsWith(END)) position = await this.#endCopy(position);
+      const page = await (fetched ?? this.#fetch(position, 0));
+      if (signal.aborted) return;
+      if (isFailure(page)) {
+        const isGap = page.code === 'REVISION_COMPACTED';
+        if (isGap) position = START;
+        fetched = this.#fetch(position, RETRY_MS);
+        await this.#report({
+          problem: isGap
+            ? 'The source has compacted changes that were not copied. All keys are copied again.'
+            : page.detail,
+        });
+        continue;
+      }
+      position = page.next as string;
+      this.#access = page.access ?? this.#access;
+      this.#digest = page.digest ?? this.#digest;
+      fetched = position.endsWith(END)
+        ? undefined
+        : this.#fetch(position, page.more ? 0 : GATHER_MS);
+      await this.#apply(page);
+    }
+  }
+
+  /** Never rejects. */
+  async #fetch(position: string, pauseMs: number): Promise<Page | Failure> {
+    const { client, peer } = this.#parts;
+    const { source, sourceLineage: lineage, namespace, prefix } = this.#state;
+    const { signal } = this.#stop;
+    if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+    const isDue = performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
+    const askedAt = Date.now();
+    const fields = {
+      ...{ mirror: clusterOf(client), source, lineage, position, level: client.featureLevel },
+      ...{ only_namespace: namespace, prefix: decodeUtf8(prefix) },
+      ...{
+        access: this.#access,
+        digest: this.#digest,
+        acknowledged: isDue ? this.#applied : undefined,
+      },
+    };
+    const page = await peer.call<Partial<MirrorReadResponse>>(
+      'GET',
+      '/mirror/page',
+      fields,
+      SILENCE_MS,
+      signal,
+    );
+    if (isFailure(page)) return page;
+    if (page.source !== source || typeof page.next !== 'string') {
+      return failure('UNAVAILABLE', 'The source does not answer as a KVStore does.');
+    }
+    if (isDue) this.#acknowledgedMs = performance.now();
+    return { ...page, askedAt };
+  }
+
+  async #apply(page: Page): Promise<void> {
+    const { rules, parts = [], settings, more = false, drained = 0 } = page;
+    if (rules !== undefined) await this.#sendAll([{ kind: 'access', document: bytesOf(rules) }]);
+    for (const part of parts) await this.#send(bytesOf(part));
+    if (settings !== undefined) await this.#applySettings(decodeMirrorItems(bytesOf(settings)));
+    const { revision: reached } = parsePosition(page.next as string);
+    const sourceRevision = revision(Math.max(page.revision ?? 0, reached));
+    await this.#report({
+      sourceRevision,
+      drained,
+      problem: '',
+      ...(!more && { syncedAt: page.askedAt }),
+    });
+    this.#applied = reached;
+    this.#parts.onApplied();
+  }
+
+  /** Deletions come first: they make room. */
+  async #applySettings(items: readonly MirrorItem[]): Promise<void> {
+    const textOf = ({ kind, namespace, name }: DefinitionId) => `${kind}/${namespace}/${name}`;
+    const own = new Map(
+      (await sharedDefinitions(this.#parts.client)).map((each) => [textOf(each.id), each]),
+    );
+    const changed = items.filter((item) => {
+      if (item.kind !== 'definition') return true;
+      const present = own.get(textOf(item.id));
+      own.delete(textOf(item.id));
+      return present === undefined || compareBytes(present.body, item.body ?? NOTHING) !== 0;
+    });
+    const gone = Array.from(own.values(), ({ id }): MirrorItem => ({
+      kind: 'definition',
+      id,
+      body: undefined,
+    }));
+    await this.#sendAll([...gone, ...changed]);
+  }
+
+  /** Deletes the keys that the copy has not written. Returns the position of the changes after it. */
+  async #endCopy(position: string): Promise<string> {
+    let page: Partial<NamespacesResult> = {};
+    const names = new Set<string>();
+    do {
+      page = await ask(this.#parts.client, {
+        kind: 'namespaces',
+        at: page.at,
+        resumeAt: page.resumeAt,
+      });
+      for (const { name } of page.namespaces ?? []) names.add(name);
+    } while (page.resumeAt !== undefined);
+    for (const namespace of names) {
+      for (let from: Uint8Array | undefined = NOTHING; from !== undefined;) {
+        const [part = NOTHING] = partsOf([{ kind: 'sweep', namespace, from }]);
+        const outcome = await this.#write(part);
+        from = outcome.kind === 'range-deleted' ? outcome.next : undefined;
+      }
+    }
+    await this.#sendAll([{ kind: 'copy-end' }]);
+    return positionText({ ...parsePosition(position), place: '' });
+  }
+
+  async #report(progress: Partial<Progress>): Promise<void> {
+    const { log } = this.#parts;
+    const { problem: before } = this.#progress;
+    const { problem } = (this.#progress = { ...this.#progress, ...progress });
+    if (problem !== '' && before === '') log.event('warn', `the mirror does not copy: ${problem}`);
+    if (problem === '' && before !== '') log.event('info', 'the mirror copies again');
+    await this.#sendAll([this.#progress]);
+  }
+
+  /** Resolves when these and all earlier steps are applied. */
+  async #sendAll(items: readonly MirrorItem[]): Promise<void> {
+    for (const part of partsOf(items)) await this.#send(part);
+    await Promise.all(this.#inFlight.splice(0));
+  }
+
+  async #send(items: Uint8Array): Promise<void> {
+    if (this.#inFlight.length === STEPS_IN_FLIGHT) await this.#inFlight.shift();
+    const written = this.#write(items);
+    // Why: it may reject before it is awaited.
+    written.catch(() => undefined);
+    this.#inFlight.push(written);
+  }
+
+  async #write(items: Uint8Array): Promise<Outcome> {
+    const step = { turn: this.#state.turn, step: (this.#step += 1), items };
+    const { outcome } = must(
+      await this.#parts.client.write({ kind: 'mirror-apply', ...ORIGIN, ...step }, TIMEOUT_MS),
+    );
+    if (outcome.kind !== 'rejected') return outcome;
+    const isInvalid = outcome.code === RejectCode.invalidArgument;
+    throw new FailureException(
+      failure(isInvalid ? 'INVALID_ARGUMENT' : 'UNAVAILABLE', outcome.detail),
+    );
+  }
+}
+
+function bytesOf(base64: string): Uint8Array {
+  return Buffer.from(base64, 'base64');
+}

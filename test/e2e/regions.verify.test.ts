@@ -1,0 +1,155 @@
+/** A standby of real processes: through kills and cuts, in both layouts, and with restores. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SeededRandom } from '@kvstore/std';
+import { eventually, TcpProxy } from '@kvstore/testing';
+import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
+import { killLeftovers } from '../support/node-process.ts';
+import { type Region, startRegions } from '../support/regions.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+let directory: ReturnType<typeof temporaryDirectory>;
+
+beforeEach(() => (directory = temporaryDirectory()));
+afterEach(async () => {
+  killLeftovers();
+  await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
+  directory.remove();
+});
+
+interface Entry {
+  readonly value: string;
+  readonly version: number;
+}
+
+/** Each transaction adds 1 to both keys. So in a state of the primary both are equal, and equal to their versions. */
+function count(primary: Region): () => Promise<void> {
+  let isOn = true;
+  const operations = ['a', 'b'].map((key) => ({ type: 'add', key, by: 1 }));
+  const writing = (async () => {
+    while (isOn) await primary.call('POST', 'transaction', { operations }).catch(() => sleep(50));
+  })();
+  return () => ((isOn = false), writing);
+}
+
+/** Undefined: it does not answer. */
+async function counted(region: Region): Promise<number | undefined> {
+  const page = await region.call('GET', 'keys').catch(() => undefined);
+  const entries = page?.['entries'] as readonly Entry[] | undefined;
+  if (entries === undefined) return undefined;
+  const n = Number(entries[0]?.value ?? 0);
+  const whole = { value: String(n), version: n };
+  expect(entries).toMatchObject(n === 0 ? [] : [whole, whole]);
+  return n;
+}
+
+async function copiesMore(standby: Region): Promise<void> {
+  const before = (await counted(standby)) ?? 0;
+  await eventually(
+    'the standby copies',
+    async () => ((await counted(standby)) ?? 0) > before + 5,
+    60_000,
+  );
+}
+
+test('each transaction arrives once and whole, while either side is killed and the way is cut', async () => {
+  const [primary, standby] = await startRegions(directory.path);
+  await standby.mirror('follow');
+  await standby.catchUp();
+  primary.proxy.delay(80);
+  const stop = count(primary);
+  const random = new SeededRandom(1);
+  for (const region of [standby, primary, undefined, standby, primary]) {
+    await copiesMore(standby);
+    await sleep(random.below(200));
+    primary.proxy.cut();
+    await region?.kill();
+    await region?.start();
+  }
+  await copiesMore(standby);
+  await stop();
+  expect(await standby.mirror('promote')).toMatchObject({ role: 'primary' });
+  expect(await counted(standby)).toBe(await counted(primary));
+  await primary.kill();
+  await primary.start();
+  expect(await primary.call('PUT', 'keys/a', '0')).toMatchObject({ code: 'NOT_PRIMARY' });
+}, 150_000);
+
+test('between clusters of both layouts, another gateway takes over from one that is killed', async () => {
+  const layouts = [
+    { cluster: [...LAYOUTS.services, '--nodes', '1'] },
+    { cluster: LAYOUTS.nodes },
+  ] as const;
+  const [primary, standby] = await startRegions(directory.path, layouts);
+  await eventually(
+    'it follows',
+    async () => (await standby.mirror('follow'))['role'] === 'standby',
+  );
+  await standby.catchUp();
+  const stop = count(primary);
+  await copiesMore(standby);
+  const cluster = standby.process as ClusterProcess;
+  const { gateway } = await standby.mirror();
+  const holder = cluster.file.gateways.find(({ name }) => name === gateway);
+  await cluster.kill(holder?.node as string);
+  await eventually(
+    'the standby answers',
+    async () => (await counted(standby)) !== undefined,
+    60_000,
+  );
+  await copiesMore(standby);
+  await stop();
+  await standby.catchUp();
+  expect(await counted(standby)).toBe(await counted(primary));
+}, 150_000);
+
+test('a standby refuses a restore, and does not copy one of its primary', async () => {
+  const withBackups = (name: string) => {
+    mkdirSync(join(directory.path, name));
+    return { env: { KVSTORE_BACKUP_FOLDER: join(directory.path, name) } };
+  };
+  const [primary, standby] = await startRegions(directory.path, [
+    withBackups('a'),
+    withBackups('b'),
+  ]);
+  const restore = async (region: Region, request: object) => {
+    let state: { phase?: string } | undefined;
+    expect(await region.call('POST', 'admin/restore', request)).not.toHaveProperty('code');
+    await eventually(
+      'the restore ends',
+      async () => {
+        state = (await region.call('GET', 'admin/backups'))['restore'] as typeof state;
+        return state?.phase === 'done' || state?.phase === 'failed';
+      },
+      60_000,
+    );
+    return JSON.stringify(state);
+  };
+  const { revision } = await primary.call('PUT', 'keys/old', 'v');
+  await standby.mirror('follow');
+  await primary.call('POST', 'admin/backup', {});
+  await eventually(
+    'there is a backup',
+    async () => {
+      const { backups = [] } = await primary.call('GET', 'admin/backups');
+      return (backups as readonly { revision: number }[]).some(
+        (each) => each.revision >= Number(revision),
+      );
+    },
+    60_000,
+  );
+  await primary.call('PUT', 'keys/new', 'v');
+  await standby.catchUp();
+  expect(await restore(standby, { replace: true })).toMatch(/only a primary takes writes/);
+  expect(await restore(primary, { replace: true, revision })).toMatch(/"done"/);
+  await eventually('the standby reports it', async () =>
+    /was restored/.test(String((await standby.mirror())['detail'])),
+  );
+  expect(await standby.call('GET', 'keys')).toMatchObject({
+    entries: [{ key: 'new' }, { key: 'old' }],
+  });
+  await standby.mirror('follow', { discard: true });
+  await standby.catchUp();
+  expect(await standby.call('GET', 'keys')).toMatchObject({ entries: [{ key: 'old' }] });
+}, 150_000);

@@ -1,0 +1,107 @@
+/**
+ * Two stores as real processes, each with `mirror.peer`. Each reaches the other through a `TcpProxy`,
+ * which delays, holds and cuts. Clients reach both directly.
+ */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually, TcpProxy } from '@kvstore/testing';
+import { ClusterProcess } from './cluster-process.ts';
+import { NodeProcess } from './node-process.ts';
+
+type Variables = Readonly<Record<string, string>>;
+type Fields = Record<string, unknown>;
+
+export interface RegionOptions {
+  readonly env?: Variables;
+  /** Of `npm run cluster`. Without them the region is a single node. */
+  readonly cluster?: readonly string[];
+}
+
+export class Region {
+  /** The way of its peer to it. */
+  readonly proxy: TcpProxy;
+  readonly dataDir: string;
+  readonly #options: RegionOptions;
+  #process: NodeProcess | ClusterProcess | undefined;
+
+  constructor(dataDir: string, proxy: TcpProxy, options: RegionOptions) {
+    this.dataDir = dataDir;
+    this.proxy = proxy;
+    this.#options = options;
+  }
+
+  get process(): NodeProcess | ClusterProcess {
+    if (this.#process === undefined) throw new Error('the region is not started');
+    return this.#process;
+  }
+
+  /** Of its first gateway. It changes with each start. */
+  get url(): string {
+    const { process } = this;
+    return process instanceof NodeProcess ? process.rest : (process.http[0] as string);
+  }
+
+  /** Also after `kill`, with the same data. */
+  async start(): Promise<void> {
+    const { dataDir } = this;
+    const { env = {}, cluster: args } = this.#options;
+    mkdirSync(dataDir, { recursive: true });
+    this.#process = await (args
+      ? ClusterProcess.start({ dataDir, env, args })
+      : NodeProcess.start({ dataDir, env }));
+    this.proxy.redirect(Number(new URL(this.url).port));
+  }
+
+  /** A cluster is stopped: kill its processes through `process`. */
+  async kill(): Promise<void> {
+    const process = this.#process;
+    await (process instanceof NodeProcess ? process.kill() : process?.stop());
+  }
+
+  /** The JSON of the answer, which is a problem if it fails. `path` is below `/api/v1/`. */
+  async call(method: string, path: string, body?: object | string): Promise<Fields> {
+    const text = typeof body === 'object' ? JSON.stringify(body) : (body ?? null);
+    const answer = await fetch(`${this.url}/api/v1/${path}`, { method, body: text });
+    return JSON.parse((await answer.text()) || '{}') as Fields;
+  }
+
+  mirror(verb?: 'follow' | 'promote' | 'demote', request: object = {}): Promise<Fields> {
+    return verb
+      ? this.call('POST', `admin/mirror/${verb}`, request)
+      : this.call('GET', 'admin/mirror');
+  }
+
+  /** Resolves when it has all that its source has now. */
+  async catchUp(): Promise<void> {
+    const sinceMs = Date.now();
+    let shown: Fields = {};
+    await eventually(
+      () => `the mirror catches up: ${JSON.stringify(shown)}`,
+      async () => {
+        const askedMs = Date.now();
+        shown = await this.mirror();
+        return askedMs - Number(shown['age_ms']) > sinceMs && shown['is_incomplete'] !== true;
+      },
+      60_000,
+    );
+  }
+}
+
+/** Both are primaries until one follows. End them with `kill`, and `TcpProxy.closeAll`. */
+export async function startRegions(
+  folder: string,
+  [east, west]: readonly [RegionOptions, RegionOptions] = [{}, {}],
+): Promise<readonly [Region, Region]> {
+  const [toEast, toWest] = [await TcpProxy.start(0), await TcpProxy.start(0)];
+  const regionOf = (name: string, own: TcpProxy, peer: TcpProxy, options: RegionOptions) => {
+    const scheme = options.env?.['KVSTORE_TLS_CERT_FILE'] === undefined ? 'http' : 'https';
+    const env = { KVSTORE_MIRROR_PEER: `${scheme}://127.0.0.1:${peer.port}`, ...options.env };
+    return new Region(join(folder, name), own, { ...options, env });
+  };
+  const regions = [
+    regionOf('east', toEast, toWest, east),
+    regionOf('west', toWest, toEast, west),
+  ] as const;
+  await Promise.all(regions.map((region) => region.start()));
+  return regions;
+}
