@@ -32,7 +32,7 @@ const checkValue = rule(
   (value) => ['string', 'bigint', 'boolean'].includes(typeof value) || Number.isFinite(value),
 );
 
-function textsOf(values: unknown, name: string): string[] {
+export function textsOf(values: unknown, name: string): string[] {
   return Array.from(Array.isArray(values) ? values : [values], (value: unknown) => {
     checkValue(value, name);
     return String(value);

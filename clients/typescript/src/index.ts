@@ -10,6 +10,7 @@ export { Entry } from './entry.ts';
 export { KvError } from './errors.ts';
 export type { KvErrorCode, Problem } from './errors.ts';
 export type { FieldRange, FieldValue, FindOptions, Match } from './find.ts';
+export type { GraphNode, Traversal, TraverseOptions } from './traverse.ts';
 export type { Consistency, Operations } from './gen/operations.ts';
 export type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 export type { CallOptions, Fetch, FetchAnswer, FetchRequest } from './http/transport.ts';

@@ -19,7 +19,8 @@ import {
 } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
-import { type FindOptions, found, type Match } from './find.ts';
+import { type FieldValue, type FindOptions, found, type Match } from './find.ts';
+import { type Traversal, traverse, type TraverseOptions } from './traverse.ts';
 import { pagesOf } from './listing.ts';
 import { Lock, type LockOptions } from './lock.ts';
 import {
@@ -207,6 +208,15 @@ export class KvClient implements AsyncDisposable {
     for await (const json of found(this.#call, index, match, options)) {
       yield await this.#entryOf<Value>(json, options);
     }
+  }
+
+  /** The nodes that the edges of an index lead to: `await kv.traverse('follows', 'ann', { follow: '/to' })`. */
+  traverse(
+    index: string,
+    start: FieldValue | readonly FieldValue[],
+    options: TraverseOptions,
+  ): Promise<Traversal> {
+    return traverse(this.#call, index, start, options);
   }
 
   /** The first entry of `find`. Undefined when there is none. */

@@ -62,10 +62,11 @@ export {
   invalidIndexSpec,
   parseField,
 } from './indexes/index-spec.ts';
-export type { IndexSpec } from './indexes/index-spec.ts';
+export type { IndexField, IndexSpec } from './indexes/index-spec.ts';
 export { decodeIndexState } from './indexes/index-state.ts';
 export type { IndexSummary } from './indexes/index-table.ts';
 export { TermReader } from './indexes/terms.ts';
+export { JsonScanner } from './indexes/json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
 export type { ReadResult } from './keyspace.ts';
 export { decodeMirrorItems, writeMirrorItem } from './mirror/items.ts';

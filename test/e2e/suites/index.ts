@@ -23,6 +23,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   'its large values': testLargeValues,
   'its sessions': testSessions,
   schemas: (store) => testExamplesOf('docs/schemas.md', store),
+  graphs: (store) => testExamplesOf('docs/graphs.md', store),
 };
 
 /** Each suite begins with no keys. */

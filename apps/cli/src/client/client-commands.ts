@@ -16,6 +16,7 @@ import { restore } from './commands/restore.ts';
 import { schemaCommands } from './commands/schemas.ts';
 import { sinkCommands } from './commands/sinks.ts';
 import { transferCommands } from './commands/transfers.ts';
+import { traverse } from './commands/traverse.ts';
 import { userCommands } from './commands/users.ts';
 import { watch } from './commands/watch.ts';
 
@@ -35,6 +36,7 @@ const written: readonly ClientCommand[] = [
   ...userCommands,
   ...quotaCommands,
   ...schemaCommands,
+  traverse,
   ...sinkCommands,
   ...mirrorCommands,
 ];

@@ -208,7 +208,7 @@ class Walk {
 }
 
 const ROOT_TYPES = ['Query', 'Mutation', 'Subscription'];
-const PAGED = ['keys', 'history', 'index'];
+const PAGED = ['keys', 'history', 'index', 'traverse'];
 
 function defaultsOf({ variableDefinitions = [] }: OperationDefinitionNode): Variables {
   return Object.fromEntries(

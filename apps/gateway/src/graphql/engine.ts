@@ -16,6 +16,7 @@ import { fieldResolvers } from './resolvers/field-resolvers.ts';
 import type { GraphqlContext } from './graphql-context.ts';
 import { listInTurns } from './resolvers/list-in-turns.ts';
 import { replyField } from './messages.ts';
+import { GraphResolver } from './resolvers/graph-resolver.ts';
 import { LeaseResolver } from './resolvers/lease-resolver.ts';
 import { MutationResolver } from './resolvers/mutation-resolver.ts';
 import { QueryResolver } from './resolvers/query-resolver.ts';
@@ -51,7 +52,7 @@ const options: MercuriusDriverConfig = {
 
 @Module({
   imports: [GraphQLModule.forRoot(options)],
-  providers: [QueryResolver, MutationResolver, LeaseResolver, SchemaResolver],
+  providers: [QueryResolver, MutationResolver, LeaseResolver, SchemaResolver, GraphResolver],
 })
 class EngineModule {}
 

@@ -28,6 +28,10 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   },
   // It asks the index that the row above has added.
   IndexQuery: { request: { name: 'own' }, needs: ['kvstore:list', 'kvstore:read'] },
+  Traverse: {
+    request: { index: 'own', start: ['a'], follow: '/to' },
+    needs: ['kvstore:list', 'kvstore:read'],
+  },
   IndexGet: { request: { name: 'own' }, needs: ['cluster:read'] },
   IndexList: { request: {}, needs: ['cluster:read'] },
   IndexRemove: { request: { name: 'none' }, needs: ['cluster:write'] },
@@ -126,6 +130,7 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
   schemaValidate: ['SchemaValidate', 'schemaValidate(key: "own/a", text: "v") { hasSchema }'],
   schemaSet: ['SchemaSet', 'schemaSet(input: {prefix: "spare/", schema: "{}"}) { version }'],
   schemaDelete: ['SchemaDelete', 'schemaDelete(input: {prefix: "none"}) { existed }'],
+  traverse: ['Traverse', 'traverse(index: "own", start: ["a"], follow: "/to") { truncated }'],
   status: ['Status', 'status { cluster }'],
   put: ['Put', 'put(input: {key: "own/a", text: "v"}) { revision }'],
   delete: ['Delete', 'delete(input: {key: "own/a"}) { revision }'],

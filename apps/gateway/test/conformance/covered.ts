@@ -24,6 +24,7 @@ import {
   sinkResume,
 } from './cases/sinks.ts';
 import { transaction } from './cases/transaction.ts';
+import { traverse } from './cases/traverse.ts';
 
 /**
  * Put, Get and Delete are tested in `src/conformance.test.ts`. The others are about the cluster and
@@ -77,6 +78,7 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   SchemaCheck: schemas.check,
   SchemaValidate: schemas.validate,
   SchemaDelete: schemas.remove,
+  Traverse: traverse,
   Changes: changes,
   SinkAdd: sinkAdd,
   SinkGet: sinkGet,

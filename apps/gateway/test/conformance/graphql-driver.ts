@@ -141,6 +141,17 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     reply: ({ schemaValidate }) => schemaValidate as Fields,
   }),
   SchemaDelete: mutation('schemaDelete', 'SchemaDeleteInput', 'existed'),
+  Traverse: ({ limit, ...rest }) => ({
+    document: `query (
+      $index: String!, $start: [String!]!, $follow: String!, $depth: Int, $first: Int, $eq: [String!], $revision: BigInt
+    ) {
+      traverse(index: $index, start: $start, follow: $follow, depth: $depth, first: $first, eq: $eq, revision: $revision) {
+        nodes { id depth parent edge } truncated truncatedBy edges skippedEdges warning revision
+      }
+    }`,
+    variables: { ...rest, first: limit },
+    reply: ({ traverse }) => traverse as Fields,
+  }),
   SetTtl: mutation('setTtl', 'SetTtlInput', PUT),
   DeleteRange: mutation('deleteRange', 'DeleteRangeInput', 'deleted revision steps'),
   BatchPut: mutation('batchPut', 'BatchPutInput', `revision results { ${WRITTEN} ${ERROR} }`),

@@ -44,6 +44,10 @@ type KVStoreClient interface {
 	// there is no such index, CONDITION_FAILED if it is not ready.
 	// Example: {"name": "mail", "eq": ["ann@example.org"]}
 	IndexQuery(ctx context.Context, in *IndexQueryRequest, opts ...grpc.CallOption) (*IndexQueryResponse, error)
+	// Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
+	// a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+	// Example: {"index": "mail", "start": ["ann@example.org"], "follow": "/manager", "depth": 2}
+	Traverse(ctx context.Context, in *TraverseRequest, opts ...grpc.CallOption) (*TraverseResponse, error)
 	// Shows an index and its state. KEY_NOT_FOUND if there is none.
 	// Example: {"name": "mail"}
 	IndexGet(ctx context.Context, in *IndexGetRequest, opts ...grpc.CallOption) (*IndexGetResponse, error)
@@ -358,6 +362,15 @@ func (c *kVStoreClient) IndexAdd(ctx context.Context, in *IndexAddRequest, opts 
 func (c *kVStoreClient) IndexQuery(ctx context.Context, in *IndexQueryRequest, opts ...grpc.CallOption) (*IndexQueryResponse, error) {
 	out := new(IndexQueryResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/IndexQuery", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) Traverse(ctx context.Context, in *TraverseRequest, opts ...grpc.CallOption) (*TraverseResponse, error) {
+	out := new(TraverseResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Traverse", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1021,6 +1034,10 @@ type KVStoreServer interface {
 	// there is no such index, CONDITION_FAILED if it is not ready.
 	// Example: {"name": "mail", "eq": ["ann@example.org"]}
 	IndexQuery(context.Context, *IndexQueryRequest) (*IndexQueryResponse, error)
+	// Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
+	// a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+	// Example: {"index": "mail", "start": ["ann@example.org"], "follow": "/manager", "depth": 2}
+	Traverse(context.Context, *TraverseRequest) (*TraverseResponse, error)
 	// Shows an index and its state. KEY_NOT_FOUND if there is none.
 	// Example: {"name": "mail"}
 	IndexGet(context.Context, *IndexGetRequest) (*IndexGetResponse, error)
@@ -1289,6 +1306,9 @@ func (UnimplementedKVStoreServer) IndexAdd(context.Context, *IndexAddRequest) (*
 }
 func (UnimplementedKVStoreServer) IndexQuery(context.Context, *IndexQueryRequest) (*IndexQueryResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method IndexQuery not implemented")
+}
+func (UnimplementedKVStoreServer) Traverse(context.Context, *TraverseRequest) (*TraverseResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Traverse not implemented")
 }
 func (UnimplementedKVStoreServer) IndexGet(context.Context, *IndexGetRequest) (*IndexGetResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method IndexGet not implemented")
@@ -1644,6 +1664,24 @@ func _KVStore_IndexQuery_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).IndexQuery(ctx, req.(*IndexQueryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_Traverse_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TraverseRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Traverse(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Traverse",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Traverse(ctx, req.(*TraverseRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2892,6 +2930,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "IndexQuery",
 			Handler:    _KVStore_IndexQuery_Handler,
+		},
+		{
+			MethodName: "Traverse",
+			Handler:    _KVStore_Traverse_Handler,
 		},
 		{
 			MethodName: "IndexGet",

@@ -288,6 +288,55 @@ export interface IndexQueryResponse {
   readonly revision?: number;
 }
 
+export interface TraverseRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  /** Its first field is the node that an edge leaves. */
+  readonly index: string;
+  /** 1 to 1,000 nodes, as text: a number is written as in JSON. */
+  readonly start?: readonly string[];
+  /** The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to". */
+  readonly follow: string;
+  /** The most edges between a start and a node, at most 5; 0: 5. */
+  readonly depth?: number;
+  /** The most nodes in the answer, at most 10,000; 0: 10,000. */
+  readonly limit?: number;
+  /** Only edges with these values in the further fields of the index. None: all edges. */
+  readonly eq?: readonly string[];
+  /** Read the past; 0: the present. */
+  readonly revision?: number;
+  readonly consistency?: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision?: number;
+}
+
+export interface GraphNode {
+  readonly id?: string;
+  /** Number of edges on a shortest path from a start. */
+  readonly depth?: number;
+  /** The node before it on that path. Unset for a start. */
+  readonly parent?: string;
+  /** The key of the edge from the parent. Unset for a start. */
+  readonly edge?: string;
+}
+
+export interface TraverseResponse {
+  /** Each once, by depth. The starts come first. */
+  readonly nodes?: readonly GraphNode[];
+  /** More nodes can be reached, or may be. */
+  readonly truncated?: boolean;
+  /** "depth", "limit", "size" (of the answer) or "time". Unset: it is not truncated. */
+  readonly truncated_by?: string;
+  /** Number of edges that were looked at. */
+  readonly edges?: number;
+  /** Those of them that have no node in the field `follow`. */
+  readonly skipped_edges?: number;
+  /** Names the first skipped edge, and why. */
+  readonly warning?: string;
+  /** What was read. */
+  readonly revision?: number;
+}
+
 export interface IndexGetRequest {
   /** Empty: "default". */
   readonly namespace?: string;
@@ -1782,6 +1831,11 @@ export interface Operations {
    * there is no such index, CONDITION_FAILED if it is not ready.
    */
   readonly IndexQuery: { readonly request: IndexQueryRequest; readonly reply: IndexQueryResponse };
+  /**
+   * Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
+   * a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+   */
+  readonly Traverse: { readonly request: TraverseRequest; readonly reply: TraverseResponse };
   /** Shows an index and its state. KEY_NOT_FOUND if there is none. */
   readonly IndexGet: { readonly request: IndexGetRequest; readonly reply: IndexGetResponse };
   /** Lists the indexes of all namespaces, with their state. */
@@ -1978,6 +2032,7 @@ export const routes = {
   Namespaces: {"method":"GET","path":"/api/v1/namespaces","body":"","answer":"","once":false,"namespaced":false},
   IndexAdd: {"method":"PUT","path":"/api/v1/admin/indexes/{name}","body":"*","answer":"index","once":false,"namespaced":true},
   IndexQuery: {"method":"GET","path":"/api/v1/indexes/{name}","body":"","answer":"","once":false,"namespaced":true},
+  Traverse: {"method":"POST","path":"/api/v1/traverse","body":"*","answer":"","once":false,"namespaced":true},
   IndexGet: {"method":"GET","path":"/api/v1/admin/indexes/{name}","body":"","answer":"index","once":false,"namespaced":true},
   IndexList: {"method":"GET","path":"/api/v1/admin/indexes","body":"","answer":"","once":false,"namespaced":false},
   IndexRemove: {"method":"DELETE","path":"/api/v1/admin/indexes/{name}","body":"","answer":"","once":false,"namespaced":true},

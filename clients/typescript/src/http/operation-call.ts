@@ -31,6 +31,7 @@ const READS_WITH_A_BODY: ReadonlySet<OperationName> = new Set([
   'BatchGet',
   'SchemaCheck',
   'SchemaValidate',
+  'Traverse',
 ]);
 
 interface Conditions {

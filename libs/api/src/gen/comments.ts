@@ -11,6 +11,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Namespaces": "Lists the namespaces that have a key, and how much is in each.",
     "IndexAdd": "Adds an index on JSON fields or tags. It is built while clients write. The answer comes when it is ready or has failed, or after half of the time limit. Adding a failed index builds it again. CONDITION_FAILED if the name has other settings.",
     "IndexQuery": "Finds keys by an index. They come in the order of its fields, a page at a time, all of one revision. KEY_NOT_FOUND if there is no such index, CONDITION_FAILED if it is not ready.",
+    "Traverse": "Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.",
     "IndexGet": "Shows an index and its state. KEY_NOT_FOUND if there is none.",
     "IndexList": "Lists the indexes of all namespaces, with their state.",
     "IndexRemove": "Removes an index, and no key. It succeeds also when there is none.",
@@ -162,6 +163,25 @@ export const declarationTexts = (): DeclarationTexts => ({
     "IndexQueryRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
     "IndexQueryResponse.next_cursor": "Unset: this was the last page.",
     "IndexQueryResponse.revision": "What was read.",
+    "TraverseRequest.namespace": "Empty: \"default\".",
+    "TraverseRequest.index": "Its first field is the node that an edge leaves.",
+    "TraverseRequest.start": "1 to 1,000 nodes, as text: a number is written as in JSON.",
+    "TraverseRequest.follow": "The field with the node that an edge leads to: a JSON pointer to a string such as \"/to\", or \"number:/to\" or \"tag:to\".",
+    "TraverseRequest.depth": "The most edges between a start and a node, at most 5; 0: 5.",
+    "TraverseRequest.limit": "The most nodes in the answer, at most 10,000; 0: 10,000.",
+    "TraverseRequest.eq": "Only edges with these values in the further fields of the index. None: all edges.",
+    "TraverseRequest.revision": "Read the past; 0: the present.",
+    "TraverseRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
+    "GraphNode.depth": "Number of edges on a shortest path from a start.",
+    "GraphNode.parent": "The node before it on that path. Unset for a start.",
+    "GraphNode.edge": "The key of the edge from the parent. Unset for a start.",
+    "TraverseResponse.nodes": "Each once, by depth. The starts come first.",
+    "TraverseResponse.truncated": "More nodes can be reached, or may be.",
+    "TraverseResponse.truncated_by": "\"depth\", \"limit\", \"size\" (of the answer) or \"time\". Unset: it is not truncated.",
+    "TraverseResponse.edges": "Number of edges that were looked at.",
+    "TraverseResponse.skipped_edges": "Those of them that have no node in the field `follow`.",
+    "TraverseResponse.warning": "Names the first skipped edge, and why.",
+    "TraverseResponse.revision": "What was read.",
     "IndexGetRequest.namespace": "Empty: \"default\".",
     "IndexListResponse.indexes": "By namespace and name.",
     "IndexRemoveRequest.namespace": "Empty: \"default\".",
@@ -523,6 +543,16 @@ export const declarationTexts = (): DeclarationTexts => ({
         "eq": [
           "ann@example.org"
         ]
+      }
+    ],
+    "Traverse": [
+      {
+        "index": "mail",
+        "start": [
+          "ann@example.org"
+        ],
+        "follow": "/manager",
+        "depth": 2
       }
     ],
     "IndexGet": [

@@ -195,6 +195,33 @@ const IndexQueryResponse = message('IndexQueryResponse', [
   ['next_cursor', 2, 'text', 'optional'],
   ['revision', 3, 'uint64', 'one'],
 ]);
+const TraverseRequest = message('TraverseRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['index', 2, 'text', 'required'],
+  ['start', 3, 'text', 'list'],
+  ['follow', 4, 'text', 'required'],
+  ['depth', 5, 'uint32', 'one'],
+  ['limit', 6, 'uint32', 'one'],
+  ['eq', 7, 'text', 'list'],
+  ['revision', 8, 'uint64', 'one'],
+  ['consistency', 9, Consistency, 'one'],
+  ['min_revision', 10, 'uint64', 'one'],
+]);
+const GraphNode = message('GraphNode', [
+  ['id', 1, 'text', 'one'],
+  ['depth', 2, 'uint32', 'one'],
+  ['parent', 3, 'text', 'optional'],
+  ['edge', 4, 'text', 'optional'],
+]);
+const TraverseResponse = message('TraverseResponse', [
+  ['nodes', 1, GraphNode, 'list'],
+  ['truncated', 2, 'bool', 'one'],
+  ['truncated_by', 3, 'text', 'optional'],
+  ['edges', 4, 'uint64', 'one'],
+  ['skipped_edges', 5, 'uint64', 'one'],
+  ['warning', 6, 'text', 'optional'],
+  ['revision', 7, 'uint64', 'one'],
+]);
 const IndexGetRequest = message('IndexGetRequest', [
   ['namespace', 1, 'text', 'one'],
   ['name', 2, 'text', 'required'],
@@ -1218,6 +1245,17 @@ export const operations = {
     request: IndexQueryRequest,
     reply: IndexQueryResponse,
   } as Operation<messages.IndexQueryRequest, messages.IndexQueryResponse>,
+  /**
+   * Lists the nodes that can be reached over the edges of an index. It searches breadth first, at one revision. An edge is
+   * a key: the first field of the index has the node that it leaves, and `follow` the one that it leads to.
+   */
+  Traverse: {
+    name: 'Traverse',
+    path: '/kvstore.v1.KVStore/Traverse',
+    routes: [{"method":"POST","path":"/api/v1/traverse","body":"*","answer":""}],
+    request: TraverseRequest,
+    reply: TraverseResponse,
+  } as Operation<messages.TraverseRequest, messages.TraverseResponse>,
   /** Shows an index and its state. KEY_NOT_FOUND if there is none. */
   IndexGet: {
     name: 'IndexGet',

@@ -32,7 +32,7 @@ const KEY_FIELDS = [
 ];
 const DATA_PARAMETERS = [
   ...['prefix', 'start', 'end', 'lease', 'revision', 'from_revision'],
-  ...['only_namespace', 'sink', 'after'],
+  ...['only_namespace', 'sink', 'after', 'index'],
 ];
 const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   ...['namespace', 'node', 'role', 'permissions'],

@@ -51,6 +51,7 @@ export const handlers: Handlers = {
   AuditAnchors: auditAnchors,
   ...quotaHandlers,
   ...schemaHandlers,
+  Traverse: async (...call) => (await import('../graphs/traverse.ts')).traverse(...call),
   ...sinkHandlers,
   ...mirrorHandlers,
   ...memberHandlers,

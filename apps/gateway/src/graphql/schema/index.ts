@@ -4,6 +4,7 @@
  */
 import { BATCHES } from './batches.ts';
 import { ENTRIES } from './entries.ts';
+import { GRAPHS } from './graphs.ts';
 import { INDEXES } from './indexes.ts';
 import { LEASES } from './leases.ts';
 import { LISTINGS } from './listings.ts';
@@ -17,6 +18,7 @@ export const SCHEMA = [
   ENTRIES,
   LISTINGS,
   INDEXES,
+  GRAPHS,
   BATCHES,
   TRANSACTIONS,
   LEASES,

@@ -1,0 +1,54 @@
+/** `kvstore traverse`: the nodes that the edges of an index lead to. */
+import { UsageError } from '@kvstore/config';
+import { notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+
+const TRUNCATIONS = {
+  depth: 'more nodes lie beyond this depth',
+  limit: 'there are more nodes than the limit',
+  size: 'the answer has reached its size limit',
+  time: 'the time ran out: raise --timeout',
+};
+
+export const traverse: ClientCommand = {
+  name: 'traverse',
+  usage: 'INDEX START…',
+  operations: ['Traverse'],
+  summary: 'Lists the nodes that can be reached over the edges of an index, breadth first',
+  details:
+    'An edge is a key. The first field of INDEX has the node that it leaves, and --follow names the one that it leads to.',
+  options: {
+    follow: {
+      value: 'FIELD',
+      text: 'a JSON pointer to a string such as /to, or number:/to or tag:to',
+    },
+    depth: { value: 'N', text: 'the most edges from a start: 1 to 5, which is the default' },
+    limit: { value: 'N', text: 'the most nodes: 1 to 10000, which is the default' },
+    eq: {
+      value: 'VALUE',
+      text: 'only edges with this value in the second field of the index; repeat it for the third',
+      isRepeatable: true,
+      mayBeEmpty: true,
+    },
+    revision: { value: 'N', text: 'as of this revision' },
+  },
+  async run({ kv, output }, given) {
+    const [index = '', ...start] = given.words;
+    const follow = given.text('follow');
+    if (follow === undefined) throw new UsageError('--follow is missing, as in --follow /to');
+    const [depth, limit] = [given.number('depth', 1), given.number('limit', 1)];
+    const revision = given.number('revision', 1);
+    const { nodes, truncatedBy, warning } = await kv.traverse(index, start, {
+      ...{ follow, eq: given.all('eq') },
+      ...(depth !== undefined && { depth }),
+      ...(limit !== undefined && { limit }),
+      ...(revision !== undefined && { revision }),
+    });
+    await output.rows(
+      nodes.map((node) => ({ ...node })),
+      ['id', 'depth', 'parent', 'edge'],
+    );
+    if (warning !== undefined) notice(`warning: ${warning}`);
+    if (truncatedBy !== undefined) notice(`truncated: ${TRUNCATIONS[truncatedBy]}`);
+  },
+};

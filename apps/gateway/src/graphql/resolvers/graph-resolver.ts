@@ -1,0 +1,19 @@
+/** Resolves `traverse`. Its limit is `first`, as in a listing, so that it counts for the complexity of a document. */
+import { refuse } from '@kvstore/contract';
+import { Args, Context, Query, Resolver } from '@nestjs/graphql';
+import { PAGE_SIZE } from '../document-limits.ts';
+import type { GraphqlContext } from '../graphql-context.ts';
+
+interface TraverseArgs extends Readonly<Record<string, unknown>> {
+  readonly first?: number | null;
+}
+
+@Resolver()
+export class GraphResolver {
+  @Query()
+  traverse(@Args() args: TraverseArgs, @Context() context: GraphqlContext): Promise<unknown> {
+    const limit = args.first ?? PAGE_SIZE;
+    if (limit < 1) refuse('first is at least 1.');
+    return context.run('Traverse', { ...args, limit });
+  }
+}

@@ -1,0 +1,78 @@
+/** Traversal of the edges of an index. */
+import { checkCount, checkName, checkOptions, checkText, invalid } from './checks.ts';
+import { type FieldValue, textsOf } from './find.ts';
+import type { Call } from './lease.ts';
+import { callOptionsOf, READ_RULES, readFields, type ReadOptions } from './options.ts';
+
+export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
+  /** The field with the node that an edge leads to: `/to`, `number:/to` or `tag:to`. */
+  readonly follow: string;
+  /** The most edges between a start and a node: 1 to 5, which is the default. */
+  readonly depth?: number;
+  /** The most nodes: 1 to 10,000, which is the default. */
+  readonly limit?: number;
+  /** Only edges with these values in the further fields of the index. */
+  readonly eq?: FieldValue | readonly FieldValue[];
+}
+
+export interface GraphNode {
+  /** A number is text, too, as it is written in the edge. */
+  readonly id: string;
+  /** Number of edges on a shortest path from a start. */
+  readonly depth: number;
+  /** The node before it on that path. A start has none. */
+  readonly parent?: string;
+  /** The key of the edge from the parent. */
+  readonly edge?: string;
+}
+
+export interface Traversal {
+  /** Each once, by depth. The starts come first. */
+  readonly nodes: readonly GraphNode[];
+  /** More nodes can be reached, or may be. */
+  readonly truncated: boolean;
+  readonly truncatedBy: 'depth' | 'limit' | 'size' | 'time' | undefined;
+  /** Number of edges that were looked at. */
+  readonly edges: number;
+  /** Those of them that have no node in the field `follow`. `warning` names the first. */
+  readonly skippedEdges: number;
+  readonly warning: string | undefined;
+  readonly revision: number;
+}
+
+const { omitLarge: _, ...RULES } = READ_RULES;
+const TRAVERSE_RULES = {
+  ...RULES,
+  follow: checkText,
+  depth: checkCount,
+  limit: checkCount,
+  eq: textsOf,
+};
+
+export async function traverse(
+  call: Call,
+  index: string,
+  start: FieldValue | readonly FieldValue[],
+  options: TraverseOptions,
+): Promise<Traversal> {
+  checkName(index, 'the name of the index');
+  checkOptions(options, TRAVERSE_RULES);
+  const { follow, depth, limit } = options;
+  // In a request, 0 would mean the highest.
+  if (depth === 0 || limit === 0) throw invalid('depth and limit are at least 1');
+  const request = {
+    ...{ index, start: textsOf(start, 'the start'), follow, depth: depth ?? 0, limit: limit ?? 0 },
+    eq: 'eq' in options ? textsOf(options.eq, 'eq') : [],
+    ...readFields(options),
+  };
+  const reply = await call('Traverse', request, callOptionsOf(options));
+  return {
+    nodes: (reply.nodes ?? []) as readonly GraphNode[],
+    truncated: reply.truncated === true,
+    truncatedBy: reply.truncated_by as Traversal['truncatedBy'],
+    edges: reply.edges ?? 0,
+    skippedEdges: reply.skipped_edges ?? 0,
+    warning: reply.warning,
+    revision: reply.revision ?? 0,
+  };
+}

@@ -1,0 +1,87 @@
+/**
+ * Breadth-first search over edges that are read a page at a time. It knows no store.
+ *
+ * Invariants
+ *   1. Each node is listed once, with a shortest path. The order is by depth, then by parent, then by edge, however the
+ *      edges are paged.
+ *   2. The result is the beginning of the complete one. `truncatedBy` is unset only if it is the complete one.
+ *   3. Memory holds the result and one page for each of `WINDOW` nodes. Each edge is read at most once.
+ */
+
+export interface NodeName {
+  /** Equal for all spellings of a node, such as 1 and 1.0. */
+  readonly identity: string;
+  readonly id: () => string;
+}
+
+export interface EdgePage {
+  readonly edges: Iterable<NodeName & { readonly key: () => string }>;
+  /** Reads the next page. Undefined: this is the last one. */
+  readonly next: (() => Promise<EdgePage | 'late'>) | undefined;
+}
+
+export interface SearchLimits {
+  readonly depth: number;
+  readonly nodes: number;
+  /** Of the texts of all nodes. */
+  readonly bytes: number;
+}
+
+export interface FoundNode {
+  readonly id: string;
+  readonly depth: number;
+  readonly parent?: string;
+  /** The key of the edge from the parent. */
+  readonly edge?: string;
+}
+
+export interface SearchResult {
+  readonly nodes: readonly FoundNode[];
+  readonly truncatedBy: 'depth' | 'limit' | 'size' | 'time' | undefined;
+}
+
+/** Nodes whose first page is read at the same time. */
+const WINDOW = 32;
+/** What a node adds to an answer besides its texts. */
+const NODE_BYTES = 48;
+
+/** `start` must fit the limits. `edgesOf` gives 'late' when the time is up. */
+export async function search(
+  start: readonly NodeName[],
+  edgesOf: (id: string) => Promise<EdgePage | 'late'>,
+  limits: SearchLimits,
+): Promise<SearchResult> {
+  const nodes: FoundNode[] = [];
+  const seen = new Set<string>();
+  for (const { identity, id } of start) {
+    if (!seen.has(identity)) nodes.push({ id: id(), depth: 0 });
+    seen.add(identity);
+  }
+  let bytes = nodes.reduce((sum, node) => sum + sizeOf(node), 0);
+  // The nodes at the last depth are expanded too, until one shows that there are more.
+  for (let done = 0; done < nodes.length;) {
+    const parents = nodes.slice(done, done + WINDOW);
+    const firstPages = await Promise.all(parents.map(({ id }) => edgesOf(id)));
+    done += parents.length;
+    for (const [at, parent] of parents.entries()) {
+      for (let page = firstPages[at]; page !== undefined; page = await page.next?.()) {
+        if (page === 'late') return { nodes, truncatedBy: 'time' };
+        for (const { identity, id, key } of page.edges) {
+          if (seen.has(identity)) continue;
+          if (parent.depth === limits.depth) return { nodes, truncatedBy: 'depth' };
+          if (nodes.length === limits.nodes) return { nodes, truncatedBy: 'limit' };
+          const node = { id: id(), depth: parent.depth + 1, parent: parent.id, edge: key() };
+          bytes += sizeOf(node);
+          if (bytes > limits.bytes) return { nodes, truncatedBy: 'size' };
+          seen.add(identity);
+          nodes.push(node);
+        }
+      }
+    }
+  }
+  return { nodes, truncatedBy: undefined };
+}
+
+function sizeOf({ id, parent = '', edge = '' }: FoundNode): number {
+  return NODE_BYTES + Buffer.byteLength(id + parent + edge);
+}

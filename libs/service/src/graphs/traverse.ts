@@ -1,0 +1,127 @@
+/**
+ * `Traverse`: the nodes that can be reached over the edges of an index. It is a series of index queries by its caller,
+ * so it needs their permissions and counts for their rate limits. All read the point that the first one has read.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { RequestOf } from '@kvstore/api';
+import { FailureException, Limits } from '@kvstore/contract';
+import {
+  type IndexQuery,
+  invalidIndexSpec,
+  parseField,
+  type RangeResult,
+  type ValueRecord,
+} from '@kvstore/state-machine';
+import { askIndex, indexName } from '../indexes/index-lookup.ts';
+import { textOf } from '../operations/entry.ts';
+import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../operations/fields.ts';
+import type { Handler } from '../operations/operation.ts';
+import { QueryRun } from '../operations/query-run.ts';
+import { EdgeReader } from './edge-reader.ts';
+import { type EdgePage, type NodeName, search } from './search.ts';
+
+const DEPTH_MAX = 5;
+const NODES_MAX = 10_000;
+const STARTS_MAX = 1_000;
+/** Fields of an index after the node. */
+const FILTERS_MAX = 2;
+/** The first pages of many nodes are in memory together, and most nodes have few edges. */
+const FIRST_PAGE = { limit: 1_000, bytesMax: 32 * 1024 } as const;
+const NEXT_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
+const RATE_PAUSE_MS = 20;
+
+export const traverse: Handler<'Traverse'> = async (request, { client, call, timeoutMs }) => {
+  const { depth, nodes: nodesMax } = limitsOf(request);
+  const reader = readerOf(request.follow);
+  const start = request.start.map((id): NodeName => {
+    const node = reader.nodeNamed(id);
+    return typeof node === 'string' ? refuseField(`start does not fit follow: ${node}`) : node;
+  });
+  const query = queryOf(request);
+  const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
+  // It sets the point, and fails if the index cannot be used.
+  const { at } = await askIndex(run, {
+    ...query,
+    equal: [request.start[0] as string, ...request.eq],
+  });
+  let [edges, skipped] = [0, 0];
+  let warning: string | undefined;
+
+  function* edgesIn({ entries }: RangeResult): EdgePage['edges'] {
+    for (const { key, record } of entries) {
+      const target = reader.targetOf(record as ValueRecord);
+      edges += 1;
+      if (typeof target !== 'string') {
+        yield { identity: target.identity, id: target.id, key: () => textOf(key) };
+        continue;
+      }
+      skipped += 1;
+      warning ??= `Some edges lead to no node, and were skipped. The first is ${JSON.stringify(textOf(key))}: ${target}.`;
+    }
+  }
+
+  const read = async (page: IndexQuery): Promise<EdgePage | 'late'> => {
+    while (!run.isLate && !call.hasLeft()) {
+      try {
+        const result = await askIndex(run, page);
+        const { resumeAt } = result;
+        const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
+        return { edges: edgesIn(result), next };
+      } catch (error) {
+        // Why not refused: a retry would meet the limit of its namespace again.
+        if (!(error instanceof FailureException) || error.failure.code !== 'RATE_LIMITED')
+          throw error;
+        await sleep(RATE_PAUSE_MS);
+      }
+    }
+    return 'late';
+  };
+
+  const { nodes, truncatedBy } = await search(
+    start,
+    (id) => read({ ...query, ...FIRST_PAGE, at, equal: [id, ...request.eq] }),
+    { depth, nodes: nodesMax, bytes: Limits.answerBytesMax },
+  );
+  return {
+    ...{ nodes, truncated: truncatedBy !== undefined, truncated_by: truncatedBy },
+    ...{ edges, skipped_edges: skipped, warning, revision: at.revision },
+  };
+};
+
+function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
+  if (depth > DEPTH_MAX) refuseField(`depth is ${depth}, the limit is ${DEPTH_MAX}`);
+  if (limit > NODES_MAX) refuseField(`limit is ${limit}, and may be ${NODES_MAX} at most`);
+  const nodes = limit || NODES_MAX;
+  const startsMax = Math.min(nodes, STARTS_MAX);
+  if (start.length === 0 || start.length > startsMax) {
+    refuseField(`start has ${start.length} nodes, and may have 1 to ${startsMax}`);
+  }
+  return { depth: depth || DEPTH_MAX, nodes };
+}
+
+function readerOf(follow: string): EdgeReader {
+  const field = parseField(follow);
+  if (field === undefined) {
+    refuseField('follow must be a JSON pointer to a string such as /to, or number:/to, or tag:to');
+  }
+  const invalid = invalidIndexSpec({ prefix: new Uint8Array(0), fields: [field], isUnique: false });
+  return invalid === undefined
+    ? new EdgeReader(field)
+    : refuseField(`follow is invalid: ${invalid}`);
+}
+
+/** For one key of a node that is yet to be named. */
+function queryOf(request: RequestOf<'Traverse'>): IndexQuery {
+  const { eq } = request;
+  if (eq.length > FILTERS_MAX)
+    refuseField('eq has more values than an index has fields after the first');
+  if (eq.some((text) => text.length > Limits.keyBytesMax))
+    refuseField('eq is longer than 256 bytes');
+  const revision = revisionOf(request.revision, 'revision');
+  return {
+    ...{ kind: 'index', namespace: knownNamespace(request), name: indexName(request.index) },
+    ...{ equal: [], from: undefined, to: undefined, reverse: false, keysOnly: false },
+    ...{ limit: 1, bytesMax: 0, resumeAt: undefined },
+    at: revision && { revision, logTime: undefined },
+  };
+}
