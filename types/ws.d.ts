@@ -11,6 +11,7 @@ declare module 'ws' {
       options?: {
         readonly headers?: Readonly<Record<string, string>>;
         readonly autoPong?: boolean;
+        readonly localAddress?: string;
         /** For `wss:`, as in `node:tls`. */
         readonly ca?: string | Buffer | undefined;
         readonly cert?: string | undefined;

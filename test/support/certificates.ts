@@ -12,7 +12,7 @@ export interface Issued {
 }
 
 export interface Subject {
-  /** `CN`. */
+  /** `CN`, or a whole subject, which begins with a slash. */
   readonly name: string;
   /** Such as `DNS:localhost,IP:127.0.0.1`. */
   readonly names?: string;
@@ -68,7 +68,7 @@ export class Authority {
     const folder = this.#folder;
     openssl(
       folder,
-      ...['req', ...KEY, '-utf8', '-subj', `/CN=${name}`],
+      ...['req', ...KEY, '-utf8', '-subj', name.startsWith('/') ? name : `/CN=${name}`],
       ...['-keyout', `${file}.key`, '-out', `${file}.csr`],
     );
     const lines = [`basicConstraints=${constraints}`];

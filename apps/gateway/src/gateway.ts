@@ -15,7 +15,7 @@ import {
 } from '@kvstore/service';
 import { refusalBeforeRoute } from './http/authentication.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
-import { credentialsOf } from './http/websocket/socket-credentials.ts';
+import { originOfSocket } from './http/websocket/socket-credentials.ts';
 import { refuseSocket } from './http/watch/refused-socket.ts';
 import { WatchSocket } from './http/watch/watch-socket.ts';
 import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
@@ -24,6 +24,7 @@ import { GatewayModule, type GatewayModuleOptions } from './gateway.module.ts';
 import { withJsonRoutes } from './http/json/hot-json-routes.ts';
 import { hotKeyRoutes } from './http/keys/hot-key-routes.ts';
 import { KeyRoutes } from './http/keys/key-routes.ts';
+import type { TrustedProxies } from './proxy/trusted-proxies.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
 
 export interface GatewayOptions
@@ -42,6 +43,8 @@ export interface GatewayOptions
   readonly grpcLimits?: GrpcLimits;
   /** Undefined: both ports speak without TLS. */
   readonly tls?: GatewayTls | undefined;
+  /** Undefined: no peer may name the address or the identity of a client. */
+  readonly proxies?: TrustedProxies | undefined;
   /** Origins of pages that may use the REST API. `*`: all. */
   readonly corsOrigins?: readonly string[] | undefined;
   /**
@@ -81,14 +84,15 @@ export class Gateway {
     http: HttpApp,
     openGateways: OpenGateways | undefined,
   ) {
-    const { health, log, tls } = options;
+    const { health, log, tls, proxies } = options;
     this.service = service;
     this.http = http;
     this.#options = options;
     this.#openGateways = openGateways;
     http.serveHot(withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls));
     this.#sockets = serveSockets(http, service, log);
-    this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits);
+    this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
+    if (proxies !== undefined) http.onConnection((socket) => proxies.inspect(socket));
     if (tls !== undefined) serveBehind(tls, http, this.#grpc);
     health.addReadiness('cluster', () => service.kv.notReady);
     health.addInquiry('members', () => faultyMembers(service));
@@ -199,7 +203,7 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
       });
     });
   serve('/api/v1/watch', async (request) => {
-    const caller = await service.calls.authenticate(credentialsOf(request));
+    const caller = await service.calls.authenticate(originOfSocket(request).credentials);
     return (socket) => {
       if (caller.kind === 'caller') return new WatchSocket(socket, service);
       service.audit?.refused('websocket', 'Connect', socket.sender, caller);

@@ -116,6 +116,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     host: config.host,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,
+    proxies: await openProxies(config),
     corsOrigins: config.corsOrigins,
     bodiesBytesMax: memory.bodyBytes,
     ...connectionLimits(config),
@@ -153,6 +154,12 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     shutdown.add('name monitor', async () => stopMonitor());
   };
   return { gateway, client, health, hasTls: tls !== undefined, claim };
+}
+
+async function openProxies(config: Config): Promise<GatewayOptions['proxies']> {
+  if (config.trustedProxies === undefined) return undefined;
+  const { TrustedProxies } = await import('./proxy/trusted-proxies.ts');
+  return new TrustedProxies(config.trustedProxies, config.trustedProxyHeaders);
 }
 
 /** What is unset keeps the default of its protocol. */

@@ -19,6 +19,7 @@ import { MetricRegistry } from '@kvstore/metrics';
 import { ControlTransport, Self, type HttpLimits, type Problem } from '@kvstore/nest-kit';
 import { HealthRegistry } from '@kvstore/process';
 import { Gateway, type SinkDelivery } from '../src/gateway.ts';
+import type { TrustedProxies } from '../src/proxy/trusted-proxies.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
 import { MemoryKvClient } from './memory-kv-client.ts';
 
@@ -38,6 +39,8 @@ export class GatewayHarness {
   readonly access = new Access(this.log);
   /** Set it before `start`. */
   tls: GatewayTls | undefined;
+  /** Set it before `start`. */
+  proxies: TrustedProxies | undefined;
   /** Set it before `start`. */
   monitor = new RequestMonitor(this.metrics);
   /** Set it before `start`. */
@@ -76,6 +79,7 @@ export class GatewayHarness {
       authenticator,
       access: this.access,
       tls: this.tls,
+      proxies: this.proxies,
       audit: this.audit,
       sinks: this.sinks,
       self: new Self('gateway', 'gateway-1'),

@@ -34,6 +34,7 @@ test('defaults apply when nothing is given', async () => {
   expect(await load({})).toEqual({
     capacityMetrics: expect.any(Object),
     capacityRequests: 10_000,
+    trustedProxyHeaders: ['x-forwarded-for'],
     requestLog: 'off',
     requestLogSlow: 100,
     auditEvents: ['authentication_failure', 'authorization_failure', 'admin_operations'],
@@ -460,6 +461,23 @@ test.each([
   ['*, tauri://localhost', ['*', 'tauri://localhost']],
 ])('the origins %s are %p', async (given, corsOrigins) => {
   expect(await load({ env: { KVSTORE_CORS_ORIGINS: given } })).toMatchObject({ corsOrigins });
+});
+
+test('trusted proxies are addresses or ranges, and their headers are known ones', async () => {
+  const env = {
+    KVSTORE_TRUSTED_PROXIES: '10.0.0.0/8, ::1, fd00::/64',
+    KVSTORE_TRUSTED_PROXY_HEADERS: 'X-Forwarded-Client-Cert',
+  };
+  expect(await load({ env })).toMatchObject({
+    trustedProxies: ['10.0.0.0/8', '::1', 'fd00::/64'],
+    trustedProxyHeaders: ['x-forwarded-client-cert'],
+  });
+  for (const wrong of ['proxy.example.org', '0.0.0.0/0', '10.0.0.0/33', '10.0.0.0/', '10.0.0.1,']) {
+    const { message } = await failure({ env: { KVSTORE_TRUSTED_PROXIES: wrong } });
+    expect(message).toContain('expected IP addresses or ranges');
+  }
+  const { message } = await failure({ env: { KVSTORE_TRUSTED_PROXY_HEADERS: 'forwarded' } });
+  expect(message).toContain('expected some of x-forwarded-for');
 });
 
 test('a file of two documents is refused with the line of the second', async () => {

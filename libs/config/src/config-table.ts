@@ -25,10 +25,12 @@ import {
   natsUrls,
   peers,
   period,
+  networks,
   oneOf,
   origins,
   path,
   port,
+  proxyHeaders,
   receiverUrl,
   secret,
   secretOrNone,
@@ -147,6 +149,17 @@ export const configTable = {
     'cors_origins',
     origins,
     'Origins whose pages may use the REST API from a browser, comma-separated; `*`: all, but not on administrative routes. Unset: none.',
+  ),
+  trustedProxies: optionalRow(
+    'trusted_proxies',
+    networks,
+    'Addresses or CIDR ranges of the proxies whose `trusted_proxy_headers` a gateway believes, comma-separated. Unset: none.',
+  ),
+  trustedProxyHeaders: row(
+    'trusted_proxy_headers',
+    proxyHeaders,
+    'x-forwarded-for',
+    'What these proxies set: `x-forwarded-for` names the address of a client, and `x-forwarded-client-cert` logs it in by its SPIFFE ID. List only headers that they never pass on unchanged from a client.',
   ),
   authTokenFile: optionalRow(
     'auth_token_file',
@@ -902,6 +915,7 @@ type OptionalField =
   | 'linkHost'
   | 'linkAddress'
   | 'corsOrigins'
+  | 'trustedProxies'
   | 'authTokenFile'
   | 'roles'
   | 'users'

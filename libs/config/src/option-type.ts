@@ -2,6 +2,7 @@
  * The types an option can have: how its value is read and validated,
  * and how the reference describes it. YAML may give numbers where text is expected.
  */
+import { isIP } from 'node:net';
 import { isNodeId, parseHostPort } from '@kvstore/std';
 import { parseByteSize, parseDuration } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
@@ -240,6 +241,26 @@ function originOf(value: string): string | undefined {
   const { protocol, host } = new URL(value);
   return /[*\s]/.test(host) ? undefined : `${protocol}//${host}`;
 }
+
+/** Addresses, or ranges in CIDR notation. */
+export const networks = listType(
+  'network,…',
+  'IP addresses or ranges like 10.0.0.0/8, comma-separated; no names, and not /0, which would trust every client',
+  (list) => (list.every(isNetwork) ? list : undefined),
+);
+
+function isNetwork(value: string): boolean {
+  const [, address = '', bits = '1'] = /^([\da-f:.]+)(?:\/([1-9]\d*))?$/i.exec(value) ?? [];
+  const family = isIP(address);
+  return family !== 0 && Number(bits) <= (family === 4 ? 32 : 128);
+}
+
+const PROXY_HEADERS = ['x-forwarded-for', 'x-forwarded-client-cert'] as const;
+
+export const proxyHeaders = listType('header,…', `some of ${PROXY_HEADERS.join(', ')}`, (list) => {
+  const names = list.map((each) => each.toLowerCase());
+  return names.every((each) => PROXY_HEADERS.some((known) => known === each)) ? names : undefined;
+}) as OptionType<readonly (typeof PROXY_HEADERS)[number][]>;
 
 /** Those of TLS 1.3 that every OpenSSL has, the fastest first. */
 export const CIPHER_SUITES = [

@@ -20,6 +20,7 @@ test.each([
   ['--tracing-sample-rate 1', 'has no effect without --tracing-endpoint'],
   ['--request-log-slow 1s', 'has no effect without --request-log'],
   ['--jwt-user-claim email', 'has no effect without --jwt-issuer'],
+  ['--trusted-proxy-headers x-forwarded-for', 'has no effect without --trusted-proxies'],
   ['--ldap-ca-file ca.crt', 'has no effect without --ldap-url'],
 ])('%s is refused', async (line, message) => {
   await expect(load(line.split(' '))).rejects.toThrow(message);

@@ -44,6 +44,11 @@ const DEPENDENCIES: readonly Dependency[] = [
     isMet: ({ auditDestinations }) => auditDestinations !== undefined,
   },
   {
+    fields: ['trustedProxyHeaders'],
+    needs: '--trusted-proxies',
+    isMet: ({ trustedProxies }) => trustedProxies !== undefined,
+  },
+  {
     fields: ['natsPassword'],
     needs: '--nats-user',
     isMet: ({ natsUser }) => natsUser !== undefined,

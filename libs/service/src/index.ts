@@ -9,6 +9,7 @@ export { type LoginConfig, loginsOf } from './access/logins.ts';
 export { Stores } from './access/stores.ts';
 export { anchorStore } from './audit/anchor-store.ts';
 export { RequestAudit, type Sender } from './audit/request-audit.ts';
+export { clientAddressOf } from './monitoring/request-log.ts';
 export {
   type Authenticator,
   type Caller,

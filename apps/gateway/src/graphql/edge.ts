@@ -129,10 +129,10 @@ export class GraphqlEdge {
   async #refusal(error: unknown, request: HttpCall): Promise<Outcome> {
     const limited = await this.#calls.countRefused(request.credentials);
     const thrown = limited === undefined ? error : new FailureException(limited);
-    const { requestId, arrivedMs, socket } = request;
+    const { requestId, arrivedMs, socket, forwardedFor } = request;
     const errors = answeredErrors(causesOf(thrown), this.#calls, requestId);
     const { code, status } = errors[0]?.extensions ?? { code: 'INTERNAL' as const, status: 500 };
-    this.#refused.record(code, arrivedMs, { requestId, socket });
+    this.#refused.record(code, arrivedMs, { requestId, socket, forwardedFor });
     const headers = thrown instanceof ProblemException ? thrown.headers : {};
     return { status: Number(status), body: { errors }, code, headers };
   }

@@ -58,10 +58,10 @@ export class GraphqlContext {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
     this.#running++;
-    const { credentials, requestId, socket } = this.#document;
+    const { credentials, requestId, socket, forwardedFor } = this.#document;
     const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
     const answer = await this.#endpoints.of(name)({
-      ...{ credentials, requestId, socket, arrivedMs, timeoutMs },
+      ...{ credentials, requestId, socket, forwardedFor, arrivedMs, timeoutMs },
       hasLeft: () => this.#document.hasLeft(),
       holdValue: needsValue ? (release) => void this.#held.push(release) : undefined,
       request() {

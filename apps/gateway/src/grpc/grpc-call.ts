@@ -10,7 +10,7 @@ import {
   type TraceableCall,
 } from '@kvstore/service';
 import { DecodeError } from '@kvstore/std';
-import { credentialsOfCall } from '../tls/client-certificate.ts';
+import { originOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
 
 /** The part of a caller's deadline that is reserved for sending the answer. */
@@ -20,6 +20,7 @@ export class GrpcCall implements TraceableCall {
   readonly arrivedMs: number;
   readonly socket: Duplex;
   readonly credentials: Credentials;
+  readonly forwardedFor: string | undefined;
   readonly timeoutMs: number;
   readonly #message: Buffer;
   readonly #call: UnaryCall;
@@ -32,7 +33,9 @@ export class GrpcCall implements TraceableCall {
     this.#call = call;
     this.arrivedMs = call.arrivedMs;
     this.socket = call.socket;
-    this.credentials = credentialsOfCall(call);
+    const origin = originOfCall(call);
+    this.credentials = origin.credentials;
+    this.forwardedFor = origin.forwardedFor;
     this.timeoutMs = timeoutOf(call);
   }
 

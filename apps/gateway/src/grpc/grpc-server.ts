@@ -12,7 +12,8 @@ import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
 import type { TlsListener } from '@kvstore/tls';
-import { credentialsOfCall } from '../tls/client-certificate.ts';
+import type { TrustedProxies } from '../proxy/trusted-proxies.ts';
+import { originOfCall } from '../tls/client-certificate.ts';
 import { GrpcCall } from './grpc-call.ts';
 import { unaryMethod } from './methods.ts';
 import { watchMethod } from './watch-method.ts';
@@ -31,10 +32,18 @@ export class GrpcServer {
   readonly #service: Service;
   readonly #health = new HealthService([SERVICE_NAME]);
   readonly #server: RpcServer;
+  readonly #proxies: TrustedProxies | undefined;
   #listener: TlsListener | undefined;
 
   /** `bodiesBytesMax`: size limit for messages that are arriving or not answered yet. */
-  constructor(service: Service, log: EventLog, bodiesBytesMax = Infinity, limits: GrpcLimits = {}) {
+  constructor(
+    service: Service,
+    log: EventLog,
+    bodiesBytesMax = Infinity,
+    limits: GrpcLimits = {},
+    proxies?: TrustedProxies,
+  ) {
+    this.#proxies = proxies;
     this.#service = service;
     this.#server = new RpcServer({
       refusalOf: (metadata, socket) => this.#refusalOf(metadata, socket),
@@ -64,11 +73,7 @@ export class GrpcServer {
     const listener = tls?.listener(['h2'], (socket) => this.accept(socket));
     this.#listener = listener;
     try {
-      return await this.#server.listen(
-        host,
-        port,
-        listener && ((socket) => listener.accept(socket)),
-      );
+      return await this.#server.listen(host, port, (socket) => (listener ?? this).accept(socket));
     } catch (error) {
       throw listenError(error, 'grpc_port', host, port);
     }
@@ -76,6 +81,7 @@ export class GrpcServer {
 
   /** Serves an existing connection, which may have come by another port. */
   accept(socket: Duplex): void {
+    this.#proxies?.inspect(socket);
     this.#server.accept(socket);
   }
 
@@ -90,20 +96,15 @@ export class GrpcServer {
    * waits for it. Reflection does not: it shows what is in the package, too.
    */
   #refusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
-    const credentials = credentialsOfCall({ metadata, socket });
-    const caller = this.#service.calls.authenticate(credentials);
+    const origin = originOfCall({ metadata, socket });
+    const caller = this.#service.calls.authenticate(origin.credentials);
     // The method reports it if the check fails.
     if (caller instanceof Promise) return void caller.catch(() => undefined);
     if (caller.kind === 'caller') return undefined;
     const target = metadata.get(':path');
     if (target?.startsWith(HEALTH_PATHS) === true) return undefined;
     const requestId = requestIdOf(metadata.get(REQUEST_ID_HEADER));
-    this.#service.audit?.refused(
-      'grpc',
-      'POST',
-      { requestId, credentials, socket, target },
-      caller,
-    );
+    this.#service.audit?.refused('grpc', 'POST', { ...origin, requestId, socket, target }, caller);
     return grpcFailure(caller, requestId);
   }
 }

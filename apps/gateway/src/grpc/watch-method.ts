@@ -13,7 +13,7 @@ import {
   type WatchOutput,
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
-import { credentialsOfCall } from '../tls/client-certificate.ts';
+import { originOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
 
 const { request: asked } = streamOf('Watch');
@@ -23,7 +23,7 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     const output = new StreamOutput(call);
     try {
       const { requestId } = output;
-      const sender = { requestId, credentials: credentialsOfCall(call), socket: call.socket };
+      const sender = { ...originOfCall(call), requestId, socket: call.socket };
       const request = decodeMessage(asked, message);
       const watching = watches.watch('grpc', sender, request, output);
       call.onDrain = () => {
@@ -36,7 +36,7 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     }
   };
   return (message, call) => {
-    const caller = calls.authenticate(credentialsOfCall(call));
+    const caller = calls.authenticate(originOfCall(call).credentials);
     if (caller instanceof Promise) call.run(() => caller.then(() => begin(message, call)));
     else begin(message, call);
   };

@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Failure } from '@kvstore/contract';
 import type { Service } from '@kvstore/service';
 import { wantsPage } from './accept.ts';
-import { credentialsOfRequest } from '../tls/client-certificate.ts';
+import { originOfRequest } from '../tls/client-certificate.ts';
 import { PAGE_FILES } from './pages/page-files.ts';
 
 /** Whole targets. `/readyz?verbose` is not one of them, because it names the members. */
@@ -36,15 +36,15 @@ export async function refusalBeforeRoute(
   requestId: string,
 ): Promise<Failure | undefined> {
   if (isPublic(request)) return undefined;
-  const credentials = credentialsOfRequest(request);
-  const caller = await calls.authenticate(credentials);
+  const origin = originOfRequest(request);
+  const caller = await calls.authenticate(origin.credentials);
   // `/readyz?verbose` names the members, as the status does, and no operation checks it.
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const why = caller.kind === 'failure' ? caller : stores.of(caller).client.refusalOfStatus;
   if (why === undefined) return undefined;
   const { method = '', url: target, socket } = request;
   const protocol = route === '/graphql' ? 'graphql' : 'rest';
-  audit?.refused(protocol, method, { requestId, credentials, socket, target }, why, caller);
+  audit?.refused(protocol, method, { ...origin, requestId, socket, target }, why, caller);
   return why;
 }
 

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { Limits } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE, type TraceableCall } from '@kvstore/service';
-import { credentialsOfRequest } from '../tls/client-certificate.ts';
+import { originOfRequest } from '../tls/client-certificate.ts';
 
 export class HttpCall implements TraceableCall {
   readonly request: HttpRequest;
@@ -15,6 +15,7 @@ export class HttpCall implements TraceableCall {
   readonly target: string;
   readonly socket: Socket;
   readonly credentials: Credentials;
+  readonly forwardedFor: string | undefined;
   readonly arrivedMs = performance.now();
   timeoutMs: number = Limits.timeoutMsDefault;
 
@@ -25,7 +26,9 @@ export class HttpCall implements TraceableCall {
     this.method = request.raw.method ?? '';
     this.target = request.raw.url ?? '';
     this.socket = request.raw.socket;
-    this.credentials = credentialsOfRequest(request.raw);
+    const origin = originOfRequest(request.raw);
+    this.credentials = origin.credentials;
+    this.forwardedFor = origin.forwardedFor;
   }
 
   field(name: string): string | undefined {

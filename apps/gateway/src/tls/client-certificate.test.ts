@@ -19,6 +19,21 @@ withOpenssl.each([
   const { cert } = authority.issue('client', { name, use: 'clientAuth' });
   const connection = new PassThrough();
   noteCertificate(connection, new X509Certificate(cert));
-  const shown = readCredentials(credentialsOn(connection, undefined) ?? '');
+  const shown = readCredentials(credentialsOn(connection, undefined, undefined) ?? '');
+  expect(shown).toEqual({ kind: 'certificate', username });
+});
+
+withOpenssl.each([
+  ['/O=SPIRE', 'DNS:a,URI:spiffe://example.org/ann', 'spiffe://example.org/ann'],
+  ['/', 'URI:spiffe://example.org/ann', 'spiffe://example.org/ann'],
+  ['/CN=bob', 'URI:spiffe://example.org/ann', 'bob'],
+  ['/O=SPIRE', 'URI:spiffe://example.org/ann,URI:spiffe://example.org/bob', ''],
+  ['/O=SPIRE', 'URI:https://example.org/ann', ''],
+  ['/O=SPIRE', '@names\n[names]\nDNS=a, URI:spiffe://example.org/ann', ''],
+])('the subject %s with the names %j names the user %j', (name, names, username) => {
+  const { cert } = authority.issue('client', { name, names, use: 'clientAuth' });
+  const connection = new PassThrough();
+  noteCertificate(connection, new X509Certificate(cert));
+  const shown = readCredentials(credentialsOn(connection, undefined, undefined) ?? '');
   expect(shown).toEqual({ kind: 'certificate', username });
 });

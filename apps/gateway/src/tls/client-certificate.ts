@@ -1,13 +1,21 @@
 /**
- * What a request shows of its caller: its `Authorization`, or else the certificate of its connection,
- * which the TLS listener reports once for each connection.
+ * What a request shows of its caller: its `Authorization`, or else a certificate. That is the one of
+ * its connection, which the TLS listener reports once, or the one that a trusted proxy has verified.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Metadata } from '@kvstore/grpc';
-import { certificateOf, type Credentials, sentFrom } from '@kvstore/service';
+import {
+  certificateOf,
+  clientAddressOf,
+  type Credentials,
+  type Sender,
+  sentFrom,
+} from '@kvstore/service';
+import { type Forwarded, forwardedOfCall, forwardedOfRequest } from '../proxy/forwarded.ts';
+import { spiffeIdOf } from './spiffe-id.ts';
 
 /** A call of gRPC. */
 interface ShowingCall {
@@ -15,32 +23,58 @@ interface ShowingCall {
   readonly socket: Duplex;
 }
 
+/** Who has sent a request, and from where. */
+export type Origin = Required<Pick<Sender, 'credentials' | 'forwardedFor'>>;
+
 const ofConnections = new WeakMap<Duplex, string>();
 
-/** The common name of the subject is the username. */
 export function noteCertificate(
   connection: Duplex,
   certificate: X509Certificate | undefined,
 ): void {
   if (certificate === undefined) return;
-  ofConnections.set(connection, certificateOf(commonNameOf(certificate)));
+  ofConnections.set(connection, certificateOf(usernameOf(certificate)));
 }
 
-export function credentialsOn(connection: Duplex, authorization: string | undefined): Credentials {
-  if (authorization === undefined) return ofConnections.get(connection);
-  return sentFrom((connection as Partial<Socket>).remoteAddress, authorization);
+export function credentialsOn(
+  connection: Duplex,
+  authorization: string | undefined,
+  forwarded: Forwarded | undefined,
+): Credentials {
+  if (authorization !== undefined) {
+    const address = forwarded?.address ?? (connection as Partial<Socket>).remoteAddress;
+    return sentFrom(address, authorization);
+  }
+  if (forwarded?.replacesCertificate !== true) return ofConnections.get(connection);
+  return forwarded.spiffeId === undefined ? undefined : certificateOf(forwarded.spiffeId);
 }
 
-export function credentialsOfRequest({ headers, socket }: IncomingMessage): Credentials {
-  return credentialsOn(socket, headers.authorization);
+/** For an `Authorization` that comes in a message of a WebSocket. */
+export function credentialsFrom(sender: Sender, authorization: string): Credentials {
+  return sentFrom(clientAddressOf(sender), authorization);
 }
 
-export function credentialsOfCall({ metadata, socket }: ShowingCall): Credentials {
-  return credentialsOn(socket, metadata.get('authorization'));
+export function originOfRequest(
+  request: IncomingMessage,
+  authorization = request.headers.authorization,
+): Origin {
+  const forwarded = forwardedOfRequest(request);
+  const credentials = credentialsOn(request.socket, authorization, forwarded);
+  return { credentials, forwardedFor: forwarded?.address };
 }
 
-/** Empty if it has none or several. Why not `subject`: that text is escaped, as in `CN=Doe\, Jane`. */
-function commonNameOf(certificate: X509Certificate): string {
+export function originOfCall(call: ShowingCall): Origin {
+  const forwarded = forwardedOfCall(call);
+  const credentials = credentialsOn(call.socket, call.metadata.get('authorization'), forwarded);
+  return { credentials, forwardedFor: forwarded?.address };
+}
+
+/** The common name, or the SPIFFE ID if there is no common name. Empty if it has none or several. */
+function usernameOf(certificate: X509Certificate): string {
+  // Why not `subject`: that text is escaped, as in `CN=Doe\, Jane`.
   const name: unknown = certificate.toLegacyObject().subject?.CN;
-  return typeof name === 'string' ? name : '';
+  if (name !== undefined) return typeof name === 'string' ? name : '';
+  // Node.js escapes the commas within a name.
+  const names = certificate.subjectAltName?.split(', ') ?? [];
+  return spiffeIdOf(names.flatMap((each) => (each.startsWith('URI:') ? [each.slice(4)] : [])));
 }

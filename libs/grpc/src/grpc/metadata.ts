@@ -12,4 +12,10 @@ export class Metadata {
   get(name: string): string | undefined {
     return this.#fields.find((field) => field.name === name)?.value;
   }
+
+  /** All values with this name, joined by commas. */
+  joined(name: string): string | undefined {
+    const fields = this.#fields.filter((field) => field.name === name);
+    return fields.length === 0 ? undefined : fields.map(({ value }) => value).join(',');
+  }
 }

@@ -128,6 +128,11 @@ export class HttpApp {
     this.#edge = serveHotRoutes(this.#server, routes, this.#limits, this.#crossOrigin);
   }
 
+  /** `listener` sees each connection before its first request. Call it after `serveHot`, and before `putBehind`. */
+  onConnection(listener: (socket: Socket) => void): void {
+    this.#server.prependListener('connection', listener);
+  }
+
   /** Each connection is for the listener, which passes it on by `serve`. Call it after `serveHot`, and before `listen`. */
   putBehind(open: (serve: (socket: Socket) => void) => FrontListener): void {
     const server = this.#server;

@@ -5,14 +5,13 @@
  *   1. A request has one entry, with its result. An administrative change has another one before it runs.
  *   2. An entry has no credentials, no query of a URL, and of a request only what `subject.ts` selects.
  */
-import type { Socket } from 'node:net';
 import { operationNames, operationOf } from '@kvstore/api';
 import type { AuditEvent, AuditLog } from '@kvstore/audit';
 import { type Failure, failure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
 import type { Caller, Credentials } from '../auth/authenticator.ts';
 import { readCredentials } from '../auth/credentials.ts';
-import type { RequestFacts } from '../monitoring/request-log.ts';
+import { clientAddressOf, type RequestFacts } from '../monitoring/request-log.ts';
 import type { WatchOutput } from '../watch/watch-output.ts';
 import { deniedKeysOf, KEYS_MAX, parametersOf, type Subject, subjectOf } from './subject.ts';
 
@@ -110,7 +109,7 @@ class AuditedRequest {
     this.#operation = operation;
     this.#sender = sender;
     // Why now: a socket that is closed has no address.
-    this.#address = (sender.socket as Socket | undefined)?.remoteAddress;
+    this.#address = clientAddressOf(sender);
   }
 
   /** Then it may run only after `recordFirst`. */

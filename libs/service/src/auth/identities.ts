@@ -37,7 +37,7 @@ const UNREADABLE = failure(
 );
 const NAMELESS = failure(
   'UNAUTHENTICATED',
-  'The client certificate names no user: its subject has no common name, or several.',
+  'The client certificate names no user: it needs exactly one common name or SPIFFE ID. A proxy forwards only a SPIFFE ID.',
 );
 const WRONG = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
 const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');

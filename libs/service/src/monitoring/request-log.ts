@@ -15,8 +15,14 @@ export type Protocol = 'rest' | 'grpc' | 'graphql';
 export interface RequestFacts {
   readonly requestId: string;
   readonly socket?: Duplex | undefined;
+  /** The address of the client, if a trusted proxy has named it. */
+  readonly forwardedFor?: string | undefined;
   /** Path and query. */
   readonly target?: string | undefined;
+}
+
+export function clientAddressOf({ forwardedFor, socket }: RequestFacts): string | undefined {
+  return forwardedFor ?? (socket as Socket | undefined)?.remoteAddress;
 }
 
 interface Answered {
@@ -70,7 +76,7 @@ export class RequestLog {
       target: facts.target?.replace(/\?.*$/s, '').slice(0, TARGET_MAX),
       code,
       duration_ms: Math.round(durationMs * 100) / 100,
-      client: (facts.socket as Socket | undefined)?.remoteAddress,
+      client: clientAddressOf(facts),
       request_id: facts.requestId,
       trace_id: traceId,
     });

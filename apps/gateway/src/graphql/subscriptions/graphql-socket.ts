@@ -22,7 +22,7 @@ import {
   type Server,
   type SubscribePayload,
 } from 'graphql-ws';
-import { credentialsOn } from '../../tls/client-certificate.ts';
+import { credentialsFrom } from '../../tls/client-certificate.ts';
 import type { OpenSocket, SocketHandler } from '../../http/websocket/open-socket.ts';
 import { parseWithinLimits } from '../document-limits.ts';
 import { answeredErrors } from '../errors.ts';
@@ -110,9 +110,9 @@ export class GraphqlSocket implements SocketHandler {
   /** A browser can send credentials only as a parameter of `connection_init`. */
   get sender(): Sender {
     const { authorization, Authorization = authorization } = this.#context?.connectionParams ?? {};
-    const { connection, sender } = this.#socket;
+    const { sender } = this.#socket;
     return typeof Authorization === 'string'
-      ? { ...sender, credentials: credentialsOn(connection, Authorization) }
+      ? { ...sender, credentials: credentialsFrom(sender, Authorization) }
       : sender;
   }
 

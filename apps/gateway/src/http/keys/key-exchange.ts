@@ -13,6 +13,12 @@ import {
   TRACE_RESPONSE,
   type TraceableCall,
 } from '@kvstore/service';
+import {
+  type Forwarded,
+  FORWARDED_CLIENT_CERT,
+  FORWARDED_FOR,
+  proxyOn,
+} from '../../proxy/forwarded.ts';
 import { credentialsOn } from '../../tls/client-certificate.ts';
 import { readValue, type ReadValue } from '../body.ts';
 import { DIGEST_FIELDS } from '../digests.ts';
@@ -33,6 +39,8 @@ export const KEY_FIELDS = [
   'traceparent',
   'tracestate',
   'x-request-id',
+  FORWARDED_CLIENT_CERT,
+  FORWARDED_FOR,
   ...DIGEST_FIELDS,
 ] as const;
 export type KeyField = (typeof KEY_FIELDS)[number];
@@ -121,9 +129,14 @@ export class HotExchange implements KeyExchange {
   timeoutMs: number = Limits.timeoutMsDefault;
   hasBegun = false;
   readonly #request: Http1Request;
+  readonly #forwarded: Forwarded | undefined;
 
   constructor(request: Http1Request) {
     this.#request = request;
+    this.#forwarded = proxyOn(request.socket)?.read(
+      request.field(FORWARDED_FOR),
+      request.field(FORWARDED_CLIENT_CERT),
+    );
     this.requestId = requestIdOf(request.field('x-request-id'));
   }
 
@@ -148,7 +161,11 @@ export class HotExchange implements KeyExchange {
   }
 
   get credentials(): Credentials {
-    return credentialsOn(this.socket, this.field('authorization'));
+    return credentialsOn(this.socket, this.field('authorization'), this.#forwarded);
+  }
+
+  get forwardedFor(): string | undefined {
+    return this.#forwarded?.address;
   }
 
   hasLeft(): boolean {

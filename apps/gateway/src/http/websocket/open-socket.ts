@@ -6,8 +6,9 @@
  * `silentTicksMax` ticks.
  */
 import type { Duplex } from 'node:stream';
-import type { Credentials, Sender } from '@kvstore/service';
+import type { Sender } from '@kvstore/service';
 import type { WebSocket } from 'ws';
+import type { Origin } from '../../tls/client-certificate.ts';
 
 /** Implements a protocol on a socket. */
 export interface SocketHandler {
@@ -31,17 +32,17 @@ const IDLE_TICKS_MAX = 15;
 
 export class OpenSocket {
   readonly requestId: string;
-  /** Those of its request. */
-  readonly credentials: Credentials;
   readonly connection: Duplex;
+  /** That of its request. */
+  readonly #origin: Origin;
   readonly #socket: WebSocket;
   #handler: SocketHandler | undefined;
   #silentTicks = 0;
   #idleTicks = 0;
 
-  constructor(socket: WebSocket, connection: Duplex, requestId: string, credentials: Credentials) {
+  constructor(socket: WebSocket, connection: Duplex, requestId: string, origin: Origin) {
     this.#socket = socket;
-    this.credentials = credentials;
+    this.#origin = origin;
     this.connection = connection;
     this.requestId = requestId;
     socket
@@ -60,7 +61,7 @@ export class OpenSocket {
   }
 
   get sender(): Sender {
-    return { requestId: this.requestId, credentials: this.credentials, socket: this.connection };
+    return { ...this.#origin, requestId: this.requestId, socket: this.connection };
   }
 
   setHandler(handler: SocketHandler): void {

@@ -5,13 +5,12 @@
  * of the names, and that is another one, such as `kvstore`.
  */
 import type { IncomingMessage } from 'node:http';
-import type { Credentials } from '@kvstore/service';
-import { credentialsOn } from '../../tls/client-certificate.ts';
+import { type Origin, originOfRequest } from '../../tls/client-certificate.ts';
 
 const SECRET = /^kvstore\.(bearer|basic)\./;
 
-export function credentialsOf(request: IncomingMessage): Credentials {
-  return credentialsOn(request.socket, authorizationOf(request));
+export function originOfSocket(request: IncomingMessage): Origin {
+  return originOfRequest(request, authorizationOf(request));
 }
 
 function authorizationOf({ headers }: IncomingMessage): string | undefined {

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import type { WebSocketServer } from 'ws';
 import { OpenSocket, type SocketHandler } from './open-socket.ts';
-import { credentialsOf, protocolOf } from './socket-credentials.ts';
+import { originOfSocket, protocolOf } from './socket-credentials.ts';
 
 export const GRAPHQL_PROTOCOL = 'graphql-transport-ws';
 
@@ -47,7 +47,7 @@ export class WebSockets {
       server.handleUpgrade(request, connection, head, (socket) => {
         const given = request.headers[REQUEST_ID_HEADER];
         const id = requestIdOf(typeof given === 'string' ? given : undefined);
-        const open = new OpenSocket(socket, connection, id, credentialsOf(request));
+        const open = new OpenSocket(socket, connection, id, originOfSocket(request));
         this.#add(open);
         connection.on('close', () => this.#remove(open));
         open.setHandler(create(open));

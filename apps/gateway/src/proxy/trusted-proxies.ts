@@ -1,0 +1,86 @@
+/**
+ * `trusted_proxies`: which peers may name the address and the identity of their clients.
+ *
+ * A proxy appends to these headers, and its client may have sent anything before that. So both are
+ * read from the end.
+ */
+import { BlockList, isIP, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { Config } from '@kvstore/config';
+import { spiffeIdOf } from '../tls/spiffe-id.ts';
+import {
+  type Forwarded,
+  FORWARDED_CLIENT_CERT,
+  FORWARDED_FOR,
+  type Proxy,
+  registerProxy,
+} from './forwarded.ts';
+
+const HOPS_MAX = 16;
+/** Some load balancers add the port: `192.0.2.1:4711`, `[2001:db8::1]:4711`. */
+const HOP = /^(?:([\d.]+):\d+|\[([\da-f:.]+)\](?::\d+)?|([\da-f:.]+))$/i;
+/** A `Key=value` of Envoy's format, and what follows: `;` in an element, `,` between elements. */
+const PAIR = /[ \t]*(\w+)=(?:"((?:[^"\\]|\\.)*)"|([^",;]*))([,;](?!$)|$)/gy;
+
+export class TrustedProxies implements Proxy {
+  readonly #networks = new BlockList();
+  readonly #trustsAddress: boolean;
+  readonly #trustsIdentity: boolean;
+
+  constructor(networks: readonly string[], headers: Config['trustedProxyHeaders']) {
+    for (const network of networks) {
+      const [address = '', bits] = network.split('/');
+      if (bits === undefined) this.#networks.addAddress(address, familyOf(address));
+      else this.#networks.addSubnet(address, Number(bits), familyOf(address));
+    }
+    this.#trustsAddress = headers.includes(FORWARDED_FOR);
+    this.#trustsIdentity = headers.includes(FORWARDED_CLIENT_CERT);
+  }
+
+  /** Call it for each new connection, before its first request. */
+  inspect(connection: Duplex): void {
+    const { remoteAddress } = connection as Partial<Socket>;
+    if (remoteAddress !== undefined && this.#has(remoteAddress)) registerProxy(connection, this);
+  }
+
+  read(forwardedFor: string | undefined, clientCert: string | undefined): Forwarded {
+    const hasAddress = this.#trustsAddress && forwardedFor !== undefined;
+    const hasIdentity = this.#trustsIdentity && clientCert !== undefined;
+    return {
+      address: hasAddress ? this.#clientAddress(forwardedFor) : undefined,
+      replacesCertificate: this.#trustsIdentity,
+      spiffeId: hasIdentity ? spiffeIdOf(urisOfLastElement(clientCert)) : undefined,
+    };
+  }
+
+  /** The last hop that is not a trusted proxy. It stops before a hop that is not an address. */
+  #clientAddress(forwardedFor: string): string | undefined {
+    let client: string | undefined;
+    for (const hop of forwardedFor.split(',').slice(-HOPS_MAX).reverse()) {
+      const [, withPort, inBrackets, address = withPort ?? inBrackets] = HOP.exec(hop.trim()) ?? [];
+      if (address === undefined || isIP(address) === 0) break;
+      client = address;
+      if (!this.#has(address)) break;
+    }
+    return client;
+  }
+
+  #has(address: string): boolean {
+    return this.#networks.check(address, familyOf(address));
+  }
+}
+
+function familyOf(address: string): 'ipv4' | 'ipv6' {
+  return address.includes(':') ? 'ipv6' : 'ipv4';
+}
+
+/** None if any part is malformed: an open quote of the client could hide the proxy's element. */
+function urisOfLastElement(header: string): readonly string[] {
+  let uris: string[] = [];
+  for (const [, key = '', quoted, plain, separator] of header.matchAll(PAIR)) {
+    if (key.toUpperCase() === 'URI') uris.push(quoted ?? plain ?? '');
+    if (separator === '') return uris;
+    if (separator === ',') uris = [];
+  }
+  return [];
+}
