@@ -1,17 +1,12 @@
-# An authority of the cluster's own, and one certificate for all nodes. cert-manager renews it; the nodes take it without a restart.
-apiVersion: cert-manager.io/v1
-kind: Issuer
-metadata:
-  name: self-signed
-  namespace: kvstore
-spec:
-  selfSigned: {}
----
+# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.
+# A CA of the cluster's own, and one certificate for all nodes. cert-manager renews it; the nodes reload it without a restart.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: kvstore-authority
-  namespace: kvstore
+  namespace: "kvstore"
+  labels:
+    app.kubernetes.io/name: kvstore
 spec:
   isCA: true
   commonName: kvstore-authority
@@ -22,18 +17,12 @@ spec:
   issuerRef: { kind: Issuer, name: self-signed }
 ---
 apiVersion: cert-manager.io/v1
-kind: Issuer
-metadata:
-  name: kvstore
-  namespace: kvstore
-spec:
-  ca: { secretName: kvstore-authority }
----
-apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: kvstore
-  namespace: kvstore
+  namespace: "kvstore"
+  labels:
+    app.kubernetes.io/name: kvstore
 spec:
   commonName: kvstore
   secretName: kvstore-tls
@@ -44,11 +33,28 @@ spec:
   dnsNames:
     - kvstore-client
     - kvstore-client.kvstore
-    - kvstore-client.kvstore.svc
     - '*.kvstore.kvstore'
+    - kvstore-client.kvstore.svc
     - '*.kvstore.kvstore.svc'
-    # Change these two if your cluster has another domain.
     - kvstore-client.kvstore.svc.cluster.local
     - '*.kvstore.kvstore.svc.cluster.local'
     - localhost # For kubectl port-forward.
   issuerRef: { kind: Issuer, name: kvstore }
+---
+apiVersion: cert-manager.io/v1
+kind: Issuer
+metadata:
+  name: self-signed
+  namespace: "kvstore"
+spec:
+  selfSigned: {}
+---
+apiVersion: cert-manager.io/v1
+kind: Issuer
+metadata:
+  name: kvstore
+  namespace: "kvstore"
+  labels:
+    app.kubernetes.io/name: kvstore
+spec:
+  ca: { secretName: kvstore-authority }

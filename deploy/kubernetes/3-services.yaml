@@ -1,9 +1,12 @@
+# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.
 # A name for each pod. Nodes have to find each other before any of them is ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: kvstore
-  namespace: kvstore
+  namespace: "kvstore"
+  labels:
+    app.kubernetes.io/name: kvstore
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -17,7 +20,9 @@ apiVersion: v1
 kind: Service
 metadata:
   name: kvstore-client
-  namespace: kvstore
+  namespace: "kvstore"
+  labels:
+    app.kubernetes.io/name: kvstore
 spec:
   selector: { app.kubernetes.io/name: kvstore }
   ports:

@@ -1,8 +1,23 @@
+# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kvstore
+  namespace: "kvstore"
+  labels:
+    app.kubernetes.io/name: kvstore
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: kvstore }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: kvstore
-  namespace: kvstore
+  namespace: "kvstore"
+  labels:
+    app.kubernetes.io/name: kvstore
 spec:
   serviceName: kvstore
   replicas: 3
@@ -14,7 +29,10 @@ spec:
     matchLabels: { app.kubernetes.io/name: kvstore }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: kvstore }
+      labels:
+        app.kubernetes.io/name: kvstore
+      annotations:
+        checksum/config: f42229478efbc42141258aaf4a021ea904859517546dfb2f591d964acbda2e5e
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -33,7 +51,7 @@ spec:
                 matchLabels: { app.kubernetes.io/name: kvstore }
       containers:
         - name: kvstore
-          image: kvstore:latest
+          image: "kvstore:latest"
           imagePullPolicy: IfNotPresent
           args: [apps/node/dist/main.js]
           env:
@@ -64,8 +82,12 @@ spec:
             # It serves on until the Service sends no more clients to it.
             preStop: { exec: { command: [sleep, '5'] } }
           resources:
-            requests: { cpu: '2', memory: 8Gi }
-            limits: { cpu: '4', memory: 16Gi }
+            limits:
+              cpu: "4"
+              memory: 16Gi
+            requests:
+              cpu: "2"
+              memory: 8Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -78,24 +100,14 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: config, configMap: { name: kvstore } }
-        - { name: secrets, secret: { secretName: kvstore } }
-        - { name: tls, secret: { secretName: kvstore-tls } }
+        - { name: secrets, secret: { secretName: "kvstore" } }
+        - { name: tls, secret: { secretName: "kvstore-tls" } }
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        storageClassName: ssd
+        storageClassName: "ssd"
         resources:
           requests: { storage: 100Gi }
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: kvstore
-  namespace: kvstore
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: kvstore }

@@ -13,10 +13,12 @@ export interface Manifest {
 const FOLDER = join(root, 'deploy/kubernetes');
 
 export const manifests = readdirSync(FOLDER).flatMap((file) =>
-  parseAllDocuments(readFileSync(join(FOLDER, file), 'utf8')).map(
-    (each) => each.toJS() as Manifest,
-  ),
+  parseManifests(readFileSync(join(FOLDER, file), 'utf8')),
 );
+
+export function parseManifests(text: string): readonly Manifest[] {
+  return parseAllDocuments(text).map((each) => each.toJS() as Manifest);
+}
 
 export function manifest<Type>(kind: string, name = 'kvstore'): Type {
   const found = manifests.find((each) => each.kind === kind && each.metadata.name === name);

@@ -1,118 +1,185 @@
 /**
- * The pods of the StatefulSet as processes, with its configuration, variables and secrets. In place of Kubernetes, each has a
- * loopback address of its own, its mounts are folders, and its name resolves while it runs.
+ * Runs pods as processes, in place of a container runtime, a pod network and cluster DNS. Each pod has a loopback address of its
+ * own (Linux answers on all of 127.0.0.0/8), its mounts are folders, and its name resolves in its namespace while it runs.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
-import type { ConfigMap } from 'kubernetes-types/core/v1.js';
+import { dirname, join } from 'node:path';
+import type { Container, Pod } from 'kubernetes-types/core/v1.js';
 import { Authority } from '@kvstore/tls/authority';
 import { root } from '../support/node-process.ts';
-import { manifest } from './manifests.ts';
 
+export type Files = Readonly<Record<string, string>>;
+/** A claim is a folder that outlives its pods. */
+export type Volume = { readonly files: Files } | { readonly claim: string };
+
+/** Of cert-manager. */
+export interface CertificateSpec {
+  readonly commonName: string;
+  readonly dnsNames: readonly string[];
+  readonly secretName: string;
+}
+
+const STARTS_MAX = 100;
+/** No name goes to a DNS server. */
 const RESOLVER = `
 const dns = require('node:dns');
 const { readFileSync } = require('node:fs');
+const { isIP } = require('node:net');
 const { lookup } = dns;
 dns.lookup = (name, ...rest) => {
-  if (!name.endsWith('.kvstore')) return lookup(name, ...rest);
+  if (isIP(name) !== 0) return lookup(name, ...rest);
   try {
-    return lookup(readFileSync(__dirname + '/names/' + name, 'utf8'), ...rest);
+    return lookup(readFileSync(process.env.POD_NAMES + '/' + name, 'utf8'), ...rest);
   } catch {
     process.nextTick(rest.at(-1), Object.assign(new Error('no such name'), { code: 'ENOTFOUND' }));
   }
 };`;
 
-const container = manifest<StatefulSet>('StatefulSet').spec!.template.spec!.containers[0]!;
-
 export class Pods {
-  /** Of the ConfigMap: pods read it when they start. */
-  config = manifest<ConfigMap>('ConfigMap').data!['kvstore.yaml']!;
+  /** What all pods have logged. */
   output = '';
+  /** For each image, the folder that has its `dist`. */
+  readonly images = new Map([['kvstore:latest', root]]);
   readonly #folder: string;
   readonly #network = `127.${randomInt(1, 255)}.${randomInt(255)}`;
-  readonly #running = new Map<string, { readonly child: ChildProcess; readonly address: string }>();
+  readonly #running = new Set<PodProcess>();
   #starts = 0;
 
   constructor(folder: string) {
     this.#folder = folder;
-    const { spec } = manifest<{ spec: { commonName: string; dnsNames: string[] } }>('Certificate');
-    const authority = Authority.open(join(folder, 'authority'), 'kvstore-authority');
-    // The test asks the pods at their addresses.
-    const addresses = Array.from({ length: 9 }, (_, i) => `${this.#network}.${i + 1}`);
-    const { cert, key } = authority.issue({
-      name: spec.commonName,
-      hosts: [...spec.dnsNames, ...addresses],
-    });
-    this.#write('resolver.cjs', RESOLVER);
-    this.#write('run/kvstore/tls/ca.crt', authority.cert);
-    this.#write('run/kvstore/tls/tls.crt', cert);
-    this.#write('run/kvstore/tls/tls.key', key);
-    for (const name of ['cluster-secret', 'token']) {
-      this.#write(`run/kvstore/secrets/${name}`, randomBytes(32).toString('hex'));
-    }
+    write(join(folder, 'resolver.cjs'), RESOLVER);
   }
 
-  /** Each start has another address, as in Kubernetes. */
-  start(pod: string): void {
+  /** No pod has it. */
+  get serviceAddress(): string {
+    return `${this.#network}.254`;
+  }
+
+  /** The Secret that cert-manager would make. Tests connect by address, so it has those, too. */
+  issue(certificate: CertificateSpec): Files {
+    const authority = Authority.open(join(this.#folder, 'authority'), 'kvstore-authority');
+    const addresses = Array.from({ length: STARTS_MAX }, (_, i) => `${this.#network}.${i + 1}`);
+    const { cert, key } = authority.issue({
+      name: certificate.commonName,
+      hosts: [...certificate.dnsNames, ...addresses, this.serviceAddress],
+    });
+    return { 'ca.crt': authority.cert, 'tls.crt': cert, 'tls.key': key };
+  }
+
+  folderOf(claim: string): string {
+    return join(this.#folder, 'claims', claim);
+  }
+
+  /** Each start has another address, as in Kubernetes. `volumes`: by name; others are empty. */
+  start({ metadata, spec }: Pod, volumes: Readonly<Record<string, Volume>>): PodProcess {
+    if (this.#starts === STARTS_MAX) throw new Error(`pods keep restarting\n${this.output}`);
+    const { name = '', namespace = '' } = metadata!;
+    const container = spec!.containers[0]!;
+    const image = this.images.get(container.image!);
+    if (image === undefined) throw new Error(`there is no image ${container.image}`);
     const address = `${this.#network}.${++this.#starts}`;
-    const config = this.config
-      .replaceAll('0.0.0.0', address)
-      .replaceAll(' /run/', ` ${this.#folder}/run/`);
-    this.#write(`${pod}.yaml`, config);
+    const mounts = this.#mount(container, volumes, address);
     const env: Record<string, string> = {
-      KVSTORE_CONFIG: join(this.#folder, `${pod}.yaml`),
-      KVSTORE_DATA_DIR: join(this.#folder, pod),
+      KVSTORE_CONFIG: join(mounts.get('/etc/kvstore')!, 'kvstore.yaml'),
+      KVSTORE_DATA_DIR: mounts.get('/data')!,
       NODE_OPTIONS: `--require ${join(this.#folder, 'resolver.cjs')}`,
+      POD_NAMES: join(this.#folder, 'names', namespace),
+      AWS_EC2_METADATA_DISABLED: 'true',
+      ...variablesOf(container, name),
     };
-    for (const { name, value = pod } of container.env!) {
-      env[name] = value.replaceAll(/\$\((\w+)\)/g, (_, other: string) => env[other]!);
-    }
     // The image has a link from the one folder to the other.
     const program = container.args![0]!.replace(/^apps\/(\w+)\/dist/, 'dist/$1');
-    const child = spawn(process.execPath, [join(root, program)], { env });
-    child.stderr.on('data', (chunk: Buffer) => (this.output += `${pod}: ${chunk.toString()}`));
-    this.#running.set(pod, { child, address });
-    this.#write(`names/${pod}.kvstore`, address);
+    const child = spawn(process.execPath, [join(image, program)], { env });
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on('data', (chunk: Buffer) => (this.output += `${name}: ${chunk.toString()}`));
+    }
+    const record = join(env['POD_NAMES']!, `${spec!.hostname}.${spec!.subdomain}`);
+    write(record, address);
+    const started = new PodProcess(child, container, address);
+    this.#running.add(started);
+    child.once('exit', () => {
+      this.#running.delete(started);
+      rmSync(record, { force: true });
+    });
+    return started;
   }
 
-  async delete(pod: string, { withVolume = false } = {}): Promise<void> {
-    const { child } = this.#running.get(pod)!;
-    this.#running.delete(pod);
-    if (child.exitCode === null && child.kill('SIGTERM')) await once(child, 'exit');
-    rmSync(join(this.#folder, `names/${pod}.kvstore`));
-    if (withVolume) rmSync(join(this.#folder, pod), { recursive: true });
+  async killAll(): Promise<void> {
+    await Promise.all([...this.#running].map((pod) => pod.stop('SIGKILL')));
   }
 
-  async deleteAll(): Promise<void> {
-    await Promise.all([...this.#running.keys()].map((pod) => this.delete(pod)));
+  /** Returns the folder of each mount path. In `kvstore.yaml` these replace the paths. */
+  #mount(
+    { volumeMounts = [] }: Container,
+    volumes: Readonly<Record<string, Volume>>,
+    address: string,
+  ): ReadonlyMap<string, string> {
+    const mounts = volumeMounts.map(({ name, mountPath }) => {
+      const volume = volumes[name] ?? { files: {} };
+      return 'claim' in volume
+        ? { mountPath, folder: this.folderOf(volume.claim), files: {} }
+        : { mountPath, folder: join(this.#folder, 'pods', address, name), files: volume.files };
+    });
+    const folders = new Map(mounts.map(({ mountPath, folder }) => [mountPath, folder]));
+    const paths = new RegExp(`(?<= )(${[...folders.keys()].join('|')})\\b`, 'g');
+    const localized = (config: string): string =>
+      config.replaceAll('0.0.0.0', address).replaceAll(paths, (path) => folders.get(path)!);
+    for (const { folder, files } of mounts) {
+      mkdirSync(folder, { recursive: true });
+      for (const [file, text] of Object.entries(files)) {
+        write(join(folder, file), file === 'kvstore.yaml' ? localized(text) : text);
+      }
+    }
+    return folders;
+  }
+}
+
+export class PodProcess {
+  readonly address: string;
+  readonly #child: ChildProcess;
+  readonly #container: Container;
+
+  constructor(child: ChildProcess, container: Container, address: string) {
+    this.address = address;
+    this.#child = child;
+    this.#container = container;
   }
 
-  async passes(pod: string, probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
-    const { path, port } = container[probe]!.httpGet!;
-    const answer = await fetch(`http://${this.#at(pod, port)}${path}`).catch(() => undefined);
+  get hasExited(): boolean {
+    return (this.#child.exitCode ?? this.#child.signalCode) !== null;
+  }
+
+  portOf(name: string | number): number {
+    return this.#container.ports!.find((port) => port.name === name)!.containerPort;
+  }
+
+  async passes(probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
+    const { path, port } = this.#container[probe]!.httpGet!;
+    const url = `http://${this.address}:${this.portOf(port)}${path}`;
+    const answer = await fetch(url, { signal: AbortSignal.timeout(10_000) }).catch(() => undefined);
+    await answer?.body?.cancel();
     return answer?.status === 200;
   }
 
-  /** The variables with which the command line asks this pod. */
-  clientOf(pod: string): Readonly<Record<string, string>> {
-    return {
-      KVSTORE_ENDPOINTS: `https://${this.#at(pod, 'https')}`,
-      KVSTORE_CA_FILE: join(this.#folder, 'run/kvstore/tls/ca.crt'),
-      KVSTORE_TOKEN_FILE: join(this.#folder, 'run/kvstore/secrets/token'),
-    };
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    if (!this.hasExited && this.#child.kill(signal)) await once(this.#child, 'exit');
   }
+}
 
-  #at(pod: string, port: string | number): string {
-    const { containerPort } = container.ports!.find(({ name }) => name === port)!;
-    return `${this.#running.get(pod)!.address}:${containerPort}`;
+function variablesOf({ env = [] }: Container, pod: string): Record<string, string> {
+  const variables: Record<string, string> = {};
+  for (const { name, value, valueFrom } of env) {
+    const text = valueFrom?.fieldRef?.fieldPath === 'metadata.name' ? pod : value;
+    if (text === undefined) throw new Error(`the source of ${name} is not supported`);
+    variables[name] = text.replaceAll(/\$\((\w+)\)/g, (_, other: string) => variables[other]!);
   }
+  return variables;
+}
 
-  #write(path: string, text: string): void {
-    mkdirSync(join(this.#folder, path, '..'), { recursive: true });
-    writeFileSync(join(this.#folder, path), text);
-  }
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
 }

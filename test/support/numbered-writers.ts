@@ -16,7 +16,7 @@ export class NumberedWriters {
   readonly #programs: readonly KvClient[];
   #isOver = false;
 
-  constructor(cluster: ClusterProcess, programs = 4, options: KvClientOptions = {}) {
+  constructor(cluster: Pick<ClusterProcess, 'http'>, programs = 4, options: KvClientOptions = {}) {
     this.#written = Array.from({ length: programs }, () => 0);
     this.#programs = this.#written.map(
       () => new KvClient(cluster.http, { timeout: '30s', ...options }),

@@ -1,0 +1,93 @@
+{{/* Refuses values that contradict each other or the running cluster. values.schema.json checks each value by itself. */}}
+{{- define "kvstore.check" -}}
+{{- include "kvstore.checkMembers" . -}}
+{{- include "kvstore.checkOptions" . -}}
+{{- include "kvstore.checkFeatures" . -}}
+{{- include "kvstore.checkUpgrade" . -}}
+{{- end -}}
+
+{{- define "kvstore.checkMembers" -}}
+{{- $replicas := int .Values.replicas -}}
+{{- $founders := int .Values.founders -}}
+{{- $names := .Values.nodeNames -}}
+{{- if and $names (ne (len $names) $replicas) -}}
+  {{- fail (printf "nodeNames has %d names, and replicas is %d. List one name for each pod." (len $names) $replicas) -}}
+{{- end -}}
+{{- if and (gt $founders $replicas) (not $names) -}}
+  {{- fail (printf "founders is %d, and replicas only %d. For a new cluster, set founders to %d. To shrink one, run `kvstore member remove` first, and list the remaining nodes in nodeNames." $founders $replicas $replicas) -}}
+{{- end -}}
+{{- $node := (.Values.config.backup | default dict).node -}}
+{{- if and $node (not (has $node (include "kvstore.nodes" . | splitList " "))) -}}
+  {{- fail (printf "config.backup.node is %v, which no pod runs. Name one of %s, or leave it out." $node (include "kvstore.nodes" .)) -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kvstore.checkOptions" -}}
+{{- $fixed := "Leave it out" -}}
+{{- $remedies := dict
+  "cluster" "Set the value cluster" "initial_cluster" "Set founders" "peers" "Set replicas and nodeNames" "node_id" "Set nodeNames"
+  "cluster_secret_file" "Set existingSecret" "auth_token_file" "Set existingSecret" "nats_tls" "Set tls.nodes"
+  "tls.enabled" "Set tls.clients" "tls.cert_file" "Set tls.existingSecret" "tls.key_file" "Set tls.existingSecret"
+  "encryption.key_file" "Set encryption.enabled" "backup.storage.key_file" "Set backup.encrypted"
+  "data_dir" $fixed "gateway_name" $fixed "host" $fixed "link_host" $fixed "link_address" $fixed "join" $fixed "nats_url" $fixed
+  "http_port" $fixed "grpc_port" $fixed "metrics_port" $fixed "link_port" $fixed -}}
+{{- if .Values.backup.existingClaim -}}
+  {{- range list "backup.storage.folder" "backup.storage.bucket" -}}
+    {{- $_ := set $remedies . "Leave out either it or backup.existingClaim" -}}
+  {{- end -}}
+{{- end -}}
+{{- if eq .Values.mesh "istio" -}}
+  {{- range list "trusted_proxies" "trusted_proxy_headers" -}}
+    {{- $_ := set $remedies . "Leave it out with mesh: istio" -}}
+  {{- end -}}
+{{- end -}}
+{{- range $option, $remedy := $remedies -}}
+  {{- $found := $.Values.config -}}
+  {{- range splitList "." $option -}}
+    {{- if kindIs "map" $found }}{{ $found = index $found . }}{{ else }}{{ $found = index dict . }}{{ end -}}
+  {{- end -}}
+  {{- if not (kindIs "invalid" $found) -}}
+    {{- fail (printf "config.%s is managed by the chart. %s." $option $remedy) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kvstore.checkFeatures" -}}
+{{- $config := include "kvstore.config" . | fromYaml -}}
+{{- $backups := or (dig "backup" "storage" "folder" "" $config) (dig "backup" "storage" "bucket" "" $config) -}}
+{{- if and (or .Values.backup.encrypted .Values.backup.credentialsSecret) (not $backups) -}}
+  {{- fail "backup has no destination. Set backup.existingClaim or config.backup.storage.bucket." -}}
+{{- end -}}
+{{- $masterKey := or .Values.encryption.enabled (dig "encryption" "vault" "key" "" $config) (dig "encryption" "kms" "key" "" $config) -}}
+{{- if and $backups $masterKey (not .Values.backup.encrypted) -}}
+  {{- fail "The backups of an encrypted store need a key. Add backup-key to the Secret, and set backup.encrypted to true." -}}
+{{- end -}}
+{{- if and .Values.tls.existingSecret (not (include "kvstore.tlsSecret" .)) -}}
+  {{- fail "tls.existingSecret is not used. Set tls.clients or tls.nodes to true, or leave it out." -}}
+{{- end -}}
+{{- if and .Values.config.tls (not .Values.tls.clients) -}}
+  {{- fail "config.tls is not used. Set tls.clients to true, or leave it out." -}}
+{{- end -}}
+{{- if and (eq .Values.mesh "istio") .Values.tls.clients -}}
+  {{- fail "With mesh: istio, the sidecar encrypts the traffic and must be able to read its headers. Set tls.clients to false." -}}
+{{- end -}}
+{{- if hasKey .Values.podLabels "app.kubernetes.io/name" -}}
+  {{- fail "podLabels has app.kubernetes.io/name, by which the pods are selected. Use another label." -}}
+{{- end -}}
+{{- end -}}
+
+{{/* It finds nothing when the chart is rendered without a cluster. */}}
+{{- define "kvstore.checkUpgrade" -}}
+{{- with lookup "v1" "ConfigMap" .Release.Namespace (include "kvstore.name" .) -}}
+  {{- $running := dig "data" "kvstore.yaml" "" . | fromYaml -}}
+  {{- if $running.initial_cluster -}}
+    {{- $before := dict "cluster" $running.cluster "founders" (len $running.initial_cluster) "tls.nodes" (hasKey $running "nats_tls") -}}
+    {{- $now := dict "cluster" $.Values.cluster "founders" (int $.Values.founders) "tls.nodes" $.Values.tls.nodes -}}
+    {{- range $name, $value := $before -}}
+      {{- if ne (toString $value) (toString (index $now $name)) -}}
+        {{- fail (printf "%s cannot change once the cluster runs. Set it back to %v." $name $value) -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,14 @@
+{{- include "kvstore.check" . -}}
+{{- $name := include "kvstore.name" . -}}
+apiVersion: v1
+kind: ConfigMap
+{{ include "kvstore.metadata" (list . "") }}
+data:
+  # cluster and initial_cluster, the founders, never change.
+  kvstore.yaml: |
+    {{- include "kvstore.config" . | nindent 4 }}
+    # A pod runs the node that has its address here.
+    peers:
+    {{- range $i, $node := include "kvstore.nodes" . | splitList " " }}
+    - {{ $node }}={{ $name }}-{{ $i }}.{{ $name }}:4300
+    {{- end }}

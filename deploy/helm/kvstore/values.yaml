@@ -1,0 +1,85 @@
+# The values of the chart. docs/kubernetes.md has the steps.
+
+# There is no public image: build it with `docker build`, and push it to your registry.
+image:
+  repository: kvstore
+  tag: latest
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The name of the cluster. It never changes.
+cluster: production
+# The number of pods. The chart never changes the members: add or remove each with `kvstore member`.
+replicas: 3
+# How many nodes found the cluster, as node-1, node-2 and so on. It never changes, and does not follow replicas.
+founders: 3
+# The node of each pod, in order. Empty: node-1, node-2 and so on.
+# A name is never used again, so list them once a node has been replaced or removed.
+nodeNames: []
+
+# A Secret with the keys cluster-secret and token, which you create. Empty: it is named like the StatefulSet.
+# All its keys are files in /run/kvstore/secrets.
+existingSecret: ''
+
+# Kubernetes does not let these change after the install.
+storage:
+  # Empty: the default class. Use SSDs.
+  className: ''
+  size: 100Gi
+
+resources:
+  requests: { cpu: '2', memory: 8Gi }
+  limits: { cpu: '4', memory: 16Gi }
+
+tls:
+  # REST, gRPC and GraphQL are served over TLS.
+  clients: true
+  # Nodes authenticate each other with the certificate. Without it, the cluster secret encrypts their links. It never changes.
+  nodes: true
+  # A Secret with tls.crt, tls.key and ca.crt. Empty: cert-manager makes a CA and a certificate.
+  existingSecret: ''
+  # For the names in that certificate.
+  clusterDomain: cluster.local
+
+encryption:
+  # Encryption at rest with the key encryption-key of the Secret. For Vault or KMS, use config.encryption.
+  enabled: false
+
+# Backups go to this claim, or to the bucket in config.backup.storage.
+backup:
+  # A ReadWriteMany claim.
+  existingClaim: ''
+  # A Secret with variables such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  credentialsSecret: ''
+  # Encrypts them with the key backup-key of the Secret.
+  encrypted: false
+
+# For the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+# none, or istio for its sidecars. istio needs tls.clients: false.
+mesh: none
+
+# More options of kvstore.yaml: docs/reference/configuration.md. A change restarts the pods, one at a time.
+config:
+  request_log: slow_and_failed
+  # backup:
+  #   storage: { bucket: kvstore-backups, region: eu-central-1 }
+
+# Time for clients to return to a node, before an update stops the next one.
+minReadySeconds: 30
+# required: every pod needs a machine of its own. preferred: pods may share one, and then fail together.
+antiAffinity: required
+serviceAccountName: ''
+priorityClassName: ''
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

@@ -1,0 +1,188 @@
+/** What the chart renders. `helm.verify.test.ts` runs it. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
+import type { ConfigMap, Service } from 'kubernetes-types/core/v1.js';
+import { type Config, loadConfig } from '@kvstore/config';
+import { longTest, some } from '@kvstore/testing';
+import { plainManifests } from '../../scripts/manifests.ts';
+import { root } from '../support/node-process.ts';
+import { hasHelm, render } from './chart.ts';
+import { type Manifest, parseManifests } from './manifests.ts';
+import { typeErrors } from './type-errors.ts';
+
+const ISTIO = { mesh: 'istio', tls: { clients: false, nodes: false } };
+const EVERYTHING = {
+  imagePullSecrets: [{ name: 'registry' }],
+  replicas: 5,
+  founders: 5,
+  existingSecret: '123',
+  tls: { existingSecret: 'true' },
+  encryption: { enabled: true },
+  backup: { credentialsSecret: 'aws', encrypted: true },
+  serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
+  config: {
+    backup: { storage: { bucket: 'backups' } },
+    tls: { ca_file: '/run/kvstore/tls/ca.crt', client_auth: 'verify_client_cert_if_given' },
+    capacity_planning: { requests_per_second: 2_000_000 },
+    request_log: 'off',
+  },
+  antiAffinity: 'preferred',
+  serviceAccountName: 'store',
+  priorityClassName: 'high',
+  podAnnotations: { note: 'a: "b"\nc' },
+  podLabels: { team: 'shop' },
+  nodeSelector: { disk: 'ssd' },
+  tolerations: [{ key: 'dedicated', operator: 'Exists' }],
+  topologySpreadConstraints: [{ maxSkew: 1, topologyKey: 'a', whenUnsatisfiable: 'DoNotSchedule' }],
+  extraEnv: [{ name: 'AWS_REGION', value: 'eu-central-1' }],
+  extraVolumes: [{ name: 'more', emptyDir: {} }],
+  extraVolumeMounts: [{ name: 'more', mountPath: '/more' }],
+};
+
+function ofKind<Type>(manifests: readonly Manifest[], kind: string): Type[] {
+  return manifests.filter((each) => each.kind === kind) as Type[];
+}
+
+/** As the last pod reads it. Fails if that names a file outside its mounts. */
+async function configOf(manifests: readonly Manifest[]): Promise<Config> {
+  const { metadata, spec } = ofKind<StatefulSet>(manifests, 'StatefulSet')[0]!;
+  const { env, volumeMounts } = spec!.template.spec!.containers[0]!;
+  const text = ofKind<ConfigMap>(manifests, 'ConfigMap')[0]!.data!['kvstore.yaml']!;
+  const isMounted = (path: string) => volumeMounts!.some((each) => path.startsWith(each.mountPath));
+  expect(text.match(/(?<= )\/\S+/g)!.filter((path) => !isMounted(path))).toEqual([]);
+  const pod = `${metadata!.name}-${spec!.replicas! - 1}`;
+  const outcome = await loadConfig({
+    argv: ['--config=kvstore.yaml'],
+    env: {
+      KVSTORE_GATEWAY_NAME: pod,
+      KVSTORE_LINK_ADDRESS: env![1]!.value!.replace('$(KVSTORE_GATEWAY_NAME)', pod),
+    },
+    readFile: (path) => Buffer.from(path === 'kvstore.yaml' ? text : 'a'.repeat(44)),
+    exists: () => false,
+  });
+  if (outcome.kind !== 'config') throw new Error(outcome.kind);
+  expect(outcome.config.linkAddress).toBe(`${pod}.${spec!.serviceName}`);
+  return outcome.config;
+}
+
+(hasHelm ? describe : describe.skip)('the chart (helm in PATH)', () => {
+  test('deploy/kubernetes is what `npm run manifests` renders', () => {
+    const folder = join(root, 'deploy/kubernetes');
+    const files = readdirSync(folder).map((name) => [
+      name,
+      readFileSync(join(folder, name), 'utf8'),
+    ]);
+    expect(Object.fromEntries(files)).toEqual(plainManifests());
+  });
+
+  test('rendering twice gives equal output, without a Secret', async () => {
+    const [first, second] = await Promise.all([render(EVERYTHING), render(EVERYTHING)]);
+    expect(second).toBe(first);
+    expect(ofKind(parseManifests(first), 'Secret')).toEqual([]);
+    expect(await configOf(parseManifests(first))).toMatchObject({
+      nodeId: 'node-5',
+      initialCluster: ['node-1', 'node-2', 'node-3', 'node-4', 'node-5'],
+      encryptionKeyFile: '/run/kvstore/secrets/encryption-key',
+      backupBucket: 'backups',
+      backupKey: expect.any(String),
+      tlsCertFile: '/run/kvstore/tls/tls.crt',
+      tlsClientAuth: 'verify_client_cert_if_given',
+      capacityRequests: 2_000_000,
+      requestLog: 'off',
+    });
+  });
+
+  longTest()('what it renders has the types of Kubernetes', async () => {
+    const manifests = parseManifests(`${await render(EVERYTHING)}\n${await render(ISTIO)}`);
+    const documents = manifests.flatMap((value) => {
+      const { apiVersion, kind } = value;
+      const group = apiVersion.includes('/') ? apiVersion : `core/${apiVersion}`;
+      return group.includes('.')
+        ? []
+        : { type: `import('kubernetes-types/${group}').${kind}`, value };
+    });
+    expect(typeErrors(documents)).toEqual([]);
+    const { spec } = ofKind<StatefulSet>(manifests, 'StatefulSet')[0]!.spec!.template;
+    const { serviceAccountName, priorityClassName, nodeSelector, tolerations } = EVERYTHING;
+    expect(spec).toMatchObject({
+      serviceAccountName,
+      priorityClassName,
+      nodeSelector,
+      tolerations,
+    });
+  });
+
+  test('releases of any name share a namespace, and each selects only its own pods', async () => {
+    const long = 'a-release-with-the-longest-name-that-helm-accepts-no';
+    const releases = some(['1.x', 'kvstore', `${long}1`, `${long}2`, 'true', 'a'.repeat(21)], 2);
+    const [names, labels] = [[] as string[], [] as string[]];
+    for (const release of releases) {
+      const manifests = parseManifests(await render({ replicas: 11 }, release, '123'));
+      for (const { kind, metadata } of manifests) {
+        expect(metadata).toMatchObject({ namespace: '123' });
+        expect(metadata.name).toMatch(/^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$/);
+        names.push(`${kind} ${metadata.name}`);
+      }
+      const { selector, template } = ofKind<StatefulSet>(manifests, 'StatefulSet')[0]!.spec!;
+      const services = ofKind<Service>(manifests, 'Service').map(({ spec }) => spec!.selector);
+      for (const each of [selector.matchLabels, ...services]) {
+        expect(each).toEqual(template.metadata!.labels);
+      }
+      labels.push(JSON.stringify(selector));
+      expect(await configOf(manifests)).toMatchObject({
+        nodeId: 'node-11',
+        initialCluster: ['node-1', 'node-2', 'node-3'],
+      });
+    }
+    for (const list of [names, labels]) expect([...new Set(list)]).toEqual(list);
+  });
+
+  test('with Istio, links bypass the sidecar, and only its identity header is trusted', async () => {
+    const manifests = parseManifests(await render(ISTIO));
+    expect(await configOf(manifests)).toMatchObject({
+      tlsCertFile: undefined,
+      trustedProxies: ['127.0.0.6', '::6'],
+      trustedProxyHeaders: ['x-forwarded-client-cert'],
+    });
+    const { template } = ofKind<StatefulSet>(manifests, 'StatefulSet')[0]!.spec!;
+    expect(template.metadata!.annotations).toMatchObject({
+      'traffic.sidecar.istio.io/excludeInboundPorts': '4300,2112',
+      'traffic.sidecar.istio.io/excludeOutboundPorts': '4300',
+    });
+    const ports = ofKind<Service>(manifests, 'Service').flatMap(({ spec }) => spec!.ports!);
+    expect(ports.map(({ appProtocol }) => appProtocol)).toEqual(['tcp', 'http', 'http', 'grpc']);
+    expect(ofKind(manifests, 'PeerAuthentication')).toMatchObject([
+      { spec: { mtls: { mode: 'STRICT' } } },
+    ]);
+    expect(ofKind(manifests, 'Certificate')).toEqual([]);
+  });
+
+  const REFUSED: readonly (readonly [object, RegExp])[] = [
+    [{ replica: 5 }, /replica.* not allowed/i],
+    [{ replicas: 1 }, /set founders to 1/],
+    [{ replicas: 0 }, /replicas/],
+    [{ replicas: 'three' }, /replicas.*integer/],
+    [{ cluster: 'My Cluster' }, /cluster.*pattern/],
+    [{ image: { tag: 1.1 } }, /tag.*string/],
+    [{ storage: { size: '100GB' } }, /size.*pattern/],
+    [{ mesh: 'linkerd' }, /mesh.*istio/],
+    [{ nodeNames: ['a', 'b', 'a'] }, /nodeNames/],
+    [{ nodeNames: ['a', 'b'] }, /List one name for each pod/],
+    [{ config: { peers: [] } }, /config.peers .* Set replicas and nodeNames/],
+    [{ config: { tls: { enabled: false } } }, /Set tls.clients/],
+    [{ config: { backup: { node: 'node-4' } } }, /Name one of node-1 node-2 node-3/],
+    [{ backup: { encrypted: true } }, /Set backup.existingClaim/],
+    [{ backup: { existingClaim: 'a' }, encryption: { enabled: true } }, /set backup.encrypted/],
+    [{ ...EVERYTHING, backup: { existingClaim: 'a' } }, /either it or backup.existingClaim/],
+    [{ tls: { ...ISTIO.tls, existingSecret: 'a' } }, /tls.existingSecret is not used/],
+    [{ ...EVERYTHING, tls: { clients: false } }, /config.tls is not used/],
+    [{ mesh: 'istio' }, /Set tls.clients to false/],
+    [{ ...ISTIO, config: { trusted_proxies: '10.0.0.1' } }, /Leave it out with mesh/],
+    [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, /Use another label/],
+  ];
+
+  test.each(some(REFUSED, 3))('%j is refused', async (values, message) => {
+    await expect(render(values)).rejects.toThrow(message);
+  });
+});

@@ -1,0 +1,172 @@
+/** A real etcd, kube-apiserver and kube-controller-manager on loopback, with `kubectl` and `helm` for them. */
+import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { Agent, request } from 'node:https';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { eventually } from '@kvstore/testing';
+import { Authority } from '@kvstore/tls/authority';
+import { freePort } from '../support/free-port.ts';
+
+const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
+const PROGRAMS = [ETCD, 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'];
+const CONTROLLERS = ['statefulset', 'serviceaccount', 'pvc-protection', 'disruption'];
+
+export const hasControlPlane = spawnSync('which', PROGRAMS).status === 0;
+/** For the names of tests. */
+export const NEEDS = 'etcd, kube-apiserver, kube-controller-manager, kubectl and helm in PATH';
+
+export class ApiError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+export class ControlPlane {
+  /** With all rights. */
+  readonly kubeconfig: string;
+  readonly #folder: string;
+  readonly #token = randomBytes(16).toString('hex');
+  readonly #children: ChildProcess[] = [];
+  #agent: Agent | undefined;
+  #server = '';
+  #output = '';
+
+  constructor(folder: string) {
+    this.#folder = folder;
+    this.kubeconfig = join(folder, 'kubeconfig');
+  }
+
+  async start(): Promise<void> {
+    const url = async (scheme: string) => `${scheme}://127.0.0.1:${await freePort()}`;
+    const [clients, peers] = [await url('http'), await url('http')];
+    this.#server = await url('https');
+    this.#writeFiles();
+    this.#spawn(ETCD, {
+      'data-dir': 'etcd',
+      'listen-client-urls': clients,
+      'advertise-client-urls': clients,
+      'listen-peer-urls': peers,
+      'initial-advertise-peer-urls': peers,
+      'initial-cluster': `default=${peers}`,
+    });
+    this.#spawn('kube-apiserver', {
+      'etcd-servers': clients,
+      'bind-address': '127.0.0.1',
+      'advertise-address': '127.0.0.1',
+      'endpoint-reconciler-type': 'none',
+      'secure-port': new URL(this.#server).port,
+      'tls-cert-file': 'tls.crt',
+      'tls-private-key-file': 'tls.key',
+      'token-auth-file': 'tokens.csv',
+      'authorization-mode': 'RBAC',
+      'service-account-issuer': this.#server,
+      'service-account-key-file': 'accounts.key',
+      'service-account-signing-key-file': 'accounts.key',
+      'service-cluster-ip-range': '10.96.0.0/24',
+    });
+    const isReady = () => this.#send('GET', '/readyz').then(Boolean, () => false);
+    await eventually(() => `kube-apiserver is ready\n${this.#output}`, isReady, 180_000);
+    this.#spawn('kube-controller-manager', {
+      kubeconfig: this.kubeconfig,
+      controllers: CONTROLLERS.join(),
+      'leader-elect': 'false',
+      'secure-port': '0',
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#agent?.destroy();
+    for (const child of this.#children.toReversed()) {
+      if (child.kill('SIGKILL')) await once(child, 'exit');
+    }
+  }
+
+  /** A PATCH is a merge patch. Throws `ApiError`. */
+  async call<Answer>(method: string, path: string, body?: object): Promise<Answer> {
+    return JSON.parse(await this.#send(method, path, body)) as Answer;
+  }
+
+  /** Resolves with the output, and rejects with the error message. */
+  async run(program: 'kubectl' | 'helm', words: readonly string[], input = ''): Promise<string> {
+    const running = promisify(execFile)(program, words, { env: this.#env, cwd: this.#folder });
+    running.child.stdin?.on('error', () => undefined).end(input);
+    return (await running).stdout;
+  }
+
+  /** Lets the server store objects of a kind whose controller does not run here. */
+  async define(group: string, kind: string): Promise<void> {
+    const plural = `${kind.toLowerCase()}s`;
+    const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }];
+    await this.call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+      metadata: { name: `${plural}.${group}` },
+      spec: { group, scope: 'Namespaced', names: { plural, kind }, versions },
+    });
+    const isServed = async () =>
+      (await this.#send('GET', `/apis/${group}/v1`).catch(() => '')).includes(plural);
+    await eventually(`${kind} is served`, isServed);
+  }
+
+  get #env(): NodeJS.ProcessEnv {
+    return { PATH: process.env['PATH'], HOME: this.#folder, KUBECONFIG: this.kubeconfig };
+  }
+
+  async #send(method: string, path: string, body?: object): Promise<string> {
+    const headers = {
+      authorization: `Bearer ${this.#token}`,
+      'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+    };
+    const payload = body === undefined ? '' : JSON.stringify(body);
+    const sent = request(this.#server + path, {
+      ...{ method, agent: this.#agent },
+      headers: { ...headers, 'content-length': Buffer.byteLength(payload) },
+    });
+    const [response] = (await once(sent.end(payload), 'response')) as [IncomingMessage];
+    const [status, answer] = [response.statusCode ?? 0, await text(response)];
+    if (status >= 300) throw new ApiError(status, `${method} ${path}: ${answer}`);
+    return answer;
+  }
+
+  #writeFiles(): void {
+    mkdirSync(this.#folder, { recursive: true });
+    const authority = Authority.open(join(this.#folder, 'authority'), 'kubernetes');
+    const { cert, key } = authority.issue({ name: 'kube-apiserver', hosts: ['127.0.0.1'] });
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const cluster = { server: this.#server, 'certificate-authority-data': btoa(authority.cert) };
+    const files = {
+      'tls.crt': cert,
+      'tls.key': key,
+      'accounts.key': privateKey.export({ type: 'sec1', format: 'pem' }),
+      'tokens.csv': `${this.#token},admin,1,system:masters\n`,
+      kubeconfig: JSON.stringify({
+        ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'test' },
+        clusters: [{ name: 'test', cluster }],
+        users: [{ name: 'test', user: { token: this.#token } }],
+        contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
+      }),
+    };
+    for (const [name, content] of Object.entries(files)) {
+      writeFileSync(join(this.#folder, name), content, { mode: 0o600 });
+    }
+    this.#agent = new Agent({ ca: authority.cert, keepAlive: true });
+  }
+
+  #spawn(program: string, flags: Readonly<Record<string, string>>): void {
+    const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+    const child = spawn(program, words, { cwd: this.#folder, env: this.#env });
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on('data', (chunk: Buffer) => {
+        this.#output = (this.#output + chunk.toString()).slice(-8_000);
+      });
+    }
+    this.#children.push(child);
+  }
+}

@@ -1,0 +1,67 @@
+/** A cluster that 540eda48 and its manifests have installed, on a real control plane. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { KvClient } from '@kvstore/client';
+import { RELEASED_LEVEL, releasedPackage } from '../releases/fixtures.ts';
+import { root } from '../support/node-process.ts';
+import { NumberedWriters } from '../support/numbered-writers.ts';
+import { CHART } from './chart.ts';
+import { hasControlPlane, NEEDS } from './control-plane.ts';
+import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
+
+(hasControlPlane ? describe : describe.skip)(`the released manifests (${NEEDS})`, () => {
+  let kube: TestKubernetes;
+  beforeAll(() => (kube = new TestKubernetes()).start());
+  afterAll(() => kube.stop());
+
+  /** As a user edits them: another image, and here a shorter wait between pods. */
+  async function apply(folder: string, image: string): Promise<void> {
+    const files = readdirSync(join(root, folder)).toSorted();
+    const text = files.map((file) => readFileSync(join(root, folder, file), 'utf8')).join('---\n');
+    const edited = text
+      .replace('kvstore:latest', image)
+      .replace('minReadySeconds: 30', 'minReadySeconds: 1');
+    await kube.plane.run('kubectl', ['apply', '--filename=-'], edited);
+  }
+
+  /** Kind, name and uid. */
+  async function objects(): Promise<string> {
+    const kinds = 'configmaps,services,statefulsets,pdb,pvc,issuers,certificates';
+    const columns = '--output=custom-columns=:kind,:metadata.name,:metadata.uid';
+    return kube.plane.run('kubectl', ['get', kinds, '--namespace=kvstore', columns]);
+  }
+
+  test('are upgraded by the rendered ones, then taken over by the chart, and nothing is lost', async () => {
+    const { plane, pods, kubelet, token } = kube;
+    pods.images.set('kvstore:540eda48', releasedPackage());
+    await apply('testdata/release-540eda48/kubernetes', 'kvstore:540eda48');
+    await kube.createSecrets('kvstore', 'kvstore');
+    await kube.untilRolledOut('kvstore', 'kvstore');
+    const before = await objects();
+    expect(before).toContain('data-kvstore-2');
+    const http = await kube.expose('kvstore', 'kvstore-client');
+    const writers = new NumberedWriters({ http: [http] }, 1, { token, timeout: '60s' });
+
+    kubelet.events.length = 0;
+    await apply('deploy/kubernetes', 'kvstore:latest');
+    await kube.untilRolledOut('kvstore', 'kvstore');
+    expect(kubelet.events).toEqual(rollingUpdateOf('kvstore'));
+    expect(await objects()).toBe(before);
+    const kv = new KvClient(http, { token });
+    const isRaised = async () =>
+      ((await kv.call('Status', {})).feature_level ?? 0) > RELEASED_LEVEL;
+    await kube.until('the feature level has risen', isRaised);
+
+    kubelet.events.length = 0;
+    const values = `--values=${join(CHART, '../plain-values.yaml')}`;
+    const release = ['kvstore', CHART, '--namespace=kvstore', values];
+    const takeOver = ['--take-ownership', '--server-side=false', '--set=minReadySeconds=1'];
+    await plane.run('helm', ['install', ...release, ...takeOver]);
+    // With server-side apply, a field that kubectl has set would conflict.
+    await plane.run('helm', ['upgrade', ...release, '--set=minReadySeconds=2']);
+    await kube.untilRolledOut('kvstore', 'kvstore');
+    expect(kubelet.events).toEqual([]);
+    expect(await objects()).toBe(before);
+    expect((await writers.stop()).writes).toBeGreaterThan(0);
+  });
+});
