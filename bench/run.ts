@@ -1,4 +1,5 @@
 /** `npm run bench -- NAME`: one benchmark; JSON on stdout, a table on stderr. */
+import { benchAnalytics } from './analytics.ts';
 import { benchBackup } from './backup.ts';
 import { benchClient } from './client.ts';
 import { benchCold } from './cold.ts';
@@ -27,6 +28,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   compare: benchCompare,
   count: benchCount,
   indexes: benchIndexes,
+  analytics: benchAnalytics,
   watch: benchWatch,
   sinks: benchSinks,
   client: benchClient,

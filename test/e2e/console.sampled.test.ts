@@ -223,6 +223,21 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await kv.delete('indexed/a');
   });
 
+  longTest()('usage shows the largest folders, and the hottest keys', async () => {
+    const folders = ['images', 'orders', 'users', 'sessions', 'config', '<b>'];
+    await Promise.all(
+      folders.flatMap((folder, i) =>
+        [1, 2, 3].map((n) => kv.put(`shop/${folder}/${n}`, 'x'.repeat(60_000 >> i))),
+      ),
+    );
+    for (let n = 0; n < 30; n++) await kv.get(`shop/config/${n % 3 === 0 ? 1 : 2}`);
+    await page.click('Usage');
+    await page.click('shop/');
+    await page.shows(/in 18 keys.* images\/ 3 176 KB 51 % orders\/ 3 .* <b>\/ 3 /);
+    await page.shows(/Hot keys.* shop\/config\/2 20 1 .*through gateway-1 only/);
+    await page.look('usage');
+  });
+
   longTest()('a sink is added, paused and removed', async () => {
     await page.click('Sinks');
     await page.fill('Name', 'billing');
@@ -288,7 +303,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Keys');
     await page.click('Log out');
     await logIn(shop.username, shop.password);
-    await page.shows('Keys Watch Locks shop Log out');
+    await page.shows('Keys Usage Watch Locks shop Log out');
     await page.click('app:a');
     expect(await page.valueOf('Value')).toBe('mine');
     expect([await page.has('Save'), await page.has('Delete')]).toEqual([false, false]);

@@ -16,6 +16,7 @@ import { may } from './permissions.ts';
 import { RolesView } from './roles-view.tsx';
 import { type Credentials, openSession, type Permission, type Session } from './session.ts';
 import { SinksView } from './sinks-view.tsx';
+import { UsageView } from './usage/usage-view.tsx';
 import { WatchView } from './watch-view.tsx';
 
 interface View {
@@ -30,6 +31,7 @@ const VIEWS: readonly View[] = [
   { title: 'Cluster', needs: ['cluster:read'], Content: ClusterView },
   { title: 'Keys', needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'], Content: KeysView },
   { title: 'Indexes', needs: ['cluster:read'], Content: IndexesView },
+  { title: 'Usage', needs: ['kvstore:list'], Content: UsageView },
   { title: 'Watch', needs: ['kvstore:read'], Content: WatchView },
   { title: 'Sinks', needs: ['cluster:read'], Content: SinksView },
   { title: 'Locks', needs: ['kvstore:list'], Content: LocksView },

@@ -63,6 +63,8 @@ export class MemoryKvClient implements KvClient {
   failing: Failure | undefined;
   nodes: readonly NodeStatus[] = [];
   nowMs = START_MS;
+  /** True ends the slice of a query early. */
+  isTimeUp = (): boolean => false;
   lastWrite: WriteRequest | undefined;
   lastGet: GetRequest | undefined;
   lastQuery: Query | undefined;
@@ -139,10 +141,7 @@ export class MemoryKvClient implements KvClient {
     if (this.failing !== undefined) return this.failing;
     this.#passTime();
     if (query.kind !== 'access') await this.#tellRules();
-    const result = decodeResult<Asked>(
-      query.kind,
-      this.#machine.query(query, () => false),
-    );
+    const result = decodeResult<Asked>(query.kind, this.#machine.query(query, this.isTimeUp));
     if ('kind' in result) return unreadable(result);
     return { kind: 'answered', result, revision: this.#machine.revision };
   }

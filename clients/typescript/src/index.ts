@@ -1,4 +1,5 @@
 /** The client of KVStore for Node.js and browsers. */
+export type { Aggregate, AggregateOptions, Figures, Usage, UsageOptions } from './analytics.ts';
 export { Atomic } from './atomic.ts';
 export type { Check, Committed, OperationResult } from './atomic.ts';
 export { Collection } from './collection.ts';

@@ -1,5 +1,13 @@
 /** The store as a program has it: `const kv = new KvClient('http://127.0.0.1:8080')`. */
 /// <reference lib="esnext.disposable" preserve="true" />
+import {
+  type Aggregate,
+  aggregateOf,
+  type AggregateOptions,
+  type Usage,
+  usageOf,
+  type UsageOptions,
+} from './analytics.ts';
 import { Atomic } from './atomic.ts';
 import type { Claim } from './call-order.ts';
 import { checkArray, checkFunction, checkName, checkOptions, invalid, rule } from './checks.ts';
@@ -129,6 +137,16 @@ export class KvClient implements AsyncDisposable {
   async increment(key: string, by = 1, options: CallOptions = {}): Promise<number> {
     const item = additionOf({ namespace: this.#namespace, key }, by, options);
     return this.#write(item) as Promise<number>;
+  }
+
+  /** The number and the size of the keys with a prefix, and the largest folders, at one revision. */
+  usage(prefix = '', options: UsageOptions = {}): Promise<Usage> {
+    return usageOf(this, prefix, options);
+  }
+
+  /** Count, sum, minimum and maximum of the JSON values with a prefix, at one revision. */
+  aggregate(prefix: string, options: AggregateOptions = {}): Promise<Aggregate> {
+    return aggregateOf(this, prefix, options);
   }
 
   /** The key as a number: `await kv.counter('visits').get()`. */

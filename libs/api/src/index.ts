@@ -14,7 +14,7 @@ export { encodeJson, jsonParts } from './json/encode-json.ts';
 export { isoTime } from './json/iso-time.ts';
 export { literal } from './literal.ts';
 export { JsonWriter } from './json/json-writer.ts';
-export { parseJson, repeatedName } from './json/parse-json.ts';
+export { levelsIn, NESTING_MAX, parseJson, repeatedName } from './json/parse-json.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';
 export { decodeMessage, newMessage } from './protobuf/decode-message.ts';
 export { encodeMessage } from './protobuf/encode-message.ts';

@@ -31,6 +31,7 @@ import {
   type Query,
   RejectCode,
   type RetainedOutcome,
+  USAGE_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore/std';
@@ -105,6 +106,7 @@ const SESSION_TTL_MS = 60_000;
 /** Storages of level 1 do not know the frames of queries, those of level 2 not all kinds. */
 const QUERIES_LEVEL = 2;
 const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
+  usage: USAGE_LEVEL,
   changes: 3,
   retention: 3,
   lease: 3,

@@ -1,6 +1,7 @@
 /** What clients can do, whatever they talk to. */
 import { KvClient } from '@kvstore/client';
 import { type Store, type StoreKind, storeForTests } from '../../support/store.ts';
+import { testAnalytics } from './analytics.ts';
 import { testClient } from './client.ts';
 import { testLargeValues } from './client-large-values.ts';
 import { testExamplesOf } from './examples.ts';
@@ -18,6 +19,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   GraphQL: testGraphql,
   indexes: testIndexes,
   'leases and locks': testLeases,
+  analytics: testAnalytics,
   'the client in TypeScript': testClient,
   'its recipes': testRecipes,
   'its large values': testLargeValues,

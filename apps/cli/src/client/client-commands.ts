@@ -1,5 +1,6 @@
 /** All commands that talk to a store, and how a command line selects one. */
 import { type ClientCommand, DECLARED } from './client-command.ts';
+import { analyticsCommands } from './commands/analytics.ts';
 import { auditVerify } from './commands/audit.ts';
 import { backupCommands } from './commands/backups.ts';
 import { callCommands } from './commands/calls.ts';
@@ -24,6 +25,7 @@ const written: readonly ClientCommand[] = [
   ...keyCommands,
   ...listingCommands,
   ...indexCommands,
+  ...analyticsCommands,
   watch,
   ...programCommands,
   ...transferCommands,

@@ -1,7 +1,13 @@
 /** What a client command works with: the store that its options name, and where it prints. */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../command-error.ts';
-import { type Duration, type Fetch, KvClient, millisecondsOf } from '@kvstore/client';
+import {
+  type Duration,
+  type Fetch,
+  KvClient,
+  type KvClientOptions,
+  millisecondsOf,
+} from '@kvstore/client';
 import { ExitCode } from './exit-codes.ts';
 import { httpFetch } from './http-fetch.ts';
 import { Output } from './output.ts';
@@ -37,6 +43,8 @@ export class Session {
   readonly namespace: string;
   /** Rejects when nothing listens at any address: a user should not wait for what was never started. */
   readonly noServer: Promise<never>;
+  readonly #endpoints: readonly string[];
+  readonly #options: KvClientOptions;
 
   constructor(given: Arguments, security: Security, webSocket: typeof WebSocket | undefined) {
     const endpoints = endpointsOf(given);
@@ -51,13 +59,21 @@ export class Session {
     this.output = new Output(given.text('output'));
     this.namespace = given.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');
     const token = tokenSource(given);
-    this.kv = new KvClient(endpoints, {
+    this.#endpoints = endpoints;
+    this.#options = {
       fetch,
       ...(token && { token }),
       ...(webSocket && { WebSocket: webSocket }),
       namespace: this.namespace,
       ...(timeout !== undefined && { timeout: durationOf(timeout) }),
-    });
+    };
+    this.kv = new KvClient(endpoints, this.#options);
+  }
+
+  /** For what each gateway knows only of itself. Of several, none is retried: the others should not wait. */
+  clientOfEachEndpoint(): readonly (readonly [endpoint: string, kv: KvClient])[] {
+    const retry = this.#endpoints.length === 1;
+    return this.#endpoints.map((each) => [each, new KvClient(each, { ...this.#options, retry })]);
   }
 }
 

@@ -12,6 +12,7 @@ import { MercuriusDriver, type MercuriusDriverConfig } from '@nestjs/mercurius';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { defaultFieldResolver, isObjectType, type GraphQLSchema } from 'graphql';
 import type { MercuriusPlugin } from 'mercurius';
+import { AnalyticsResolver } from './resolvers/analytics-resolver.ts';
 import { fieldResolvers } from './resolvers/field-resolvers.ts';
 import type { GraphqlContext } from './graphql-context.ts';
 import { listInTurns } from './resolvers/list-in-turns.ts';
@@ -52,7 +53,14 @@ const options: MercuriusDriverConfig = {
 
 @Module({
   imports: [GraphQLModule.forRoot(options)],
-  providers: [QueryResolver, MutationResolver, LeaseResolver, SchemaResolver, GraphResolver],
+  providers: [
+    QueryResolver,
+    AnalyticsResolver,
+    MutationResolver,
+    LeaseResolver,
+    SchemaResolver,
+    GraphResolver,
+  ],
 })
 class EngineModule {}
 

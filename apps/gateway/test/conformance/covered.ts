@@ -1,6 +1,7 @@
 /** The cases of every operation. A new operation adds a file to `cases/`. */
 import type { OperationName } from '@kvstore/api';
 import type { OperationCases } from './case.ts';
+import { aggregate, usage } from './cases/analytics.ts';
 import { backup, backupList, backupVerify, restore } from './cases/backups.ts';
 import { batchDelete, batchGet, batchPut } from './cases/batch.ts';
 import { deleteRange } from './cases/delete-range.ts';
@@ -36,6 +37,7 @@ type Elsewhere =
   | 'Delete'
   | 'Status'
   | 'Metrics'
+  | 'HotKeys'
   | 'LeaderTransfer'
   | 'AuditAnchors'
   | 'Invite'
@@ -52,6 +54,8 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   IndexList: indexList,
   IndexRemove: indexRemove,
   Namespaces: namespaces,
+  Usage: usage,
+  Aggregate: aggregate,
   SetTtl: setTtl,
   DeleteRange: deleteRange,
   BatchPut: batchPut,

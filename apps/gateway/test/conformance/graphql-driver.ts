@@ -103,6 +103,11 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     variables: camelCase(request),
     reply: ({ namespaces, keys }) => ({ namespaces, revision: (keys as Fields)['revision'] }),
   }),
+  Usage: query('usage', 'keys bytes groups { name folder keys bytes } revision nextCursor'),
+  Aggregate: query(
+    'aggregate',
+    'count sum min max groups { group count sum min max } skipped { reason keys firstKey } revision nextCursor',
+  ),
   Retention: () => ({
     document: `{ retention { ${RETENTION} } }`,
     variables: {},
@@ -199,6 +204,19 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     `succeeded revision results { type key version existed number entry { ${ENTRY} } }`,
   ),
 };
+
+/** Its arguments are written into the document. Text in capitals is a value of an enum. */
+function query(name: string, fields: string): (request: Fields) => Question {
+  const literal = (value: unknown): string => JSON.stringify(value).replace(/^"([A-Z]+)"$/, '$1');
+  return (request) => {
+    const given = Object.entries(camelCase(request)).map(([key, it]) => `${key}: ${literal(it)}`);
+    return {
+      document: `{ ${name}${given.length === 0 ? '' : `(${given.join()})`} { ${fields} } }`,
+      variables: {},
+      reply: (data) => data[name] as Fields,
+    };
+  };
+}
 
 function mutation(name: string, input: string, fields: string): (request: Fields) => Question {
   return (request) => ({

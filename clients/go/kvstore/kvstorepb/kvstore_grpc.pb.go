@@ -57,6 +57,16 @@ type KVStoreClient interface {
 	// Removes an index, and no key. It succeeds also when there is none.
 	// Example: {"name": "mail"}
 	IndexRemove(ctx context.Context, in *IndexRemoveRequest, opts ...grpc.CallOption) (*IndexRemoveResponse, error)
+	// Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision.
+	// Example: {"prefix": "gr", "delimiter": "/"}
+	Usage(ctx context.Context, in *UsageRequest, opts ...grpc.CallOption) (*UsageResponse, error)
+	// Counts and adds up a field of JSON values. It reads every value with the prefix, at one revision, and reports the keys
+	// that it has skipped.
+	// Example: {"prefix": "order/", "field": "/total", "group_by": "/country"}
+	Aggregate(ctx context.Context, in *AggregateRequest, opts ...grpc.CallOption) (*AggregateResponse, error)
+	// Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.
+	// Example: {"limit": 10}
+	HotKeys(ctx context.Context, in *HotKeysRequest, opts ...grpc.CallOption) (*HotKeysResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -398,6 +408,33 @@ func (c *kVStoreClient) IndexList(ctx context.Context, in *IndexListRequest, opt
 func (c *kVStoreClient) IndexRemove(ctx context.Context, in *IndexRemoveRequest, opts ...grpc.CallOption) (*IndexRemoveResponse, error) {
 	out := new(IndexRemoveResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/IndexRemove", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) Usage(ctx context.Context, in *UsageRequest, opts ...grpc.CallOption) (*UsageResponse, error) {
+	out := new(UsageResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Usage", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) Aggregate(ctx context.Context, in *AggregateRequest, opts ...grpc.CallOption) (*AggregateResponse, error) {
+	out := new(AggregateResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Aggregate", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) HotKeys(ctx context.Context, in *HotKeysRequest, opts ...grpc.CallOption) (*HotKeysResponse, error) {
+	out := new(HotKeysResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/HotKeys", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1047,6 +1084,16 @@ type KVStoreServer interface {
 	// Removes an index, and no key. It succeeds also when there is none.
 	// Example: {"name": "mail"}
 	IndexRemove(context.Context, *IndexRemoveRequest) (*IndexRemoveResponse, error)
+	// Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision.
+	// Example: {"prefix": "gr", "delimiter": "/"}
+	Usage(context.Context, *UsageRequest) (*UsageResponse, error)
+	// Counts and adds up a field of JSON values. It reads every value with the prefix, at one revision, and reports the keys
+	// that it has skipped.
+	// Example: {"prefix": "order/", "field": "/total", "group_by": "/country"}
+	Aggregate(context.Context, *AggregateRequest) (*AggregateResponse, error)
+	// Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.
+	// Example: {"limit": 10}
+	HotKeys(context.Context, *HotKeysRequest) (*HotKeysResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -1318,6 +1365,15 @@ func (UnimplementedKVStoreServer) IndexList(context.Context, *IndexListRequest) 
 }
 func (UnimplementedKVStoreServer) IndexRemove(context.Context, *IndexRemoveRequest) (*IndexRemoveResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method IndexRemove not implemented")
+}
+func (UnimplementedKVStoreServer) Usage(context.Context, *UsageRequest) (*UsageResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Usage not implemented")
+}
+func (UnimplementedKVStoreServer) Aggregate(context.Context, *AggregateRequest) (*AggregateResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Aggregate not implemented")
+}
+func (UnimplementedKVStoreServer) HotKeys(context.Context, *HotKeysRequest) (*HotKeysResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method HotKeys not implemented")
 }
 func (UnimplementedKVStoreServer) Watch(*WatchRequest, KVStore_WatchServer) error {
 	return status.Errorf(codes.Unimplemented, "method Watch not implemented")
@@ -1736,6 +1792,60 @@ func _KVStore_IndexRemove_Handler(srv interface{}, ctx context.Context, dec func
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).IndexRemove(ctx, req.(*IndexRemoveRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_Usage_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UsageRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Usage(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Usage",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Usage(ctx, req.(*UsageRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_Aggregate_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AggregateRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Aggregate(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Aggregate",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Aggregate(ctx, req.(*AggregateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_HotKeys_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HotKeysRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).HotKeys(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/HotKeys",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).HotKeys(ctx, req.(*HotKeysRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2946,6 +3056,18 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "IndexRemove",
 			Handler:    _KVStore_IndexRemove_Handler,
+		},
+		{
+			MethodName: "Usage",
+			Handler:    _KVStore_Usage_Handler,
+		},
+		{
+			MethodName: "Aggregate",
+			Handler:    _KVStore_Aggregate_Handler,
+		},
+		{
+			MethodName: "HotKeys",
+			Handler:    _KVStore_HotKeys_Handler,
 		},
 		{
 			MethodName: "Changes",

@@ -386,6 +386,119 @@ export interface HistoryResponse {
   readonly revision?: number;
 }
 
+export interface UsageRequest {
+  readonly namespace?: string;
+  /** Keys that begin with it; empty: all. */
+  readonly prefix?: string;
+  /** A folder ends with the first one after `prefix`; empty: each key is a group. */
+  readonly delimiter?: string;
+  /** Of groups, at most 1,000; 0: 100. */
+  readonly limit?: number;
+  /** Read the past; 0: the present. */
+  readonly revision?: number;
+  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  readonly paged?: boolean;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor?: string;
+  readonly consistency?: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision?: number;
+}
+
+/** A folder, or a key that is in none. */
+export interface UsageGroup {
+  /** The key, or what the keys of the folder begin with. */
+  readonly name?: string;
+  readonly folder?: boolean;
+  readonly keys?: number;
+  readonly bytes?: number;
+}
+
+export interface UsageResponse {
+  /** Of all groups, also those beyond the limit. */
+  readonly keys?: number;
+  /** Of keys and values, as a quota counts them. */
+  readonly bytes?: number;
+  /** The largest first. */
+  readonly groups?: readonly UsageGroup[];
+  readonly revision?: number;
+  /** Of a paged scan that is not complete. Each group is in one page, and the totals of all pages add up. */
+  readonly next_cursor?: string;
+}
+
+export interface AggregateRequest {
+  readonly namespace?: string;
+  /** Keys that begin with it; empty: all. */
+  readonly prefix?: string;
+  /** A JSON pointer to a number, such as "/price". Empty: the whole value, or with group_by only counts. */
+  readonly field?: string;
+  /** A JSON pointer to a string, an integer or a boolean; empty: no groups. There may be 1,000 groups. */
+  readonly group_by?: string;
+  /** Read the past; 0: the present. */
+  readonly revision?: number;
+  /** If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED. */
+  readonly paged?: boolean;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor?: string;
+  readonly consistency?: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision?: number;
+}
+
+export interface AggregateGroup {
+  /** What its values have at group_by, as JSON: a string has its quotes. */
+  readonly group?: string;
+  readonly count?: number;
+  readonly sum?: number;
+  readonly min?: number;
+  readonly max?: number;
+}
+
+export interface SkippedKeys {
+  /** not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group. */
+  readonly reason?: string;
+  readonly keys?: number;
+  readonly first_key?: string;
+}
+
+export interface AggregateResponse {
+  /** The values that were counted. Without a number, sum, min and max are unset. */
+  readonly count?: number;
+  readonly sum?: number;
+  readonly min?: number;
+  readonly max?: number;
+  readonly groups?: readonly AggregateGroup[];
+  /** The keys that are not in the figures. */
+  readonly skipped?: readonly SkippedKeys[];
+  readonly revision?: number;
+  /** Of a paged scan that is not complete. The figures are those of this page. */
+  readonly next_cursor?: string;
+}
+
+export interface HotKeysRequest {
+  /** Empty: all namespaces. */
+  readonly only_namespace?: string;
+  /** At most 100; 0: 20. */
+  readonly limit?: number;
+}
+
+/** Under load, the numbers are estimates from samples. */
+export interface HotKey {
+  readonly namespace?: string;
+  readonly key?: string;
+  readonly reads?: number;
+  readonly writes?: number;
+}
+
+export interface HotKeysResponse {
+  /** The requests of other gateways are not counted. */
+  readonly gateway?: string;
+  /** The time that the figures cover. */
+  readonly seconds?: number;
+  /** The hottest first. Only keys that the caller may list. */
+  readonly keys?: readonly HotKey[];
+}
+
 export interface NamespacesRequest {
   readonly consistency?: Consistency;
   /** Wait until the store has reached it; 0: do not wait. */
@@ -1842,6 +1955,15 @@ export interface Operations {
   readonly IndexList: { readonly request: IndexListRequest; readonly reply: IndexListResponse };
   /** Removes an index, and no key. It succeeds also when there is none. */
   readonly IndexRemove: { readonly request: IndexRemoveRequest; readonly reply: IndexRemoveResponse };
+  /** Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision. */
+  readonly Usage: { readonly request: UsageRequest; readonly reply: UsageResponse };
+  /**
+   * Counts and adds up a field of JSON values. It reads every value with the prefix, at one revision, and reports the keys
+   * that it has skipped.
+   */
+  readonly Aggregate: { readonly request: AggregateRequest; readonly reply: AggregateResponse };
+  /** Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers. */
+  readonly HotKeys: { readonly request: HotKeysRequest; readonly reply: HotKeysResponse };
   /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.
@@ -2036,6 +2158,9 @@ export const routes = {
   IndexGet: {"method":"GET","path":"/api/v1/admin/indexes/{name}","body":"","answer":"index","once":false,"namespaced":true},
   IndexList: {"method":"GET","path":"/api/v1/admin/indexes","body":"","answer":"","once":false,"namespaced":false},
   IndexRemove: {"method":"DELETE","path":"/api/v1/admin/indexes/{name}","body":"","answer":"","once":false,"namespaced":true},
+  Usage: {"method":"GET","path":"/api/v1/usage","body":"","answer":"","once":false,"namespaced":true},
+  Aggregate: {"method":"GET","path":"/api/v1/aggregate","body":"","answer":"","once":false,"namespaced":true},
+  HotKeys: {"method":"GET","path":"/api/v1/admin/hot-keys","body":"","answer":"","once":false,"namespaced":false},
   Changes: {"method":"GET","path":"/api/v1/changes","body":"","answer":"","once":false,"namespaced":false},
   SetTtl: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"","answer":"","once":true,"namespaced":true},
   DeleteRange: {"method":"DELETE","path":"/api/v1/keys","body":"","answer":"","once":true,"namespaced":true},

@@ -15,6 +15,9 @@ export const declarationTexts = (): DeclarationTexts => ({
     "IndexGet": "Shows an index and its state. KEY_NOT_FOUND if there is none.",
     "IndexList": "Lists the indexes of all namespaces, with their state.",
     "IndexRemove": "Removes an index, and no key. It succeeds also when there is none.",
+    "Usage": "Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision.",
+    "Aggregate": "Counts and adds up a field of JSON values. It reads every value with the prefix, at one revision, and reports the keys that it has skipped.",
+    "HotKeys": "Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.",
     "Watch": "Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does not reach back so far: list the keys, and watch from the revision of the listing.",
     "Changes": "Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone, CURSOR_INVALID for a cursor of another cluster.",
     "SetTtl": "Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.",
@@ -191,6 +194,37 @@ export const declarationTexts = (): DeclarationTexts => ({
     "HistoryResponse.next_cursor": "Unset: this was the last page.",
     "HistoryResponse.oldest": "History is kept from this revision on: of what was written before, only the version that was current then is left.",
     "HistoryResponse.revision": "Of the store, when it was read.",
+    "UsageRequest.prefix": "Keys that begin with it; empty: all.",
+    "UsageRequest.delimiter": "A folder ends with the first one after `prefix`; empty: each key is a group.",
+    "UsageRequest.limit": "Of groups, at most 1,000; 0: 100.",
+    "UsageRequest.revision": "Read the past; 0: the present.",
+    "UsageRequest.paged": "If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED.",
+    "UsageRequest.cursor": "next_cursor of the page before, with the same request otherwise.",
+    "UsageRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
+    "UsageResponse.keys": "Of all groups, also those beyond the limit.",
+    "UsageResponse.bytes": "Of keys and values, as a quota counts them.",
+    "UsageResponse.groups": "The largest first.",
+    "UsageResponse.next_cursor": "Of a paged scan that is not complete. Each group is in one page, and the totals of all pages add up.",
+    "UsageGroup": "A folder, or a key that is in none.",
+    "UsageGroup.name": "The key, or what the keys of the folder begin with.",
+    "AggregateRequest.prefix": "Keys that begin with it; empty: all.",
+    "AggregateRequest.field": "A JSON pointer to a number, such as \"/price\". Empty: the whole value, or with group_by only counts.",
+    "AggregateRequest.group_by": "A JSON pointer to a string, an integer or a boolean; empty: no groups. There may be 1,000 groups.",
+    "AggregateRequest.revision": "Read the past; 0: the present.",
+    "AggregateRequest.paged": "If time runs short, answer for the keys so far, with next_cursor. Otherwise that is DEADLINE_EXCEEDED.",
+    "AggregateRequest.cursor": "next_cursor of the page before, with the same request otherwise.",
+    "AggregateRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
+    "AggregateResponse.count": "The values that were counted. Without a number, sum, min and max are unset.",
+    "AggregateResponse.skipped": "The keys that are not in the figures.",
+    "AggregateResponse.next_cursor": "Of a paged scan that is not complete. The figures are those of this page.",
+    "AggregateGroup.group": "What its values have at group_by, as JSON: a string has its quotes.",
+    "SkippedKeys.reason": "not_json, too_deep, duplicate_member, large, compressed, no_field, not_a_number or no_group.",
+    "HotKeysRequest.only_namespace": "Empty: all namespaces.",
+    "HotKeysRequest.limit": "At most 100; 0: 20.",
+    "HotKeysResponse.gateway": "The requests of other gateways are not counted.",
+    "HotKeysResponse.seconds": "The time that the figures cover.",
+    "HotKeysResponse.keys": "The hottest first. Only keys that the caller may list.",
+    "HotKey": "Under load, the numbers are estimates from samples.",
     "NamespacesRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
     "NamespacesResponse.revision": "What was read.",
     "Namespace.bytes": "Of keys and their values.",
@@ -566,6 +600,24 @@ export const declarationTexts = (): DeclarationTexts => ({
     "IndexRemove": [
       {
         "name": "mail"
+      }
+    ],
+    "Usage": [
+      {
+        "prefix": "gr",
+        "delimiter": "/"
+      }
+    ],
+    "Aggregate": [
+      {
+        "prefix": "order/",
+        "field": "/total",
+        "group_by": "/country"
+      }
+    ],
+    "HotKeys": [
+      {
+        "limit": 10
       }
     ],
     "Watch": [

@@ -41,6 +41,12 @@ export const itemWriters = {
     if (from.time != null) to.entryTime(15, from.time);
     if (from.lease != null) to.entryInt(16, from.lease);
   },
+  HotKey(to: ProtoWriter, from: Draft<messages.HotKey>): void {
+    if (from.namespace) to.entryText(1, from.namespace);
+    if (from.key) to.entryText(2, from.key);
+    if (from.reads) to.entryInt(3, from.reads);
+    if (from.writes) to.entryInt(4, from.writes);
+  },
   BatchPutResult(to: ProtoWriter, from: Draft<messages.BatchPutResult>): void {
     if (from.key) to.entryText(1, from.key);
     if (from.status) to.entryText(2, from.status);

@@ -254,6 +254,78 @@ const HistoryResponse = message('HistoryResponse', [
   ['oldest', 3, 'uint64', 'one'],
   ['revision', 4, 'uint64', 'one'],
 ]);
+const UsageRequest = message('UsageRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['delimiter', 3, 'text', 'one'],
+  ['limit', 4, 'uint32', 'one'],
+  ['revision', 5, 'uint64', 'one'],
+  ['paged', 6, 'bool', 'one'],
+  ['cursor', 7, 'text', 'one'],
+  ['consistency', 8, Consistency, 'one'],
+  ['min_revision', 9, 'uint64', 'one'],
+]);
+const UsageGroup = message('UsageGroup', [
+  ['name', 1, 'text', 'one'],
+  ['folder', 2, 'bool', 'one'],
+  ['keys', 3, 'uint64', 'one'],
+  ['bytes', 4, 'uint64', 'one'],
+]);
+const UsageResponse = message('UsageResponse', [
+  ['keys', 1, 'uint64', 'one'],
+  ['bytes', 2, 'uint64', 'one'],
+  ['groups', 3, UsageGroup, 'list'],
+  ['revision', 4, 'uint64', 'one'],
+  ['next_cursor', 5, 'text', 'optional'],
+]);
+const AggregateRequest = message('AggregateRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['field', 3, 'text', 'one'],
+  ['group_by', 4, 'text', 'one'],
+  ['revision', 5, 'uint64', 'one'],
+  ['paged', 6, 'bool', 'one'],
+  ['cursor', 7, 'text', 'one'],
+  ['consistency', 8, Consistency, 'one'],
+  ['min_revision', 9, 'uint64', 'one'],
+]);
+const AggregateGroup = message('AggregateGroup', [
+  ['group', 1, 'text', 'one'],
+  ['count', 2, 'uint64', 'one'],
+  ['sum', 3, 'double', 'optional'],
+  ['min', 4, 'double', 'optional'],
+  ['max', 5, 'double', 'optional'],
+]);
+const SkippedKeys = message('SkippedKeys', [
+  ['reason', 1, 'text', 'one'],
+  ['keys', 2, 'uint64', 'one'],
+  ['first_key', 3, 'text', 'one'],
+]);
+const AggregateResponse = message('AggregateResponse', [
+  ['count', 1, 'uint64', 'one'],
+  ['sum', 2, 'double', 'optional'],
+  ['min', 3, 'double', 'optional'],
+  ['max', 4, 'double', 'optional'],
+  ['groups', 5, AggregateGroup, 'list'],
+  ['skipped', 6, SkippedKeys, 'list'],
+  ['revision', 7, 'uint64', 'one'],
+  ['next_cursor', 8, 'text', 'optional'],
+]);
+const HotKeysRequest = message('HotKeysRequest', [
+  ['only_namespace', 1, 'text', 'one'],
+  ['limit', 2, 'uint32', 'one'],
+]);
+const HotKey = message('HotKey', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['reads', 3, 'uint64', 'one'],
+  ['writes', 4, 'uint64', 'one'],
+]);
+const HotKeysResponse = message('HotKeysResponse', [
+  ['gateway', 1, 'text', 'one'],
+  ['seconds', 2, 'uint32', 'one'],
+  ['keys', 3, HotKey, 'list'],
+]);
 const NamespacesRequest = message('NamespacesRequest', [
   ['consistency', 1, Consistency, 'one'],
   ['min_revision', 2, 'uint64', 'one'],
@@ -1280,6 +1352,33 @@ export const operations = {
     request: IndexRemoveRequest,
     reply: IndexRemoveResponse,
   } as Operation<messages.IndexRemoveRequest, messages.IndexRemoveResponse>,
+  /** Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision. */
+  Usage: {
+    name: 'Usage',
+    path: '/kvstore.v1.KVStore/Usage',
+    routes: [{"method":"GET","path":"/api/v1/usage","body":"","answer":""}],
+    request: UsageRequest,
+    reply: UsageResponse,
+  } as Operation<messages.UsageRequest, messages.UsageResponse>,
+  /**
+   * Counts and adds up a field of JSON values. It reads every value with the prefix, at one revision, and reports the keys
+   * that it has skipped.
+   */
+  Aggregate: {
+    name: 'Aggregate',
+    path: '/kvstore.v1.KVStore/Aggregate',
+    routes: [{"method":"GET","path":"/api/v1/aggregate","body":"","answer":""}],
+    request: AggregateRequest,
+    reply: AggregateResponse,
+  } as Operation<messages.AggregateRequest, messages.AggregateResponse>,
+  /** Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers. */
+  HotKeys: {
+    name: 'HotKeys',
+    path: '/kvstore.v1.KVStore/HotKeys',
+    routes: [{"method":"GET","path":"/api/v1/admin/hot-keys","body":"","answer":""}],
+    request: HotKeysRequest,
+    reply: HotKeysResponse,
+  } as Operation<messages.HotKeysRequest, messages.HotKeysResponse>,
   /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.

@@ -89,3 +89,20 @@ function isName(text: string, end: number): boolean {
   while (text.charCodeAt(at) <= 0x20) at++;
   return text.charCodeAt(at) === COLON;
 }
+
+export const NESTING_MAX = 64;
+
+/** The deepest nesting of objects and arrays. The text need not be JSON. */
+export function levelsIn(text: string): number {
+  let open = 0;
+  let most = 0;
+  let isString = false;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === QUOTE) isString = !isString;
+    else if (isString) at += code === BACKSLASH ? 1 : 0;
+    else if (code === OPEN_ARRAY || code === OPEN_OBJECT) most = Math.max(most, ++open);
+    else if (code === CLOSE_ARRAY || code === CLOSE_OBJECT) open--;
+  }
+  return most;
+}

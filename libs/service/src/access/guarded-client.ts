@@ -38,6 +38,7 @@ import {
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import type { KeySampler, SampledKeys } from '../analytics/key-sampler.ts';
 import type { Caller } from '../auth/authenticator.ts';
 import type { SchemaGate } from '../schemas/schema-gate.ts';
 import { hasStaleSchemas } from '../schemas/stale-schemas.ts';
@@ -83,6 +84,7 @@ export class GuardedClient implements KvClient {
   readonly #access: Access;
   readonly #limits: Limits;
   readonly #schemas: SchemaGate;
+  readonly #sampler: KeySampler;
   #caller: Caller;
 
   constructor(
@@ -90,12 +92,14 @@ export class GuardedClient implements KvClient {
     access: Access,
     limits: Limits,
     schemas: SchemaGate,
+    sampler: KeySampler,
     caller: Caller,
   ) {
     this.#client = client;
     this.#access = access;
     this.#limits = limits;
     this.#schemas = schemas;
+    this.#sampler = sampler;
     this.#caller = caller;
   }
 
@@ -162,6 +166,7 @@ export class GuardedClient implements KvClient {
       }
       const excess = this.#excessOf(request);
       if (excess !== undefined) return excess;
+      if (changes === 0) this.#sampler.write(request);
       const signed = this.#signed(request);
       let result = await this.#schemas.write(signed, leftMs, revision);
       if (hasStaleSchemas(result))
@@ -186,6 +191,7 @@ export class GuardedClient implements KvClient {
     const limit = this.#access.rules.limitOf(request.namespace);
     const excess = limit && this.#limits.inNamespace(limit, 0);
     if (excess !== undefined) return excess;
+    this.#sampler.read(request.namespace, request.key);
     const result = await this.#client.get(request, timeoutMs);
     if (this.#access.revision === revision) return result;
     return (await this.#judge(needsOfGet, request)) ?? result;
@@ -281,6 +287,22 @@ export class GuardedClient implements KvClient {
         ? await this.#report(needsOfBackups, request, ask)
         : ((await this.#judgeNow(needsOfBackups, request, timeoutMs)) ?? (await ask()));
     return report.kind === 'failure' ? report : this.#visibleReport(report);
+  }
+
+  /** Of the keys that this gateway has sampled, those that the caller may list. */
+  async sampledKeys(): Promise<SampledKeys | Failure> {
+    const report = await this.#report(needsOfStatus, undefined, async () => this.#sampler.report());
+    const user = this.#known;
+    if ('code' in report || user === undefined) return report;
+    const keys = report.keys.filter(({ namespace, key }) =>
+      allows(user, {
+        service: 'kvstore',
+        verb: 'list',
+        namespace,
+        keys: onlyKey(Buffer.from(key)),
+      }),
+    );
+    return { ...report, keys };
   }
 
   /** What this caller is to the store. */

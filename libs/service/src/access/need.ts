@@ -99,6 +99,8 @@ export function needsOfQuery(query: Query): readonly Need[] {
     // Only the answer names its prefix: see `needsOfIndex`.
     case 'index':
       return ofIndexedKeys(query, 'some');
+    case 'usage':
+      return [of('list', query.namespace, keysWithPrefix(query.prefix))];
     case 'history':
       return [of('read', query.namespace, onlyKey(query.key))];
     case 'changes': {

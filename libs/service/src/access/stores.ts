@@ -4,6 +4,7 @@
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
+import { KeySampler } from '../analytics/key-sampler.ts';
 import type { Caller } from '../auth/authenticator.ts';
 import { KvApi } from '../kv/kv-api.ts';
 import { SchemaGate } from '../schemas/schema-gate.ts';
@@ -23,6 +24,7 @@ export class Stores {
   readonly #kv: KvApi;
   readonly #access: Access;
   readonly #limits: Limits;
+  readonly #sampler = new KeySampler();
   /** As long as an authenticator keeps its callers. */
   readonly #known = new WeakMap<Caller, Store>();
 
@@ -49,6 +51,7 @@ export class Stores {
         this.#access,
         this.#limits,
         this.schemas,
+        this.#sampler,
         caller,
       );
       store = { caller, client, kv: new KvApi(client, this.#kv.values) };

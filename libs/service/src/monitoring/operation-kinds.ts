@@ -4,8 +4,14 @@ import { operationNames, operationOf } from '@kvstore/api';
 /** A GET with `?wait=`. */
 export const WAIT = 'wait';
 
-/** They wait for other clients. */
-export const WAITING: ReadonlySet<string> = new Set([WAIT, 'lockacquire', 'changes']);
+/** They wait for other clients, or scan any number of keys. */
+export const WAITING: ReadonlySet<string> = new Set([
+  WAIT,
+  'lockacquire',
+  'changes',
+  'usage',
+  'aggregate',
+]);
 
 /** They are about the cluster, and wait for members that do not answer. */
 export const ADMINISTRATIVE: ReadonlySet<string> = new Set(

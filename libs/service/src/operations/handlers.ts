@@ -1,6 +1,7 @@
 /** The handler of each operation. The build fails until a declared method is registered here. */
 import { auditAnchors } from '../audit/anchor-store.ts';
 import { accessHandlers } from './access.ts';
+import { analyticsHandlers } from './analytics.ts';
 import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
 import { deleteRange } from './delete-range.ts';
@@ -35,6 +36,7 @@ export const handlers: Handlers = {
   History: history,
   ...indexHandlers,
   Namespaces: namespaces,
+  ...analyticsHandlers,
   Status: status,
   Metrics: metrics,
   SetTtl: setTtl,

@@ -121,7 +121,11 @@ export function rangeOf(request: ListRequest): RangeQuery {
   };
 }
 
-function boundOf(request: ListRequest, name: 'prefix' | 'start' | 'end' | 'delimiter'): Uint8Array {
+/** A field that is a part of a key. Throws `FailureException`. */
+export function boundOf<Name extends string>(
+  request: Readonly<Record<Name, string>>,
+  name: Name,
+): Uint8Array {
   const bytes = encodeUtf8(request[name]);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(

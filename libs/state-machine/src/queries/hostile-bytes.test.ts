@@ -11,6 +11,12 @@ import { decodeQuery, decodeResult, encodeQuery, type Query } from './query.ts';
 const corpus = join(import.meta.dirname, '../../testdata/hostile');
 const at = { revision: 3 as Revision, logTime: 1_700_000_000_000 as LogTimeMs };
 const key = encodeUtf8('a');
+const usage = {
+  kind: 'usage',
+  namespace: 'default',
+  prefix: new Uint8Array(0),
+  delimiter: encodeUtf8('/'),
+} as const;
 
 hostileBytes('query', {
   samples: [
@@ -24,6 +30,7 @@ hostileBytes('query', {
     encodeQuery({ kind: 'namespaces', at: undefined, resumeAt: undefined }),
     encodeQuery(lease(9)),
     encodeQuery(indexQuery('a', { equal: ['b'], from: '', to: 'c', at, resumeAt: key })),
+    encodeQuery({ ...usage, at, resumeAt: key }),
     encodeQuery({ kind: 'definitions', prefix: ['quota', 'a'], resumeAt: key }),
     encodeQuery({ kind: 'namespaces', at, resumeAt: { namespace: 'default', key } }),
   ],
@@ -62,6 +69,11 @@ hostileBytes('history result', {
 hostileBytes('namespaces result', {
   samples: results({ kind: 'namespaces', at: undefined, resumeAt: undefined }),
   decode: (bytes) => decodeResult('namespaces', bytes),
+  corpus,
+});
+hostileBytes('usage result', {
+  samples: results({ ...usage, at: undefined, resumeAt: undefined }),
+  decode: (bytes) => decodeResult('usage', bytes),
   corpus,
 });
 hostileBytes('retention result', {

@@ -4,7 +4,7 @@
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions, 12 mirror, 14 index.
+ *   11 definitions, 12 mirror, 14 index, 17 usage.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
@@ -74,6 +74,14 @@ import { RangeResult } from './range-result.ts';
 import { type RangeQuery, readRangeQuery, runRange, writeRangeQuery } from './range.ts';
 import { readPointOf, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
+import {
+  readUsageQuery,
+  readUsageResult,
+  runUsage,
+  type UsageQuery,
+  type UsageResult,
+  writeUsageQuery,
+} from './usage.ts';
 
 /** Asks how much history is kept. */
 export interface RetentionQuery {
@@ -95,6 +103,7 @@ export type Query =
   | IndexQuery
   | HistoryQuery
   | NamespacesQuery
+  | UsageQuery
   | ChangesQuery
   | LeaseQuery
   | RetentionQuery
@@ -108,6 +117,7 @@ interface Results {
   readonly index: IndexResult;
   readonly history: HistoryResult;
   readonly namespaces: NamespacesResult;
+  readonly usage: UsageResult;
   readonly lease: LeaseResult;
   readonly changes: ChangesResult;
   readonly retention: Retained;
@@ -125,6 +135,7 @@ const QueryKind = {
   range: 1,
   history: 2,
   namespaces: 3,
+  usage: 17,
   changes: 6,
   lease: 7,
   retention: 8,
@@ -171,6 +182,9 @@ export function encodeQuery(query: Query): Uint8Array {
     case 'namespaces':
       writeNamespacesQuery(writer, query);
       break;
+    case 'usage':
+      writeUsageQuery(writer, query);
+      break;
     case 'lease':
       writeLeaseQuery(writer, query);
       break;
@@ -211,6 +225,8 @@ function readQuery(reader: ByteReader): Query {
       return readHistoryQuery(reader);
     case QueryKind.namespaces:
       return readNamespacesQuery(reader);
+    case QueryKind.usage:
+      return readUsageQuery(reader);
     case QueryKind.lease:
       return readLeaseQuery(reader);
     case QueryKind.changes:
@@ -238,13 +254,19 @@ export function runQuery(
   writer: ByteWriter,
 ): void {
   const { store, state } = source;
-  if (query.kind === 'range' || query.kind === 'namespaces' || query.kind === 'index') {
+  if (
+    query.kind === 'range' ||
+    query.kind === 'namespaces' ||
+    query.kind === 'index' ||
+    query.kind === 'usage'
+  ) {
     const at = readPointOf(state, query.at);
     if ('kind' in at) return writeUnreadable(writer, at);
     writer.u8(QueryKind[query.kind]);
     if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
     if (query.kind === 'index')
       return runIndexQuery(source, query, at, new Slice(isTimeUp), writer);
+    if (query.kind === 'usage') return runUsage(store, query, at, new Slice(isTimeUp), writer);
     return runNamespaces(source, query, at, isTimeUp, writer);
   }
   const why = query.kind === 'changes' ? unreadableChanges(state, query.at) : undefined;
@@ -304,6 +326,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return readHistoryResult(reader);
     case 'namespaces':
       return readNamespacesResult(reader);
+    case 'usage':
+      return readUsageResult(reader);
     case 'lease':
       return readLeaseResult(reader);
     case 'changes':

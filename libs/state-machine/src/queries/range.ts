@@ -200,7 +200,7 @@ class RangePage {
       while (walk.next()) {
         if (walk.keyLength > this.#key.length) this.#key = new Uint8Array(walk.key.length);
         const length = copyUserKey(walk.key, walk.keyLength, this.#keyAt, this.#key);
-        const common = this.#commonPrefix(length, delimiter);
+        const common = commonPrefixLength(this.#key, length, this.#query.prefix.length, delimiter);
         if (!this.#add(walk, length, common)) return this.#resumeAt(this.#key.slice(0, length));
         if (common > 0) this.#skip(walk, this.#key.slice(0, common));
       }
@@ -240,16 +240,6 @@ class RangePage {
     return true;
   }
 
-  /** Where the first delimiter after the query's prefix ends in the present key. 0: it has none. */
-  #commonPrefix(keyLength: number, delimiter: Uint8Array): number {
-    if (delimiter.length === 0) return 0;
-    const last = keyLength - delimiter.length;
-    for (let at = this.#query.prefix.length; at <= last; at++) {
-      if (isAt(this.#key, at, delimiter)) return at + delimiter.length;
-    }
-    return 0;
-  }
-
   /** Skips the other keys that begin with `common`. */
   #skip(walk: KeyWalk, common: Uint8Array): void {
     const { ahead } = walk;
@@ -262,12 +252,28 @@ class RangePage {
   }
 }
 
+/** Where the first delimiter at or after `from` ends in a key. 0: it has none. */
+export function commonPrefixLength(
+  key: Uint8Array,
+  keyLength: number,
+  from: number,
+  delimiter: Uint8Array,
+): number {
+  if (delimiter.length === 0) return 0;
+  const last = keyLength - delimiter.length;
+  for (let at = from; at <= last; at++) if (isAt(key, at, delimiter)) return at + delimiter.length;
+  return 0;
+}
+
 function isAt(key: Uint8Array, at: number, delimiter: Uint8Array): boolean {
   for (let i = 0; i < delimiter.length; i++) if (key[at + i] !== delimiter[i]) return false;
   return true;
 }
 
-function boundsOf(query: RangeQuery): { readonly from: Uint8Array; readonly to: Uint8Array } {
+/** The version keys between which a page walks. */
+export function boundsOf(
+  query: Pick<RangeQuery, 'namespace' | 'prefix' | 'from' | 'to' | 'reverse' | 'resumeAt'>,
+): { readonly from: Uint8Array; readonly to: Uint8Array } {
   const { namespace, prefix, reverse, resumeAt } = query;
   let from = later(prefix, query.from);
   let to = earlier(prefixEnd(prefix, prefix.length), optional(query.to ?? NONE));

@@ -2,6 +2,7 @@
  * The schema. It is written by hand to be convenient for clients, and uses the messages of the
  * operations. Scalars have their own descriptions.
  */
+import { ANALYTICS } from './analytics.ts';
 import { BATCHES } from './batches.ts';
 import { ENTRIES } from './entries.ts';
 import { GRAPHS } from './graphs.ts';
@@ -19,6 +20,7 @@ export const SCHEMA = [
   LISTINGS,
   INDEXES,
   GRAPHS,
+  ANALYTICS,
   BATCHES,
   TRANSACTIONS,
   LEASES,

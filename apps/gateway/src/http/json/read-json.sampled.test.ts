@@ -5,7 +5,8 @@
 import { isUtf8 } from 'node:buffer';
 import { FieldError } from '@kvstore/api';
 import { amount, forSeeds, jsonLike } from '@kvstore/testing';
-import { NESTING_MAX, readJson } from './read-json.ts';
+import { NESTING_MAX } from '@kvstore/api';
+import { readJson } from './read-json.ts';
 
 const REFUSED = Symbol('refused');
 const STRING = /"(?:[^"\\]|\\.)*"/g;

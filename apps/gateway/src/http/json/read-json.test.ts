@@ -1,4 +1,5 @@
-import { NESTING_MAX, readJson } from './read-json.ts';
+import { NESTING_MAX } from '@kvstore/api';
+import { readJson } from './read-json.ts';
 
 const LONG = 'x'.repeat(70_000);
 const nested = (levels: number): string =>

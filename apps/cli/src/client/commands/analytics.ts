@@ -1,0 +1,119 @@
+/** `du`, `aggregate` and `top`. What a table covers goes to standard error. */
+import type { ReplyOf } from '@kvstore/client';
+import { sizeText } from '@kvstore/std';
+import { notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+
+const REVISION = { value: 'N', text: 'as of this revision' };
+const ROWS_DEFAULT = 20;
+
+const du: ClientCommand = {
+  name: 'du',
+  usage: '[PREFIX]',
+  operations: ['Usage'],
+  summary: 'Shows the largest folders and keys, at one revision',
+  details: 'A size is that of keys and values, as a quota counts it. History is not included.',
+  options: {
+    delimiter: { value: 'TEXT', text: 'it ends the name of a folder, / by default' },
+    keys: { text: 'the largest keys, without folders', excludes: ['delimiter'] },
+    limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 1000` },
+    revision: REVISION,
+  },
+  emptyWords: () => ['PREFIX'],
+  async run({ kv, output }, given) {
+    const usage = await kv.usage(given.words[0] ?? '', {
+      delimiter: given.has('keys') ? '' : (given.text('delimiter') ?? '/'),
+      limit: given.number('limit', 1) ?? ROWS_DEFAULT,
+      revision: given.number('revision', 1) ?? 0,
+    });
+    if (output.isJson) return output.json(usage);
+    const others = usage.groups.reduce(
+      (rest, { keys, bytes }) => ({ ...rest, keys: rest.keys - keys, bytes: rest.bytes - bytes }),
+      { name: '(others)', keys: usage.keys, bytes: usage.bytes },
+    );
+    const rows = [...usage.groups, ...(others.keys > 0 ? [others] : [])];
+    await output.rows(
+      [...rows, { ...usage, name: '(total)' }].map(({ name, keys, bytes }) => ({
+        size: sizeText(bytes),
+        share: `${Math.round((100 * bytes) / Math.max(usage.bytes, 1))} %`,
+        keys,
+        name,
+      })),
+    );
+  },
+};
+
+const aggregate: ClientCommand = {
+  name: 'aggregate',
+  usage: '[PREFIX]',
+  operations: ['Aggregate'],
+  summary: 'Counts and adds up a field of JSON values, at one revision',
+  details:
+    'Without options, each value is a number. Keys that are skipped are reported with the reason.',
+  options: {
+    field: { value: 'POINTER', text: 'the number in each value, such as /price' },
+    'group-by': { value: 'POINTER', text: 'one row for each value of this field' },
+    revision: REVISION,
+  },
+  emptyWords: () => ['PREFIX'],
+  async run({ kv, output }, given) {
+    const answer = await kv.aggregate(given.words[0] ?? '', {
+      field: given.text('field') ?? '',
+      groupBy: given.text('group-by') ?? '',
+      revision: given.number('revision', 1) ?? 0,
+    });
+    if (output.isJson) return output.json(answer);
+    const { groups, skipped, revision: _, ...all } = answer;
+    const rows = groups.map((each) => ({ ...each, group: JSON.stringify(each.group) }));
+    await output.rows(given.has('group-by') ? [...rows, { group: '(total)', ...all }] : [all]);
+    for (const { reason, keys, firstKey } of skipped) {
+      notice(`skipped ${keys} as ${reason}, the first is ${JSON.stringify(firstKey)}`);
+    }
+  },
+};
+
+const top: ClientCommand = {
+  name: 'top',
+  usage: '',
+  operations: ['HotKeys'],
+  summary: 'Shows the keys that were read and written most in the last minute',
+  details:
+    'Each gateway counts its own requests: name all gateways in --endpoints, and their figures are added up. ' +
+    'Under load they are estimates. Without --namespace it covers all namespaces.',
+  options: { limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 100` } },
+  async run(session, given) {
+    const limit = given.number('limit', 1) ?? ROWS_DEFAULT;
+    const request = { limit, only_namespace: given.text('namespace') ?? '' };
+    const clients = session.clientOfEachEndpoint();
+    const asked = await Promise.allSettled(clients.map(([, kv]) => kv.call('HotKeys', request)));
+    const answers = asked.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
+    for (const [i, each] of asked.entries()) {
+      if (each.status === 'fulfilled') continue;
+      if (answers.length === 0) throw each.reason;
+      notice(`warning: ${clients[i]?.[0]} is not counted: ${(each.reason as Error).message}`);
+    }
+    // Two addresses may lead to one gateway.
+    const reports = new Map(answers.map((each) => [each.gateway, each]));
+    const keys = addedUp([...reports.values()]).slice(0, limit);
+    const gateways = [...reports.keys()];
+    if (session.output.isJson) return session.output.json({ gateways, keys });
+    await session.output.rows(keys);
+    notice(`counted: the requests to ${gateways.join(', ')} in the last minute`);
+  },
+};
+
+export const analyticsCommands: readonly ClientCommand[] = [du, aggregate, top];
+
+function addedUp(reports: readonly ReplyOf<'HotKeys'>[]) {
+  const sums = new Map<string, { reads: number; writes: number; namespace: string; key: string }>();
+  for (const each of reports.flatMap(({ keys = [] }) => keys)) {
+    const { namespace = '', key = '', reads = 0, writes = 0 } = each;
+    const sum = sums.get(`${namespace}/${key}`) ?? { reads: 0, writes: 0, namespace, key };
+    sums.set(`${namespace}/${key}`, {
+      ...sum,
+      reads: sum.reads + reads,
+      writes: sum.writes + writes,
+    });
+  }
+  return [...sums.values()].sort((a, b) => b.reads + b.writes - (a.reads + a.writes));
+}

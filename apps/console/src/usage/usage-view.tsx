@@ -1,0 +1,200 @@
+/** What fills a namespace, as a treemap, and the hottest keys, as bars. The address names the folder. */
+import type { KvClient, Usage } from '@kvstore/client';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { type Address, addressOf, foldersOf, linkTo } from '../keys/address.ts';
+import { Field, Form, Problem, Select, Table } from '../parts/controls.tsx';
+import { bytes, count, plural } from '../parts/format.ts';
+import { useLoaded } from '../parts/hooks.ts';
+import { firstRange, may } from '../permissions.ts';
+import type { Session } from '../session.ts';
+import { tilesOf } from './treemap.ts';
+
+const GROUPS = 20;
+const HOT_EVERY_MS = 2_000;
+
+const usageLink = (address: Parameters<typeof linkTo>[0]): string =>
+  linkTo(address).replace('#keys', '#usage');
+
+export function UsageView({
+  session: { kv, standing },
+  query,
+}: {
+  session: Session;
+  query: string;
+}) {
+  const address = addressOf(query, firstRange(standing));
+  const { namespace, prefix, separator } = address;
+  const [round, setRound] = useState(0);
+  const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
+  const measure = (fields: Readonly<Record<string, string>>): void => {
+    const link = usageLink({ ...fields, namespace: fields['namespace'] || 'default' });
+    if (link === usageLink(address)) setRound(round + 1);
+    location.hash = link;
+  };
+  return (
+    <>
+      <section key={`${round} ${usageLink(address)}`}>
+        <Form onSubmit={measure}>
+          <Field
+            label="Namespace"
+            name="namespace"
+            defaultValue={namespace}
+            choices={namespaces.value?.namespaces?.map(({ name = '' }) => name) ?? []}
+          />
+          <Field label="Prefix" name="prefix" defaultValue={prefix} />
+          <Select
+            label="Separator"
+            name="separator"
+            chosen={separator}
+            choices={[...new Set(['/', ':', '.', '', separator])].map((it) => [it, it || 'none'])}
+          />
+          <button>Measure</button>
+        </Form>
+        <p class="path key" role="navigation" aria-label="Folders">
+          {['', ...foldersOf(address)].map((folder, at, all) => (
+            <a href={usageLink({ namespace, separator, prefix: folder })}>
+              {folder.slice(all[at - 1]?.length) || namespace}
+            </a>
+          ))}
+        </p>
+        <Sizes kv={kv} address={address} />
+      </section>
+      {may(standing, 'cluster:read') && <HotKeys kv={kv} />}
+    </>
+  );
+}
+
+function Sizes({
+  kv,
+  address: { namespace, prefix, separator },
+}: {
+  kv: KvClient;
+  address: Address;
+}) {
+  // A scan may be long: it ends when the user leaves.
+  const scan = useMemo(() => new AbortController(), []);
+  useEffect(() => () => scan.abort(), []);
+  const options = { delimiter: separator, limit: GROUPS, signal: scan.signal };
+  const { value: usage, error } = useLoaded(
+    () => kv.namespace(namespace).usage(prefix, options),
+    [],
+  );
+  if (usage === undefined) return error ? <Problem of={error} /> : <p class="faint">Counting…</p>;
+  const rows = [...usage.groups, ...othersOf(usage)].map(({ name, folder, ...size }) => ({
+    ...size,
+    name,
+    label: name === '' ? '(others)' : name.slice(prefix.length) || name,
+    href: folder
+      ? usageLink({ namespace, separator, prefix: name })
+      : linkTo({ namespace, separator, ...(name === '' ? { prefix } : { key: name }) }),
+  }));
+  const tiles = tilesOf(
+    rows.map((row) => row.bytes),
+    { x: 0, y: 0, width: 100, height: 100 },
+  );
+  return (
+    <div class="halves">
+      <section>
+        <h2>
+          {bytes(usage.bytes)} in {plural(usage.keys, 'key')}
+        </h2>
+        {rows.length > 0 && (
+          <div class="treemap" aria-hidden="true">
+            {tiles.map(({ x, y, width, height }, i) => (
+              <a
+                href={rows[i]?.href ?? ''}
+                tabIndex={-1}
+                title={`${rows[i]?.label}: ${bytes(rows[i]?.bytes)}`}
+                style={{
+                  left: `${x}%`,
+                  top: `${y}%`,
+                  width: `${width}%`,
+                  height: `${height}%`,
+                  '--hue': hueOf(i),
+                }}
+              >
+                <span>
+                  <b>{rows[i]?.label}</b>
+                  {bytes(rows[i]?.bytes)}
+                </span>
+              </a>
+            ))}
+          </div>
+        )}
+        <p class="faint">Keys and values at revision {usage.revision}, without history.</p>
+      </section>
+      <Table
+        title="Largest folders and keys"
+        rows={rows}
+        idOf={({ name }) => name}
+        empty="No key has this prefix."
+        columns={[
+          [
+            'Name',
+            (row) => (
+              <a class="key tile" href={row.href} style={{ '--hue': hueOf(rows.indexOf(row)) }}>
+                {row.label}
+              </a>
+            ),
+          ],
+          ['#Keys', ({ keys }) => count(keys)],
+          ['#Size', (row) => bytes(row.bytes)],
+          ['#Share', (row) => `${Math.round((100 * row.bytes) / usage.bytes)} %`],
+        ]}
+      />
+    </div>
+  );
+}
+
+/** Steps of the golden angle keep neighbours apart. */
+const hueOf = (place: number): string => String((212 + 137.5 * place) % 360);
+
+/** The groups beyond the limit, as one without a name. */
+function othersOf(usage: Usage): Usage['groups'] {
+  const rest = (of: 'keys' | 'bytes') => usage.groups.reduce((sum, it) => sum - it[of], usage[of]);
+  const others = { name: '', folder: false, keys: rest('keys'), bytes: rest('bytes') };
+  return others.keys > 0 ? [others] : [];
+}
+
+function HotKeys({ kv }: { kv: KvClient }) {
+  const hot = useLoaded(() => kv.call('HotKeys', {}, { timeout: '3s' }), [kv], HOT_EVERY_MS);
+  const { keys, gateway, seconds } = hot.value ?? {};
+  const most = (keys?.[0]?.reads ?? 0) + (keys?.[0]?.writes ?? 0);
+  const bar = (level: string, amount = 0) => (
+    <i class={level} style={{ width: `${(100 * amount) / most}%` }} />
+  );
+  return (
+    <>
+      <Table
+        title="Hot keys"
+        rows={keys}
+        idOf={({ namespace, key }) => `${namespace}/${key}`}
+        empty="No key was read or written."
+        columns={[
+          [
+            'Key',
+            ({ namespace = '', key, reads, writes }) => (
+              <div class="hot">
+                <a class="key" href={linkTo({ namespace, key })}>
+                  {namespace !== 'default' && `${namespace} › `}
+                  {key}
+                </a>
+                {bar('hint', reads)}
+                {bar('warning', writes)}
+              </div>
+            ),
+          ],
+          ['#Reads', ({ reads }) => count(reads)],
+          ['#Writes', ({ writes }) => count(writes)],
+        ]}
+      />
+      <Problem of={hot.error} />
+      {gateway && (
+        <p class="faint">
+          <span class="badge hint">Reads</span> and <span class="badge warning">writes</span> of the
+          last {seconds} s through {gateway} only. Under load they are estimates.
+        </p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,46 @@
+import 'reflect-metadata';
+import { KvClient } from '@kvstore/client';
+import { encodeDocument, type User } from '@kvstore/service';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userAuthenticator } from '../../test-support/user-authenticator.ts';
+
+const gateway = new GatewayHarness();
+const roles = [
+  { name: 'admin', permissions: ['kvstore:*', 'cluster:*'] },
+  { name: 'shop', permissions: ['kvstore:*:shop/*', 'cluster:read'] },
+];
+
+beforeAll(async () => {
+  await gateway.start({}, [], userAuthenticator(gateway));
+  const users = roles.map(({ name }): User => ({
+    username: name,
+    roles: [name],
+    auth_method: 'password',
+    password_hash: 'pw',
+  }));
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  const document = encodeDocument({ roles, users });
+  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+});
+afterAll(() => gateway.close());
+
+test('hot keys count allowed accesses, and show only keys that the caller may list', async () => {
+  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const [admin, shop] = roles.map(
+    ({ name }) =>
+      new KvClient(address, { user: { username: name, password: 'pw' }, timeout: '60s' }),
+  ) as [KvClient, KvClient];
+  await admin.call('BatchGet', { keys: ['secret', 'shop/a'] });
+  for (let n = 0; n < 3; n++) await admin.increment('secret');
+  await admin.namespace('other').put('shop/a', '');
+  await shop.put('shop/a', '');
+  await expect(shop.get('secret')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  const own = { namespace: 'default', key: 'shop/a', reads: 1, writes: 1 };
+  const other = { namespace: 'other', key: 'shop/a', reads: 0, writes: 1 };
+  expect(await admin.call('HotKeys', {})).toMatchObject({
+    gateway: 'gateway-1',
+    keys: [{ key: 'secret', reads: 1, writes: 3 }, own, other],
+  });
+  expect((await shop.call('HotKeys', { limit: 1 })).keys).toEqual([own]);
+  expect((await shop.call('HotKeys', { only_namespace: 'other' })).keys).toEqual([other]);
+});

@@ -1,0 +1,144 @@
+/** Usage and aggregates of any number of keys: the pages of a scan, which show one revision, are added up here. */
+import { checkCount, checkMembers, checkText, type Rules } from './checks.ts';
+import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
+import type { CallOptions } from './http/transport.ts';
+import { CALL_RULES } from './options.ts';
+
+/** What is needed of a client. */
+export interface Caller {
+  call<Name extends OperationName>(
+    name: Name,
+    request: RequestOf<Name>,
+    options?: CallOptions,
+  ): Promise<ReplyOf<Name>>;
+}
+
+/** `timeout` is for each page. */
+export interface UsageOptions extends CallOptions {
+  /** It ends the name of a folder: `/` by default. Empty: there are no folders. */
+  readonly delimiter?: string;
+  /** Of `groups`: 100 by default, at most 1,000. */
+  readonly limit?: number;
+  readonly revision?: number;
+}
+
+export interface Usage {
+  readonly keys: number;
+  /** Of keys and values. */
+  readonly bytes: number;
+  /** Folders, and keys that are in none. The largest comes first. */
+  readonly groups: readonly {
+    readonly name: string;
+    readonly folder: boolean;
+    readonly keys: number;
+    readonly bytes: number;
+  }[];
+  readonly revision: number;
+}
+
+/** `timeout` is for each page. */
+export interface AggregateOptions extends CallOptions {
+  /** A JSON pointer to a number, such as `/price`. Without it: the whole value, or with `groupBy` only counts. */
+  readonly field?: string;
+  /** A JSON pointer to a string, an integer or a boolean. */
+  readonly groupBy?: string;
+  readonly revision?: number;
+}
+
+/** Without a number, there is only the count. */
+export interface Figures {
+  readonly count: number;
+  readonly sum?: number;
+  readonly min?: number;
+  readonly max?: number;
+}
+
+export interface Aggregate extends Figures {
+  readonly groups: readonly (Figures & { readonly group: string | number | boolean })[];
+  /** The keys that are not in the figures. */
+  readonly skipped: readonly {
+    readonly reason: string;
+    readonly keys: number;
+    readonly firstKey: string;
+  }[];
+  readonly revision: number;
+}
+
+const SCAN_RULES: Rules = { ...CALL_RULES, revision: checkCount };
+const GROUPS_DEFAULT = 100;
+
+export async function usageOf(kv: Caller, prefix: string, options: UsageOptions): Promise<Usage> {
+  checkText(prefix, 'the prefix');
+  checkMembers(options, 'options', { ...SCAN_RULES, delimiter: checkText, limit: checkCount });
+  const { delimiter = '/', limit = 0, revision = 0, ...call } = options;
+  const request = { prefix, delimiter, limit, revision, paged: true };
+  let usage: Usage = { keys: 0, bytes: 0, groups: [], revision };
+  for await (const page of pagesOf(kv, 'Usage', request, call)) {
+    const { keys, bytes, groups } = page as Usage;
+    const sorted = [...usage.groups, ...groups].sort((a, b) => b.bytes - a.bytes);
+    usage = {
+      keys: usage.keys + keys,
+      bytes: usage.bytes + bytes,
+      groups: sorted.slice(0, limit || GROUPS_DEFAULT),
+      revision: page.revision ?? 0,
+    };
+  }
+  return usage;
+}
+
+export async function aggregateOf(
+  kv: Caller,
+  prefix: string,
+  options: AggregateOptions,
+): Promise<Aggregate> {
+  checkText(prefix, 'the prefix');
+  checkMembers(options, 'options', { ...SCAN_RULES, field: checkText, groupBy: checkText });
+  const { field = '', groupBy = '', revision: asked = 0, ...call } = options;
+  const request = { prefix, field, group_by: groupBy, revision: asked, paged: true };
+  const groups = new Map<string, Figures>();
+  const skipped = new Map<string, Aggregate['skipped'][number]>();
+  let all: Figures | undefined;
+  let revision = 0;
+  for await (const page of pagesOf(kv, 'Aggregate', request, call)) {
+    all = joined(all, page);
+    revision = page.revision ?? 0;
+    for (const { group = '', ...figures } of page.groups ?? []) {
+      groups.set(group, joined(groups.get(group), figures));
+    }
+    for (const { reason = '', keys = 0, first_key = '' } of page.skipped ?? []) {
+      const { keys: before = 0, firstKey = first_key } = skipped.get(reason) ?? {};
+      skipped.set(reason, { reason, keys: before + keys, firstKey });
+    }
+  }
+  const sorted = [...groups].sort(([a], [b]) => (a < b ? -1 : 1));
+  return {
+    ...(all as Figures),
+    groups: sorted.map(([group, figures]) => ({ group: JSON.parse(group) as string, ...figures })),
+    skipped: [...skipped.values()],
+    revision,
+  };
+}
+
+function joined(before: Figures = { count: 0 }, page: Partial<Figures>): Figures {
+  const count = before.count + (page.count ?? 0);
+  if (page.sum === undefined) return { ...before, count };
+  return {
+    count,
+    sum: (before.sum ?? 0) + page.sum,
+    min: Math.min(before.min ?? Infinity, page.min ?? Infinity),
+    max: Math.max(before.max ?? -Infinity, page.max ?? -Infinity),
+  };
+}
+
+export async function* pagesOf<Name extends 'Usage' | 'Aggregate'>(
+  kv: Caller,
+  name: Name,
+  request: RequestOf<Name>,
+  options: CallOptions,
+): AsyncGenerator<ReplyOf<Name>, void> {
+  for (let cursor: string | undefined = ''; cursor !== undefined;) {
+    const page: ReplyOf<Name> = await kv.call(name, { ...request, cursor }, options);
+    yield page;
+    cursor = page.next_cursor;
+  }
+}

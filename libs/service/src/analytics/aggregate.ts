@@ -1,0 +1,116 @@
+/**
+ * `Aggregate`: count, sum, minimum and maximum of a JSON field over a prefix, at one revision. It
+ * holds one slice of values at a time, and a bounded number of groups.
+ *
+ * Invariant: every key is counted once, in a group or under the reason for which it was skipped.
+ */
+import type { AggregateRequest, ReplyOf } from '@kvstore/api';
+import { refuse } from '@kvstore/contract';
+import { RangeItems, type RangeResult } from '@kvstore/state-machine';
+import { ByteReader, ByteWriter } from '@kvstore/std';
+import { decodeCursor, encodeCursor } from '../operations/cursor.ts';
+import { textOf } from '../operations/entry.ts';
+import type { Handler } from '../operations/operation.ts';
+import { entriesQuery, readPoint, Scan, writePoint } from '../operations/scan.ts';
+import { Statistics } from '../operations/statistics.ts';
+import { jsonOf, type Pointer, pointerOf, type Unreadable, valueAt } from './json-value.ts';
+
+type Reason = Unreadable | 'no_field' | 'not_a_number' | 'no_group';
+
+const GROUPS_MAX = 1_000;
+const GROUP_LENGTH_MAX = 256;
+
+export const aggregate: Handler<'Aggregate'> = async (request, context) => {
+  const { prefix, revision, field, group_by: groupBy, cursor } = request;
+  const totals = new Totals(request);
+  const query = entriesQuery(request);
+  const listing = ['aggregate', query.namespace, prefix, field, groupBy, revision];
+  const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
+  let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, listing, readPosition);
+  do {
+    const slice: RangeResult = await scan.ask({ ...query, at, resumeAt });
+    ({ at, resumeAt } = slice);
+    for (const items = new RangeItems(slice.items); items.nextEntry();) totals.add(items);
+    slice.release();
+  } while (resumeAt !== undefined && !(request.paged && scan.isLate));
+  const position = resumeAt && writePoint(new ByteWriter(), at).bytes16(resumeAt).finish();
+  const next_cursor = position && encodeCursor(listing, position);
+  return { ...totals.reply(), revision: at.revision, next_cursor };
+};
+
+/** point · u16+key to resume at */
+function readPosition(bytes: Uint8Array) {
+  const reader = new ByteReader(bytes);
+  const position = { at: readPoint(reader), resumeAt: reader.bytes16() };
+  reader.end();
+  return position;
+}
+
+class Totals {
+  /** Undefined: values are only counted. */
+  readonly #field: Pointer | undefined;
+  readonly #groupBy: Pointer | undefined;
+  readonly #all = new Statistics();
+  /** By the JSON of the group's value. */
+  readonly #groups = new Map<string, Statistics>();
+  readonly #skipped = new Map<Reason, { reason: Reason; keys: number; first_key: string }>();
+
+  constructor({ field, group_by: groupBy }: AggregateRequest) {
+    this.#groupBy = groupBy === '' ? undefined : pointerOf(groupBy, 'group_by');
+    this.#field = field === '' && groupBy !== '' ? undefined : pointerOf(field, 'field');
+  }
+
+  add(item: RangeItems): void {
+    const read = jsonOf(item.record as NonNullable<RangeItems['record']>);
+    const reason = typeof read === 'string' ? read : this.#count(read.json);
+    if (reason === undefined) return;
+    const skipped = this.#skipped.get(reason);
+    if (skipped !== undefined) skipped.keys += 1;
+    else this.#skipped.set(reason, { reason, keys: 1, first_key: textOf(item.key) });
+  }
+
+  reply(): ReplyOf<'Aggregate'> {
+    const groups = [...this.#groups].toSorted(([a], [b]) => (a < b ? -1 : 1));
+    return {
+      ...this.#figuresOf(this.#all),
+      groups: groups.map(([group, each]) => ({ group, ...this.#figuresOf(each) })),
+      skipped: [...this.#skipped.values()],
+    };
+  }
+
+  /** Returns why it is not counted. */
+  #count(json: unknown): Reason | undefined {
+    const value = this.#field === undefined ? 0 : valueAt(json, this.#field);
+    if (value === undefined || value === null) return 'no_field';
+    if (typeof value !== 'number' || !Number.isFinite(value)) return 'not_a_number';
+    if (this.#groupBy !== undefined) {
+      const group = valueAt(json, this.#groupBy);
+      if (!isGroup(group)) return 'no_group';
+      this.#groupOf(JSON.stringify(group)).add(value);
+    }
+    this.#all.add(value);
+    return undefined;
+  }
+
+  #groupOf(name: string): Statistics {
+    let group = this.#groups.get(name);
+    if (group !== undefined) return group;
+    if (this.#groups.size === GROUPS_MAX) {
+      refuse(`There are more than ${GROUPS_MAX} groups: use a longer prefix, or another group_by.`);
+    }
+    this.#groups.set(name, (group = new Statistics()));
+    return group;
+  }
+
+  #figuresOf(statistics: Statistics) {
+    const { count, min, max } = statistics;
+    if (count === 0 || this.#field === undefined) return { count };
+    return { count, sum: statistics.sum, min, max };
+  }
+}
+
+/** Why only these numbers: others may have been rounded, which would join different groups. */
+function isGroup(value: unknown): boolean {
+  if (typeof value === 'string') return value.length <= GROUP_LENGTH_MAX;
+  return typeof value === 'boolean' || Number.isSafeInteger(value);
+}

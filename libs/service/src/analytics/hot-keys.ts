@@ -1,0 +1,16 @@
+/** `HotKeys`: the hottest keys of this gateway that the caller may list. */
+import { knownNamespace } from '../operations/fields.ts';
+import type { Handler } from '../operations/operation.ts';
+import { limitOf } from '../operations/scan.ts';
+
+const KEYS_DEFAULT = 20;
+const KEYS_MAX = 100;
+
+export const hotKeys: Handler<'HotKeys'> = async (request, { client, identity }) => {
+  const limit = limitOf(request.limit, KEYS_DEFAULT, KEYS_MAX);
+  const only = request.only_namespace && knownNamespace({ namespace: request.only_namespace });
+  const report = await client.sampledKeys();
+  if ('code' in report) return report;
+  const keys = report.keys.filter(({ namespace }) => only === '' || namespace === only);
+  return { gateway: identity.gateway, seconds: report.seconds, keys: keys.slice(0, limit) };
+};

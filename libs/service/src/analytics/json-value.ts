@@ -1,0 +1,52 @@
+/** Reads stored values as JSON for an aggregate. What readers could disagree on is not read. */
+import { levelsIn, NESTING_MAX, repeatedName } from '@kvstore/api';
+import type { ValueRecord } from '@kvstore/state-machine';
+import { decodeText } from '@kvstore/std';
+import { refuseField } from '../operations/fields.ts';
+
+export type Unreadable = 'large' | 'compressed' | 'not_json' | 'too_deep' | 'duplicate_member';
+
+/** The names of a JSON pointer. */
+export type Pointer = readonly string[];
+
+type Stored = { readonly [Name in 'chunks' | 'contentEncoding']: ValueRecord[Name] } & {
+  readonly value: Uint8Array;
+};
+
+export function jsonOf(record: Stored): { readonly json: unknown } | Unreadable {
+  if (record.chunks !== undefined) return 'large';
+  if (record.contentEncoding !== undefined) return 'compressed';
+  try {
+    const text = decodeText(record.value);
+    // Why first: parsing many brackets is slow.
+    if (levelsIn(text) > NESTING_MAX) return /^\s*[[{]/.test(text) ? 'too_deep' : 'not_json';
+    const json: unknown = JSON.parse(text);
+    return repeatedName(text) === undefined ? { json } : 'duplicate_member';
+  } catch {
+    return 'not_json';
+  }
+}
+
+/** RFC 6901. Throws `FailureException`. */
+export function pointerOf(text: string, field: string): Pointer {
+  const [first, ...names] = text.split('/');
+  if (first !== '' || /~(?![01])/.test(text)) {
+    const given = JSON.stringify(text.slice(0, 64));
+    refuseField(
+      `${field} is ${given}: write a JSON pointer such as /price, with ~0 for ~ in a name`,
+    );
+  }
+  return names.map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
+}
+
+/** Undefined: there is nothing. */
+export function valueAt(json: unknown, pointer: Pointer): unknown {
+  let value = json;
+  for (const name of pointer) {
+    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name))
+      return undefined;
+    if (name === 'length' && Array.isArray(value)) return undefined;
+    value = (value as Readonly<Record<string, unknown>>)[name];
+  }
+  return value;
+}

@@ -1,0 +1,128 @@
+/**
+ * Estimates which keys this gateway has read and written most in the last minute.
+ *
+ * An access that is not sampled costs a decrement. Each window of ten seconds begins by sampling
+ * every access, so the figures of a quiet store are exact. Then the stride doubles up to 64. Gaps are
+ * random, so that no pattern of requests hides a key, and a sample counts as many as the stride.
+ *
+ * Invariant: a window holds at most `KEYS_MAX` keys. When it is full, it drops the colder half.
+ */
+import type { WriteRequest } from '@kvstore/state-machine';
+import { textOf } from '../operations/entry.ts';
+
+export interface KeyAccesses {
+  readonly namespace: string;
+  readonly key: string;
+  reads: number;
+  writes: number;
+}
+
+export interface SampledKeys {
+  /** The time that the figures cover. */
+  readonly seconds: number;
+  /** The hottest first. */
+  readonly keys: readonly KeyAccesses[];
+}
+
+interface Window {
+  readonly startMs: number;
+  /** By namespace and key. */
+  keys: Map<string, KeyAccesses>;
+  samples: number;
+}
+
+const WINDOW_MS = 10_000;
+const COVERED_MS = 60_000;
+const STRIDE_MAX = 64;
+const SAMPLES_PER_STRIDE = 256;
+const KEYS_MAX = 512;
+
+export class KeySampler {
+  readonly #nowMs: () => number;
+  readonly #random: () => number;
+  readonly #startMs: number;
+  /** The oldest first. */
+  #windows: Window[] = [];
+  #stride = 1;
+  /** Accesses up to the next sample. */
+  #gap = 1;
+
+  constructor(nowMs = () => performance.now(), random = Math.random) {
+    this.#nowMs = nowMs;
+    this.#random = random;
+    this.#startMs = nowMs();
+  }
+
+  read(namespace: string, key: Uint8Array): void {
+    if (--this.#gap === 0) this.#sample(namespace, key, 'reads');
+  }
+
+  write(request: WriteRequest): void {
+    const { namespace } = request;
+    if (request.kind === 'transaction') {
+      // Why only these: which list runs is not known yet, and it is mostly this one.
+      for (const { kind, key } of request.success) {
+        if (--this.#gap === 0) this.#sample(namespace, key, kind === 'get' ? 'reads' : 'writes');
+      }
+    } else if ('key' in request && request.kind !== 'upload-begin' && --this.#gap === 0) {
+      this.#sample(namespace, request.key, 'writes');
+    }
+  }
+
+  report(): SampledKeys {
+    const nowMs = this.#nowMs();
+    this.#rotate(nowMs);
+    const all = new Map<string, KeyAccesses>();
+    for (const [id, each] of this.#windows.flatMap(({ keys }) => [...keys])) {
+      const { reads = 0, writes = 0 } = all.get(id) ?? {};
+      all.set(id, { ...each, reads: reads + each.reads, writes: writes + each.writes });
+    }
+    const seconds = Math.ceil(
+      (nowMs - Math.max(this.#coveredFromMs(nowMs), this.#startMs)) / 1_000,
+    );
+    return { seconds: Math.max(seconds, 1), keys: [...all.values()].sort(hottestFirst) };
+  }
+
+  #sample(namespace: string, bytes: Uint8Array, kind: 'reads' | 'writes'): void {
+    const window = this.#rotate(this.#nowMs());
+    const key = textOf(bytes);
+    const id = `${namespace}/${key}`;
+    let accesses = window.keys.get(id);
+    if (accesses === undefined) {
+      if (window.keys.size === KEYS_MAX) {
+        const sorted = [...window.keys].sort(([, a], [, b]) => hottestFirst(a, b));
+        window.keys = new Map(sorted.slice(0, KEYS_MAX / 2));
+      }
+      window.keys.set(id, (accesses = { namespace, key, reads: 0, writes: 0 }));
+    }
+    accesses[kind] += this.#stride;
+    if (++window.samples % SAMPLES_PER_STRIDE === 0) {
+      this.#stride = Math.min(2 * this.#stride, STRIDE_MAX);
+    }
+    // 1 to 2 × stride − 1, so the stride is the mean.
+    this.#gap = 1 + Math.floor(this.#random() * (2 * this.#stride - 1));
+  }
+
+  /** Returns the present window. */
+  #rotate(nowMs: number): Window {
+    const last = this.#windows.at(-1);
+    if (last !== undefined && nowMs < last.startMs + WINDOW_MS) return last;
+    const fromMs = this.#coveredFromMs(nowMs);
+    const window = { startMs: this.#windowStartMs(nowMs), keys: new Map(), samples: 0 };
+    this.#windows = [...this.#windows.filter(({ startMs }) => startMs >= fromMs), window];
+    this.#stride = this.#gap = 1;
+    return window;
+  }
+
+  #windowStartMs(nowMs: number): number {
+    return Math.floor(nowMs / WINDOW_MS) * WINDOW_MS;
+  }
+
+  #coveredFromMs(nowMs: number): number {
+    return this.#windowStartMs(nowMs) + WINDOW_MS - COVERED_MS;
+  }
+}
+
+function hottestFirst(a: KeyAccesses, b: KeyAccesses): number {
+  return b.reads + b.writes - (a.reads + a.writes);
+}

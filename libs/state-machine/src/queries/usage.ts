@@ -1,0 +1,138 @@
+/**
+ * The number and the size of the keys with a prefix, by folder. It visits every key, one slice at a
+ * time, and sends no value. All slices read the same point, so their sum belongs to one state.
+ *
+ *   query:  u8+namespace · u16+prefix · u16+delimiter (empty: none) · point · u16+resume at (empty: none)
+ *   result: point · u32 groups × (u16+name · u32 keys · u64 bytes) · u16+resume at (empty: that was all)
+ */
+import {
+  type ByteReader,
+  type ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  sharesPrefix,
+} from '@kvstore/std';
+import { isNamespace } from '../command-validity.ts';
+import { copyUserKey, namespacePrefix, userKeyOf } from '../ordered-keys.ts';
+import type { OrderedStore } from '../ordered-store.ts';
+import { readValueLength } from '../stored-record.ts';
+import { KeyWalk } from './key-walk.ts';
+import { boundsOf, commonPrefixLength } from './range.ts';
+import { type ReadPoint, readReadPoint, writeReadPoint } from './read-point.ts';
+import { RESULT_BYTES_MAX } from './result.ts';
+import type { Slice } from './slice.ts';
+
+/** Storages of a lower feature level do not know this query. */
+export const USAGE_LEVEL = 13;
+
+export interface UsageQuery {
+  readonly kind: 'usage';
+  readonly namespace: string;
+  readonly prefix: Uint8Array;
+  /** A folder ends with the first one after `prefix`. Empty: each key is a group of its own. */
+  readonly delimiter: Uint8Array;
+  /** Undefined: the present. Later slices pass the point of the first one. */
+  readonly at: ReadPoint | undefined;
+  /** Where the slice before ended. Undefined for the first one. */
+  readonly resumeAt: Uint8Array | undefined;
+}
+
+/** A folder, or a key that is in none. */
+export interface UsageGroup {
+  readonly name: Uint8Array;
+  readonly keys: number;
+  /** Of keys and values, as a quota counts them. */
+  readonly bytes: number;
+}
+
+export interface UsageResult {
+  readonly at: ReadPoint;
+  /** In the order of their keys. The last one may continue in the next slice. */
+  readonly groups: readonly UsageGroup[];
+  /** Where the next slice begins. Undefined: there is none. */
+  readonly resumeAt: Uint8Array | undefined;
+}
+
+const NONE = new Uint8Array(0);
+/** Room for one more group and the position, each with a key of the largest size. */
+const RESERVE_BYTES = 4 * 1024;
+
+export function writeUsageQuery(writer: ByteWriter, query: UsageQuery): void {
+  writer.bytes8(encodeUtf8(query.namespace)).bytes16(query.prefix).bytes16(query.delimiter);
+  writeReadPoint(writer, query.at);
+  writer.bytes16(query.resumeAt ?? NONE);
+}
+
+export function readUsageQuery(reader: ByteReader): UsageQuery {
+  return {
+    kind: 'usage',
+    namespace: decodeUtf8(reader.bytes8()),
+    prefix: reader.bytes16(),
+    delimiter: reader.bytes16(),
+    at: readReadPoint(reader),
+    resumeAt: readPosition(reader),
+  };
+}
+
+export function readUsageResult(reader: ByteReader): UsageResult {
+  const at = readReadPoint(reader);
+  if (at === undefined) throw new DecodeError('usage without its point');
+  const groups = reader.list(reader.u32(), () => ({
+    name: reader.bytes16(),
+    keys: reader.u32(),
+    bytes: reader.u64(),
+  }));
+  return { at, groups, resumeAt: readPosition(reader) };
+}
+
+function readPosition(reader: ByteReader): Uint8Array | undefined {
+  const key = reader.bytes16();
+  return key.length === 0 ? undefined : key;
+}
+
+/** Appends the result. */
+export function runUsage(
+  store: OrderedStore,
+  query: UsageQuery,
+  at: ReadPoint,
+  slice: Slice,
+  writer: ByteWriter,
+): void {
+  writeReadPoint(writer, at);
+  if (!isNamespace(query.namespace)) return void writer.u32(0).bytes16(NONE);
+  const bounds = boundsOf({ ...query, from: NONE, to: undefined, reverse: false });
+  const walk = new KeyWalk(store, { ...bounds, reverse: false }, at, slice);
+  try {
+    writeGroups(walk, query, writer);
+  } finally {
+    walk.close();
+  }
+}
+
+function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void {
+  const keyAt = namespacePrefix(query.namespace).length;
+  const countAt = writer.length;
+  writer.u32(0);
+  let key = new Uint8Array(64);
+  /** Of the open group, if that is a folder. Its name is written, its numbers are not yet. */
+  let folder: Uint8Array | undefined;
+  let [groups, keys, bytes] = [0, 0, 0];
+  while (writer.length - countAt < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
+    if (walk.keyLength > key.length) key = new Uint8Array(walk.key.length);
+    const length = copyUserKey(walk.key, walk.keyLength, keyAt, key);
+    if (!folder || length < folder.length || !sharesPrefix(key, folder, folder.length)) {
+      if (groups++ > 0) writer.u32(keys).u64(bytes);
+      const common = commonPrefixLength(key, length, query.prefix.length, query.delimiter);
+      folder = common === 0 ? undefined : key.slice(0, common);
+      writer.bytes16(folder ?? key.subarray(0, length));
+      keys = bytes = 0;
+    }
+    keys += 1;
+    bytes += length + readValueLength(walk.bytes, walk.recordAt);
+  }
+  if (groups > 0) writer.u32(keys).u64(bytes);
+  writer.patchU32(countAt, groups);
+  const { ahead } = walk;
+  writer.bytes16(ahead === undefined ? NONE : userKeyOf(ahead, keyAt));
+}
