@@ -13,6 +13,7 @@ import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
 import { benchRaft } from './raft.ts';
 import { benchRest } from './rest.ts';
+import { benchSeries } from './series.ts';
 import { benchSinks } from './sinks.ts';
 import { benchSoak } from './soak.ts';
 import { benchSpec } from './spec.ts';
@@ -29,6 +30,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   count: benchCount,
   indexes: benchIndexes,
   analytics: benchAnalytics,
+  series: benchSeries,
   watch: benchWatch,
   sinks: benchSinks,
   client: benchClient,

@@ -238,6 +238,21 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('usage');
   });
 
+  longTest()('a series is plotted, with its latest value', async () => {
+    const samples = Array.from({ length: 300 }, (_, i) => ({
+      time: Date.now() - 10_000 * (i + 1),
+      value: Math.round(400 * Math.sin(i / 20) - 125) / 100,
+    }));
+    await kv.series('room/<1>').append(samples);
+    await page.click('Series');
+    await page.click('room/<1>');
+    await page.shows(/avg of 10 s ?-1.25/);
+    await page.look('series');
+    await page.fill('Name', 'none');
+    await page.click('Plot');
+    await page.shows('It has no sample in this time.');
+  });
+
   longTest()('a sink is added, paused and removed', async () => {
     await page.click('Sinks');
     await page.fill('Name', 'billing');
@@ -303,7 +318,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Keys');
     await page.click('Log out');
     await logIn(shop.username, shop.password);
-    await page.shows('Keys Usage Watch Locks shop Log out');
+    await page.shows('Keys Usage Series Watch Locks shop Log out');
     await page.click('app:a');
     expect(await page.valueOf('Value')).toBe('mine');
     expect([await page.has('Save'), await page.has('Delete')]).toEqual([false, false]);

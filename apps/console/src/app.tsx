@@ -14,6 +14,7 @@ import { Badge, Confirm, Field, Form, Problem } from './parts/controls.tsx';
 import { useAction } from './parts/hooks.ts';
 import { may } from './permissions.ts';
 import { RolesView } from './roles-view.tsx';
+import { SeriesView } from './series-view.tsx';
 import { type Credentials, openSession, type Permission, type Session } from './session.ts';
 import { SinksView } from './sinks-view.tsx';
 import { UsageView } from './usage/usage-view.tsx';
@@ -32,6 +33,7 @@ const VIEWS: readonly View[] = [
   { title: 'Keys', needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'], Content: KeysView },
   { title: 'Indexes', needs: ['cluster:read'], Content: IndexesView },
   { title: 'Usage', needs: ['kvstore:list'], Content: UsageView },
+  { title: 'Series', needs: ['kvstore:list'], Content: SeriesView },
   { title: 'Watch', needs: ['kvstore:read'], Content: WatchView },
   { title: 'Sinks', needs: ['cluster:read'], Content: SinksView },
   { title: 'Locks', needs: ['kvstore:list'], Content: LocksView },

@@ -130,7 +130,7 @@ function joined(before: Figures = { count: 0 }, page: Partial<Figures>): Figures
   };
 }
 
-export async function* pagesOf<Name extends 'Usage' | 'Aggregate'>(
+export async function* pagesOf<Name extends 'Usage' | 'Aggregate' | 'SeriesGet' | 'List'>(
   kv: Caller,
   name: Name,
   request: RequestOf<Name>,

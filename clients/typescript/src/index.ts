@@ -31,6 +31,8 @@ export type {
 } from './options.ts';
 export type { ByteSource } from './parts.ts';
 export type { KeyRange, Range } from './range.ts';
+export { Series } from './series.ts';
+export type { AppendOptions, NewSample, Sample, SeriesReadOptions } from './series.ts';
 export type { PutEvent, RemovalEvent, WatchEvent } from './watch/events.ts';
 export { Watch } from './watch/watch.ts';
 export type { WatchOptions } from './watch/watch.ts';

@@ -8,6 +8,7 @@ import {
   usageOf,
   type UsageOptions,
 } from './analytics.ts';
+import { Series, seriesNames } from './series.ts';
 import { Atomic } from './atomic.ts';
 import type { Claim } from './call-order.ts';
 import { checkArray, checkFunction, checkName, checkOptions, invalid, rule } from './checks.ts';
@@ -147,6 +148,16 @@ export class KvClient implements AsyncDisposable {
   /** Count, sum, minimum and maximum of the JSON values with a prefix, at one revision. */
   aggregate(prefix: string, options: AggregateOptions = {}): Promise<Aggregate> {
     return aggregateOf(this, prefix, options);
+  }
+
+  /** A time series: `await kv.series('load').append([{ value: 0.5 }])`. */
+  series(name: string): Series {
+    return new Series(this, name);
+  }
+
+  /** The names of the series that begin with `prefix`. */
+  seriesNames(prefix = '', options: CallOptions = {}): AsyncGenerator<string, void> {
+    return seriesNames(this, prefix, options);
   }
 
   /** The key as a number: `await kv.counter('visits').get()`. */

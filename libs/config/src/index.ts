@@ -20,7 +20,7 @@ export type { TlsFiles } from './fields.ts';
 export { keptByNpm } from './kept-by-npm.ts';
 export { mirrorFault } from './mirror-options.ts';
 export { oddFolderNotice } from './path-value.ts';
-export { parseByteSize, parseDuration } from './units.ts';
+export { parseByteSize, parseDuration, parseTime } from './units.ts';
 export { flagOf } from './config-table.ts';
 export { variableOf } from './config-table.ts';
 export { BEFORE_RECOVERY, dataBeside, RECOVERED, REMOVED, RESTORING } from './data-beside.ts';

@@ -19,6 +19,16 @@ export function parseDuration(text: string): number | undefined {
   return exact(Number(match[1]) * MS_PER_UNIT[unit]);
 }
 
+const TIME = /^(\d{4}-\d\d-(\d\d))[Tt ](\d\d:\d\d(?::\d\d(?:[.]\d+)?)?(?:[Zz]|[+-]\d\d:?\d\d))$/;
+
+/** Milliseconds since 1970, of a time with its zone in ISO 8601. */
+export function parseTime(text: string): number | undefined {
+  const [, date, day, clock] = TIME.exec(text.trim()) ?? [];
+  const time = Date.parse(`${date}T${clock}`);
+  const isDay = new Date(`${date}T00:00:00Z`).getUTCDate() === Number(day);
+  return isDay && Number.isFinite(time) ? time : undefined;
+}
+
 /** Bytes, 0..2^53-1. */
 export function parseByteSize(text: string): number | undefined {
   const match = BYTE_SIZE.exec(text);

@@ -26,6 +26,11 @@ export const Limits = {
   answerBytesMax: 3.5 * 1024 * KiB,
   /** Items of a batch of the API. */
   batchItemsMax: 1_000,
+  /** Of an append to a series. Its blocks, one for each hour, must fit one transaction. */
+  seriesSamplesMax: 10_000,
+  seriesHoursMax: 500,
+  /** The year 10000: times in keys would not sort with five digits. */
+  seriesTimeEndMs: 253_402_300_800_000,
   timeoutMsDefault: 5_000,
   timeoutMsMax: 60_000,
   /** A batch is cut when the next command would pass one of these; one command always fits. */

@@ -20,6 +20,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   indexes: testIndexes,
   'leases and locks': testLeases,
   analytics: testAnalytics,
+  'time series': (store) => testExamplesOf('docs/series.md', store),
   'the client in TypeScript': testClient,
   'its recipes': testRecipes,
   'its large values': testLargeValues,

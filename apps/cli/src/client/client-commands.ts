@@ -15,6 +15,7 @@ import { programCommands } from './commands/programs.ts';
 import { quotaCommands } from './commands/quotas.ts';
 import { restore } from './commands/restore.ts';
 import { schemaCommands } from './commands/schemas.ts';
+import { seriesCommands } from './commands/series.ts';
 import { sinkCommands } from './commands/sinks.ts';
 import { transferCommands } from './commands/transfers.ts';
 import { traverse } from './commands/traverse.ts';
@@ -26,6 +27,7 @@ const written: readonly ClientCommand[] = [
   ...listingCommands,
   ...indexCommands,
   ...analyticsCommands,
+  ...seriesCommands,
   watch,
   ...programCommands,
   ...transferCommands,

@@ -2,7 +2,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import type UPlot from 'uplot';
 import { Problem } from '../parts/controls.tsx';
-import { rounded } from '../parts/format.ts';
+import { rounded, time } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { loadScript } from '../parts/load-script.ts';
 
@@ -11,32 +11,48 @@ interface PlotProps {
   readonly lines: readonly { readonly label: string; readonly colour: string }[];
   /** Seconds of Unix time, then the values of each line. */
   readonly data: readonly (readonly (number | null)[])[];
+  /** Of a user's series: any period, and values of any size and sign. */
+  readonly isOfUser?: boolean;
 }
 
 const HEIGHT = 160;
 const AXIS = { stroke: '#7d8590', grid: { stroke: '#7d859030' }, ticks: { show: false } };
 
 const clockOf = (second: number): string => new Date(second * 1_000).toLocaleTimeString('en-GB');
+const dateOf = (second: number): string => time(new Date(second * 1_000)) ?? '';
+const precise = (value: number): string => String(Number(value.toPrecision(10)));
+const short = (value: number): string =>
+  value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 6 });
 
-export function Plot({ title, lines, data }: PlotProps) {
+const USER_AXES: UPlot.Axis[] = [
+  {
+    ...AXIS,
+    space: 90,
+    values: (_, ticks) => ticks.map((it) => dateOf(it).split(' ').reverse().join('\n')),
+  },
+  { ...AXIS, size: 64, values: (_, ticks) => ticks.map(short) },
+];
+
+export function Plot({ title, lines, data, isOfUser = false }: PlotProps) {
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>(null);
   const { value: Chart, error } = useLoaded(() => loadScript<typeof UPlot>('plot'), []);
   useEffect(() => {
     if (Chart === undefined) return undefined;
     const element = place.current as HTMLDivElement;
-    const size = () => ({ width: element.clientWidth, height: HEIGHT });
+    const size = () => ({ width: element.clientWidth, height: isOfUser ? 2 * HEIGHT : HEIGHT });
     const options: UPlot.Options = {
       ...size(),
       series: [
-        { label: 'at', value: legend(clockOf) },
+        { label: 'at', value: legend(isOfUser ? dateOf : clockOf) },
         ...lines.map(({ label, colour }): UPlot.Series => ({
           ...{ label, stroke: colour, width: 2, points: { show: true, size: 3, fill: colour } },
-          value: legend(rounded),
+          value: legend(isOfUser ? precise : rounded),
         })),
       ],
       scales: { y: { range: (_, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] } },
       axes: [{ ...AXIS, space: 90, size: 30, values: (_, ticks) => ticks.map(clockOf) }, AXIS],
+      ...(isOfUser && { scales: {}, axes: USER_AXES }),
       cursor: { drag: { x: false }, y: false },
     };
     const made = new Chart(options, data as UPlot.AlignedData, element);

@@ -23,6 +23,7 @@ import { MutationResolver } from './resolvers/mutation-resolver.ts';
 import { QueryResolver } from './resolvers/query-resolver.ts';
 import { SchemaResolver } from './resolvers/schema-resolver.ts';
 import { scalars } from './resolvers/scalars.ts';
+import { SeriesResolver } from './resolvers/series-resolver.ts';
 import { SCHEMA } from './schema/index.ts';
 import type { SubscriptionContext } from './subscriptions/subscription-context.ts';
 import type { ToldChange } from './subscriptions/watch-changes.ts';
@@ -60,6 +61,7 @@ const options: MercuriusDriverConfig = {
     LeaseResolver,
     SchemaResolver,
     GraphResolver,
+    SeriesResolver,
   ],
 })
 class EngineModule {}

@@ -39,6 +39,11 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   Usage: { request: { prefix: 'own/' }, needs: ['kvstore:list'] },
   Aggregate: { request: { prefix: 'own/' }, needs: ['kvstore:list', 'kvstore:read'] },
   HotKeys: { request: {}, needs: ['cluster:read'] },
+  SeriesAppend: {
+    request: { name: key, samples: [{ time_ms: 1, value: 1 }] },
+    needs: ['kvstore:write'],
+  },
+  SeriesGet: { request: { name: key, from: '1' }, needs: ['kvstore:list', 'kvstore:read'] },
   SetTtl: { request: { key, ttl_seconds: 60 }, needs: ['kvstore:write'] },
   DeleteRange: { request: { prefix: 'own/' }, needs: ['kvstore:write'] },
   BatchPut: { request: { entries: [{ key, value: 'v' }] }, needs: ['kvstore:write'] },
@@ -127,6 +132,11 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
   usage: ['Usage', 'usage(prefix: "own/") { keys }'],
   aggregate: ['Aggregate', 'aggregate(prefix: "own/") { count }'],
   hotKeys: ['HotKeys', 'hotKeys { keys { key } }'],
+  series: ['SeriesGet', 'series(name: "own/a") { revision }'],
+  seriesAppend: [
+    'SeriesAppend',
+    'seriesAppend(input: {name: "own/a", samples: [{timeMs: 1, value: 1}]}) { revision }',
+  ],
   lease: ['LeaseGet', 'lease(lease: 9) { lease }'],
   lock: ['LockGet', 'lock(name: "own/a") { name }'],
   retention: ['Retention', 'retention { revisions }'],

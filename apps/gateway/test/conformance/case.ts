@@ -47,6 +47,7 @@ export type Write =
   /** Adds a sink of this name, whose reader pulls all keys. */
   | { readonly sink: string }
   | { readonly schema: object; readonly prefix: string }
+  | { readonly series: string; readonly samples: readonly Fields[] }
   | { readonly passMs: number }
   /** Drops all history before the present, two minutes later. */
   | { readonly compact: true };

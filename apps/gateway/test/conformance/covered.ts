@@ -14,6 +14,7 @@ import { namespaces } from './cases/namespaces.ts';
 import { quotaDelete, quotaGet, quotaList, quotaSet } from './cases/quotas.ts';
 import { compact, retention, setRetention } from './cases/retention.ts';
 import * as schemas from './cases/schemas.ts';
+import { seriesAppend, seriesGet } from './cases/series.ts';
 import { setTtl } from './cases/set-ttl.ts';
 import {
   changes,
@@ -56,6 +57,8 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   Namespaces: namespaces,
   Usage: usage,
   Aggregate: aggregate,
+  SeriesAppend: seriesAppend,
+  SeriesGet: seriesGet,
   SetTtl: setTtl,
   DeleteRange: deleteRange,
   BatchPut: batchPut,

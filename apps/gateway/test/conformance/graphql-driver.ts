@@ -108,6 +108,8 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     'aggregate',
     'count sum min max groups { group count sum min max } skipped { reason keys firstKey } revision nextCursor',
   ),
+  SeriesAppend: mutation('seriesAppend', 'SeriesAppendInput', 'revision'),
+  SeriesGet: query('series', 'samples { timeMs value } revision nextCursor'),
   Retention: () => ({
     document: `{ retention { ${RETENTION} } }`,
     variables: {},
@@ -241,6 +243,7 @@ function resultOf({ error, type, ...result }: Fields): Fields {
 function inputOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(inputOf);
   if (typeof value !== 'object' || value === null) return value;
+  if ('time_ms' in value) return camelCase(value);
   const { value: text, tags, conditions, ...fields } = value as Fields;
   const isWritten = 'key' in fields && !['DELETE', 'GET', 'ADD'].includes(String(fields['type']));
   const inner = Object.entries(camelCase(fields)).map(([name, each]) => [name, inputOf(each)]);

@@ -55,6 +55,11 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
     const added = await gateway.put(`/api/v1/admin/indexes/${index}`, JSON.stringify(settings));
     return expect(added.status).toBe(200);
   }
+  if ('series' in step) {
+    const body = JSON.stringify({ samples: step.samples });
+    const added = await gateway.request(`/api/v1/series/${step.series}`, { method: 'POST', body });
+    return expect(added.status).toBe(200);
+  }
   if ('passMs' in step) {
     client.nowMs += step.passMs;
     return;

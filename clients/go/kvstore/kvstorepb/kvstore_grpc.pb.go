@@ -67,6 +67,13 @@ type KVStoreClient interface {
 	// Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.
 	// Example: {"limit": 10}
 	HotKeys(ctx context.Context, in *HotKeysRequest, opts ...grpc.CallOption) (*HotKeysResponse, error)
+	// Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none.
+	// Example: {"name": "room/1", "samples": [{"time_ms": 1798372800000, "value": 20.5}], "retention_seconds": 86400}
+	SeriesAppend(ctx context.Context, in *SeriesAppendRequest, opts ...grpc.CallOption) (*SeriesAppendResponse, error)
+	// Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
+	// of the series whose value no append has written.
+	// Example: {"name": "room/1", "from": "2026-12-27T12:00:00Z", "step": "5m", "aggregate": "max"}
+	SeriesGet(ctx context.Context, in *SeriesGetRequest, opts ...grpc.CallOption) (*SeriesGetResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -435,6 +442,24 @@ func (c *kVStoreClient) Aggregate(ctx context.Context, in *AggregateRequest, opt
 func (c *kVStoreClient) HotKeys(ctx context.Context, in *HotKeysRequest, opts ...grpc.CallOption) (*HotKeysResponse, error) {
 	out := new(HotKeysResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/HotKeys", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SeriesAppend(ctx context.Context, in *SeriesAppendRequest, opts ...grpc.CallOption) (*SeriesAppendResponse, error) {
+	out := new(SeriesAppendResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SeriesAppend", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SeriesGet(ctx context.Context, in *SeriesGetRequest, opts ...grpc.CallOption) (*SeriesGetResponse, error) {
+	out := new(SeriesGetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SeriesGet", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1094,6 +1119,13 @@ type KVStoreServer interface {
 	// Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.
 	// Example: {"limit": 10}
 	HotKeys(context.Context, *HotKeysRequest) (*HotKeysResponse, error)
+	// Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none.
+	// Example: {"name": "room/1", "samples": [{"time_ms": 1798372800000, "value": 20.5}], "retention_seconds": 86400}
+	SeriesAppend(context.Context, *SeriesAppendRequest) (*SeriesAppendResponse, error)
+	// Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
+	// of the series whose value no append has written.
+	// Example: {"name": "room/1", "from": "2026-12-27T12:00:00Z", "step": "5m", "aggregate": "max"}
+	SeriesGet(context.Context, *SeriesGetRequest) (*SeriesGetResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -1374,6 +1406,12 @@ func (UnimplementedKVStoreServer) Aggregate(context.Context, *AggregateRequest) 
 }
 func (UnimplementedKVStoreServer) HotKeys(context.Context, *HotKeysRequest) (*HotKeysResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method HotKeys not implemented")
+}
+func (UnimplementedKVStoreServer) SeriesAppend(context.Context, *SeriesAppendRequest) (*SeriesAppendResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SeriesAppend not implemented")
+}
+func (UnimplementedKVStoreServer) SeriesGet(context.Context, *SeriesGetRequest) (*SeriesGetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SeriesGet not implemented")
 }
 func (UnimplementedKVStoreServer) Watch(*WatchRequest, KVStore_WatchServer) error {
 	return status.Errorf(codes.Unimplemented, "method Watch not implemented")
@@ -1846,6 +1884,42 @@ func _KVStore_HotKeys_Handler(srv interface{}, ctx context.Context, dec func(int
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).HotKeys(ctx, req.(*HotKeysRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SeriesAppend_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SeriesAppendRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SeriesAppend(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SeriesAppend",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SeriesAppend(ctx, req.(*SeriesAppendRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SeriesGet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SeriesGetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SeriesGet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SeriesGet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SeriesGet(ctx, req.(*SeriesGetRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3068,6 +3142,14 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "HotKeys",
 			Handler:    _KVStore_HotKeys_Handler,
+		},
+		{
+			MethodName: "SeriesAppend",
+			Handler:    _KVStore_SeriesAppend_Handler,
+		},
+		{
+			MethodName: "SeriesGet",
+			Handler:    _KVStore_SeriesGet_Handler,
 		},
 		{
 			MethodName: "Changes",

@@ -2,6 +2,9 @@
 
 export type Consistency = 'linearizable' | 'lease' | 'session' | 'eventual';
 
+/** What becomes of the samples in a bucket. */
+export type SeriesAggregate = 'avg' | 'min' | 'max' | 'sum' | 'count' | 'first' | 'last';
+
 export type OperationType = 'put' | 'delete' | 'get' | 'add';
 
 export type CompareTarget = 'version' | 'create_revision' | 'mod_revision' | 'value' | 'exists';
@@ -497,6 +500,64 @@ export interface HotKeysResponse {
   readonly seconds?: number;
   /** The hottest first. Only keys that the caller may list. */
   readonly keys?: readonly HotKey[];
+}
+
+export interface SampleInput {
+  /** Milliseconds since 1970; 0 is refused. */
+  readonly time_ms: number;
+  readonly value: number;
+}
+
+export interface SeriesAppendRequest {
+  readonly namespace?: string;
+  /** 1 to 256 bytes. The first append creates the series. */
+  readonly name?: string;
+  /** In any order. A sample replaces an earlier one with the same time. */
+  readonly samples?: readonly SampleInput[];
+  /** How long these samples are kept, from now on; 0: they do not expire. */
+  readonly retention_seconds?: number;
+  readonly idempotency_key?: string;
+}
+
+export interface SeriesAppendResponse {
+  readonly revision?: number;
+}
+
+export interface SeriesGetRequest {
+  readonly namespace?: string;
+  /** A series that does not exist has no samples. */
+  readonly name?: string;
+  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  readonly from?: string;
+  /** The same, and excluded; empty: up to the last sample. */
+  readonly to?: string;
+  /** The length of a bucket, such as "5m"; empty: samples come as they are. */
+  readonly step?: string;
+  /** It needs a step. Without it: avg. */
+  readonly aggregate?: SeriesAggregate;
+  /** Samples or buckets in a page, at most 10,000; 0: 1,000. */
+  readonly limit?: number;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor?: string;
+  /** Read the past; 0: the present. */
+  readonly revision?: number;
+  readonly consistency?: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision?: number;
+}
+
+export interface Sample {
+  /** Milliseconds since 1970. Of a bucket: its start, a multiple of the step. */
+  readonly time_ms?: number;
+  readonly value?: number;
+}
+
+export interface SeriesGetResponse {
+  /** In ascending order of time. Buckets without a sample are left out. */
+  readonly samples?: readonly Sample[];
+  readonly revision?: number;
+  /** Unset on the last page. */
+  readonly next_cursor?: string;
 }
 
 export interface NamespacesRequest {
@@ -1964,6 +2025,13 @@ export interface Operations {
   readonly Aggregate: { readonly request: AggregateRequest; readonly reply: AggregateResponse };
   /** Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers. */
   readonly HotKeys: { readonly request: HotKeysRequest; readonly reply: HotKeysResponse };
+  /** Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none. */
+  readonly SeriesAppend: { readonly request: SeriesAppendRequest; readonly reply: SeriesAppendResponse };
+  /**
+   * Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
+   * of the series whose value no append has written.
+   */
+  readonly SeriesGet: { readonly request: SeriesGetRequest; readonly reply: SeriesGetResponse };
   /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.
@@ -2161,6 +2229,8 @@ export const routes = {
   Usage: {"method":"GET","path":"/api/v1/usage","body":"","answer":"","once":false,"namespaced":true},
   Aggregate: {"method":"GET","path":"/api/v1/aggregate","body":"","answer":"","once":false,"namespaced":true},
   HotKeys: {"method":"GET","path":"/api/v1/admin/hot-keys","body":"","answer":"","once":false,"namespaced":false},
+  SeriesAppend: {"method":"POST","path":"/api/v1/series/{name=**}","body":"*","answer":"","once":true,"namespaced":true},
+  SeriesGet: {"method":"GET","path":"/api/v1/series/{name=**}","body":"","answer":"","once":false,"namespaced":true},
   Changes: {"method":"GET","path":"/api/v1/changes","body":"","answer":"","once":false,"namespaced":false},
   SetTtl: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"","answer":"","once":true,"namespaced":true},
   DeleteRange: {"method":"DELETE","path":"/api/v1/keys","body":"","answer":"","once":true,"namespaced":true},

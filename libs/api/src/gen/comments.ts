@@ -18,6 +18,8 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Usage": "Shows the number and the size of keys, with the largest folders. It visits every key with the prefix, at one revision.",
     "Aggregate": "Counts and adds up a field of JSON values. It reads every value with the prefix, at one revision, and reports the keys that it has skipped.",
     "HotKeys": "Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.",
+    "SeriesAppend": "Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none.",
+    "SeriesGet": "Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key of the series whose value no append has written.",
     "Watch": "Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does not reach back so far: list the keys, and watch from the revision of the listing.",
     "Changes": "Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone, CURSOR_INVALID for a cursor of another cluster.",
     "SetTtl": "Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.",
@@ -225,6 +227,24 @@ export const declarationTexts = (): DeclarationTexts => ({
     "HotKeysResponse.seconds": "The time that the figures cover.",
     "HotKeysResponse.keys": "The hottest first. Only keys that the caller may list.",
     "HotKey": "Under load, the numbers are estimates from samples.",
+    "SeriesAppendRequest.name": "1 to 256 bytes. The first append creates the series.",
+    "SeriesAppendRequest.samples": "In any order. A sample replaces an earlier one with the same time.",
+    "SeriesAppendRequest.retention_seconds": "How long these samples are kept, from now on; 0: they do not expire.",
+    "SampleInput.time_ms": "Milliseconds since 1970; 0 is refused.",
+    "SeriesAggregate": "What becomes of the samples in a bucket.",
+    "SeriesAggregate.SERIES_AGGREGATE_UNSPECIFIED": "The default: their mean.",
+    "SeriesGetRequest.name": "A series that does not exist has no samples.",
+    "SeriesGetRequest.from": "Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample.",
+    "SeriesGetRequest.to": "The same, and excluded; empty: up to the last sample.",
+    "SeriesGetRequest.step": "The length of a bucket, such as \"5m\"; empty: samples come as they are.",
+    "SeriesGetRequest.aggregate": "It needs a step. Without it: avg.",
+    "SeriesGetRequest.limit": "Samples or buckets in a page, at most 10,000; 0: 1,000.",
+    "SeriesGetRequest.cursor": "next_cursor of the page before, with the same request otherwise.",
+    "SeriesGetRequest.revision": "Read the past; 0: the present.",
+    "SeriesGetRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
+    "SeriesGetResponse.samples": "In ascending order of time. Buckets without a sample are left out.",
+    "SeriesGetResponse.next_cursor": "Unset on the last page.",
+    "Sample.time_ms": "Milliseconds since 1970. Of a bucket: its start, a multiple of the step.",
     "NamespacesRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
     "NamespacesResponse.revision": "What was read.",
     "Namespace.bytes": "Of keys and their values.",
@@ -618,6 +638,26 @@ export const declarationTexts = (): DeclarationTexts => ({
     "HotKeys": [
       {
         "limit": 10
+      }
+    ],
+    "SeriesAppend": [
+      {
+        "name": "room/1",
+        "samples": [
+          {
+            "time_ms": 1798372800000,
+            "value": 20.5
+          }
+        ],
+        "retention_seconds": 86400
+      }
+    ],
+    "SeriesGet": [
+      {
+        "name": "room/1",
+        "from": "2026-12-27T12:00:00Z",
+        "step": "5m",
+        "aggregate": "max"
       }
     ],
     "Watch": [

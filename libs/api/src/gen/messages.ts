@@ -2,6 +2,9 @@
 
 export type Consistency = 'CONSISTENCY_UNSPECIFIED' | 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL';
 
+/** What becomes of the samples in a bucket. */
+export type SeriesAggregate = 'SERIES_AGGREGATE_UNSPECIFIED' | 'AVG' | 'MIN' | 'MAX' | 'SUM' | 'COUNT' | 'FIRST' | 'LAST';
+
 export type OperationType = 'OPERATION_TYPE_UNSPECIFIED' | 'PUT' | 'DELETE' | 'GET' | 'ADD';
 
 export type CompareTarget = 'COMPARE_TARGET_UNSPECIFIED' | 'VERSION' | 'CREATE_REVISION' | 'MOD_REVISION' | 'VALUE' | 'EXISTS';
@@ -515,6 +518,64 @@ export interface HotKeysResponse {
   readonly seconds: number;
   /** The hottest first. Only keys that the caller may list. */
   readonly keys: readonly HotKey[];
+}
+
+export interface SampleInput {
+  /** Milliseconds since 1970; 0 is refused. */
+  readonly time_ms: number;
+  readonly value: number;
+}
+
+export interface SeriesAppendRequest {
+  readonly namespace: string;
+  /** 1 to 256 bytes. The first append creates the series. */
+  readonly name: string;
+  /** In any order. A sample replaces an earlier one with the same time. */
+  readonly samples: readonly SampleInput[];
+  /** How long these samples are kept, from now on; 0: they do not expire. */
+  readonly retention_seconds: number;
+  readonly idempotency_key: string;
+}
+
+export interface SeriesAppendResponse {
+  readonly revision: number;
+}
+
+export interface SeriesGetRequest {
+  readonly namespace: string;
+  /** A series that does not exist has no samples. */
+  readonly name: string;
+  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  readonly from: string;
+  /** The same, and excluded; empty: up to the last sample. */
+  readonly to: string;
+  /** The length of a bucket, such as "5m"; empty: samples come as they are. */
+  readonly step: string;
+  /** It needs a step. Without it: avg. */
+  readonly aggregate: SeriesAggregate;
+  /** Samples or buckets in a page, at most 10,000; 0: 1,000. */
+  readonly limit: number;
+  /** next_cursor of the page before, with the same request otherwise. */
+  readonly cursor: string;
+  /** Read the past; 0: the present. */
+  readonly revision: number;
+  readonly consistency: Consistency;
+  /** Wait until the store has reached it; 0: do not wait. */
+  readonly min_revision: number;
+}
+
+export interface Sample {
+  /** Milliseconds since 1970. Of a bucket: its start, a multiple of the step. */
+  readonly time_ms: number;
+  readonly value: number;
+}
+
+export interface SeriesGetResponse {
+  /** In ascending order of time. Buckets without a sample are left out. */
+  readonly samples: readonly Sample[];
+  readonly revision: number;
+  /** Unset on the last page. */
+  readonly next_cursor: string | undefined;
 }
 
 export interface NamespacesRequest {

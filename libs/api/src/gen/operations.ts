@@ -4,6 +4,7 @@ import { enumeration, message, type Operation } from '../schema.ts';
 import type * as messages from './messages.ts';
 
 const Consistency = enumeration('Consistency', {"CONSISTENCY_UNSPECIFIED":0,"LINEARIZABLE":1,"LEASE":2,"SESSION":3,"EVENTUAL":4});
+const SeriesAggregate = enumeration('SeriesAggregate', {"SERIES_AGGREGATE_UNSPECIFIED":0,"AVG":1,"MIN":2,"MAX":3,"SUM":4,"COUNT":5,"FIRST":6,"LAST":7});
 const OperationType = enumeration('OperationType', {"OPERATION_TYPE_UNSPECIFIED":0,"PUT":1,"DELETE":2,"GET":3,"ADD":4});
 const CompareTarget = enumeration('CompareTarget', {"COMPARE_TARGET_UNSPECIFIED":0,"VERSION":1,"CREATE_REVISION":2,"MOD_REVISION":3,"VALUE":4,"EXISTS":5});
 const CompareOp = enumeration('CompareOp', {"COMPARE_OP_UNSPECIFIED":0,"EQUAL":1,"NOT_EQUAL":2,"LESS":3,"GREATER":4});
@@ -325,6 +326,42 @@ const HotKeysResponse = message('HotKeysResponse', [
   ['gateway', 1, 'text', 'one'],
   ['seconds', 2, 'uint32', 'one'],
   ['keys', 3, HotKey, 'list'],
+]);
+const SampleInput = message('SampleInput', [
+  ['time_ms', 1, 'uint64', 'required'],
+  ['value', 2, 'double', 'required'],
+], (): messages.SampleInput => ({ time_ms: 0, value: 0 }));
+const SeriesAppendRequest = message('SeriesAppendRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['samples', 3, SampleInput, 'list'],
+  ['retention_seconds', 4, 'int64', 'one'],
+  ['idempotency_key', 5, 'text', 'one'],
+], (): messages.SeriesAppendRequest => ({ namespace: '', name: '', samples: [], retention_seconds: 0, idempotency_key: '' }));
+const SeriesAppendResponse = message('SeriesAppendResponse', [
+  ['revision', 1, 'uint64', 'one'],
+]);
+const SeriesGetRequest = message('SeriesGetRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['from', 3, 'text', 'one'],
+  ['to', 4, 'text', 'one'],
+  ['step', 5, 'text', 'one'],
+  ['aggregate', 6, SeriesAggregate, 'one'],
+  ['limit', 7, 'uint32', 'one'],
+  ['cursor', 8, 'text', 'one'],
+  ['revision', 9, 'uint64', 'one'],
+  ['consistency', 10, Consistency, 'one'],
+  ['min_revision', 11, 'uint64', 'one'],
+]);
+const Sample = message('Sample', [
+  ['time_ms', 1, 'uint64', 'one'],
+  ['value', 2, 'double', 'one'],
+]);
+const SeriesGetResponse = message('SeriesGetResponse', [
+  ['samples', 1, Sample, 'list'],
+  ['revision', 2, 'uint64', 'one'],
+  ['next_cursor', 3, 'text', 'optional'],
 ]);
 const NamespacesRequest = message('NamespacesRequest', [
   ['consistency', 1, Consistency, 'one'],
@@ -1379,6 +1416,25 @@ export const operations = {
     request: HotKeysRequest,
     reply: HotKeysResponse,
   } as Operation<messages.HotKeysRequest, messages.HotKeysResponse>,
+  /** Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none. */
+  SeriesAppend: {
+    name: 'SeriesAppend',
+    path: '/kvstore.v1.KVStore/SeriesAppend',
+    routes: [{"method":"POST","path":"/api/v1/series/{name=**}","body":"*","answer":""}],
+    request: SeriesAppendRequest,
+    reply: SeriesAppendResponse,
+  } as Operation<messages.SeriesAppendRequest, messages.SeriesAppendResponse>,
+  /**
+   * Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key
+   * of the series whose value no append has written.
+   */
+  SeriesGet: {
+    name: 'SeriesGet',
+    path: '/kvstore.v1.KVStore/SeriesGet',
+    routes: [{"method":"GET","path":"/api/v1/series/{name=**}","body":"","answer":""}],
+    request: SeriesGetRequest,
+    reply: SeriesGetResponse,
+  } as Operation<messages.SeriesGetRequest, messages.SeriesGetResponse>,
   /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.

@@ -8,8 +8,9 @@ test('hot keys are found among many cold ones, in a periodic load, from few samp
     let samples = 0;
     // Each sample reads the clock once.
     const clock = (): number => {
- samples += 1;
- return 0; };
+      samples += 1;
+      return 0;
+    };
     const sampler = new KeySampler(clock, () => dice.below(1_000_000) / 1_000_000);
     const [hot, warm] = [bytes('hot'), bytes('warm')];
     const cold = Array.from({ length: 20_000 }, (_, n) => bytes(`cold/${n}`));

@@ -11,6 +11,7 @@ export const WAITING: ReadonlySet<string> = new Set([
   'changes',
   'usage',
   'aggregate',
+  'seriesget',
 ]);
 
 /** They are about the cluster, and wait for members that do not answer. */

@@ -22,6 +22,7 @@ import type { Handlers } from './operation.ts';
 import { quotaHandlers } from './quotas.ts';
 import { compact, retention, setRetention } from './retention.ts';
 import { schemaHandlers } from './schemas.ts';
+import { seriesHandlers } from './series.ts';
 import { setTtl } from './set-ttl.ts';
 import { sinkHandlers } from './sinks.ts';
 import { status } from './status.ts';
@@ -37,6 +38,7 @@ export const handlers: Handlers = {
   ...indexHandlers,
   Namespaces: namespaces,
   ...analyticsHandlers,
+  ...seriesHandlers,
   Status: status,
   Metrics: metrics,
   SetTtl: setTtl,

@@ -11,6 +11,7 @@ import { LEASES } from './leases.ts';
 import { LISTINGS } from './listings.ts';
 import { RETENTION } from './retention.ts';
 import { SCHEMAS } from './schemas.ts';
+import { SERIES } from './series.ts';
 import { STATUS } from './status.ts';
 import { TRANSACTIONS } from './transactions.ts';
 import { WATCHES } from './watches.ts';
@@ -21,6 +22,7 @@ export const SCHEMA = [
   INDEXES,
   GRAPHS,
   ANALYTICS,
+  SERIES,
   BATCHES,
   TRANSACTIONS,
   LEASES,

@@ -45,7 +45,7 @@ function servedRoutes(module: DynamicModule): readonly string[] {
       if (method === undefined) return [];
       const parts = [base, textOf(Reflect.getMetadata('path', handler))].join('/').split('/');
       const path = `/${parts.filter(Boolean).join('/')}`;
-      const rest = path.includes('/locks/')
+      const rest = /\/(locks|series)\//.test(path)
         ? '{name}'
         : path.includes('/watch/')
           ? '{prefix}'

@@ -116,6 +116,10 @@ const IN_PATH: Readonly<Record<string, Told>> = {
   key: KEY,
   'locks/name': { ...KEY, description: `The key that is the lock. ${KEY.description}` },
   'indexes/name': { description: 'The name of an index.', schema: { type: 'string' } },
+  'series/name': {
+    description: 'The name of a series: 1 to 256 bytes. It may have `/`.',
+    schema: { type: 'string' },
+  },
   'sinks/name': { description: 'The name of a sink.', schema: { type: 'string' } },
   prefix: { description: 'What the keys begin with.', schema: { type: 'string' } },
   node: { description: 'The name of a member.', schema: { type: 'string' } },

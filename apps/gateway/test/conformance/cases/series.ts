@@ -1,0 +1,90 @@
+import type { OperationCases } from '../case.ts';
+
+const T = Date.UTC(2026, 0, 2);
+const sample = (ms: number, value: number) => ({ time_ms: T + ms, value });
+const name = 'room/1';
+const one = [sample(0, 1.5)];
+
+export const seriesAppend: OperationCases = {
+  method: 'SeriesAppend',
+  route: 'POST /api/v1/series/{name}',
+  cases: {
+    'samples of several hours take one revision, and a retry takes none': [
+      { ask: { name, samples: [...one, sample(7_200_000, -2)] }, reply: { revision: 1 } },
+      { ask: { name, samples: one, idempotency_key: 'k' }, reply: { revision: 2 } },
+      { ask: { name, samples: one, idempotency_key: 'k' }, reply: { revision: 2 } },
+      {
+        ask: { name, samples: [sample(0, 2)], idempotency_key: 'k' },
+        reply: 'IDEMPOTENCY_CONFLICT',
+      },
+    ],
+    'a quota counts blocks': [
+      { quota: { keys: 1 } },
+      { ask: { name, samples: [...one, sample(7_200_000, 2)] }, reply: 'QUOTA_EXCEEDED' },
+      { ask: { name, samples: [...one, sample(1, 2)] }, reply: { revision: 1 } },
+    ],
+    'blocks are not JSON, so a schema for their prefix refuses them': [
+      { schema: { type: 'object' }, prefix: 'room/' },
+      { ask: { name, samples: one }, reply: 'SCHEMA_VIOLATION', says: /room\/1\/@samples/ },
+      { ask: { name: 'rooms', samples: one }, reply: { revision: 1 } },
+    ],
+    'what cannot be': [
+      { ask: { name, samples: [] }, reply: 'INVALID_ARGUMENT', says: /1 to 10000/ },
+      { ask: { name, samples: [{ time_ms: 0, value: 1 }] }, reply: 'INVALID_ARGUMENT' },
+      {
+        ask: { name, samples: [{ time_ms: T * 1_000, value: 1 }] },
+        reply: 'INVALID_ARGUMENT',
+        says: /milliseconds/,
+      },
+      { ask: { name, samples: one, retention_seconds: -1 }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name: 'a/@samples', samples: one }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name: 'x'.repeat(257), samples: one }, reply: 'INVALID_ARGUMENT' },
+      {
+        ask: { name, samples: Array.from({ length: 501 }, (_, i) => sample(i * 3_600_000, 1)) },
+        reply: 'INVALID_ARGUMENT',
+        says: /501 different hours/,
+      },
+    ],
+  },
+};
+
+export const seriesGet: OperationCases = {
+  method: 'SeriesGet',
+  route: 'GET /api/v1/series/{name}',
+  cases: {
+    'a late sample is counted in its bucket, and pages go on': [
+      { series: name, samples: [sample(1_000, 1), sample(61_000, 4), sample(62_000, 0.5)] },
+      { series: name, samples: [sample(0, 2)] },
+      { ask: { name, step: '1m' }, reply: { samples: [sample(0, 1.5), sample(60_000, 2.25)] } },
+      {
+        ask: {
+          name,
+          step: '1h',
+          aggregate: 'MAX',
+          from: '2026-01-02T01:00+01:00',
+          to: `${T + 61_000}`,
+        },
+        reply: { samples: [sample(0, 2)], revision: 2 },
+      },
+      {
+        ask: { name, limit: 3 },
+        reply: { samples: [sample(0, 2), sample(1_000, 1), sample(61_000, 4)] },
+      },
+      {
+        ask: ({ next_cursor: cursor }) => ({ name, cursor }),
+        reply: { samples: [sample(62_000, 0.5)] },
+      },
+      { ask: { name, revision: 1, limit: 1 }, reply: { samples: [sample(1_000, 1)] } },
+    ],
+    'what cannot be': [
+      { ask: { name, aggregate: 'SUM' }, reply: 'INVALID_ARGUMENT', says: /needs a step/ },
+      { ask: { name, step: '0s' }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name, from: '2026-01-02T00:00' }, reply: 'INVALID_ARGUMENT', says: /time zone/ },
+      { ask: { name, from: '5', to: '5' }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name, limit: 10_001 }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name, cursor: 'abc' }, reply: 'CURSOR_INVALID' },
+      { put: `${name}/@samples/notes`, value: 'text' },
+      { ask: { name }, reply: 'CONDITION_FAILED', says: /@samples\/notes/ },
+    ],
+  },
+};

@@ -1,0 +1,81 @@
+/**
+ * The keys of a series: `NAME/@samples/PERIOD.DIGEST`.
+ *
+ * PERIOD is the shortest of a second, a minute and an hour that holds all samples of the block, as in
+ * `2026-12-27T12:34`. A dot sorts before a colon, so keys sort by the start of their period. A read
+ * that begins at some time needs only the blocks of that hour and that minute as a whole, and those
+ * from that second on. So its cost does not depend on how many small appends came before.
+ *
+ * DIGEST is that of the block. An append therefore needs no read, a retry is the same command, and
+ * a read detects a value that was changed.
+ */
+import { hash } from 'node:crypto';
+import { isoTime } from '@kvstore/api';
+import { Limits } from '@kvstore/contract';
+import { refuseField } from '../operations/fields.ts';
+
+export const HOUR_MS = 3_600_000;
+export const TIME_END_MS = Limits.seriesTimeEndMs;
+
+const MARK = '/@samples/';
+const NAME_BYTES_MAX = 256;
+const DIGEST_LENGTH = 16;
+/** With the length of its part of a time in ISO 8601. */
+const [SECOND, MINUTE, HOUR] = [
+  { ms: 1_000, length: 19 },
+  { ms: 60_000, length: 16 },
+  { ms: HOUR_MS, length: 13 },
+] as const;
+
+type Period = typeof SECOND | typeof MINUTE | typeof HOUR;
+
+interface Span {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** What all keys of the series begin with. Throws `FailureException`. */
+export function prefixOf(name: string): string {
+  const bytes = Buffer.byteLength(name);
+  if (bytes === 0 || bytes > NAME_BYTES_MAX) {
+    refuseField(`name has ${bytes} bytes: that of a series has 1 to ${NAME_BYTES_MAX}`);
+  }
+  if (`${name}/`.includes(MARK)) refuseField(`name has ${MARK.slice(0, -1)}, which ends a name`);
+  return name + MARK;
+}
+
+export function blockKey(prefix: string, span: Span, block: Uint8Array): string {
+  const digest = hash('sha256', block, 'base64url').slice(0, DIGEST_LENGTH);
+  return `${prefix}${textOf(span.first, periodOf(span))}.${digest}`;
+}
+
+/** No block with a later key has a sample before this time. */
+export function periodStart(span: Span): number {
+  return span.first - (span.first % periodOf(span).ms);
+}
+
+/** The ranges of keys, in order, whose blocks may have samples from `from` up to before `to`. Empty: no bound. */
+export function keyRanges(
+  prefix: string,
+  from: number,
+  to: number,
+): readonly (readonly [string, string])[] {
+  const start = (time: number, period: Period): string => `${prefix}${textOf(time, period)}.`;
+  const end = (time: number, period: Period): string => `${prefix}${textOf(time, period)}/`;
+  const last = to === TIME_END_MS ? '' : end(to - 1, SECOND);
+  if (from === 0) return [['', last]];
+  return [
+    [start(from, HOUR), end(from, HOUR)],
+    [start(from, MINUTE), end(from, MINUTE)],
+    [start(from, SECOND), last],
+  ];
+}
+
+function periodOf({ first, last }: Span): Period {
+  const holds = ({ ms }: Period): boolean => Math.floor(first / ms) === Math.floor(last / ms);
+  return holds(SECOND) ? SECOND : holds(MINUTE) ? MINUTE : HOUR;
+}
+
+function textOf(time: number, { length }: Period): string {
+  return isoTime(time).slice(0, length);
+}

@@ -1,0 +1,133 @@
+/**
+ * A block: samples of one append and one hour, in ascending order of time. It is the value of a key.
+ *
+ *   u8 format (1) · retention in seconds · count · first time · last time − first time · u8 digits · samples
+ *   sample: signed change of the gap to the sample before (not for the first one) · value
+ *   value:  digits 0–9: signed change of value × 10^digits.  255: the 8 bytes of a float, big-endian
+ *
+ * Numbers without a size are LEB128, signed ones after zigzag. So a regular measurement with a few
+ * decimals takes two or three bytes. Every value is read back with the bits that it had.
+ */
+import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
+
+export interface Sample {
+  readonly time_ms: number;
+  readonly value: number;
+}
+
+const FORMAT = 1;
+const SCALES = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
+const FLOATS = 255;
+/** The zigzag of a difference of two such integers is still exact. */
+const SCALED_MAX = 2 ** 50;
+const VARINT_BYTES_MAX = 8;
+const FLOAT = new DataView(new ArrayBuffer(8));
+
+/** `samples`: at least one, with ascending times. The retention is stored so that it is part of the block's digest. */
+export function encodeBlock(samples: readonly Sample[], retentionSeconds: number): Uint8Array {
+  const [first, last] = [samples[0]?.time_ms ?? 0, samples.at(-1)?.time_ms ?? 0];
+  const digits = SCALES.findIndex((scale) => samples.every(({ value }) => isExact(value, scale)));
+  const scale = SCALES[digits];
+  const writer = new ByteWriter(32 + 4 * samples.length).u8(FORMAT);
+  for (const each of [retentionSeconds, samples.length, first, last - first])
+    writeVarint(writer, each);
+  writer.u8(scale === undefined ? FLOATS : digits);
+  let [before, gap, scaled] = [first, 0, 0];
+  for (const { time_ms: time, value } of samples) {
+    if (time !== first) writeSigned(writer, time - before - gap);
+    gap = time - before;
+    before = time;
+    if (scale === undefined) {
+      FLOAT.setFloat64(0, value);
+      writer.u32(FLOAT.getUint32(0)).u32(FLOAT.getUint32(4));
+    } else {
+      const next = Math.round(value * scale);
+      writeSigned(writer, next - scaled);
+      scaled = next;
+    }
+  }
+  return writer.finish();
+}
+
+function isExact(value: number, scale: number): boolean {
+  // Why + 0: the sign of a zero would be lost.
+  const scaled = Math.round(value * scale) + 0;
+  return Math.abs(scaled) <= SCALED_MAX && Object.is(scaled / scale, value);
+}
+
+/** Moves over the samples of a block. Throws `DecodeError`. */
+export class BlockReader {
+  readonly first: number;
+  readonly last: number;
+  /** Of the present sample, after `next`. */
+  time = -1;
+  value = 0;
+  readonly #reader: ByteReader;
+  /** Undefined: floats. */
+  readonly #scale: number | undefined;
+  #left: number;
+  #gap = 0;
+  #scaled = 0;
+
+  constructor(bytes: Uint8Array) {
+    const reader = (this.#reader = new ByteReader(bytes));
+    if (reader.u8() !== FORMAT) throw new DecodeError('an unknown format');
+    readVarint(reader);
+    this.#left = readVarint(reader);
+    this.first = readVarint(reader);
+    this.last = this.first + readVarint(reader);
+    const digits = reader.u8();
+    this.#scale = SCALES[digits];
+    if (this.#scale === undefined && digits !== FLOATS) throw new DecodeError('unknown digits');
+  }
+
+  /** False at the end. */
+  next(): boolean {
+    const reader = this.#reader;
+    if (this.#left === 0) {
+      if (this.time !== this.last) throw new DecodeError('the last sample is missing');
+      reader.end();
+      return false;
+    }
+    this.#left -= 1;
+    if (this.time < 0) this.time = this.first;
+    else {
+      this.#gap += readSigned(reader);
+      this.time += this.#gap;
+      if (this.#gap < 1 || this.time > this.last) throw new DecodeError('times out of order');
+    }
+    if (this.#scale !== undefined) this.value = (this.#scaled += readSigned(reader)) / this.#scale;
+    else {
+      FLOAT.setUint32(0, reader.u32());
+      FLOAT.setUint32(4, reader.u32());
+      this.value = FLOAT.getFloat64(0);
+      if (!Number.isFinite(this.value)) throw new DecodeError('a value is not finite');
+    }
+    return true;
+  }
+}
+
+function writeSigned(writer: ByteWriter, value: number): void {
+  writeVarint(writer, value < 0 ? -2 * value - 1 : 2 * value);
+}
+
+function readSigned(reader: ByteReader): number {
+  const zigzag = readVarint(reader);
+  return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
+}
+
+function writeVarint(writer: ByteWriter, value: number): void {
+  let rest = value;
+  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) writer.u8(0x80 + (rest % 0x80));
+  writer.u8(rest);
+}
+
+function readVarint(reader: ByteReader): number {
+  let value = 0;
+  for (let n = 0, scale = 1; n < VARINT_BYTES_MAX; n++, scale *= 0x80) {
+    const byte = reader.u8();
+    value += (byte & 0x7f) * scale;
+    if (byte < 0x80) return value;
+  }
+  throw new DecodeError('a number without an end');
+}

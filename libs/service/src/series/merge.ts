@@ -1,0 +1,102 @@
+/**
+ * Merges blocks into one ascending sequence of samples. Of samples with the same time, that of the
+ * latest revision stays. Blocks are decoded as they are read, and dropped at their end.
+ */
+import { failure, FailureException } from '@kvstore/contract';
+import { DecodeError } from '@kvstore/std';
+import type { BlockReader } from './block.ts';
+
+export interface Block {
+  readonly key: string;
+  readonly revision: number;
+  readonly bytes: number;
+  readonly samples: BlockReader;
+}
+
+/** Of the blocks whose periods overlap. */
+const HELD_BYTES_MAX = 32 * 1024 * 1024;
+/** What the objects of a block take. */
+const BLOCK_BYTES = 640;
+
+export class Merge {
+  /** Of the present sample, after `next`. */
+  time = -1;
+  value = 0;
+  /** Samples that were decoded, also those that are left out. The caller may reset it. */
+  work = 0;
+  /** A binary heap. The first block has the earliest sample. */
+  readonly #heap: Block[] = [];
+  #heldBytes = 0;
+
+  /** Takes the samples of the block from `from` on. Throws `FailureException`. */
+  add(block: Block, from: number): void {
+    do if (!this.#advance(block)) return;
+    while (block.samples.time < from);
+    this.#heldBytes += block.bytes + BLOCK_BYTES;
+    if (this.#heldBytes > HELD_BYTES_MAX) throw tooManyBlocks(block.key);
+    const heap = this.#heap;
+    let at = heap.length;
+    for (let parent = (at - 1) >> 1; at > 0; at = parent, parent = (at - 1) >> 1) {
+      if (!isBefore(block, heap[parent] as Block)) break;
+      heap[at] = heap[parent] as Block;
+    }
+    heap[at] = block;
+  }
+
+  /** Moves to the next sample before `end`. False if there is none. Throws `FailureException`. */
+  next(end: number): boolean {
+    const heap = this.#heap;
+    for (let block = heap[0]; block !== undefined && block.samples.time < end; block = heap[0]) {
+      const { time, value } = block.samples;
+      if (this.#advance(block)) this.#sink(block);
+      else {
+        this.#heldBytes -= block.bytes + BLOCK_BYTES;
+        const last = heap.pop() as Block;
+        if (last !== block) this.#sink(last);
+      }
+      if (time === this.time) continue;
+      this.time = time;
+      this.value = value;
+      return true;
+    }
+    return false;
+  }
+
+  /** Puts the block in place of the first one, and restores the order. */
+  #sink(block: Block): void {
+    const heap = this.#heap;
+    let at = 0;
+    for (let child = 1; child < heap.length; at = child, child = 2 * at + 1) {
+      if (child + 1 < heap.length && isBefore(heap[child + 1] as Block, heap[child] as Block))
+        child++;
+      if (!isBefore(heap[child] as Block, block)) break;
+      heap[at] = heap[child] as Block;
+    }
+    heap[at] = block;
+  }
+
+  #advance({ key, samples }: Block): boolean {
+    this.work += 1;
+    try {
+      return samples.next();
+    } catch (error) {
+      throw error instanceof DecodeError ? foreignKey(key) : error;
+    }
+  }
+}
+
+function isBefore(a: Block, b: Block): boolean {
+  return (a.samples.time - b.samples.time || b.revision - a.revision) < 0;
+}
+
+export function foreignKey(key: string): FailureException {
+  const what = `The key ${JSON.stringify(key)} is among those of the series, but no append has written this value`;
+  const detail = `${what}. Put its former value back, or delete it.`;
+  return new FailureException(failure('CONDITION_FAILED', detail, { extra: { key } }));
+}
+
+function tooManyBlocks(key: string): FailureException {
+  const what = `More than ${HELD_BYTES_MAX} bytes of appends overlap in time at the key ${JSON.stringify(key)}`;
+  const detail = `${what}. Read a shorter range, and let each append cover less time.`;
+  return new FailureException(failure('CONDITION_FAILED', detail));
+}
