@@ -1,110 +1,21 @@
-/**
- * Time and memory of `du` and of an aggregate on one node, at a tenth of `--keys` and at all of them,
- * and how long a GET takes meanwhile.
- */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { KvClient } from '@kvstore/client';
-import { untilRest } from './measure/measurement.ts';
-import { memory } from './measure/process-usage.ts';
-import { median, round } from './measure/statistics.ts';
-import { parseOptions, positiveInteger } from './options.ts';
-import { machine } from './report/machine.ts';
-import { cell, printTable, progress } from './report/table.ts';
-import { startKvstoreNode } from './systems/kvstore-node.ts';
-import { Teardown } from './teardown.ts';
+/** Time and memory of `du` and of an aggregate: see `scans.ts`. */
+import { benchScans, fill, type Workload } from './scans.ts';
 
-const BATCH = 1_000;
-const IN_FLIGHT = 4;
-const PROBE_EVERY_MS = 5;
-
-/** Each returns the number of keys that it has counted. */
-const SCANS: Readonly<Record<string, (kv: KvClient) => Promise<number>>> = {
+const scans: Workload['scans'] = {
   du: async (kv) => (await kv.usage('order/')).keys,
   'du --keys': async (kv) => (await kv.usage('order/', { delimiter: '' })).keys,
   aggregate: async (kv) =>
     (await kv.aggregate('order/', { field: '/total', groupBy: '/shop' })).count,
 };
 
-export async function benchAnalytics(args: readonly string[]): Promise<unknown> {
-  const given = parseOptions(args, {
-    keys: { type: 'string', default: '1000000' },
-    rounds: { type: 'string', default: '3' },
-  });
-  const most = positiveInteger('keys', given.keys, 8);
-  const rounds = positiveInteger('rounds', given.rounds);
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const node = await startKvstoreNode(directory, undefined, teardown);
-    const kv = new KvClient((await node.endpoints()).http, { timeout: '60s' });
-    const pid = node.processes()[0]?.pid as number;
-    const results = [];
-    let filled = 0;
-    for (const keys of [Math.ceil(most / 10), most]) {
-      progress(`putting ${keys} keys`);
-      await fill(kv, filled, (filled = keys));
-      await untilRest(node, 0);
-      for (const [name, scan] of Object.entries(SCANS)) {
-        results.push({ name, keys, ...(await measure(kv, pid, scan, keys, rounds)) });
-      }
-    }
-    printTable(
-      ['scan', 'keys', 'median ms', 'µs a key', 'MB before', 'MB at most', 'slowest GET ms'],
-      results.map(({ name, ...figures }) => [
-        name,
-        ...Object.values(figures).map((it) => cell(it)),
-      ]),
-    );
-    return { benchmark: 'analytics', machine: machine(directory), results };
-  } finally {
-    await teardown.run();
-  }
-}
+const entry = (n: number) => ({
+  key: `order/${n % 100}/${n}`,
+  value: JSON.stringify({ id: n, shop: `shop-${n % 20}`, total: (n % 9_999) / 100, paid: true }),
+});
 
-async function fill(kv: KvClient, from: number, to: number): Promise<void> {
-  let next = from;
-  const entry = (n: number) => ({
-    key: `order/${n % 100}/${n}`,
-    value: JSON.stringify({ id: n, shop: `shop-${n % 20}`, total: (n % 9_999) / 100, paid: true }),
+export function benchAnalytics(args: readonly string[]): Promise<unknown> {
+  return benchScans('analytics', args, {
+    scans,
+    prepare: (kv, keys, before) => fill(kv, before, keys, entry),
   });
-  const worker = async (): Promise<void> => {
-    while (next < to) {
-      const entries = Array.from({ length: Math.min(BATCH, to - next) }, () => entry(next++));
-      await kv.call('BatchPut', { entries });
-    }
-  };
-  await Promise.all(Array.from({ length: IN_FLIGHT }, worker));
-}
-
-/** Memory is the resident size of the node, with its caches. Throws unless every key was counted. */
-async function measure(
-  kv: KvClient,
-  pid: number,
-  scan: (kv: KvClient) => Promise<number>,
-  keys: number,
-  rounds: number,
-) {
-  const beforeMB = memory(pid).residentMB;
-  let [mostMB, slowestGetMs] = [beforeMB, 0];
-  const times: number[] = [];
-  const probing = (async () => {
-    for (; times.length < rounds; await sleep(PROBE_EVERY_MS)) {
-      const start = performance.now();
-      await kv.get('order/0/0');
-      slowestGetMs = Math.max(slowestGetMs, round(performance.now() - start, 1));
-      mostMB = Math.max(mostMB, memory(pid).residentMB);
-    }
-  })();
-  // After a failed scan, it ends with the node.
-  probing.catch(() => undefined);
-  while (times.length < rounds) {
-    const start = performance.now();
-    const counted = await scan(kv);
-    if (counted !== keys) throw new Error(`${counted} of ${keys} keys were counted`);
-    times.push(performance.now() - start);
-  }
-  await probing;
-  const medianMs = round(median(times), 1);
-  const microsPerKey = round((1_000 * medianMs) / keys, 2);
-  return { medianMs, microsPerKey, beforeMB, mostMB, slowestGetMs };
 }

@@ -6,6 +6,7 @@ import { benchCold } from './cold.ts';
 import { benchCompare } from './compare.ts';
 import { benchCount } from './count.ts';
 import { benchEngine } from './engine.ts';
+import { benchGraphs } from './graphs.ts';
 import { benchIdle } from './idle.ts';
 import { benchIndexes } from './indexes.ts';
 import { benchLog } from './log.ts';
@@ -30,6 +31,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   count: benchCount,
   indexes: benchIndexes,
   analytics: benchAnalytics,
+  graphs: benchGraphs,
   series: benchSeries,
   watch: benchWatch,
   sinks: benchSinks,
