@@ -40,6 +40,13 @@ class Client(unittest.TestCase):
     def setUp(self):
         self.kv = KvClient([GONE, ADDRESS]).namespace(f'python-{uuid.uuid4().hex[:8]}')
 
+    def test_only_the_retry_of_a_write_that_may_have_been_applied_says_its_age(self):
+        gateways = self.kv._api.gateways
+        errors = [KvError('NOT_PRIMARY', '', True), KvError('COMMIT_UNKNOWN', ''), KvError('INVALID_ARGUMENT', '')]
+        with patch.object(gateways, '_try', side_effect=errors) as tries, self.assertRaises(KvError):
+            self.kv.put('k', 'v')
+        self.assertEqual(['kv-retry-age' in each.args[2] for each in tries.call_args_list], [False, False, True])
+
     def test_a_full_namespace_refuses_small_and_large_values(self):
         name = f'python-{uuid.uuid4().hex[:8]}'
         origin = ADDRESS if '://' in ADDRESS else f'http://{ADDRESS}'

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"kvstore/kvstorepb"
 )
@@ -241,10 +242,17 @@ func (c *Client) call(
 		ctx, cancel = context.WithTimeout(ctx, defaultTimeout)
 		defer cancel()
 	}
-	mayBeApplied := false
+	// When the first try began that may have been applied. Later ones say their age, because regions do not share
+	// idempotency keys: one that was promoted since then refuses the write.
+	var unknownSince time.Time
 	for pause := pauseMin; ; pause = longer(pause) {
 		api, gateway := c.gateways.pick()
 		tryContext, cancel := context.WithTimeout(ctx, c.gateways.timeOfTry(ctx))
+		triedAt := time.Now()
+		if !unknownSince.IsZero() {
+			age := strconv.FormatInt(triedAt.Sub(unknownSince).Milliseconds()+1, 10)
+			tryContext = metadata.AppendToOutgoingContext(tryContext, "kv-retry-age", age)
+		}
 		err := errorOf(try(tryContext, api))
 		cancel()
 		if err == nil {
@@ -257,13 +265,15 @@ func (c *Client) call(
 			return err
 		}
 		c.gateways.failed(gateway)
-		mayBeApplied = mayBeApplied || (writes && err.isUnknown)
+		if writes && err.isUnknown && unknownSince.IsZero() {
+			unknownSince = triedAt
+		}
 		select {
 		case <-time.After(pause):
 			continue
 		case <-ctx.Done():
 		}
-		if mayBeApplied {
+		if !unknownSince.IsZero() {
 			return &Error{Code: "COMMIT_UNKNOWN", Message: "it may have been applied; at last: " + err.Message}
 		}
 		return err

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/metadata"
+
 	"kvstore/kvstorepb"
 )
 
@@ -53,6 +55,19 @@ func TestValuesComeBack(t *testing.T) {
 	}
 	if entries["text"].Tags["of"] != "test" || len(entries) != 3 {
 		t.Error(entries)
+	}
+}
+
+func TestRetryOfUnknownWriteSaysItsAge(t *testing.T) {
+	answers := []error{&Error{Code: "NOT_PRIMARY"}, &Error{Code: "UNAVAILABLE", isUnknown: true}, nil}
+	var ages []int
+	must(t, connect(t).call(context.Background(), true, func(ctx context.Context, _ kvstorepb.KVStoreClient) error {
+		sent, _ := metadata.FromOutgoingContext(ctx)
+		ages = append(ages, len(sent.Get("kv-retry-age")))
+		return answers[len(ages)-1]
+	}))
+	if len(ages) != 3 || ages[0]+ages[1] != 0 || ages[2] != 1 {
+		t.Error(ages)
 	}
 }
 

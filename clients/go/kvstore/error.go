@@ -45,7 +45,7 @@ func (e *Error) Is(other error) bool {
 // Retryable says that the same call may succeed later.
 func (e *Error) Retryable() bool {
 	switch e.Code {
-	case "NO_LEADER", "UNAVAILABLE", "OVERLOADED", "RATE_LIMITED", "DEADLINE_EXCEEDED", "COMMIT_UNKNOWN":
+	case "NO_LEADER", "NOT_PRIMARY", "UNAVAILABLE", "OVERLOADED", "RATE_LIMITED", "DEADLINE_EXCEEDED", "COMMIT_UNKNOWN":
 		return true
 	}
 	return false

@@ -16,7 +16,7 @@ from ._errors import KvError
 from ._gateways import Gateways
 
 # The result of a batch item has only a code. These are worth a retry.
-_TRANSIENT = {'RATE_LIMITED', 'OVERLOADED', 'NO_LEADER', 'UNAVAILABLE', 'DEADLINE_EXCEEDED', 'COMMIT_UNKNOWN'}
+_TRANSIENT = {'RATE_LIMITED', 'OVERLOADED', 'NO_LEADER', 'NOT_PRIMARY', 'UNAVAILABLE', 'DEADLINE_EXCEEDED', 'COMMIT_UNKNOWN'}
 _BATCH_PAUSE = 0.1
 
 
@@ -46,12 +46,15 @@ class Api:
     def batch(self, operation: str, fields: Mapping[str, Any]) -> list[dict[str, Any]]:
         """The results of the items. The whole batch is retried while one of them may still succeed."""
         once = {} if operation == 'get' else self._idempotency_key()
-        ends_at = time.monotonic() + self.timeout
+        began = time.monotonic()
+        ends_at = began + self.timeout
+        unknown_since = None
         while True:
             left = ends_at - time.monotonic()
-            results: list[dict[str, Any]] = self._post(f'/batch/{operation}', fields, once, left, 0)['results']
+            results: list[dict[str, Any]] = self._post(f'/batch/{operation}', fields, once, left, 0, unknown_since)['results']
             if time.monotonic() + 2 * _BATCH_PAUSE >= ends_at or all(each.get('code') not in _TRANSIENT for each in results):
                 return results
+            unknown_since = began if once else None
             time.sleep(_BATCH_PAUSE)
 
     def complete(self, stored: dict[str, Any]) -> Entry:
@@ -72,10 +75,18 @@ class Api:
                 return parse_entry(stored, data)
         raise KvError('REVISION_COMPACTED', f"the value of {stored['key']!r} is no longer kept")
 
-    def _post(self, path: str, fields: Mapping[str, Any], headers: dict[str, str], timeout: float, waits: float) -> Any:
+    def _post(
+        self,
+        path: str,
+        fields: Mapping[str, Any],
+        headers: dict[str, str],
+        timeout: float,
+        waits: float,
+        unknown_since: Optional[float] = None,
+    ) -> Any:
         body = json.dumps({'namespace': self.namespace, **_given(fields)}).encode()
         headers = {'content-type': 'application/json', **headers}
-        return json.loads(self.gateways.ask('POST', path, headers, body, timeout, waits)[1])
+        return json.loads(self.gateways.ask('POST', path, headers, body, timeout, waits, unknown_since)[1])
 
     def _ask(
         self, method: str, path: str, query: Mapping[str, Any], headers: dict[str, str], data: Optional[bytes]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import http.client
 import json
+import math
 import os
 import re
 import ssl
@@ -52,24 +53,38 @@ class Gateways:
         return Gateways, ([url.geturl() for url in self._urls], self._token, self._tls)
 
     def ask(
-        self, method: str, path: str, headers: dict[str, Any], body: Optional[bytes], timeout: float, waits: float = 0
+        self,
+        method: str,
+        path: str,
+        headers: dict[str, Any],
+        body: Optional[bytes],
+        timeout: float,
+        waits: float = 0,
+        unknown_since: Optional[float] = None,
     ) -> tuple[http.client.HTTPResponse, bytes]:
-        """Retries for `timeout` seconds. `waits` is how much longer the store may hold back its answer."""
+        """Retries for `timeout` seconds. `waits` is how much longer the store may hold back its answer.
+
+        `unknown_since` is when the first try began that may have been applied. Later ones say their age, because regions
+        do not share idempotency keys: one that was promoted since then refuses the write.
+        """
         writes = 'idempotency-key' in headers
         ends_at = time.monotonic() + timeout + waits + len(body or b'') // _BYTES_PER_SECOND
-        may_be_applied = False
         pause = _PAUSE_MIN
         while True:
-            left = max(ends_at - time.monotonic(), 0.001)
+            tried_at = time.monotonic()
+            left = max(ends_at - tried_at, 0.001)
+            if unknown_since is not None:
+                headers = {**headers, 'kv-retry-age': str(math.ceil((tried_at - unknown_since) * 1000))}
             try:
                 return self._try(method, path, headers, body, left, waits)
             except KvError as error:
                 is_unknown = error.code == 'COMMIT_UNKNOWN'
                 if not (error.retryable or is_unknown):
                     raise
-                may_be_applied = may_be_applied or (writes and is_unknown)
+                if writes and is_unknown and unknown_since is None:
+                    unknown_since = tried_at
                 if time.monotonic() + pause >= ends_at:
-                    if may_be_applied and not is_unknown:
+                    if unknown_since is not None and not is_unknown:
                         message = f'it may have been applied; at last: {error}'
                         raise KvError('COMMIT_UNKNOWN', message) from error
                     raise

@@ -113,6 +113,7 @@ const RETRYABLE: ReadonlySet<unknown> = new Set([
   'RATE_LIMITED',
   'OVERLOADED',
   'NO_LEADER',
+  'NOT_PRIMARY',
   'UNAVAILABLE',
   'DEADLINE_EXCEEDED',
 ]);

@@ -4,6 +4,7 @@ import { type Asked, type Scripted, ScriptedStore } from './scripted-store.ts';
 
 const WRITTEN = { key: 'a', version: 1, revision: 7 };
 const NO_LEADER = { status: 503, code: 'NO_LEADER' };
+const NOT_PRIMARY = { status: 503, code: 'NOT_PRIMARY' };
 
 const stores: ScriptedStore[] = [];
 afterEach(() => {
@@ -107,6 +108,37 @@ test('what may have been applied is not called refused later', async () => {
   const store = await storeThat((_asked, count) => (count === 0 ? 'drop' : NO_LEADER));
   const error = await errorOf(new KvClient(store.address).put('a', 'x', { timeout: '300ms' }));
   expect(error.code).toBe('COMMIT_UNKNOWN');
+});
+
+test('only the retry of a write that may have been applied says its age', async () => {
+  const answers: Scripted[] = [NO_LEADER, 'hang', NO_LEADER];
+  const answer = (): Scripted => answers.shift() ?? WRITTEN;
+  const asked: Asked[] = [];
+  const both = await Promise.all(
+    [0, 1].map(() => storeThat((each) => (asked.push(each), answer()))),
+  );
+  const kv = new KvClient(
+    both.map(({ address }) => address),
+    { timeout: '3s' },
+  );
+  await kv.put('a', 'x');
+  const ages = asked.map(({ headers }) => headers['kv-retry-age']);
+  expect(ages.slice(0, 2)).toEqual([undefined, undefined]);
+  // It counts from the start of the try that got no answer.
+  expect(ages.slice(2).map((age) => Number(age) >= 500)).toEqual([true, true]);
+});
+
+test('calls go to the region that is primary, and follow when that changes', async () => {
+  let primary = 1;
+  const regions = await Promise.all(
+    [0, 1].map((region) => storeThat(() => (region === primary ? WRITTEN : NOT_PRIMARY))),
+  );
+  const kv = new KvClient(regions.map(({ address }) => address));
+  for (let i = 0; i < 5; i++) await kv.put('a', 'x');
+  expect(regions.map(({ asked }) => asked.length)).toEqual([1, 5]);
+  primary = 0;
+  for (let i = 0; i < 5; i++) await kv.put('a', 'x');
+  expect(regions.map(({ asked }) => asked.length)).toEqual([6, 6]);
 });
 
 test('a read whose answers are lost is refused with the reason', async () => {

@@ -50,7 +50,9 @@ export class ScriptedStore {
     if (answer === 'hang') return;
     if (answer === 'drop') return void request.socket.destroy();
     if ('status' in answer && 'code' in answer) {
-      const retryable = ['NO_LEADER', 'OVERLOADED', 'UNAVAILABLE'].includes(String(answer.code));
+      const retryable = ['NO_LEADER', 'NOT_PRIMARY', 'OVERLOADED', 'UNAVAILABLE'].includes(
+        String(answer.code),
+      );
       const problem = { ...answer, detail: `${String(answer.code)}, says the test`, retryable };
       response.writeHead(Number(answer.status), { 'content-type': 'application/problem+json' });
       response.end(JSON.stringify(problem));

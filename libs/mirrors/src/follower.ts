@@ -37,6 +37,8 @@ export class Follower {
   #state: MirrorState | undefined;
   /** When the turn or the step of the state was first seen. */
   #sinceMs = 0;
+  /** When this gateway saw the role change. */
+  #changedMs: number | undefined;
   #askedMs = -Infinity;
   #turn: Turn | undefined;
   #work: Promise<void> | undefined;
@@ -96,6 +98,14 @@ export class Follower {
     return `the edge has no copy yet. ${this.#problem || (this.#state?.problem ?? '')}`.trim();
   }
 
+  /** For how long the store has had its role. The wall clock counts only for a change before this gateway started. */
+  msInRole({ changedAt }: MirrorState): number {
+    if (this.#state?.changedAt !== changedAt) return 0;
+    return this.#changedMs === undefined
+      ? Date.now() - changedAt
+      : performance.now() - this.#changedMs;
+  }
+
   /** Adds what only this gateway knows. */
   withProblem(state: MirrorState): MirrorState {
     return this.#problem === '' ? state : { ...state, problem: this.#problem };
@@ -139,6 +149,8 @@ export class Follower {
   #see(state: MirrorState): void {
     const before = this.#state;
     this.#state = state;
+    if (before !== undefined && before.changedAt !== state.changedAt)
+      this.#changedMs = performance.now();
     if (before?.turn !== state.turn || before.step !== state.step)
       this.#sinceMs = performance.now();
     if (before?.role !== state.role)

@@ -32,6 +32,7 @@ import {
   type RequestMonitor,
 } from './monitoring/request-monitor.ts';
 import { handlers } from './operations/handlers.ts';
+import { checkingRetries } from './operations/mirrors.ts';
 import type {
   Call,
   Handler,
@@ -99,7 +100,9 @@ export class Calls {
     label = name.toLowerCase(),
   ): Endpoint<C, Answer> {
     const { monitor } = this.#parts;
-    const handler = handlers[name] as Handler<Name>;
+    const { mirror } = this.#parts.identity;
+    const plain = handlers[name] as Handler<Name>;
+    const handler = mirror === undefined ? plain : checkingRetries(name, plain);
     const audit = this.#parts.audit?.operation(protocol, name === 'ListAll' ? 'List' : name);
     const route = { name, handler, codec, monitor: monitor.operation(protocol, label), audit };
     const run: Endpoint<C, Answer> =
@@ -109,7 +112,6 @@ export class Calls {
             isTraceable(call)
               ? this.#traced(call, (trace) => this.#run(route, call, trace))
               : this.#run(route, call, undefined);
-    const { mirror } = this.#parts.identity;
     if (mirror === undefined) return run;
     return (call) => {
       const { ageMs } = mirror.follower;

@@ -48,6 +48,10 @@ export class GrpcCall implements TraceableCall {
     return this.#call.metadata.get(name);
   }
 
+  get retryAge(): string | undefined {
+    return this.field('kv-retry-age');
+  }
+
   hasLeft(): boolean {
     return this.#call.cancelled;
   }

@@ -40,6 +40,10 @@ export class HttpCall implements TraceableCall {
     return this.socket.destroyed;
   }
 
+  get retryAge(): string | undefined {
+    return this.field('kv-retry-age');
+  }
+
   setMirrorAge(seconds: number): void {
     this.reply.raw.setHeader('kv-mirror-age', seconds);
   }

@@ -75,6 +75,11 @@ export class Endpoints {
     endpoint.pauseMs = Math.min(Math.max(endpoint.pauseMs * 2, PAUSE_MIN_MS), PAUSE_MAX_MS);
     endpoint.restsUntil = nowMs() + endpoint.pauseMs;
   }
+
+  /** Its region is not the primary. That seldom changes, so every other gateway is tried before it. */
+  notPrimary(endpoint: Endpoint): void {
+    endpoint.restsUntil = nowMs() + PAUSE_MAX_MS;
+  }
 }
 
 /** `host:port` is enough. */

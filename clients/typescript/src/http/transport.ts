@@ -1,6 +1,7 @@
 /**
  * Requests that are tried again, at another gateway where there is one, until they are answered or their time is over.
- * Retrying is safe: a write has an idempotency key, under which it is applied once.
+ * Retrying is safe: a write has an idempotency key, under which it is applied once. Regions do not share these keys. So the
+ * retry of a write that may have been applied says its age, and a region that was promoted since then refuses it.
  */
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { type Duration, millisecondsOf } from '../duration.ts';
@@ -109,7 +110,8 @@ export class Transport {
     const endsAt = nowMs() + timeoutMs;
     if (sendMs(asked) > 0) this.#progress(sendMs(asked));
     const hasOthers = this.endpoints.all.length > 1;
-    let mayBeApplied = false;
+    /** When the first try began that may have been applied. */
+    let unknownSince: number | undefined;
     let pauseMs = PAUSE_MIN_MS;
     let endpoint: Endpoint | undefined;
     for (;;) {
@@ -117,9 +119,13 @@ export class Transport {
       const tryMs =
         retry && hasOthers ? Math.min(leftMs, Math.max(leftMs / SHARE_OF_TRY, TRY_MIN_MS)) : leftMs;
       endpoint = this.endpoints.pick(endpoint);
+      const triedAt = nowMs();
       try {
-        const authorized = { ...call, headers: await this.#headersOf(call, options) };
-        const answer = await this.#try(endpoint, authorized, tryMs, signal);
+        const headers = await this.#headersOf(call, options);
+        if (unknownSince !== undefined) {
+          headers['kv-retry-age'] = String(Math.ceil(nowMs() - unknownSince));
+        }
+        const answer = await this.#try(endpoint, { ...call, headers }, tryMs, signal);
         const result = readAnswer(read, answer, endpoint);
         this.#progress();
         return result;
@@ -127,12 +133,14 @@ export class Transport {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
         const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
-        mayBeApplied ||= isUnknown;
+        if (isUnknown) unknownSince ??= triedAt;
         if (!thrown.retryable && !isUnknown) this.#progress();
-        const waitMs = Math.max(pauseMs * (0.5 + Math.random()), retryAfterMs(thrown));
+        const isElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
+        const askedMs = isElsewhere ? 0 : retryAfterMs(thrown);
+        const waitMs = Math.max(pauseMs * (0.5 + Math.random()), askedMs);
         const isLast = nowMs() + waitMs >= endsAt;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
-          throw mayBeApplied && thrown.retryable ? unknownAfter(thrown) : thrown;
+          throw unknownSince !== undefined && thrown.retryable ? unknownAfter(thrown) : thrown;
         }
         await sleep(waitMs, signal);
         pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS);
@@ -207,7 +215,8 @@ export class Transport {
       return answer;
     } catch (thrown) {
       if (thrown instanceof KvError) {
-        if (thrown.retryable) this.endpoints.failed(endpoint);
+        if (thrown.code === 'NOT_PRIMARY') this.endpoints.notPrimary(endpoint);
+        else if (thrown.retryable) this.endpoints.failed(endpoint);
         throw thrown;
       }
       this.endpoints.failed(endpoint);

@@ -126,9 +126,14 @@ export class WatchSocket {
     });
     socket.addEventListener('message', ({ data }) => {
       if (socket !== this.#socket) return;
+      const message = JSON.parse(String(data)) as Message;
+      if (message.code === 'NOT_PRIMARY') {
+        this.#endpoints.notPrimary(endpoint);
+        return this.#reopen();
+      }
       this.#pauseMs = PAUSE_MIN_MS;
       this.#expect(socket);
-      this.#take(JSON.parse(String(data)) as Message);
+      this.#take(message);
     });
     // Why nothing for `error`: `close` follows it.
     socket.addEventListener('close', ({ code }) => {
@@ -154,9 +159,13 @@ export class WatchSocket {
   }
 
   #lost(endpoint: Endpoint, isRefused: boolean): void {
-    this.#abandon();
     this.#endpoints.failed(endpoint);
     if (isRefused) this.#pauseMs = Math.max(this.#pauseMs, 1_000);
+    this.#reopen();
+  }
+
+  #reopen(): void {
+    this.#abandon();
     const pauseMs = this.#pauseMs * (0.5 + Math.random());
     this.#pauseMs = Math.min(this.#pauseMs * 2, PAUSE_MAX_MS);
     this.#timer = setTimeout(() => {

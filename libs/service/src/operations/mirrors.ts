@@ -1,5 +1,6 @@
 /** The operations of mirrors. Their code is loaded with the first request. */
-import type { Handlers } from './operation.ts';
+import { ADMINISTRATIVE } from '../monitoring/operation-kinds.ts';
+import type { Handler, HandlerName, Handlers } from './operation.ts';
 
 const mirrors = () => import('../mirrors/mirror-handlers.ts');
 
@@ -10,3 +11,19 @@ export const mirrorHandlers = {
   MirrorDemote: async (...call) => (await mirrors()).demoteStore(...call),
   MirrorRead: async (...call) => (await mirrors()).read(...call),
 } satisfies Pick<Handlers, Extract<keyof Handlers, `Mirror${string}`>>;
+
+/** Administrative operations say what shall be so, and may be repeated anywhere. */
+export function checkingRetries<Name extends HandlerName>(
+  name: Name,
+  handler: Handler<Name>,
+): Handler<Name> {
+  if (ADMINISTRATIVE.has(name.toLowerCase())) return handler;
+  return (request, context) => {
+    const { retryAge } = context.call;
+    if (retryAge === undefined) return handler(request, context);
+    return import('../mirrors/retry-age.ts').then(
+      async ({ refusalOfRetry }) =>
+        (await refusalOfRetry(retryAge, context)) ?? handler(request, context),
+    );
+  };
+}

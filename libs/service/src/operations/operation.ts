@@ -34,6 +34,8 @@ export interface Call extends RequestFacts {
   readonly arrivedMs: number;
   /** Time limit of the operation. It is read after `Codec.decode`, which may set it. */
   readonly timeoutMs: number;
+  /** `KV-Retry-Age`: milliseconds since the first try of a write that may have been applied. */
+  readonly retryAge?: string | undefined;
   /** Whether the client has gone and cannot receive the answer. */
   hasLeft(): boolean;
   /** Adds the age of a mirror's keys to the answer, if the protocol has a place for it. */

@@ -36,6 +36,7 @@ export const KEY_FIELDS = [
   'if-match',
   'if-none-match',
   'if-unmodified-since',
+  'kv-retry-age',
   'traceparent',
   'tracestate',
   'x-request-id',
@@ -170,6 +171,10 @@ export class HotExchange implements KeyExchange {
 
   hasLeft(): boolean {
     return this.socket.destroyed;
+  }
+
+  get retryAge(): string | undefined {
+    return this.field('kv-retry-age');
   }
 
   setMirrorAge(seconds: number): void {
