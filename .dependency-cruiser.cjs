@@ -11,6 +11,7 @@ const layers = [
   ['config', 'identity', 'metrics', 'tls', 'tracing'],
   ['process', 'audit', 'sinks'],
   ['mirrors'],
+  ['failover'],
   ['nest-kit', 'service'],
 ];
 const above = (layer) =>

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { MetricRegistry } from '@kvstore/metrics';
 import { eventually } from '@kvstore/testing';
 import { observeTls } from '../apps/gateway/src/tls/tls-metrics.ts';
+import { observeFailover } from '../libs/failover/src/metrics.ts';
 import { ClusterProcess } from '../test/support/cluster-process.ts';
 import { optionalFeatures, useOptionalFeatures } from '../test/support/optional-features.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';
@@ -46,17 +47,18 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
       metrics = scrapes.metrics;
       return metrics.every(({ name }) => scrapes.withSeries.has(name));
     });
-    return [...metrics, ...metricsOfTls()];
+    return [...metrics, ...otherMetrics()];
   } finally {
     await cluster.stop();
     directory.remove();
   }
 }
 
-/** Of gateways with TLS: the cluster has none. */
-function metricsOfTls(): readonly ServedMetric[] {
+/** Of gateways with TLS or a witness: the cluster has neither. */
+function otherMetrics(): readonly ServedMetric[] {
   const registry = new MetricRegistry();
   observeTls(registry, () => 0)('version');
+  observeFailover(registry, () => ({ isServing: true, isPeerOk: true, isWitnessOk: true }));
   return registry.families().map(({ name, kind, help, series }) => ({
     ...{ name, type: kind, help },
     labels: new Set(series.flatMap(({ labels }) => Object.keys(labels))),

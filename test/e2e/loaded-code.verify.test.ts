@@ -31,6 +31,7 @@ const LARGE = [
     'libs/audit',
     'libs/sinks',
     'libs/mirrors',
+    'libs/failover',
   ],
 ];
 

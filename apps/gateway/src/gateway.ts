@@ -139,6 +139,7 @@ export class Gateway {
     }
     this.#openGateways?.start();
     this.#options.identity.mirror?.follower.start();
+    this.#options.identity.failover?.start();
     this.#delivery = this.#options.sinks?.start(this.service.stores);
     return this;
   }
@@ -161,6 +162,7 @@ export class Gateway {
       this.http.close(graceMs),
       this.#grpc.close(graceMs),
       this.#delivery?.stop(),
+      this.#options.identity.failover?.stop(),
       this.#options.identity.mirror?.follower.stop(),
     ]);
     await this.service.stores.schemas.close();

@@ -4,7 +4,7 @@
  */
 import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { type Config, hasEncryption, mirrorFault } from '@kvstore/config';
+import { type Config, failoverFault, hasEncryption, mirrorFault } from '@kvstore/config';
 import { type Bus, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -57,8 +57,8 @@ export interface OpenedGateway {
 export async function openGateway(start: ServiceStart, host: GatewayHost): Promise<OpenedGateway> {
   const { config, memory, log, shutdown } = start;
   const { metrics, imports = [] } = host;
-  const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
-  const fault = mirrorFault(config);
+  const { cluster, group, gateway: name, incarnation, secret, lanes, clock, timers } = host.cluster;
+  const fault = mirrorFault(config) ?? failoverFault(config);
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   const isAlone = host.cluster.isAlone === true;
   const role = SenderRole.gateway;
@@ -110,6 +110,17 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
       health,
       isProtected,
     });
+  const failover =
+    mirror &&
+    config.failoverWitness &&
+    (await import('@kvstore/failover')).openFailover(config, {
+      client,
+      link: mirror.link,
+      metrics,
+      clock,
+      timers,
+      log,
+    });
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
     ...{ client, access, audit, sinks, tls, self, imports, metrics, health, log },
@@ -128,6 +139,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
       plainTraffic,
       ...host.identity,
       ...(mirror && { mirror }),
+      ...(failover && { failover }),
     },
     monitor: openRequestMonitor(start, metrics, name),
     authenticator,

@@ -509,6 +509,43 @@ export const configTable = {
   ),
   mirrorCertFile: mirrorRow('cert_file', path, 'A client certificate for the other store.'),
   mirrorKeyFile: mirrorRow('key_file', path, 'The private key of that certificate.'),
+  failoverWitness: failoverRow(
+    'witness',
+    gatewayUrls,
+    'Gateways of a third store. With it the standby takes over by itself. Set it on every gateway of both regions.',
+  ),
+  failoverLock: {
+    ...failoverRow(
+      'lock',
+      name,
+      'The key of the lock at the witness, in its namespace `default`. Each pair of regions needs its own.',
+    ),
+    default: 'failover',
+  },
+  failoverPromise: {
+    ...failoverRow(
+      'promise',
+      interval,
+      'How long a primary serves without a word from its standby or the witness, and how long it must be silent to be replaced.',
+    ),
+    default: '30s',
+  },
+  failoverWait: {
+    ...failoverRow(
+      'wait',
+      interval,
+      'How long the standby then waits before it serves: at least a quarter more than the promise.',
+    ),
+    default: '40s',
+  },
+  failoverTokenFile: failoverRow('token_file', path, 'File with the token for the witness.'),
+  failoverCaFile: failoverRow(
+    'ca_file',
+    path,
+    'The authorities of the certificates of the witness; unset: those of the system.',
+  ),
+  failoverCertFile: failoverRow('cert_file', path, 'A client certificate for the witness.'),
+  failoverKeyFile: failoverRow('key_file', path, 'The private key of that certificate.'),
   tracingEndpoint: {
     ...optionalRow(
       'tracing_endpoint',
@@ -944,6 +981,7 @@ type OptionalField =
   | 'followNamespace'
   | 'prefix'
   | `mirror${'Peer' | 'User' | `${'Token' | 'Password' | 'Ca' | 'Cert' | 'Key'}File`}`
+  | `failover${'Witness' | `${'Token' | 'Ca' | 'Cert' | 'Key'}File`}`
   | 'tracingEndpoint'
   | 'memoryLimit'
   | 'encryptionKeyFile'
@@ -1087,6 +1125,10 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, of:
 
 function mirrorRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
   return { ...optionalRow(`mirror_${name}`, type, doc), ...within('mirror', name) };
+}
+
+function failoverRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
+  return { ...optionalRow(`failover_${name}`, type, doc), ...within('failover', name) };
 }
 
 function copyRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {

@@ -49,6 +49,11 @@ const DEPENDENCIES: readonly Dependency[] = [
     isMet: ({ trustedProxies }) => trustedProxies !== undefined,
   },
   {
+    fields: fieldsOf('failover'),
+    needs: '--failover-witness',
+    isMet: ({ failoverWitness }) => failoverWitness !== undefined,
+  },
+  {
     fields: ['natsPassword'],
     needs: '--nats-user',
     isMet: ({ natsUser }) => natsUser !== undefined,

@@ -4,8 +4,8 @@
  */
 export { mirrorDocument } from './document.ts';
 export { Follower } from './follower.ts';
-export { type MirrorLink, openLink } from './link.ts';
+export { type MirrorLink, openLink, openPeer } from './link.ts';
 export { Peer } from './peer.ts';
-export { demote, follow, mirrorState, promote, switchOver } from './roles.ts';
+export { demote, follow, generationOf, mirrorState, promote, switchOver } from './roles.ts';
 export { heldCursor } from './source/hold.ts';
 export { readPage } from './source/read-page.ts';

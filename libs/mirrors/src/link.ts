@@ -15,57 +15,77 @@ export interface MirrorLink {
   readonly hasCredentials: boolean;
 }
 
+/** The options that say how to log in at another store. */
+export interface Login {
+  /** Their mapping in the configuration, for messages. */
+  readonly section: string;
+  readonly tokenFile: string | undefined;
+  readonly user?: string | undefined;
+  readonly passwordFile?: string | undefined;
+  readonly caFile: string | undefined;
+  readonly certFile: string | undefined;
+  readonly keyFile: string | undefined;
+}
+
 /** The configuration has `follow` or `mirror.peer`. Connects to nothing. Throws `StartError`. */
 export function openLink(config: Config): MirrorLink {
   const { follow, mirrorPeer, followNamespace = 'default', prefix = '' } = config;
   const [option, urls = []] = follow ? ['follow', follow] : ['mirror.peer', mirrorPeer];
+  const login = {
+    ...{ section: 'mirror', tokenFile: config.mirrorTokenFile, user: config.mirrorUser },
+    ...{ passwordFile: config.mirrorPasswordFile, caFile: config.mirrorCaFile },
+    ...{ certFile: config.mirrorCertFile, keyFile: config.mirrorKeyFile },
+  };
+  return {
+    peer: openPeer(option, urls, login),
+    edge: follow && { namespace: followNamespace, prefix },
+    hasCredentials: (login.tokenFile ?? login.passwordFile ?? login.certFile) !== undefined,
+  };
+}
+
+/** `option` has the addresses. Connects to nothing. Throws `StartError`. */
+export function openPeer(option: string, urls: readonly string[], login: Login): Peer {
   for (const url of urls) {
     const refusal = refusedAddress(url, ['https', 'http'], true);
     if (refusal !== undefined)
       refuse(`${option}: ${url} ${refusal}`, 'Name gateways of the other store.');
   }
-  const { authorization, cert, ca } = credentialsOf(config);
+  const { cert, ca } = credentialsOf(login);
   if ((cert ?? ca) !== undefined && !urls.every((url) => url.startsWith('https:'))) {
     refuse(
-      `the certificates under mirror have no effect, because ${option} has no TLS`,
+      `the certificates under ${login.section} have no effect, because ${option} has no TLS`,
       'Use https://.',
     );
   }
-  return {
-    peer: new Peer(urls, () => credentialsOf(config)),
-    edge: follow && { namespace: followNamespace, prefix },
-    hasCredentials: (authorization ?? cert) !== undefined,
-  };
+  return new Peer(urls, () => credentialsOf(login), login.section);
 }
 
-function credentialsOf(config: Config): Credentials {
-  const ca = pemOf('ca_file', config.mirrorCaFile);
-  const [cert, key] = [
-    pemOf('cert_file', config.mirrorCertFile),
-    pemOf('key_file', config.mirrorKeyFile),
-  ];
+function credentialsOf(login: Login): Credentials {
+  const { section } = login;
+  const ca = pemOf(`${section}.ca_file`, login.caFile);
+  const cert = pemOf(`${section}.cert_file`, login.certFile);
+  const key = pemOf(`${section}.key_file`, login.keyFile);
   try {
     if (cert !== undefined) createSecureContext({ cert, key });
   } catch (error) {
-    const cause = `mirror.cert_file and mirror.key_file cannot be used (${errorCode(error)})`;
+    const cause = `${section}.cert_file and ${section}.key_file cannot be used (${errorCode(error)})`;
     refuse(cause, 'Give a certificate and its own key.');
   }
-  return { ca, cert, key, authorization: authorizationOf(config) };
+  return { ca, cert, key, authorization: authorizationOf(login) };
 }
 
-function authorizationOf(config: Config): string | undefined {
-  const { mirrorTokenFile, mirrorUser, mirrorPasswordFile } = config;
-  if (mirrorPasswordFile !== undefined) {
-    const text = read('password_file', mirrorPasswordFile).toString();
+function authorizationOf({ section, tokenFile, user, passwordFile }: Login): string | undefined {
+  if (passwordFile !== undefined) {
+    const text = read(`${section}.password_file`, passwordFile).toString();
     const password = text.replace(/^\uFEFF/, '').replace(/\r?\n$/, '');
-    return `Basic ${Buffer.from(`${mirrorUser}:${password}`).toString('base64')}`;
+    return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
   }
   try {
-    return mirrorTokenFile && `Bearer ${tokensIn(read('token_file', mirrorTokenFile))[0]}`;
+    return tokenFile && `Bearer ${tokensIn(read(`${section}.token_file`, tokenFile))[0]}`;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     return refuse(
-      `mirror.token_file: ${error.message}`,
+      `${section}.token_file: ${error.message}`,
       'Write a token of the other store into it.',
     );
   }
@@ -74,14 +94,14 @@ function authorizationOf(config: Config): string | undefined {
 function pemOf(name: string, path: string | undefined): Buffer | undefined {
   const pem = path === undefined ? undefined : read(name, path);
   if (pem?.includes('-----BEGIN ') !== false) return pem;
-  return refuse(`mirror.${name}: ${path} is not in PEM`, 'Convert it with openssl.');
+  return refuse(`${name}: ${path} is not in PEM`, 'Convert it with openssl.');
 }
 
 function read(name: string, path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
-    const cause = `mirror.${name}: cannot read ${path} (${errorCode(error)})`;
+    const cause = `${name}: cannot read ${path} (${errorCode(error)})`;
     return refuse(cause, 'Check the path, and let the user of this process read it.');
   }
 }

@@ -28,11 +28,13 @@ const DETAIL_LENGTH_MAX = 600;
 export class Peer {
   readonly #urls: readonly string[];
   readonly #credentials: () => Credentials;
+  readonly #section: string;
   #at = 0;
   #connection: Connection | undefined;
 
-  /** `credentials` may throw. */
-  constructor(urls: readonly string[], credentials: () => Credentials) {
+  /** `credentials` may throw. `section`: where the configuration has them. */
+  constructor(urls: readonly string[], credentials: () => Credentials, section = 'mirror') {
+    this.#section = section;
     this.#urls = urls;
     this.#credentials = credentials;
   }
@@ -44,7 +46,7 @@ export class Peer {
   async call<Answer extends object>(
     method: 'GET' | 'POST',
     path: string,
-    fields: Readonly<Record<string, string | number | boolean | undefined>>,
+    fields: Readonly<Record<string, string | number | boolean | object | undefined>>,
     silenceMs: number,
     signal?: AbortSignal,
   ): Promise<Answer | Failure> {
@@ -52,7 +54,8 @@ export class Peer {
     const origin = this.#urls[at] as string;
     const url = new URL(`/api/v1${path}`, origin);
     for (const [name, value] of method === 'GET' ? Object.entries(fields) : []) {
-      if (value !== undefined && value !== '') url.searchParams.set(name, String(value));
+      if (typeof value === 'object' || value === undefined || value === '') continue;
+      url.searchParams.set(name, String(value));
     }
     url.search = url.search.replaceAll('+', '%20');
     let why: Failure;
@@ -60,7 +63,7 @@ export class Peer {
       const body = method === 'GET' ? undefined : JSON.stringify(fields);
       const { status, document } = await this.#exchange(url, body, silenceMs, signal);
       if (status === 200 && document !== undefined) return document as Answer;
-      why = failureOf(origin, status, document);
+      why = failureOf(origin, this.#section, status, document);
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
       why = failure('UNAVAILABLE', `${origin} cannot be reached: ${message || code}.`);
@@ -123,7 +126,12 @@ function objectIn(text: string): object | undefined {
   }
 }
 
-function failureOf(origin: string, status: number, document: object = {}): Failure {
+function failureOf(
+  origin: string,
+  section: string,
+  status: number,
+  document: object = {},
+): Failure {
   const { code: given, detail } = document as {
     readonly code?: unknown;
     readonly detail?: unknown;
@@ -143,7 +151,7 @@ function failureOf(origin: string, status: number, document: object = {}): Failu
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED'
     ? failure(
         'CONDITION_FAILED',
-        `${said} Check the credentials under \`mirror\` in the configuration.`,
+        `${said} Check the credentials under \`${section}\` in the configuration.`,
       )
     : failure(code, said);
 }

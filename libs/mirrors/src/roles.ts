@@ -33,6 +33,11 @@ const DRAIN_POLL_MS = 100;
 /** A standby that is further behind would keep both regions from writing for too long. */
 const SWITCH_AGE_MS_MAX = 10_000;
 
+/** A standby has a higher one than its source. */
+export function generationOf(at: number): number {
+  return Math.floor(at / REVISIONS_APART);
+}
+
 export async function mirrorState(
   client: Pick<KvClient, 'query'>,
   timeoutMs: number,

@@ -39,7 +39,7 @@ export class Service {
     this.monitor = monitor;
     this.audit = parts.audit;
     this.kv = new KvApi(client);
-    this.stores = new Stores(client, this.kv, access);
+    this.stores = new Stores(identity.failover?.client ?? client, this.kv, access);
     this.watches = new Watches(this.stores, authenticator, metrics, parts.audit);
     const restoreAccess = new RestoreAccess(parts);
     const { stores } = this;

@@ -213,7 +213,9 @@ test('every operation is recorded, and each change of the cluster before it runs
     await kv.call<OperationName>(name, JSON.parse(request) as object).catch(() => undefined);
   }
   const all = Map.groupBy(await entries(), ({ operation }) => operation);
-  for (const name of operationNames) {
+  // The other region asks for it every second.
+  expect(all.get('FailoverStatus')).toBeUndefined();
+  for (const name of operationNames.filter((each) => each !== 'FailoverStatus')) {
     const { needs, request } = rows[name];
     const isData = name === 'Namespaces' || needs[0]?.startsWith('kvstore:') === true;
     const isChange = !isData && !/List$|^WhoAmI$/.test(name) && !needs[0]?.endsWith(':read');

@@ -89,6 +89,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   SinkPause: { request: { name: 'none' }, needs: ['cluster:write'] },
   SinkResume: { request: { name: 'none' }, needs: ['cluster:write'] },
   SinkRemove: { request: { name: 'none' }, needs: ['cluster:write'] },
+  FailoverStatus: { request: {}, needs: ['cluster:read'] },
   MirrorStatus: { request: {}, needs: ['cluster:read'] },
   MirrorFollow: { request: {}, needs: ['cluster:write', 'cluster:access'] },
   MirrorPromote: { request: { force: true }, needs: ['cluster:write'] },

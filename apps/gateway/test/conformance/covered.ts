@@ -41,6 +41,7 @@ type Elsewhere =
   | 'HotKeys'
   | 'LeaderTransfer'
   | 'AuditAnchors'
+  | 'FailoverStatus'
   | 'Invite'
   | 'WhoAmI'
   | `${'Encryption' | 'Member' | 'Mirror' | 'Role' | 'User' | 'Limit'}${string}`;

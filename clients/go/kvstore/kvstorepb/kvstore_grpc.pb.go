@@ -226,6 +226,9 @@ type KVStoreClient interface {
 	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
 	// Example: {"force": true}
 	MirrorPromote(ctx context.Context, in *MirrorPromoteRequest, opts ...grpc.CallOption) (*MirrorPromoteResponse, error)
+	// Shows whether this gateway serves as the primary, and whether the other region and the witness answer.
+	// Example: {}
+	FailoverStatus(ctx context.Context, in *FailoverStatusRequest, opts ...grpc.CallOption) (*FailoverStatusResponse, error)
 	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
 	// Example: {"mirror": "3f9c2a71b04de"}
 	MirrorRead(ctx context.Context, in *MirrorReadRequest, opts ...grpc.CallOption) (*MirrorReadResponse, error)
@@ -858,6 +861,15 @@ func (c *kVStoreClient) MirrorPromote(ctx context.Context, in *MirrorPromoteRequ
 	return out, nil
 }
 
+func (c *kVStoreClient) FailoverStatus(ctx context.Context, in *FailoverStatusRequest, opts ...grpc.CallOption) (*FailoverStatusResponse, error) {
+	out := new(FailoverStatusResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/FailoverStatus", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) MirrorRead(ctx context.Context, in *MirrorReadRequest, opts ...grpc.CallOption) (*MirrorReadResponse, error) {
 	out := new(MirrorReadResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MirrorRead", in, out, opts...)
@@ -1278,6 +1290,9 @@ type KVStoreServer interface {
 	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
 	// Example: {"force": true}
 	MirrorPromote(context.Context, *MirrorPromoteRequest) (*MirrorPromoteResponse, error)
+	// Shows whether this gateway serves as the primary, and whether the other region and the witness answer.
+	// Example: {}
+	FailoverStatus(context.Context, *FailoverStatusRequest) (*FailoverStatusResponse, error)
 	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
 	// Example: {"mirror": "3f9c2a71b04de"}
 	MirrorRead(context.Context, *MirrorReadRequest) (*MirrorReadResponse, error)
@@ -1535,6 +1550,9 @@ func (UnimplementedKVStoreServer) MirrorDemote(context.Context, *MirrorDemoteReq
 }
 func (UnimplementedKVStoreServer) MirrorPromote(context.Context, *MirrorPromoteRequest) (*MirrorPromoteResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MirrorPromote not implemented")
+}
+func (UnimplementedKVStoreServer) FailoverStatus(context.Context, *FailoverStatusRequest) (*FailoverStatusResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method FailoverStatus not implemented")
 }
 func (UnimplementedKVStoreServer) MirrorRead(context.Context, *MirrorReadRequest) (*MirrorReadResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MirrorRead not implemented")
@@ -2665,6 +2683,24 @@ func _KVStore_MirrorPromote_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_FailoverStatus_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FailoverStatusRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).FailoverStatus(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/FailoverStatus",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).FailoverStatus(ctx, req.(*FailoverStatusRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_MirrorRead_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(MirrorReadRequest)
 	if err := dec(in); err != nil {
@@ -3310,6 +3346,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "MirrorPromote",
 			Handler:    _KVStore_MirrorPromote_Handler,
+		},
+		{
+			MethodName: "FailoverStatus",
+			Handler:    _KVStore_FailoverStatus_Handler,
 		},
 		{
 			MethodName: "MirrorRead",

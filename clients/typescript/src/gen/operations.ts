@@ -1075,6 +1075,8 @@ export interface StatusResponse {
   readonly quotas?: readonly Quota[];
   /** Unset unless the gateway has `mirror.peer` or `follow`. */
   readonly mirror?: Mirror;
+  /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
+  readonly failover?: string;
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -1260,6 +1262,35 @@ export interface MirrorDemoteRequest {
 
 export interface MirrorDemoteResponse {
   readonly mirror?: Mirror;
+}
+
+export interface FailoverStatusRequest {}
+
+export interface FailoverStatusResponse {
+  /** False: this gateway has no `failover.witness`, and the other fields are unset. */
+  readonly enabled?: boolean;
+  /** This gateway holds a promise that its region is the primary. */
+  readonly serving?: boolean;
+  /** "ok", or what is wrong with the other region. */
+  readonly peer?: string;
+  /** "ok", or why the witness cannot decide a failover. */
+  readonly witness?: string;
+  /** "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete. */
+  readonly role?: string;
+  /** "new", "taking-over", "established" (it may serve) or "yielded" (it never serves again). */
+  readonly phase?: string;
+  /** The first 13 digits of the id of this cluster, and of the one that it follows or has followed. */
+  readonly cluster?: string;
+  readonly source?: string;
+  /** A standby has a higher one than its source. */
+  readonly generation?: number;
+  /** The random name of the two regions, and the times with which they were paired. */
+  readonly pair?: string;
+  readonly promise_ms?: number;
+  readonly wait_ms?: number;
+  /** The id of the lock that this region accepts, and how many it has accepted. */
+  readonly lock?: string;
+  readonly lock_serial?: number;
 }
 
 export interface MirrorReadRequest {
@@ -2145,6 +2176,8 @@ export interface Operations {
   readonly MirrorDemote: { readonly request: MirrorDemoteRequest; readonly reply: MirrorDemoteResponse };
   /** Makes a standby the primary. It demotes its source first, and waits until all writes are copied. */
   readonly MirrorPromote: { readonly request: MirrorPromoteRequest; readonly reply: MirrorPromoteResponse };
+  /** Shows whether this gateway serves as the primary, and whether the other region and the witness answer. */
+  readonly FailoverStatus: { readonly request: FailoverStatusRequest; readonly reply: FailoverStatusResponse };
   /** Reads the next page for a mirror. Stores call it; programs use `Changes`. */
   readonly MirrorRead: { readonly request: MirrorReadRequest; readonly reply: MirrorReadResponse };
   /** Lists the members of the cluster. */
@@ -2271,6 +2304,7 @@ export const routes = {
   MirrorFollow: {"method":"POST","path":"/api/v1/admin/mirror/follow","body":"*","answer":"mirror","once":false,"namespaced":false},
   MirrorDemote: {"method":"POST","path":"/api/v1/admin/mirror/demote","body":"*","answer":"mirror","once":false,"namespaced":false},
   MirrorPromote: {"method":"POST","path":"/api/v1/admin/mirror/promote","body":"*","answer":"mirror","once":false,"namespaced":false},
+  FailoverStatus: {"method":"GET","path":"/api/v1/admin/failover","body":"","answer":"","once":false,"namespaced":false},
   MirrorRead: {"method":"GET","path":"/api/v1/mirror/page","body":"","answer":"","once":false,"namespaced":false},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},

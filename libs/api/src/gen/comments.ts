@@ -61,6 +61,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "MirrorFollow": "Makes this store a standby of `mirror.peer`. It answers at once, and copies in the background. CONDITION_FAILED if it has writes that the peer lacks, or if the peer is this store or a mirror.",
     "MirrorDemote": "Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and its standby.",
     "MirrorPromote": "Makes a standby the primary. It demotes its source first, and waits until all writes are copied.",
+    "FailoverStatus": "Shows whether this gateway serves as the primary, and whether the other region and the witness answer.",
     "MirrorRead": "Reads the next page for a mirror. Stores call it; programs use `Changes`.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
@@ -308,6 +309,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.plain_traffic": "What this gateway and the members send beyond their machine without encryption, one sentence each.",
     "StatusResponse.quotas": "The 20 quotas of which most is used, the fullest first.",
     "StatusResponse.mirror": "Unset unless the gateway has `mirror.peer` or `follow`.",
+    "StatusResponse.failover": "Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`.",
     "Schema": "The limits of a namespace, and its usage. History does not count.",
     "Schema.version": "1, 2, 3…",
     "Schema.oldest_version": "The oldest version that is kept.",
@@ -368,6 +370,16 @@ export const declarationTexts = (): DeclarationTexts => ({
     "MirrorPromoteRequest.force": "Does not ask the source: for one that is lost. Its last writes may be missing.",
     "MirrorPromoteRequest.incomplete": "With force: even within a copy of all keys.",
     "MirrorDemoteRequest.if_cluster": "Only if this is the cluster with these first 13 digits. Empty: any.",
+    "FailoverStatusResponse.enabled": "False: this gateway has no `failover.witness`, and the other fields are unset.",
+    "FailoverStatusResponse.serving": "This gateway holds a promise that its region is the primary.",
+    "FailoverStatusResponse.peer": "\"ok\", or what is wrong with the other region.",
+    "FailoverStatusResponse.witness": "\"ok\", or why the witness cannot decide a failover.",
+    "FailoverStatusResponse.role": "\"primary\", \"demoted\", \"standby\", or \"copying\": a standby whose first copy is not complete.",
+    "FailoverStatusResponse.phase": "\"new\", \"taking-over\", \"established\" (it may serve) or \"yielded\" (it never serves again).",
+    "FailoverStatusResponse.cluster": "The first 13 digits of the id of this cluster, and of the one that it follows or has followed.",
+    "FailoverStatusResponse.generation": "A standby has a higher one than its source.",
+    "FailoverStatusResponse.pair": "The random name of the two regions, and the times with which they were paired.",
+    "FailoverStatusResponse.lock": "The id of the lock that this region accepts, and how many it has accepted.",
     "MirrorReadRequest.mirror": "The first 13 digits of the id of the cluster that asks.",
     "MirrorReadRequest.source": "The source that it expects. Empty: the answer only says who this is.",
     "MirrorReadRequest.only_namespace": "The range of an edge. Both empty: a standby, which also gets users and definitions.",
@@ -911,6 +923,9 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "force": true
       }
+    ],
+    "FailoverStatus": [
+      {}
     ],
     "MirrorRead": [
       {

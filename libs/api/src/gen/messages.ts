@@ -1079,6 +1079,8 @@ export interface StatusResponse {
   readonly quotas: readonly Quota[];
   /** Unset unless the gateway has `mirror.peer` or `follow`. */
   readonly mirror: Mirror | undefined;
+  /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
+  readonly failover: string | undefined;
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -1262,6 +1264,35 @@ export interface MirrorDemoteRequest {
 
 export interface MirrorDemoteResponse {
   readonly mirror: Mirror | undefined;
+}
+
+export type FailoverStatusRequest = Readonly<Record<never, never>>;
+
+export interface FailoverStatusResponse {
+  /** False: this gateway has no `failover.witness`, and the other fields are unset. */
+  readonly enabled: boolean;
+  /** This gateway holds a promise that its region is the primary. */
+  readonly serving: boolean | undefined;
+  /** "ok", or what is wrong with the other region. */
+  readonly peer: string | undefined;
+  /** "ok", or why the witness cannot decide a failover. */
+  readonly witness: string | undefined;
+  /** "primary", "demoted", "standby", or "copying": a standby whose first copy is not complete. */
+  readonly role: string | undefined;
+  /** "new", "taking-over", "established" (it may serve) or "yielded" (it never serves again). */
+  readonly phase: string | undefined;
+  /** The first 13 digits of the id of this cluster, and of the one that it follows or has followed. */
+  readonly cluster: string | undefined;
+  readonly source: string | undefined;
+  /** A standby has a higher one than its source. */
+  readonly generation: number | undefined;
+  /** The random name of the two regions, and the times with which they were paired. */
+  readonly pair: string | undefined;
+  readonly promise_ms: number | undefined;
+  readonly wait_ms: number | undefined;
+  /** The id of the lock that this region accepts, and how many it has accepted. */
+  readonly lock: string | undefined;
+  readonly lock_serial: number | undefined;
 }
 
 export interface MirrorReadRequest {

@@ -711,6 +711,7 @@ const StatusResponse = message('StatusResponse', [
   ['plain_traffic', 15, 'text', 'list'],
   ['quotas', 16, Quota, 'list'],
   ['mirror', 20, Mirror, 'optional'],
+  ['failover', 21, 'text', 'optional'],
 ]);
 const Schema = message('Schema', [
   ['namespace', 1, 'text', 'one'],
@@ -825,6 +826,23 @@ const MirrorDemoteRequest = message('MirrorDemoteRequest', [
 ]);
 const MirrorDemoteResponse = message('MirrorDemoteResponse', [
   ['mirror', 1, Mirror, 'optional'],
+]);
+const FailoverStatusRequest = message('FailoverStatusRequest', []);
+const FailoverStatusResponse = message('FailoverStatusResponse', [
+  ['enabled', 1, 'bool', 'one'],
+  ['serving', 2, 'bool', 'optional'],
+  ['peer', 3, 'text', 'optional'],
+  ['witness', 4, 'text', 'optional'],
+  ['role', 5, 'text', 'optional'],
+  ['phase', 6, 'text', 'optional'],
+  ['cluster', 7, 'text', 'optional'],
+  ['source', 8, 'text', 'optional'],
+  ['generation', 9, 'uint64', 'optional'],
+  ['pair', 10, 'text', 'optional'],
+  ['promise_ms', 11, 'uint64', 'optional'],
+  ['wait_ms', 12, 'uint64', 'optional'],
+  ['lock', 13, 'text', 'optional'],
+  ['lock_serial', 14, 'uint64', 'optional'],
 ]);
 const MirrorReadRequest = message('MirrorReadRequest', [
   ['mirror', 1, 'text', 'required'],
@@ -1788,6 +1806,14 @@ export const operations = {
     request: MirrorPromoteRequest,
     reply: MirrorPromoteResponse,
   } as Operation<messages.MirrorPromoteRequest, messages.MirrorPromoteResponse>,
+  /** Shows whether this gateway serves as the primary, and whether the other region and the witness answer. */
+  FailoverStatus: {
+    name: 'FailoverStatus',
+    path: '/kvstore.v1.KVStore/FailoverStatus',
+    routes: [{"method":"GET","path":"/api/v1/admin/failover","body":"","answer":""}],
+    request: FailoverStatusRequest,
+    reply: FailoverStatusResponse,
+  } as Operation<messages.FailoverStatusRequest, messages.FailoverStatusResponse>,
   /** Reads the next page for a mirror. Stores call it; programs use `Changes`. */
   MirrorRead: {
     name: 'MirrorRead',

@@ -33,6 +33,9 @@ export function plainAtGateway(
   }));
   const peers = config.follow ?? config.mirrorPeer ?? [];
   const mirror = peers.flatMap((url) => plainOverHttp('the mirror', url));
+  mirror.push(
+    ...(config.failoverWitness ?? []).flatMap((url) => plainOverHttp('the lock of failover', url)),
+  );
   return [...ports, ...plainOverHttp('traces', tracingEndpoint), ...mirror, ...audit, ...sinks];
 }
 

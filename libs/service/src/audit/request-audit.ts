@@ -54,7 +54,8 @@ export class RequestAudit {
     const route = declared && operationOf(declared).routes[0];
     const isAdministrative = route?.path.startsWith('/api/v1/admin/') === true || name === 'WhoAmI';
     const kind = isAdministrative ? 'admin_operations' : 'data_access';
-    const event = this.log.events.has(kind) ? kind : undefined;
+    // Every gateway of the other region asks for it once a second.
+    const event = this.log.events.has(kind) && name !== 'FailoverStatus' ? kind : undefined;
     const isRead = route?.method === 'GET' || name === 'SchemaCheck';
     const isChange = event === 'admin_operations' && !isRead;
     const operation = { protocol, name, event, isAdministrative, isChange } as const;

@@ -6,6 +6,7 @@ import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
 import { deleteRange } from './delete-range.ts';
 import { encryptionHandlers } from './encryption.ts';
+import { failoverStatus } from './failover.ts';
 import { history } from './history.ts';
 import { indexHandlers } from './indexes.ts';
 import { invite } from './invite.ts';
@@ -58,6 +59,7 @@ export const handlers: Handlers = {
   Traverse: async (...call) => (await import('../graphs/traverse.ts')).traverse(...call),
   ...sinkHandlers,
   ...mirrorHandlers,
+  FailoverStatus: failoverStatus,
   ...memberHandlers,
   Invite: invite,
   ...encryptionHandlers,

@@ -20,6 +20,7 @@ export const status: Handler<'Status'> = async (_request, { kv, identity, timeou
     open_gateways: open,
     backups: backups ?? null,
     mirror: identity.mirror?.follower.document ?? null,
+    failover: identity.failover?.summary ?? null,
     plain_traffic: [
       ...(identity.plainTraffic ?? []).map((what) => `${identity.gateway}: ${what}`),
       ...nodes.flatMap(({ node, consensus }) =>

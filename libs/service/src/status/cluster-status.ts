@@ -3,6 +3,7 @@
  * is null.
  */
 import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
+import type { Failover } from '@kvstore/failover';
 import type { Follower, MirrorLink } from '@kvstore/mirrors';
 import type { NodeId } from '@kvstore/std';
 import type { Failure } from '@kvstore/contract';
@@ -24,6 +25,8 @@ export interface GatewayIdentity {
   readonly addresses?: () => Promise<NodeAddresses>;
   /** Absent: it knows no other store. */
   readonly mirror?: { readonly link: MirrorLink; readonly follower: Follower };
+  /** Absent: it has no witness. */
+  readonly failover?: Failover;
   /** Absent: this process cannot let other nodes in. */
   readonly invite?: () => Promise<Invitation | Failure>;
   /** Absent: the backup service is no part of the nodes of this cluster. */

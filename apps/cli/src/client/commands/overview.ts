@@ -49,6 +49,7 @@ export function statusRow(reply: Status): Row {
     }),
     ...(reply.plain_traffic?.length && { not_encrypted: reply.plain_traffic.join('; ') }),
     ...(reply.mirror && { mirror: mirrorLine(reply.mirror) }),
+    ...(reply.failover && { failover: reply.failover }),
     leader: leader || 'none, so nothing is written',
     healthy: `${healthy.length} of ${members.length} members`,
     ...(reply.backups && { backups: backupsOf(reply.backups) }),

@@ -1,0 +1,16 @@
+import type { Peer } from '@kvstore/mirrors';
+
+/** One request to another store: POST with `body`, else GET. Rejects with an error whose message is for the operator. */
+export async function ask(
+  peer: Peer,
+  path: string,
+  timeoutMs: number,
+  body?: Readonly<Record<string, object>>,
+): Promise<object> {
+  // The first limit is for silence, and the second one for an answer that never ends.
+  const signal = AbortSignal.timeout(2 * timeoutMs);
+  const answer = await peer.call(body ? 'POST' : 'GET', path, body ?? {}, timeoutMs, signal);
+  if ('kind' in answer && 'detail' in answer)
+    throw new Error(String(answer.detail).replace(/[.]$/, ''));
+  return answer;
+}

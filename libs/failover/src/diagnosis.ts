@@ -1,0 +1,42 @@
+/** What an operator is told about the peer, the witness and a gateway that does not serve. */
+import type { Answers, Region } from './facts.ts';
+import { isBound, isPromising } from './protocol.ts';
+
+/** Undefined: it is the other region of this pair, in a role that fits. */
+export function peerProblem(
+  region: Region,
+  peer: NonNullable<Answers['peer']>,
+): string | undefined {
+  const { pair } = region.state;
+  if (peer.source !== region.cluster && region.source !== peer.cluster) {
+    return 'neither region follows the other: make one the standby, and check mirror.peer';
+  }
+  if (pair === undefined || peer.state.pair === undefined) return 'the regions are not paired yet';
+  if (pair !== peer.state.pair)
+    return 'it belongs to another pair of regions: set the same failover.lock in both';
+  const isAlone = region.role === 'primary' && !isPromising(region, peer);
+  return isAlone ? 'it does not follow this region' : undefined;
+}
+
+/** Undefined: it can decide a failover. */
+export function witnessProblem(
+  { state }: Region,
+  lock: NonNullable<Answers['lock']>,
+): string | undefined {
+  if (lock === 'missing') return 'it has no lock: the primary creates one while it serves';
+  if (state.pair !== undefined && lock.pair !== state.pair) {
+    return 'its lock belongs to another pair of regions: set another failover.lock in both regions';
+  }
+  return isBound(state, lock) ? undefined : 'the regions have not both accepted its lock yet';
+}
+
+export function whyNotServing(region: Region | undefined): string {
+  if (region === undefined) return 'this gateway cannot read the state of its own region';
+  const { role, state } = region;
+  if (state.phase === 'yielded') return 'the other region has taken over';
+  if (state.phase === 'taking-over')
+    return 'this region is taking over, and waits until the other one has stopped';
+  if (role === 'demoted') return 'this region is demoted';
+  if (role !== 'primary') return 'this region is the standby';
+  return 'neither the other region nor the witness confirms that this region is the primary';
+}

@@ -1,0 +1,167 @@
+/** Runs the protocol in a gateway: a round every second by default, and what it shows in the log, the status and the metrics. */
+import { randomBytes } from 'node:crypto';
+import type { KvClient } from '@kvstore/cluster-client';
+import { type Failure, failure } from '@kvstore/contract';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { Peer } from '@kvstore/mirrors';
+import type { Clock, Timer, Timers } from '@kvstore/std';
+import { ask } from './ask.ts';
+import { peerProblem, whyNotServing, witnessProblem } from './diagnosis.ts';
+import type { Answers, FailoverTimes } from './facts.ts';
+import { FencedClient } from './fenced-client.ts';
+import type { Home } from './home.ts';
+import type { FailoverHealth } from './metrics.ts';
+import { Protocol, type Request } from './protocol.ts';
+import { decodeReport, encodeReport, type FailoverReply } from './report.ts';
+import type { Witness } from './witness.ts';
+
+export interface FailoverParts {
+  readonly times: FailoverTimes;
+  readonly home: Home;
+  readonly peer: Peer;
+  /** Of each request of a round. */
+  readonly timeoutMs: number;
+  readonly client: KvClient;
+  readonly witness: Witness;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: EventLog;
+}
+
+const ROUNDS_PER_PROMISE = 30;
+const NOT_ASKED = 'not asked yet';
+
+export class Failover {
+  /** For all requests of callers. */
+  readonly client: FencedClient;
+  readonly #parts: FailoverParts;
+  readonly #protocol: Protocol;
+  readonly #problems: Record<'peer' | 'witness', string | undefined> = {
+    peer: NOT_ASKED,
+    witness: NOT_ASKED,
+  };
+  #logged: string | undefined;
+  #timer: Timer | undefined;
+  #round: Promise<void> | undefined;
+  #isStopped = false;
+
+  constructor(parts: FailoverParts) {
+    this.#parts = parts;
+    this.client = new FencedClient(parts.client, () => this.refusal);
+    this.#protocol = new Protocol(parts.times, parts.clock, () => randomBytes(8).toString('hex'));
+  }
+
+  /** Undefined: this gateway holds a promise at this moment. */
+  get refusal(): Failure | undefined {
+    if (this.#protocol.isServing) return undefined;
+    const detail = `Not served here, because ${whyNotServing(this.#protocol.region)}.`;
+    return failure('NOT_PRIMARY', detail);
+  }
+
+  /** One line, as of the last round. */
+  get summary(): string {
+    const { isServing, region } = this.#protocol;
+    const own = isServing ? 'serving as the primary' : `not serving: ${whyNotServing(region)}`;
+    const others = Object.entries(this.#problems).map(
+      ([name, problem]) => `${name}: ${problem ?? 'ok'}`,
+    );
+    return [own, ...others].join('; ');
+  }
+
+  /** The other region takes this as a promise, so it reads the state again. */
+  async report(): Promise<FailoverReply | Failure> {
+    const region = await this.#parts.home.read();
+    if ('code' in region) return region;
+    const { peer = 'ok', witness = 'ok' } = this.#problems;
+    return { ...encodeReport({ ...region, isServing: this.#protocol.isServing }), peer, witness };
+  }
+
+  get health(): FailoverHealth {
+    const { peer, witness } = this.#problems;
+    const { isServing } = this.#protocol;
+    return { isServing, isPeerOk: peer === undefined, isWitnessOk: witness === undefined };
+  }
+
+  start(): void {
+    this.#round = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#parts.witness.close();
+    await this.#round;
+  }
+
+  async #run(): Promise<void> {
+    const { times, timers, log } = this.#parts;
+    const steps = this.#protocol.round();
+    for (let step = steps.next(); step.done !== true && !this.#isStopped;) {
+      step = steps.next(await this.#carryOut(step.value));
+    }
+    if (this.#isStopped) return;
+    const { refusal, summary } = this;
+    if (refusal !== undefined) this.client.endWatches(refusal);
+    if (summary !== this.#logged) {
+      const isWell = Object.values(this.#problems).every((problem) => problem === undefined);
+      log.event(isWell ? 'info' : 'warn', `failover: ${summary}`);
+      this.#logged = summary;
+    }
+    this.#timer = timers.after(times.promiseMs / ROUNDS_PER_PROMISE, () => {
+      this.#round = this.#run();
+    });
+  }
+
+  async #carryOut(request: Request): Promise<unknown> {
+    const { home, witness, log } = this.#parts;
+    switch (request.kind) {
+      case 'read': {
+        const region = await home.read();
+        return 'code' in region ? undefined : region;
+      }
+      case 'ask':
+        return this.#ask();
+      case 'store':
+        return home.store(...request.with);
+      case 'swap':
+        return witness.swap(...request.with).catch((error: Error) => {
+          this.#problems.witness = error.message;
+          return false;
+        });
+      case 'promote':
+      case 'demote': {
+        const why = await home[request.kind]();
+        if (why === undefined) log.event('warn', `failover: this region is ${request.kind}d`);
+        else
+          log.event('error', `failover: cannot ${request.kind} this region`, { cause: why.detail });
+        return why === undefined;
+      }
+    }
+  }
+
+  async #ask(): Promise<Answers> {
+    const { peer, witness, timeoutMs } = this.#parts;
+    const region = this.#protocol.region as NonNullable<Protocol['region']>;
+    const settled = async <Answer>(
+      name: 'peer' | 'witness',
+      asked: Promise<Answer>,
+      problemOf: (answer: Answer) => string | undefined,
+    ): Promise<Answer | undefined> => {
+      try {
+        const answer = await asked;
+        this.#problems[name] = problemOf(answer);
+        return answer;
+      } catch (error) {
+        this.#problems[name] = (error as Error).message;
+        return undefined;
+      }
+    };
+    const [report, lock] = await Promise.all([
+      settled('peer', ask(peer, '/admin/failover', timeoutMs).then(decodeReport), (it) =>
+        peerProblem(region, it),
+      ),
+      settled('witness', witness.read(), (it) => witnessProblem(region, it)),
+    ]);
+    return { peer: report, lock };
+  }
+}

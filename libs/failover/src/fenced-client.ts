@@ -1,0 +1,121 @@
+/**
+ * The cluster as callers may use it while failover is on.
+ *
+ * Invariant: a write is sent and acknowledged only within a promise, and so is a read of the present
+ * state. A watch ends within a round after the promise. What is about this cluster itself is always
+ * served, and so are reads that may be stale: `eventual` ones, those at a revision, and the change feed.
+ */
+import type { KvClient, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
+import { type Failure, failure } from '@kvstore/contract';
+import type { Query } from '@kvstore/state-machine';
+
+const UNFENCED: ReadonlySet<Query['kind']> = new Set([
+  'access',
+  'changes',
+  'chunk',
+  'definitions',
+  'mirror',
+  'retention',
+] as const);
+
+const LATE = failure(
+  'COMMIT_UNKNOWN',
+  'This region may have been replaced while the write was in progress. It may or may not be in the new primary.',
+);
+
+export class FencedClient implements KvClient {
+  readonly status: KvClient['status'];
+  readonly encryption: KvClient['encryption'];
+  readonly members: KvClient['members'];
+  readonly backups: KvClient['backups'];
+  readonly #client: KvClient;
+  readonly #refusal: () => Failure | undefined;
+  readonly #watches = new Set<(why: Failure) => void>();
+
+  /** `refusal` is undefined within a promise. */
+  constructor(client: KvClient, refusal: () => Failure | undefined) {
+    this.#client = client;
+    this.#refusal = refusal;
+    this.status = client.status.bind(client);
+    this.encryption = client.encryption.bind(client);
+    this.members = client.members.bind(client);
+    this.backups = client.backups.bind(client);
+  }
+
+  get notReady(): string | undefined {
+    return this.#client.notReady;
+  }
+
+  get featureLevel(): number {
+    return this.#client.featureLevel;
+  }
+
+  get upgradePending(): readonly string[] {
+    return this.#client.upgradePending;
+  }
+
+  readonly write: KvClient['write'] = async (request, timeoutMs, allowedBy) => {
+    const refusal = this.#refusal();
+    if (refusal !== undefined) return refusal;
+    const result = await this.#client.write(request, timeoutMs, allowedBy);
+    if (result.kind === 'failure' || this.#refusal() === undefined) return result;
+    return result.outcome.kind === 'rejected' ? (this.#refusal() ?? result) : LATE;
+  };
+
+  readonly get: KvClient['get'] = (request, timeoutMs) => {
+    const read = () => this.#client.get(request, timeoutMs);
+    const mayBeStale = request.consistency.kind === 'eventual' || request.atRevision !== undefined;
+    return mayBeStale ? read() : this.#fenced(read);
+  };
+
+  readonly query: KvClient['query'] = (query, options, timeoutMs) => {
+    const read = () => this.#client.query(query, options, timeoutMs);
+    const isOfPast = 'at' in query && query.at !== undefined;
+    const mayBeStale = options.consistency.kind === 'eventual' || isOfPast;
+    return mayBeStale || UNFENCED.has(query.kind) ? read() : this.#fenced(read);
+  };
+
+  watch(request: WatchRequest, sink: WatchSink): Watch {
+    const refusal = this.#refusal();
+    let watch: Watch | undefined;
+    const close = (): void => {
+      this.#watches.delete(end);
+      watch?.close();
+    };
+    const end = (why: Failure): void => {
+      if (!this.#watches.has(end)) return;
+      const delivered = watch?.delivered;
+      close();
+      sink.end(why, delivered);
+    };
+    this.#watches.add(end);
+    // Why later: the caller has no watch yet that the end could be about.
+    if (refusal !== undefined) queueMicrotask(() => end(refusal));
+    else {
+      watch = this.#client.watch(request, {
+        open: (revision) => sink.open(revision),
+        deliver: (revision) => sink.deliver(revision),
+        end: (why, delivered) => {
+          this.#watches.delete(end);
+          sink.end(why, delivered);
+        },
+      });
+    }
+    return {
+      get delivered() {
+        return watch?.delivered;
+      },
+      resume: () => watch?.resume(),
+      close,
+    };
+  }
+
+  endWatches(why: Failure): void {
+    for (const end of this.#watches) end(why);
+  }
+
+  async #fenced<Result>(read: () => Promise<Result>): Promise<Result | Failure> {
+    const result = this.#refusal() ?? (await read());
+    return this.#refusal() ?? result;
+  }
+}

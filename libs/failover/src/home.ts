@@ -1,0 +1,77 @@
+/**
+ * The own region: its role, which the mirror keeps, and its failover state, which is a stored definition
+ * in JSON. Each cluster, generation and key has its own, so a store that starts over begins with none.
+ */
+import { Definitions, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import type { Failure } from '@kvstore/contract';
+import { demote, generationOf, promote } from '@kvstore/mirrors';
+import type { DefinitionId } from '@kvstore/state-machine';
+import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { BLANK, type FailoverState, type Region } from './facts.ts';
+
+type Client = Pick<KvClient, 'query' | 'write'>;
+
+/** A standby neither copies nor refuses the definitions of kinds that begin with `region-`. */
+const KIND = 'region-failover';
+
+export class Home {
+  readonly #client: Client;
+  readonly #definitions: Definitions;
+  readonly #cluster: () => string;
+  readonly #key: string;
+  readonly #timeoutMs: number;
+
+  /** `cluster` is called only after the cluster has answered. */
+  constructor(client: Client, cluster: () => string, key: string, timeoutMs: number) {
+    this.#client = client;
+    this.#definitions = new Definitions(client, 'failover');
+    this.#cluster = cluster;
+    this.#key = key;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Why the role last: a store that has yielded counts as fenced only if it is demoted after that. */
+  async read(): Promise<Region | Failure> {
+    const all = await this.#definitions.list(KIND, this.#timeoutMs);
+    if ('code' in all) return all;
+    const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
+    if (mirror.kind === 'failure') return mirror;
+    const { role, copy, source } = mirror.result;
+    const [cluster, generation] = [this.#cluster(), generationOf(mirror.revision)];
+    const { name } = this.#idOf({ cluster, generation });
+    const found = all.find(({ id }) => id.name === name);
+    const isCopying = role === 'edge' || (role === 'standby' && copy !== undefined);
+    return {
+      ...{ cluster, source, generation, role: isCopying ? 'copying' : role },
+      state: found === undefined ? BLANK : (JSON.parse(decodeUtf8(found.body)) as FailoverState),
+      version: found?.version ?? 0,
+    };
+  }
+
+  /** The new version. Undefined: it was changed meanwhile, or the outcome is unknown. */
+  async store(region: Region, state: FailoverState): Promise<number | undefined> {
+    const body = encodeUtf8(JSON.stringify(state));
+    const done = await this.#definitions.set(
+      this.#idOf(region),
+      body,
+      region.version,
+      this.#timeoutMs,
+    );
+    return done.kind === 'failure' ? undefined : done.version;
+  }
+
+  /** Returns why not. */
+  async promote(): Promise<Failure | undefined> {
+    const done = await promote(this.#client, { kind: 'forced' }, this.#timeoutMs);
+    return 'code' in done ? done : undefined;
+  }
+
+  async demote(): Promise<Failure | undefined> {
+    const done = await demote(this.#client, this.#timeoutMs);
+    return 'code' in done ? done : undefined;
+  }
+
+  #idOf({ cluster, generation }: Pick<Region, 'cluster' | 'generation'>): DefinitionId {
+    return { kind: KIND, namespace: '', name: `${cluster}/${generation}/${this.#key}` };
+  }
+}

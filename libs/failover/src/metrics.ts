@@ -1,0 +1,23 @@
+import type { MetricRegistry } from '@kvstore/metrics';
+
+export interface FailoverHealth {
+  readonly isServing: boolean;
+  readonly isPeerOk: boolean;
+  readonly isWitnessOk: boolean;
+}
+
+export function observeFailover(metrics: MetricRegistry, read: () => FailoverHealth): void {
+  const gauge = (name: string, field: keyof FailoverHealth, help: string): void =>
+    metrics.gauge(`kvstore_gateway_failover_${name}`, help, () => Number(read()[field]));
+  gauge(
+    'serving',
+    'isServing',
+    '1 while the gateway holds a promise that its region is the primary.',
+  );
+  gauge('peer_ok', 'isPeerOk', '1 if the other region answers, in a role that fits.');
+  gauge(
+    'witness_ok',
+    'isWitnessOk',
+    '1 if the witness answers, and has the lock of these regions.',
+  );
+}

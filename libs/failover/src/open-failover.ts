@@ -1,0 +1,41 @@
+/** Makes the failover of a gateway from the configuration. */
+import type { KvClient } from '@kvstore/cluster-client';
+import type { Config } from '@kvstore/config';
+import type { MetricRegistry } from '@kvstore/metrics';
+import { type MirrorLink, openPeer } from '@kvstore/mirrors';
+import { clusterOf } from '@kvstore/sinks';
+import { Failover, type FailoverParts } from './failover.ts';
+import { Home } from './home.ts';
+import { observeFailover } from './metrics.ts';
+import { Witness } from './witness.ts';
+
+export interface GatewayParts extends Pick<FailoverParts, 'clock' | 'timers' | 'log'> {
+  readonly client: KvClient & Parameters<typeof clusterOf>[0];
+  readonly link: MirrorLink;
+  readonly metrics: MetricRegistry;
+}
+
+/** The configuration has `failover.witness`. Connects to nothing. Throws `StartError`. */
+export function openFailover(config: Config, { link, metrics, ...parts }: GatewayParts): Failover {
+  const { client } = parts;
+  const { failoverWitness: urls = [], failoverLock: key } = config;
+  const times = { promiseMs: config.failoverPromise, waitMs: config.failoverWait };
+  // A tenth of a promise, but not too short for a connection to another continent.
+  const timeoutMs = Math.floor(
+    Math.max(times.promiseMs / 10, Math.min(times.promiseMs / 3, 1_000)),
+  );
+  const witness = openPeer('failover.witness', urls, {
+    section: 'failover',
+    tokenFile: config.failoverTokenFile,
+    caFile: config.failoverCaFile,
+    certFile: config.failoverCertFile,
+    keyFile: config.failoverKeyFile,
+  });
+  const failover = new Failover({
+    ...{ ...parts, times, timeoutMs, peer: link.peer },
+    home: new Home(client, () => clusterOf(client), key, timeoutMs),
+    witness: new Witness(witness, key, timeoutMs),
+  });
+  observeFailover(metrics, () => failover.health);
+  return failover;
+}

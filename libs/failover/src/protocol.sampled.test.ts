@@ -1,0 +1,153 @@
+/** The protocol in the simulation: the regions never overlap, one serves again, and seeded bugs are caught. */
+import { readFileSync } from 'node:fs';
+import { amount, Dice, forSeeds, longTest } from '@kvstore/testing';
+import { transformSync } from 'esbuild';
+import { LINKS, runFaults, TRAPS } from './faults.test-support.ts';
+import { Protocol } from './protocol.ts';
+import { Store, World } from './simulation.test-support.ts';
+
+function armed(seed = 1): World {
+  const world = new World(new Dice(seed), Protocol);
+  world.run(20_000);
+  return world;
+}
+
+/** The generations that have acknowledged a write in the last seconds. */
+function serving({ acks, nowMs }: World): number[] {
+  return [...acks].flatMap(([generation, { lastMs }]) =>
+    nowMs - lastMs < 5_000 ? generation : [],
+  );
+}
+
+test('regions never overlap, and one serves when the faults end', async () => {
+  const seeds = amount(12, 1_000);
+  const primaries = { two: 0, three: 0 };
+  await forSeeds(seeds, (dice) => {
+    const world = new World(dice, Protocol);
+    if (runFaults(world, dice)) expect(serving(world)).toHaveLength(1);
+    if (world.acks.size >= 2) primaries.two++;
+    if (world.acks.size >= 3) primaries.three++;
+  });
+  expect(primaries.two).toBeGreaterThan(seeds / 2);
+  expect(primaries.three).toBeGreaterThan(seeds / 20);
+}, 170_000);
+
+function runTrap(dice: Dice, protocol: typeof Protocol): void {
+  const world = new World(dice, protocol);
+  world.run(15_000);
+  dice.pick(Object.values(TRAPS))(world, dice);
+  world.run(140_000);
+}
+
+test(
+  'regions do not overlap in the histories that catch the seeded bugs',
+  () => forSeeds(amount(40, 1_000), (dice) => runTrap(dice, Protocol)),
+  170_000,
+);
+
+// The bits are the cut links: primary–standby, primary–witness, standby–witness.
+test.each([
+  [0b001, [0]],
+  [0b010, [0]],
+  [0b100, [0]],
+  [0b110, [0]],
+  [0b101, [0]],
+  [0b011, [1]],
+  [0b111, []],
+])('with the links %d cut, the generations %j serve', (bits, expected) => {
+  const world = armed();
+  for (const [place, link] of LINKS.entries()) if ((bits >> place) & 1) world.cut(...link);
+  world.run(200_000);
+  expect(serving(world)).toEqual(expected);
+  world.cuts.clear();
+  world.run(200_000);
+  expect(serving(world)).toEqual(bits === 0b011 ? [1] : [0]);
+  expect(world.stores[0].role).toBe(bits === 0b011 ? 'demoted' : 'primary');
+});
+
+test('the standby serves within 90 s after the primary has died', () =>
+  forSeeds(amount(10, 200), (dice) => {
+    const world = armed(dice.below(1e6));
+    world.run(dice.below(10_000));
+    world.stores[0].isUp = false;
+    world.run(90_000);
+    expect(serving(world)).toEqual([1]);
+  }));
+
+test('a planned switchover does not wait, also without the witness', () => {
+  const world = armed();
+  world.cut(0, 'witness');
+  world.cut(1, 'witness');
+  world.stores[0].role = 'demoted';
+  world.stores[1].role = 'primary';
+  world.run(20_000);
+  expect(serving(world)).toEqual([1]);
+});
+
+test('a witness that is set up again empty decides a failover, also after a failback', () => {
+  const world = armed();
+  for (const [generation, site] of [
+    [1, 0],
+    [2, 1],
+  ] as const) {
+    world.locks.fill('missing');
+    world.run(20_000);
+    world.stores[site].isUp = false;
+    world.run(90_000);
+    expect(serving(world)).toEqual([generation]);
+    world.stores[site] = new Store(generation + 1, 'standby', world.stores[1 - site]);
+  }
+});
+
+test('a primary that comes back without its data is replaced', () => {
+  const world = armed();
+  world.stores[0] = new Store(0, 'primary');
+  for (const gateway of world.gateways.slice(0, 2)) world.restart(gateway);
+  world.run(10_000);
+  expect(serving(world)).toEqual([]);
+  world.run(80_000);
+  expect(serving(world)).toEqual([1]);
+});
+
+longTest().each([
+  ['a promise counts from its answer', '{ ...began, lastsMs }', '{ ...this.#now(), lastsMs }'],
+  [
+    'only the wall clock is checked',
+    'isWithin(this.#clock.monotonicMs() - since.monotonicMs) &&',
+    '',
+  ],
+  ['only the monotonic clock is checked', 'isWithin(this.#clock.wallMs() - since.wallMs)', 'true'],
+  ['the wait is too short', '< waitMs', '< waitMs / 2'],
+  [
+    'a gateway trusts its own times',
+    'Math.min(this.#times.promiseMs, state.times?.promiseMs ?? 0)',
+    'this.#times.promiseMs',
+  ],
+  [
+    'the wait runs on the wall clock',
+    '{ generation }: Region): number {\n    const nowMs = this.#clock.monotonicMs()',
+    '{ generation }: Region): number {\n    const nowMs = this.#clock.wallMs()',
+  ],
+  ['any lock counts as the bound one', 'lock.id === binding?.lock', 'binding !== undefined'],
+  ['a lock promises before it is confirmed', 'isConfirmed &&\n', '\n'],
+  [
+    'a promoted standby does not wait',
+    "region.role === 'primary' && hasYielded(region, peer)",
+    "region.role === 'primary'",
+  ],
+  ['a lock is confirmed before the standby has it', 'if (isCopied === true)', ''],
+])(
+  'the simulation catches it if %s',
+  async (_title, find, replacement) => {
+    const parts = readFileSync(new URL('protocol.ts', import.meta.url), 'utf8').split(find);
+    expect(parts).toHaveLength(2);
+    const { code } = transformSync(parts.join(replacement), { loader: 'ts' });
+    const mutant = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {
+      Protocol: typeof Protocol;
+    };
+    await expect(forSeeds(3_000, (dice) => runTrap(dice, mutant.Protocol))).rejects.toThrow(
+      'overlap',
+    );
+  },
+  170_000,
+);

@@ -1,0 +1,261 @@
+/**
+ * The failover protocol, as one gateway runs it. It does no IO and sets no timer: `round` yields
+ * requests, and its caller carries them out. Every gateway of both regions runs rounds; none leads.
+ *
+ * A promise is a linearizable read, at the peer or at the witness, which shows that no takeover has
+ * begun. It counts from before the read. A takeover changes both places, and then waits for longer
+ * than a promise lasts.
+ *
+ * Invariants
+ *   1. `isServing` is true only within a promise, by both clocks. Why both: the monotonic clock may
+ *      stand still while a machine is suspended, and the wall clock may jump.
+ *   2. A region is established only when the older primary is demoted for good, or when `waitMs` has
+ *      passed on a monotonic clock since the lock was taken and the phase was stored.
+ *   3. A primary accepts promises of a lock only while its standby can take no other lock.
+ *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a late
+ *      answer undoes nothing.
+ */
+import type { Clock } from '@kvstore/std';
+import type { Answers, FailoverState, FailoverTimes, Lock, Region, Report } from './facts.ts';
+
+/** Each may fail, and a change that has failed may still be applied later, once. */
+export interface Requests {
+  /** Linearizable. */
+  read(): Region | undefined;
+  /** Asks the peer and the witness. Both reads are linearizable. */
+  ask(): Answers;
+  /** Stores `state` if the version is still that of `region`. Returns the new version. */
+  store(region: Region, state: FailoverState): number | undefined;
+  /** Compare-and-set of the whole value at the witness. */
+  swap(from: Lock | 'missing', to: Lock): boolean;
+  promote(region: Region): boolean;
+  demote(region: Region): boolean;
+}
+
+export type Request = {
+  [Kind in keyof Requests]: { readonly kind: Kind; readonly with: Parameters<Requests[Kind]> };
+}[keyof Requests];
+
+/** The caller passes the result of each request to `next`. */
+export type Steps<Result = void> = Generator<Request, Result, unknown>;
+
+interface Moment {
+  readonly monotonicMs: number;
+  readonly wallMs: number;
+}
+
+const BEATS_PER_PROMISE = 6;
+
+export class Protocol {
+  /** As the last round has found them, for status and metrics. */
+  region: Region | undefined;
+  answers: Answers = { peer: undefined, lock: undefined };
+  readonly #times: FailoverTimes;
+  readonly #clock: Clock;
+  readonly #randomId: () => string;
+  #promise: (Moment & { readonly lastsMs: number }) | undefined;
+  /** The following are by the monotonic clock, and start again with the process. */
+  #wait: { readonly generation: number; readonly sinceMs: number } | undefined;
+  #silentSinceMs: number;
+  #beatSeenMs: number;
+
+  constructor(times: FailoverTimes, clock: Clock, randomId: () => string) {
+    this.#times = times;
+    this.#clock = clock;
+    this.#randomId = randomId;
+    this.#silentSinceMs = this.#beatSeenMs = clock.monotonicMs();
+  }
+
+  /** Checked before a request is carried out, and again before it is answered. */
+  get isServing(): boolean {
+    const since = this.#promise;
+    if (since === undefined) return false;
+    const isWithin = (ms: number): boolean => ms >= 0 && ms < since.lastsMs;
+    return (
+      isWithin(this.#clock.monotonicMs() - since.monotonicMs) &&
+      isWithin(this.#clock.wallMs() - since.wallMs)
+    );
+  }
+
+  /** Not while another round is in progress. */
+  *round(): Steps {
+    const began = this.#now();
+    const region = yield* request('read');
+    this.region = region;
+    if (region === undefined) return;
+    if (region.role !== 'primary' || region.state.phase === 'yielded') this.#promise = undefined;
+    if (region.state.phase === 'taking-over') this.#waitedMs(region);
+    else this.#wait = undefined;
+    const answers = yield* request('ask');
+    this.#observe(region, answers);
+    if (isSuperseded(region, answers)) return yield* this.#yield(region);
+    switch (region.state.phase) {
+      case 'new':
+        return yield* this.#prepare(region, answers);
+      case 'taking-over':
+        return yield* this.#takeOver(region, answers);
+      case 'established':
+        if (region.role === 'primary') yield* this.#serve(region, answers, began);
+        return;
+      case 'yielded':
+        return;
+    }
+  }
+
+  #now(): Moment {
+    return { monotonicMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
+  }
+
+  #observe({ state }: Region, answers: Answers): void {
+    const nowMs = this.#clock.monotonicMs();
+    const { peer, lock } = answers;
+    const before = this.answers.lock;
+    const isSame =
+      typeof lock === 'object' &&
+      typeof before === 'object' &&
+      lock.id === before.id &&
+      lock.beat === before.beat;
+    // Why also if the witness did not answer: it may be this region that was cut off.
+    if (!isSame) this.#silentSinceMs = this.#beatSeenMs = nowMs;
+    if (peer?.isServing === true && peer.state.pair === state.pair) this.#silentSinceMs = nowMs;
+    this.answers = answers;
+  }
+
+  *#yield(region: Region): Steps {
+    this.#promise = undefined;
+    const { state, role } = region;
+    if (state.phase !== 'yielded') yield* request('store', region, { ...state, phase: 'yielded' });
+    if (role === 'primary') yield* request('demote', region);
+  }
+
+  *#prepare(region: Region, { peer, lock }: Answers): Steps {
+    const { generation, role, state } = region;
+    const next = adopted(region, peer) ?? this.#founded(region, peer);
+    if (next !== undefined) return void (yield* request('store', region, next));
+    if (role === 'primary' && isPromising(region, peer)) {
+      return void (yield* request('store', region, { ...state, phase: 'established' }));
+    }
+    if (role === 'copying' || role === 'demoted') return;
+    if (!hasYielded(region, peer)) {
+      if (typeof lock !== 'object' || !isBound(state, lock)) return;
+      const isSilent = this.#clock.monotonicMs() - this.#silentSinceMs >= this.#times.promiseMs;
+      // A primary in this phase was promoted by an operator, and needs no silence.
+      if (lock.generation < generation && (isSilent || role === 'primary')) {
+        if (!(yield* request('swap', lock, { ...lock, generation }))) return;
+      } else if (lock.generation !== generation) return;
+    }
+    const version = yield* request('store', region, { ...state, phase: 'taking-over' });
+    if (version !== undefined) this.#waitedMs(region);
+  }
+
+  /** The first call for a generation starts the wait. */
+  #waitedMs({ generation }: Region): number {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#wait?.generation !== generation) this.#wait = { generation, sinceMs: nowMs };
+    return nowMs - this.#wait.sinceMs;
+  }
+
+  /** The first primary names the pair, once it has a standby that belongs to no other. */
+  #founded(region: Region, peer?: Report): FailoverState | undefined {
+    const { role, state } = region;
+    const isFirst = role === 'primary' && state.pair === undefined;
+    const isFree = peer !== undefined && follows(peer, region) && peer.state.pair === undefined;
+    return isFirst && isFree ? { ...state, pair: this.#randomId(), times: this.#times } : undefined;
+  }
+
+  *#takeOver(region: Region, { peer }: Answers): Steps {
+    // Why a standby waits in any case: meanwhile it may copy the last writes.
+    const isFenced = region.role === 'primary' && hasYielded(region, peer);
+    const waitMs = Math.max(this.#times.waitMs, region.state.times?.waitMs ?? 0);
+    if (this.#waitedMs(region) < waitMs && !isFenced) return;
+    if (region.role === 'standby' && !(yield* request('promote', region))) return;
+    yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
+  }
+
+  *#serve(region: Region, { peer, lock }: Answers, began: Moment): Steps {
+    const { generation, state } = region;
+    const { pair = '', binding, isConfirmed = false } = state;
+    const byPeer = isPromising(region, peer);
+    const byWitness =
+      isConfirmed &&
+      typeof lock === 'object' &&
+      isBound(state, lock) &&
+      lock.generation === generation;
+    const lastsMs = Math.min(this.#times.promiseMs, state.times?.promiseMs ?? 0);
+    if (byPeer || byWitness) this.#promise = { ...began, lastsMs };
+    if (lock === undefined || !this.isServing) return;
+    if (lock === 'missing') {
+      yield* request('swap', lock, { pair, id: this.#randomId(), generation, beat: 0 });
+    } else if (!isBound(state, lock)) {
+      if (!byPeer || lock.pair !== pair) return;
+      const next = { lock: lock.id, serial: (binding?.serial ?? 0) + 1 };
+      yield* request('store', region, { ...state, binding: next, isConfirmed: false });
+    } else if (!isConfirmed && byPeer) {
+      const isCopied = hasYielded(region, peer) || (peer && isSameBinding(peer.state, state));
+      if (isCopied === true) yield* request('store', region, { ...state, isConfirmed: true });
+    } else if (lock.generation < generation || this.#isBeatDue()) {
+      yield* request('swap', lock, { ...lock, generation, beat: lock.beat + 1 });
+    }
+  }
+
+  #isBeatDue(): boolean {
+    const sinceMs = this.#clock.monotonicMs() - this.#beatSeenMs;
+    return sinceMs >= this.#times.promiseMs / BEATS_PER_PROMISE;
+  }
+}
+
+function* request<Kind extends keyof Requests>(
+  kind: Kind,
+  ...given: Parameters<Requests[Kind]>
+): Steps<ReturnType<Requests[Kind]>> {
+  return (yield { kind, with: given } as Request) as ReturnType<Requests[Kind]>;
+}
+
+/** Whether the peer will not serve before it has waited for a promise of this moment to expire. */
+export function isPromising(region: Region, peer: Report | undefined): boolean {
+  if (!isPartner(region, peer)) return false;
+  const isWaiting = follows(peer, region) && peer.state.phase === 'new';
+  return isWaiting || hasYielded(region, peer);
+}
+
+export function isBound({ binding }: FailoverState, lock: Lock): boolean {
+  return lock.id === binding?.lock;
+}
+
+function isSameBinding({ binding: a }: FailoverState, { binding: b }: FailoverState): boolean {
+  return a?.lock === b?.lock && a?.serial === b?.serial;
+}
+
+function isPartner({ state }: Region, peer: Report | undefined): peer is Report {
+  return state.pair !== undefined && peer?.state.pair === state.pair;
+}
+
+function follows({ role, source, generation }: Report, region: Region): boolean {
+  const isMirror = role === 'standby' || role === 'copying';
+  return isMirror && source === region.cluster && generation > region.generation;
+}
+
+/** The apply of an older region refuses writes, so its promises need not expire. */
+function hasYielded(region: Region, peer: Report | undefined): boolean {
+  if (!isPartner(region, peer) || peer.generation >= region.generation) return false;
+  return peer.state.phase === 'yielded' && peer.role === 'demoted';
+}
+
+function isSuperseded(region: Region, { peer, lock }: Answers): boolean {
+  const { generation, state } = region;
+  if (state.phase === 'yielded') return true;
+  if (typeof lock === 'object' && lock.pair === state.pair && lock.generation > generation) {
+    return true;
+  }
+  if (!isPartner(region, peer) || peer.generation <= generation) return false;
+  return peer.role === 'primary' || peer.state.phase !== 'new';
+}
+
+/** The state with the pair and the binding of its source. Undefined: there is nothing to copy. */
+function adopted({ source, generation, state }: Region, peer?: Report): FailoverState | undefined {
+  if (peer?.cluster !== source || peer.generation >= generation) return undefined;
+  const { pair, times, binding } = peer.state;
+  if (pair === undefined || pair !== (state.pair ?? pair)) return undefined;
+  const isCurrent = pair === state.pair && isSameBinding(peer.state, state);
+  return isCurrent ? undefined : { ...state, pair, times, binding };
+}

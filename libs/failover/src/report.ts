@@ -1,0 +1,51 @@
+/** A `Report` as the answer of `FailoverStatus`, which operators read too. */
+import type { ReplyOf } from '@kvstore/api';
+import type { Phase, Report, Role } from './facts.ts';
+
+export type FailoverReply = ReplyOf<'FailoverStatus'>;
+
+const ROLES: readonly Role[] = ['primary', 'standby', 'copying', 'demoted'];
+const PHASES: readonly Phase[] = ['new', 'taking-over', 'established', 'yielded'];
+
+export function encodeReport({
+  cluster,
+  source,
+  generation,
+  role,
+  state,
+  isServing,
+}: Report): FailoverReply {
+  const { phase, pair, times, binding } = state;
+  return {
+    ...{ enabled: true, serving: isServing, role, phase, cluster, source, generation, pair },
+    ...{ promise_ms: times?.promiseMs, wait_ms: times?.waitMs },
+    ...{ lock: binding?.lock, lock_serial: binding?.serial },
+  };
+}
+
+/** Throws an error whose message is for the operator. */
+export function decodeReport(answer: unknown): Report {
+  const reply = answer as FailoverReply;
+  if (reply.enabled !== true) throw new Error('a gateway there has no failover options');
+  const role = ROLES.find((each) => each === reply.role);
+  const phase = PHASES.find((each) => each === reply.phase);
+  const {
+    generation,
+    pair,
+    promise_ms: promiseMs,
+    wait_ms: waitMs,
+    lock,
+    lock_serial: serial,
+  } = reply;
+  if (role === undefined || phase === undefined || typeof generation !== 'number') {
+    throw new Error('its answer has an unknown form: run the same version in both regions');
+  }
+  const state = {
+    phase,
+    pair: pair || undefined,
+    times: promiseMs && waitMs ? { promiseMs, waitMs } : undefined,
+    binding: lock && serial ? { lock, serial } : undefined,
+  };
+  const [cluster, source] = [reply.cluster ?? '', reply.source ?? ''];
+  return { cluster, source, generation, role, state, isServing: reply.serving === true };
+}

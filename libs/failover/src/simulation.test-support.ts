@@ -1,0 +1,281 @@
+/**
+ * Two regions with two gateways each and a witness, in virtual time. The gateways run the real protocol,
+ * and a client writes at each of them all the time. `run` throws if the regions overlap.
+ *
+ * The model: messages are delayed or lost, also after their sender has given up. Clocks differ in rate
+ * by up to 10 %. A wall clock jumps, or a monotonic clock stands still during a pause, but not both
+ * within one promise.
+ */
+import type { Clock } from '@kvstore/std';
+import type { Dice } from '@kvstore/testing';
+import {
+  BLANK,
+  type FailoverState,
+  type Lock,
+  type Region,
+  type Report,
+  type Role,
+} from './facts.ts';
+import type { Protocol, Request, Steps } from './protocol.ts';
+
+const TIMES = { promiseMs: 30_000, waitMs: 40_000 };
+const ROUND_MS = 1_000;
+const TIMEOUT_MS = 3_000;
+const WRITE_MS = 1_000;
+
+export type Site = 0 | 1 | 'witness';
+
+/** The replicated store of a region. */
+export class Store {
+  static #count = 0;
+  readonly cluster = `cluster-${Store.#count++}`;
+  source: string;
+  isUp = true;
+  state: FailoverState = BLANK;
+  version = 0;
+  generation: number;
+  role: Role;
+
+  constructor(generation: number, role: Role, source?: Store) {
+    this.source = source?.cluster ?? '';
+    this.generation = generation;
+    this.role = role;
+  }
+
+  read(): Region {
+    const { cluster, source, generation, role, state, version } = this;
+    return { cluster, source, generation, role, state, version };
+  }
+}
+
+export class Gateway implements Clock {
+  protocol!: Protocol;
+  /** Which of the witnesses it is configured with. */
+  witness = 0;
+  times = TIMES;
+  pausedUntilMs = 0;
+  wallOffsetMs = 0;
+  /** The time that its monotonic clock has missed. */
+  suspendedMs = 0;
+  /** Until then, a second fault of its clocks would be outside the model. */
+  clockFaultUntilMs = 0;
+  readonly site: 0 | 1;
+  readonly #rate: number;
+  readonly #world: World;
+
+  constructor(world: World, site: 0 | 1, rate: number) {
+    this.#world = world;
+    this.site = site;
+    this.#rate = rate;
+  }
+
+  monotonicMs(): number {
+    return (this.#world.nowMs - this.suspendedMs) * this.#rate;
+  }
+
+  wallMs(): number {
+    return this.#world.nowMs * this.#rate + this.wallOffsetMs;
+  }
+}
+
+export class World {
+  nowMs = 0;
+  readonly stores: [Store, Store];
+  readonly locks: (Lock | 'missing')[] = ['missing', 'missing'];
+  readonly gateways: readonly Gateway[];
+  /** `from>to`: requests in this direction, and their answers. */
+  readonly cuts = new Set<string>();
+  /** One in so many messages is very late. 0: none. */
+  lateOneIn = 0;
+  /** By generation. */
+  readonly acks = new Map<number, { readonly firstMs: number; lastMs: number }>();
+  readonly #dice: Dice;
+  readonly #Protocol: typeof Protocol;
+  /** By their time, the latest first. */
+  readonly #events: { readonly atMs: number; readonly run: () => void }[] = [];
+  #ids = 0;
+
+  constructor(dice: Dice, protocol: typeof Protocol) {
+    const first = new Store(0, 'primary');
+    this.stores = [first, new Store(1, 'standby', first)];
+    this.#dice = dice;
+    this.#Protocol = protocol;
+    this.gateways = ([0, 0, 1, 1] as const).map(
+      (site) => new Gateway(this, site, 0.95 + dice.below(101) / 1_000),
+    );
+    for (const gateway of this.gateways) {
+      this.restart(gateway);
+      this.#write(gateway);
+    }
+  }
+
+  after(delayMs: number, run: () => void): void {
+    const atMs = this.nowMs + delayMs;
+    const index = this.#events.findLastIndex((event) => event.atMs > atMs);
+    this.#events.splice(index + 1, 0, { atMs, run });
+  }
+
+  run(ms: number): void {
+    const endMs = this.nowMs + ms;
+    for (let next = this.#events.at(-1); next && next.atMs <= endMs; next = this.#events.at(-1)) {
+      this.#events.pop();
+      this.nowMs = next.atMs;
+      next.run();
+    }
+    this.nowMs = endMs;
+  }
+
+  cut(a: Site, b: Site): void {
+    this.cuts.add(`${a}>${b}`).add(`${b}>${a}`);
+  }
+
+  restart(gateway: Gateway): void {
+    const protocol = new this.#Protocol(gateway.times, gateway, () => `id-${this.#ids++}`);
+    gateway.protocol = protocol;
+    const step = (steps: Steps, result?: unknown): void => {
+      if (gateway.protocol !== protocol) return;
+      const next = steps.next(result);
+      if (next.done === true) this.#at(gateway, ROUND_MS, () => step(protocol.round()));
+      else this.#carryOut(gateway, next.value, (answer) => step(steps, answer));
+    };
+    this.#at(gateway, this.#dice.below(ROUND_MS), () => step(protocol.round()));
+  }
+
+  /** Runs when the gateway is not paused. */
+  #at(gateway: Gateway, delayMs: number, run: () => void): void {
+    this.after(delayMs, () => {
+      const leftMs = gateway.pausedUntilMs - this.nowMs;
+      if (leftMs > 0) this.#at(gateway, leftMs, run);
+      else run();
+    });
+  }
+
+  #delayMs(): number {
+    const isLate = this.lateOneIn > 0 && this.#dice.oneIn(this.lateOneIn);
+    return 1 + this.#dice.below(isLate ? this.#dice.pick([3_000, 100_000]) : 100);
+  }
+
+  /** `serve` runs at the other end. `done` is called once, with undefined after the time limit. */
+  #call<Result>(
+    from: Gateway,
+    to: Site,
+    serve: (answer: (result: Result | undefined) => void) => void,
+    done: (result: Result | undefined) => void,
+  ): void {
+    let isDone = false;
+    const finish = (result?: Result): void => {
+      if (isDone) return;
+      isDone = true;
+      done(result);
+    };
+    // Why the delay: after a pause, an answer that waits may be read before the timer fires.
+    this.#at(from, TIMEOUT_MS, () => isDone || this.#at(from, this.#dice.below(2), finish));
+    if (this.cuts.has(`${from.site}>${to}`)) return;
+    this.after(this.#delayMs(), () =>
+      serve((result) => {
+        if (!this.cuts.has(`${from.site}>${to}`))
+          this.#at(from, this.#delayMs(), () => finish(result));
+      }),
+    );
+  }
+
+  #atStore<Result>(
+    gateway: Gateway,
+    apply: (store: Store) => Result,
+    done: (result: Result | undefined) => void,
+  ): void {
+    const store = this.stores[gateway.site];
+    const isThere = (): boolean => store.isUp && store === this.stores[gateway.site];
+    this.#call<Result>(gateway, gateway.site, (answer) => isThere() && answer(apply(store)), done);
+  }
+
+  #carryOut(gateway: Gateway, request: Request, done: (result: unknown) => void): void {
+    const { witness } = gateway;
+    const atStore = (apply: (store: Store) => unknown): void => this.#atStore(gateway, apply, done);
+    const changeRole = ({ generation }: Region, from: Role, to: Role): void =>
+      atStore((store) => {
+        if (store.generation === generation && store.role === from) store.role = to;
+        return store.role === to;
+      });
+    switch (request.kind) {
+      case 'read':
+        return atStore((store) => store.read());
+      case 'ask':
+        return this.#ask(gateway, done);
+      case 'store':
+        return atStore((store) => {
+          const [{ generation, version }, state] = request.with;
+          if (store.generation !== generation || store.version !== version) return undefined;
+          store.state = state;
+          return ++store.version;
+        });
+      case 'swap': {
+        const [from, to] = request.with;
+        const swap = (answer: (isDone: boolean) => void): void => {
+          const isSame = JSON.stringify(this.locks[witness]) === JSON.stringify(from);
+          if (isSame) this.locks[witness] = to;
+          answer(isSame);
+        };
+        return this.#call(gateway, 'witness', swap, done);
+      }
+      case 'promote':
+        return changeRole(request.with[0], 'standby', 'primary');
+      case 'demote':
+        return changeRole(request.with[0], 'primary', 'demoted');
+    }
+  }
+
+  #ask(gateway: Gateway, done: (answers: object) => void): void {
+    const { witness } = gateway;
+    const other = this.#dice.pick(this.gateways.filter(({ site }) => site !== gateway.site));
+    const answers: Record<string, unknown> = {};
+    const got = (name: string) => (result: unknown) => {
+      answers[name] = result;
+      if (Object.keys(answers).length === 2) done(answers);
+    };
+    const report = (answer: (result: Report | undefined) => void): void =>
+      this.#at(other, 0, () =>
+        this.#atStore(
+          other,
+          (store) => store.read(),
+          (region) => answer(region && { ...region, isServing: other.protocol.isServing }),
+        ),
+      );
+    this.#call(gateway, other.site, report, got('peer'));
+    this.#call(gateway, 'witness', (answer) => answer(this.locks[witness]), got('lock'));
+  }
+
+  #write(gateway: Gateway): void {
+    this.after(1 + this.#dice.below(2 * WRITE_MS), () => this.#write(gateway));
+    // A few requests wait for a paused gateway.
+    if (gateway.pausedUntilMs > this.nowMs && !this.#dice.oneIn(10)) return;
+    const sentMs = this.nowMs;
+    this.#at(gateway, 0, () => {
+      const { protocol } = gateway;
+      if (!protocol.isServing) return;
+      this.#atStore(
+        gateway,
+        (store) => (store.role === 'primary' ? { store, generation: store.generation } : undefined),
+        (applied) => {
+          if (applied === undefined || gateway.protocol !== protocol || !protocol.isServing) return;
+          const { store, generation } = applied;
+          const isPrimary = store === this.stores[gateway.site] && store.role === 'primary';
+          this.#acknowledge(generation, isPrimary ? this.nowMs : sentMs);
+        },
+      );
+    });
+  }
+
+  /** `sinceMs`: a demoted region may still answer what it applied before. Any other answers nothing. */
+  #acknowledge(generation: number, sinceMs: number): void {
+    for (const [newer, { firstMs }] of this.acks) {
+      if (newer <= generation || sinceMs < firstMs) continue;
+      throw new Error(
+        `overlap: generation ${generation} acknowledged at ${this.nowMs} ms, and ${newer} since ${firstMs} ms`,
+      );
+    }
+    const acks = this.acks.get(generation);
+    if (acks === undefined) this.acks.set(generation, { firstMs: this.nowMs, lastMs: this.nowMs });
+    else acks.lastMs = this.nowMs;
+  }
+}

@@ -1,0 +1,72 @@
+/** The lock at the witness: one key in the namespace `default` of a third store, with JSON as its value. */
+import type { Peer } from '@kvstore/mirrors';
+import { ask } from './ask.ts';
+import type { Lock } from './facts.ts';
+
+interface Entry {
+  readonly value?: string;
+  readonly create_revision?: number;
+}
+
+export class Witness {
+  readonly #store: Peer;
+  readonly #timeoutMs: number;
+  readonly #key: string;
+
+  constructor(store: Peer, key: string, timeoutMs: number) {
+    this.#store = store;
+    this.#timeoutMs = timeoutMs;
+    this.#key = key;
+  }
+
+  /** Linearizable. Rejects if the witness does not answer, or the key holds something else. */
+  async read(): Promise<Lock | 'missing'> {
+    const key = this.#key;
+    // Why a transaction: a standby or an edge refuses it, and their copy must not count as the witness.
+    const answer = await ask(this.#store, '/transaction', this.#timeoutMs, {
+      operations: [{ type: 'get', key }],
+    });
+    const [result] = (answer as { results: [{ entry?: Entry | null }] }).results;
+    if (!result.entry) return 'missing';
+    const lock = parseLock(result.entry.value ?? '');
+    if (lock === undefined)
+      throw new Error(`the key ${key} is no lock: delete it, or change failover.lock`);
+    // Why the revision: a restore brings back an old value, which must count as another lock.
+    return { ...lock, id: `${lock.id}@${result.entry.create_revision}` };
+  }
+
+  /** Why by value: a witness that is set up again uses the same revisions again. */
+  async swap(from: Lock | 'missing', to: Lock): Promise<boolean> {
+    const key = this.#key;
+    const compare =
+      from === 'missing'
+        ? [{ key, target: 'exists', number: 0 }]
+        : [
+            { key, target: 'value', value: encodeLock(from) },
+            { key, target: 'create_revision', number: Number(from.id.split('@')[1]) },
+          ];
+    const success = [{ type: 'put', key, value: encodeLock(to), content_type: 'text/plain' }];
+    const answer = await ask(this.#store, '/transaction', this.#timeoutMs, { compare, success });
+    return (answer as { succeeded?: boolean }).succeeded === true;
+  }
+
+  close(): void {
+    this.#store.close();
+  }
+}
+
+function encodeLock({ pair, id, generation, beat }: Lock): string {
+  return JSON.stringify({ pair, id: id.split('@')[0], generation, beat });
+}
+
+function parseLock(text: string): Lock | undefined {
+  try {
+    const lock = JSON.parse(text) as Lock;
+    const hasNumbers = Number.isSafeInteger(lock.generation) && Number.isSafeInteger(lock.beat);
+    return hasNumbers && typeof lock.pair === 'string' && encodeLock(lock) === text
+      ? lock
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,47 @@
+/** Failover between two clusters of three nodes, with the default times. */
+import { KvClient } from '@kvstore/client';
+import { eventually, TcpProxy } from '@kvstore/testing';
+import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
+import { killLeftovers } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { WitnessedRegions } from '../support/witnessed-regions.ts';
+
+const directory = temporaryDirectory();
+
+afterAll(async () => {
+  killLeftovers();
+  await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
+  directory.remove();
+});
+
+test('the standby of a killed primary serves within 90 s, and says which writes may be lost', async () => {
+  const sites = await WitnessedRegions.start(directory.path, () => ({
+    cluster: [...LAYOUTS.nodes, '--no-restart'],
+  }));
+  const [east, west] = sites.regions;
+  const [first, second] = [east.process as ClusterProcess, west.process as ClusterProcess];
+  await using kv = new KvClient([...second.http, ...first.http]);
+  const copied = await kv.put('copied', 'a');
+  await west.catchUp();
+  sites.cutRegions();
+  const lost = await kv.put('lost', 'b');
+
+  const killedMs = performance.now();
+  await first.kill(...first.names('node'));
+  const written = await kv.put('new', 'c', { timeout: '90s' });
+  const tookMs = performance.now() - killedMs;
+  expect(tookMs).toBeGreaterThan(60_000);
+  expect(tookMs).toBeLessThan(90_000);
+
+  expect(await west.mirror()).toMatchObject({ role: 'primary', lost_from: lost.revision });
+  expect((await kv.get('copied'))?.value).toBe('a');
+  expect(await kv.get('lost')).toBeUndefined();
+  expect(written.revision).toBeGreaterThan(lost.revision);
+  await expect(kv.put('copied', 'x', { ifRevision: copied.revision })).rejects.toMatchObject({
+    code: 'CONDITION_FAILED',
+  });
+  for (const url of second.http) {
+    const put = () => fetch(`${url}/api/v1/keys/each`, { method: 'PUT', body: 'v' });
+    await eventually(`${url} serves`, async () => (await put()).ok);
+  }
+}, 240_000);

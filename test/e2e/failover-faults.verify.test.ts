@@ -1,0 +1,186 @@
+/**
+ * Failover of real processes with short times, while clients write at both regions: in every partition
+ * of the three sites, with paused processes and with wall clocks that jump. A busy machine may cause a
+ * failover of its own, so only the simulation asserts that there is none.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually, TcpProxy } from '@kvstore/testing';
+import { killLeftovers, root } from '../support/node-process.ts';
+import type { Region } from '../support/regions.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { failoverOf, SHORT_TIMES, WitnessedRegions } from '../support/witnessed-regions.ts';
+
+interface Ack {
+  readonly region: Region;
+  /** Rises with each new primary. */
+  readonly generation: number;
+  readonly sentMs: number;
+  readonly answeredMs: number;
+}
+
+/** Longer than a promise. */
+const EXPIRED_MS = 3_500;
+const directory = temporaryDirectory();
+const acks: Ack[] = [];
+const codes = new Set<unknown>();
+const stop = new AbortController();
+let writers: Promise<unknown>;
+let sites: WitnessedRegions;
+let primary: Region;
+
+async function write(region: Region): Promise<void> {
+  const sentMs = performance.now();
+  const { revision, code } = await region.call('PUT', 'keys/k', {});
+  if (typeof revision !== 'number') return void codes.add(code);
+  acks.push({
+    region,
+    generation: Math.floor(revision / 2 ** 44),
+    sentMs,
+    answeredMs: performance.now(),
+  });
+}
+
+/** Requests do not wait for each other, so some are in the socket of a paused process when it resumes. */
+async function keepWriting(region: Region): Promise<void> {
+  const open = new Set<Promise<void>>();
+  while (!stop.signal.aborted) {
+    if (open.size < 200) {
+      const one: Promise<void> = write(region)
+        .catch(() => undefined)
+        .finally(() => open.delete(one));
+      open.add(one);
+    }
+    await sleep(100);
+  }
+}
+
+function acknowledges(region: Region | undefined, afterMs = 0): Promise<void> {
+  const sinceMs = performance.now() + afterMs;
+  const fits = (ack: Ack): boolean => ack.sentMs > sinceMs && (region ?? ack.region) === ack.region;
+  return eventually('a write is acknowledged', () => acks.some(fits));
+}
+
+function refuses(region: Region): Promise<void> {
+  return eventually(
+    'it refuses reads',
+    async () => (await region.call('GET', 'keys/k'))['code'] === 'NOT_PRIMARY',
+  );
+}
+
+function setClock(region: Region, offsetMs: number): void {
+  writeFileSync(
+    join(directory.path, `clock-${region === sites.regions[0] ? 'east' : 'west'}`),
+    String(offsetMs),
+  );
+}
+
+beforeAll(async () => {
+  sites = await WitnessedRegions.start(directory.path, (name) => ({
+    env: {
+      ...{ ...SHORT_TIMES, KVSTORE_NODE_ID: name, TEST_FAULTS: directory.path },
+      NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
+    },
+  }));
+  writers = Promise.all(sites.regions.map(keepWriting));
+}, 120_000);
+
+beforeEach(async () => {
+  sites.heal();
+  primary = await sites.untilProtected();
+  await acknowledges(primary);
+}, 120_000);
+
+afterEach(() => {
+  const firstMs = new Map<number, number>();
+  for (const { generation, answeredMs } of acks)
+    if (!firstMs.has(generation)) firstMs.set(generation, answeredMs);
+  const late = acks.filter(({ generation, sentMs }) =>
+    [...firstMs].some(([newer, ms]) => newer > generation && sentMs > ms),
+  );
+  expect(late.map(({ generation, sentMs }) => ({ generation, sentMs }))).toEqual([]);
+  expect(codes).not.toContain('INTERNAL');
+});
+
+afterAll(async () => {
+  stop.abort();
+  await writers;
+  killLeftovers();
+  await TcpProxy.closeAll();
+  directory.remove();
+});
+
+test.each([
+  ['the regions from each other', true, false, false],
+  ['the primary from the witness', false, true, false],
+  ['the standby from the witness', false, false, true],
+  ['the witness from both', false, true, true],
+  ['the standby from both', true, false, true],
+])('writes go on after a cut of %s', async (_title, regions, ofPrimary, ofStandby) => {
+  if (regions) sites.cutRegions();
+  if (ofPrimary) sites.cutWitness(primary);
+  if (ofStandby) sites.cutWitness(sites.other(primary));
+  await acknowledges(undefined, EXPIRED_MS);
+});
+
+test('no region serves while all three sites are cut off from each other', async () => {
+  sites.cutRegions();
+  for (const region of sites.regions) sites.cutWitness(region);
+  await Promise.all(sites.regions.map(refuses));
+});
+
+test('a primary that is isolated with its clients refuses before the standby accepts, while the clocks jump', async () => {
+  const standby = sites.other(primary);
+  sites.cutRegions();
+  sites.cutWitness(primary);
+  setClock(primary, -2_500);
+  await eventually(
+    'the standby takes over',
+    async () => (await failoverOf(standby))['phase'] !== 'new',
+  );
+  setClock(standby, 3_600_000);
+  await acknowledges(standby);
+  expect((await primary.call('GET', 'keys/k'))['code']).toBe('NOT_PRIMARY');
+  expect((await primary.call('GET', 'keys/k?consistency=eventual'))['code']).toBeUndefined();
+  for (const region of sites.regions) setClock(region, 0);
+  sites.heal();
+  await eventually('it demotes itself', async () => (await primary.mirror())['role'] === 'demoted');
+});
+
+test('a paused primary acknowledges nothing when it resumes, and stays demoted after a restart', async () => {
+  process.kill(primary.process.pid, 'SIGSTOP');
+  await acknowledges(sites.other(primary)).then(() => acknowledges(sites.other(primary), 500));
+  sites.cutRegions();
+  process.kill(primary.process.pid, 'SIGCONT');
+  await eventually(
+    'the witness tells it',
+    async () => (await primary.mirror())['role'] === 'demoted',
+  );
+  await primary.kill();
+  sites.cutWitness(primary);
+  await primary.start();
+  expect(await failoverOf(primary)).toMatchObject({
+    role: 'demoted',
+    phase: 'yielded',
+    serving: false,
+  });
+});
+
+test('a lost witness is reported, and one that is set up again empty decides the next failover', async () => {
+  const standby = sites.other(primary);
+  await sites.witness.kill();
+  await acknowledges(primary, EXPIRED_MS);
+  expect((await primary.call('GET', 'admin/status'))['failover']).toMatch(
+    /witness: .* cannot be reached/,
+  );
+  await sites.startEmptyWitness();
+  const before = (await failoverOf(primary))['lock'];
+  await eventually(
+    'the standby accepts the new lock',
+    async () => (await failoverOf(standby))['lock'] !== before,
+  );
+  await primary.kill();
+  await acknowledges(standby);
+  await primary.start();
+});

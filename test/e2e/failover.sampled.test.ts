@@ -1,0 +1,124 @@
+/** Clients and the command line that know both regions, when the primary changes. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { type Fetch, KvClient } from '@kvstore/client';
+import { eventually, longTest, TcpProxy } from '@kvstore/testing';
+import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import type { Region } from '../support/regions.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { failoverOf, WitnessedRegions } from '../support/witnessed-regions.ts';
+
+/** Long enough for a busy machine to cause no failover. */
+const TIMES = { KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };
+const directory = temporaryDirectory();
+let sites: WitnessedRegions;
+let primary: Region;
+let standby: Region;
+
+beforeAll(async () => {
+  sites = await WitnessedRegions.start(directory.path, () => ({ env: TIMES }));
+}, 120_000);
+
+beforeEach(async () => {
+  primary = await sites.untilProtected();
+  standby = sites.other(primary);
+}, 120_000);
+
+afterAll(async () => {
+  killLeftovers();
+  await TcpProxy.closeAll();
+  directory.remove();
+});
+
+async function switchOver(): Promise<void> {
+  await standby.catchUp();
+  await eventually(
+    'it is promoted',
+    async () => (await standby.mirror('promote'))['role'] === 'primary',
+  );
+  await eventually('it serves', async () => (await failoverOf(standby))['serving'] === true);
+}
+
+async function kvstore(...words: readonly string[]): Promise<string> {
+  const env = { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: `${primary.url},${standby.url}` };
+  return (await promisify(execFile)(join(root, 'scripts/kvstore.sh'), words, { env })).stdout;
+}
+
+test('a client follows a switchover, and its watches and locks learn that history has changed', async () => {
+  await using kv = new KvClient([standby.url, primary.url], { timeout: '30s' });
+  await kv.put('a', 'old');
+  const [plain, current] = [kv.watch('a'), kv.watch('a', { current: true })];
+  await Promise.all([plain.ready, current.next(), current.ready]);
+  const lock = await kv.lock('job', { ttl: '10m' });
+
+  await switchOver();
+  await kv.put('a', 'new');
+  expect((await kv.get('a'))?.value).toBe('new');
+  await expect(plain.next()).rejects.toMatchObject({ code: 'REVISION_COMPACTED' });
+  for await (const event of current) if (event.type === 'put' && event.entry.value === 'new') break;
+  await eventually('the lock is lost', () => lock.signal.aborted);
+  expect((await kv.lock('job')).revision).toBeGreaterThan(lock.revision);
+});
+
+longTest()(
+  'a write whose answer is lost is not applied again by the new primary',
+  async () => {
+    let tries = 0;
+    const losing: Fetch = async (url, request) => {
+      const answer = await fetch(url, request);
+      if (++tries > 1) return answer;
+      await switchOver();
+      throw new Error('the answer is lost');
+    };
+    const kv = new KvClient([primary.url, standby.url], { fetch: losing, timeout: '20s' });
+    const operations = [{ type: 'add', key: 'sum', by: 1 }] as const;
+    await expect(kv.call('Transaction', { operations })).rejects.toMatchObject({
+      code: 'COMMIT_UNKNOWN',
+    });
+    expect(tries).toBeGreaterThan(2);
+    expect((await kv.get('sum'))?.version).toBe(1);
+
+    // One that was first sent after the promotion cannot be in the copy.
+    const retry = (age: string) =>
+      fetch(`${standby.url}/api/v1/keys/later`, {
+        method: 'PUT',
+        headers: { 'kv-retry-age': age },
+      });
+    await eventually('a young retry is applied', async () => (await retry('100')).ok);
+    expect((await retry('3600000')).status).toBe(504);
+    expect((await retry('soon')).status).toBe(400);
+  },
+  120_000,
+);
+
+longTest()('the command line follows, and exports what a former primary has', async () => {
+  const { revision } = JSON.parse(await kvstore('put', 'b', 'before', '-o', 'json')) as {
+    revision: number;
+  };
+  await switchOver();
+  await kvstore('put', 'b', 'after');
+  expect(await kvstore('get', 'b')).toContain('after');
+  const old = ['--endpoints', primary.url];
+  expect(await kvstore('status', ...old)).toMatch(
+    /failover +not serving: the other region has taken over/,
+  );
+  expect(await kvstore('failover', 'status', ...old)).toMatch(/phase +yielded/);
+  expect(await kvstore('mirror', 'export', '--from', String(revision), ...old)).toContain('before');
+});
+
+longTest().each([
+  [{ KVSTORE_MIRROR_PEER: undefined }, 'needs mirror.peer'],
+  [{ KVSTORE_FAILOVER_WITNESS: 'http://127.0.0.1:1' }, 'names the other region'],
+  [{ KVSTORE_FAILOVER_WAIT: '30s' }, 'Set at least 37500ms'],
+  [{ KVSTORE_FAILOVER_TOKEN_FILE: 'absent' }, 'failover.token_file: cannot read'],
+])('a node does not start with %j', async (wrong, message) => {
+  const given = {
+    KVSTORE_MIRROR_PEER: 'http://127.0.0.1:1',
+    KVSTORE_FAILOVER_WITNESS: 'http://127.0.0.1:2',
+    ...wrong,
+  };
+  const env = JSON.parse(JSON.stringify(given)) as Record<string, string>;
+  const { code, output } = await NodeProcess.startFails({ dataDir: directory.path, env });
+  expect([code === 0, output]).toEqual([false, expect.stringContaining(message)]);
+});
