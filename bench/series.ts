@@ -1,6 +1,7 @@
 /**
  * Appends to time series in batches over REST, on one node: samples a second, bytes a sample in the
  * files after an orderly stop, and the rate of a read in buckets. Each kind of value has a node of its own.
+ * The log is counted apart: it is preallocated, and its size is bounded whatever is stored.
  */
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
@@ -53,7 +54,7 @@ export async function benchSeries(args: readonly string[]): Promise<unknown> {
       ],
       results.map(({ values, ...figures }) => [
         values,
-        ...Object.values(figures).map((it) => cell(it)),
+        ...Object.values(figures).map((it, i) => cell(it, i < 2 ? 0 : 1)),
       ]),
     );
     const samples = SERIES * batch * batches;

@@ -58,13 +58,7 @@ export function SeriesView({
           chosen={shown.period}
           choices={choices(Object.keys(PERIODS))}
         />
-        <Field
-          label="Until"
-          name="until"
-          type="datetime-local"
-          placeholder="now"
-          defaultValue={shown.until}
-        />
+        <Field label="Until" name="until" type="datetime-local" defaultValue={shown.until} />
         <Select
           label="Aggregate"
           name="aggregate"

@@ -60,6 +60,18 @@ test('stored blocks and their keys keep their format', () => {
   ]);
 });
 
+test('of blocks with one revision the same one wins, in whatever order they come', () => {
+  const winners = ['12', '21'].map((keys) => {
+    const merge = new Merge();
+    for (const key of keys) {
+      const samples = new BlockReader(encodeBlock(regular([Number(key)]), 0));
+      merge.add({ key, revision: 1, bytes: 1, samples }, 0);
+    }
+    return merge.next(Infinity) && merge.value;
+  });
+  expect(winners).toEqual([2, 2]);
+});
+
 test('a merge refuses to hold more than its bound, and frees what it has read', () => {
   const bytes = encodeBlock(regular([1]), 0);
   const merge = new Merge();

@@ -85,8 +85,10 @@ export class Merge {
   }
 }
 
+/** Why the key too: after a restore, blocks may share a revision, and all reads must choose the same one. */
 function isBefore(a: Block, b: Block): boolean {
-  return (a.samples.time - b.samples.time || b.revision - a.revision) < 0;
+  const order = a.samples.time - b.samples.time || b.revision - a.revision;
+  return order === 0 ? a.key > b.key : order < 0;
 }
 
 export function foreignKey(key: string): FailureException {

@@ -21,6 +21,11 @@ export const usage: OperationCases = {
       },
       { ask: { prefix: 'a/', revision: 1 }, reply: { groups: [{ name: 'a/1', bytes: 5 }] } },
     ],
+    'the rows of an index are not counted': [
+      { index: 'all', prefix: 'u/', fields: ['/n'] },
+      { put: 'u/a', value: '{"n":"x"}' },
+      { ask: {}, reply: { keys: 1, bytes: 12 } },
+    ],
     'what cannot be': [
       { ask: { limit: 1_001 }, reply: 'INVALID_ARGUMENT', says: /1001.*1000/ },
       { ask: { cursor: 'abc' }, reply: 'CURSOR_INVALID' },

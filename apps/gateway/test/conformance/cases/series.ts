@@ -28,6 +28,10 @@ export const seriesAppend: OperationCases = {
       { ask: { name, samples: one }, reply: 'SCHEMA_VIOLATION', says: /room\/1\/@samples/ },
       { ask: { name: 'rooms', samples: one }, reply: { revision: 1 } },
     ],
+    'so does an index of JSON fields': [
+      { index: 'rooms', prefix: 'room/', fields: ['/floor'] },
+      { ask: { name, samples: one }, reply: 'INVALID_ARGUMENT', says: /JSON/ },
+    ],
     'what cannot be': [
       { ask: { name, samples: [] }, reply: 'INVALID_ARGUMENT', says: /1 to 10000/ },
       { ask: { name, samples: [{ time_ms: 0, value: 1 }] }, reply: 'INVALID_ARGUMENT' },
