@@ -92,13 +92,13 @@ test('a transaction may swap values, and one that would leave a duplicate writes
 });
 
 test('a holder that has expired is not found and does not keep its value', () => {
-  const brief = users(100).map((command) => ({ ...command, ttlMs: 1_000 }));
+  const brief = users(300).map((command) => ({ ...command, ttlMs: 1_000 }));
   machine.run([UNIQUE, ...brief]);
   machine.run([], { stamp: 1_000 });
   expect(stateOf(machine, 'mail')?.rows).toBeGreaterThan(1);
   expect(found(machine, indexQuery('mail'))).toEqual([]);
   const session = machine.register();
-  const batch = { session, batchNo: 1, doneBelow: 1, commands: [user('new', 'm1099')] };
+  const batch = { session, batchNo: 1, doneBelow: 1, commands: [user('new', 'm1299')] };
   expect(machine.entry([batch])).toMatchObject([{ outcomes: [WRITTEN] }]);
 });
 
