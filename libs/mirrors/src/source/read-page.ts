@@ -12,8 +12,10 @@ import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { clusterOf, cursorAfter, decodeSink, encodeSink, type Sink } from '@kvstore/sinks';
 import {
+  decodeIndexState,
   definitionLevel,
   type FoundDefinition,
+  INDEX_KIND,
   type MirrorItem,
   type MirrorState,
   SINK_KIND,
@@ -92,7 +94,7 @@ function expectSource(cluster: string, { role, lineage }: MirrorState, request: 
 }
 
 async function settingsOf(client: MirrorClient, request: Request): Promise<Page> {
-  const definitions = await sharedDefinitions(client);
+  const definitions = (await sharedDefinitions(client)).filter(isInForce);
   const unknown = definitions.find(({ id }) => definitionLevel(id) > request.level);
   if (unknown !== undefined) {
     refuse(
@@ -107,6 +109,11 @@ async function settingsOf(client: MirrorClient, request: Request): Promise<Page>
   const settings = Buffer.concat(parts);
   const digest = createHash('sha256').update(settings).digest('base64url');
   return digest === request.digest ? {} : { digest, settings: base64(settings) };
+}
+
+/** A standby builds an index without checks, so it gets only those that the keys are known to fit. */
+function isInForce({ id, state }: FoundDefinition): boolean {
+  return id.kind !== INDEX_KIND || decodeIndexState(state).phase === 'ready';
 }
 
 /** A sink is copied paused and without its cursor, which means nothing in the other region. */

@@ -30,7 +30,7 @@ import {
   INDEXES_PER_NAMESPACE_MAX,
   invalidIndex,
 } from '../indexes/index-spec.ts';
-import { isCopy, setIndex } from '../indexes/index-steps.ts';
+import { setIndex } from '../indexes/index-steps.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
 import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../quota-table.ts';
 import { setQuota } from '../quotas.ts';
@@ -103,9 +103,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
           const detail = `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;
           return rejected(RejectCode.definitionsFull, revision, detail);
         }
-        // Why not on a standby: it may get a new index before the removal of the one that made room.
-        const isNewIndex = present === undefined && id.kind === INDEX_KIND && !isCopy(keyspace);
-        if (isNewIndex && !indexes.hasRoom(id.namespace)) {
+        if (present === undefined && id.kind === INDEX_KIND && !indexes.hasRoom(id.namespace)) {
           const detail = `a namespace has at most ${INDEXES_PER_NAMESPACE_MAX} indexes`;
           return rejected(RejectCode.definitionsFull, revision, detail);
         }

@@ -56,7 +56,7 @@ export function stepIndexes(keyspace: Keyspace): void {
  * A standby gets only the indexes that are ready at its source. Its keys may violate one for a moment,
  * during a resync or while they are older than the definition, and that must not fail its build.
  */
-export function isCopy({ mirror }: Keyspace): boolean {
+function isCopy({ mirror }: Keyspace): boolean {
   return mirror.state.role === 'standby';
 }
 

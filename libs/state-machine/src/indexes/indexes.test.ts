@@ -73,6 +73,14 @@ test('keys that are deleted and compacted during a build have no rows', () => {
   );
 });
 
+test('the key at the cursor of a build is indexed once', () => {
+  machine.run([...users(300), addIndex('mail', ['/mail'])]);
+  expect(stateOf(machine, 'mail')?.key).toBe('k1256');
+  machine.run([user('k1255', 'new'), user('k1256', 'new'), del('k1256'), user('k1257', 'new')]);
+  settle(machine);
+  expect([withMail('new'), stateOf(machine, 'mail')?.rows]).toEqual([['k1255', 'k1257'], 299]);
+});
+
 test('a transaction may swap values, and one that would leave a duplicate writes nothing', () => {
   machine.run([UNIQUE, user('a', '1'), user('b', '2')]);
   expect(

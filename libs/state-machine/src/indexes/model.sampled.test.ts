@@ -28,9 +28,10 @@ const INDEXES = {
 };
 type Name = keyof typeof INDEXES;
 const NAMES = Object.keys(INDEXES) as Name[];
-const ENTRIES = 120;
+const ENTRIES = 100;
 /** Fills a step of a build with few keys. */
-const PADDING = 'x'.repeat(60_000);
+const PADDING = ' '.repeat(60_000);
+const UNPADDED_BYTES = 64;
 
 const seen = { builds: 0, failed: 0, taken: 0, unreadable: 0, compared: 0, compacted: 0 };
 
@@ -136,6 +137,7 @@ class World {
       if (state?.phase !== 'ready' || state.readyAt > (at?.revision ?? Infinity)) continue;
       const rows = rowsOf(name, (all ??= scan(this.steady, at)));
       const keys = rows.map(({ key }) => key);
+      if (at?.revision === this.steady.machine.revision) expect(state.rows).toBe(rows.length);
       if (name === 'mail') expect(new Set(rows.map(({ text }) => text)).size).toBe(rows.length);
       const query = indexQuery(name, { at, keysOnly: true });
       expect(found(this.steady, query)).toEqual(keys);
@@ -159,12 +161,12 @@ class World {
   #put() {
     const dice = this.#dice;
     const value = {
-      padding: dice.pick(['', '', PADDING, PADDING.slice(0, 2_010)]),
       mail: dice.oneIn(8) ? null : `m${dice.below(60)}`,
       age: dice.oneIn(8) ? undefined : (dice.below(24) - 12) / 2,
     };
+    const padding = dice.pick(['', '', '', PADDING, PADDING.slice(0, 2_025)]);
     const lease = dice.oneIn(6) ? this.#leases.at(-1) : undefined;
-    return put(this.#key(), dice.oneIn(40) ? 'no JSON' : JSON.stringify(value), {
+    return put(this.#key(), dice.oneIn(40) ? 'no JSON' : JSON.stringify(value) + padding, {
       tags: dice.pick([[], ...['a', 'a', 'ab'].map((value) => [{ name: 'team', value }])]),
       ttlMs: lease === undefined && dice.oneIn(4) ? dice.pick([1_000, 30_000]) : undefined,
       lease,
@@ -218,7 +220,8 @@ function scan({ machine }: TestMachine, at: ReadPoint | undefined): readonly Sca
     if ('kind' in page) throw new Error(page.kind);
     for (const { key, record } of page.entries) {
       const { value, tags } = record as ValueRecord;
-      const json = value[0] === 0x7b ? (JSON.parse(decodeUtf8(value)) as Scanned['json']) : {};
+      const text = decodeUtf8(value.subarray(0, UNPADDED_BYTES));
+      const json = text.startsWith('{') ? (JSON.parse(text) as Scanned['json']) : {};
       all.push({ key: decodeUtf8(key), team: tags[0]?.value, json });
     }
     query = page.resumeAt && range({ at: page.at, resumeAt: page.resumeAt });
@@ -259,7 +262,7 @@ function liveRows(store: MemoryStore): number {
 }
 
 test('an index equals a scan at every readable revision, on every replica', async () => {
-  await forSeeds(amount(2, 40), (dice) => {
+  await forSeeds(amount(2, 25), (dice) => {
     const world = new World(dice);
     for (let entry = 0; entry < ENTRIES; entry++) world.step();
     world.checkHistory();

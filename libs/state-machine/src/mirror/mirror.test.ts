@@ -97,11 +97,10 @@ test('a unique index of a standby refuses no mirrored write, and is enforced aft
   store.step(set('old', x), commit(1), index('early'));
   // A resync writes the new holder before it sweeps the old one.
   store.step({ kind: 'copy', revision: revision(9) }, set('new', x), set('bad', '{'), copied);
-  const late = Array.from({ length: 8 }, (_, n) => index(`late${n}`));
-  expect(store.step(...late)).toMatchObject({ kind: 'mirrored' });
+  expect(store.step(index('late'))).toMatchObject({ kind: 'mirrored' });
   expect(holders('early')).toEqual(['new', 'old']);
   store.step({ kind: 'sweep', namespace: 'default', from: NOTHING }, { kind: 'copy-end' });
-  expect([holders('early'), holders('late7')]).toEqual([['new'], ['new']]);
+  expect([holders('early'), holders('late')]).toEqual([['new'], ['new']]);
   store.do(FORCE);
   expect(store.run([put('other', x)])).toMatchObject([{ code: RejectCode.uniqueViolation }]);
 });
