@@ -15,7 +15,7 @@ export function IndexesView({ session: { kv } }: { session: Session }) {
     <>
       <Problem of={list.error} />
       <Table
-        title="Indexes"
+        title="Indexes of all namespaces"
         rows={indexes}
         idOf={({ namespace, name }) => `${namespace}/${name}`}
         empty="There is none. An index finds keys by a JSON field or a tag: add one with kvstore index add."

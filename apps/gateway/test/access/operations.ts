@@ -27,7 +27,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
     needs: ['cluster:write', 'cluster:read', 'kvstore:list', 'kvstore:read'],
   },
   // It asks the index that the row above has added.
-  IndexQuery: { request: { name: 'own' }, needs: ['kvstore:list', 'kvstore:read'] },
+  IndexQuery: { request: { name: 'own', eq: ['v'] }, needs: ['kvstore:list', 'kvstore:read'] },
   Traverse: {
     request: { index: 'own', start: ['a'], follow: '/to' },
     needs: ['kvstore:list', 'kvstore:read'],
