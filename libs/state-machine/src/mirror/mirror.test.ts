@@ -205,6 +205,15 @@ test('only a primary takes writes, and a retry of an applied one still gets its 
   expect(store.run([control(FORCE), refused])[1]).toMatchObject({ revision: 2 });
 });
 
+test('the sinks of a demoted store go on, and those of a standby stay paused', () => {
+  const body = encodeSinkBody({ mode: 'active', cursor: revision(0), rest: NOTHING });
+  const cursor = change({ kind: SINK_KIND, namespace: '', name: 'a' }, { kind: 'set', body });
+  const demoted = new Store();
+  demoted.do({ kind: 'demote', copied: revision(0) });
+  expect(demoted.run([cursor])).toMatchObject([{ kind: 'definition-changed' }]);
+  expect(standby().run([cursor])).toMatchObject([{ code: RejectCode.notPrimary }]);
+});
+
 test('a store that starts over has another lineage, and one from the files of a standby is a primary', () => {
   const store = new Store();
   store.do({ kind: 'restore' });

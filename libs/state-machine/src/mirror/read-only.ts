@@ -2,17 +2,20 @@
 import type { WriteCommand } from '../commands/command.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { Rejected } from '../outcome.ts';
+import { SINK_KIND } from '../sink-cursors.ts';
 import { isLocalDefinition } from './local-definitions.ts';
 import { notPrimary } from './not-primary.ts';
 
 export function refusedByRole(keyspace: Keyspace, command: WriteCommand): Rejected | undefined {
   const { role } = keyspace.mirror.state;
-  if (role === 'primary' || isAllowed(keyspace, command, role === 'edge')) return undefined;
+  if (role === 'primary' || isAllowed(keyspace, command)) return undefined;
   return notPrimary(keyspace, role);
 }
 
 /** An edge has users and definitions of its own. A standby has those of its source. */
-function isAllowed({ access }: Keyspace, command: WriteCommand, isEdge: boolean): boolean {
+function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean {
+  const { role } = mirror.state;
+  const isEdge = role === 'edge';
   switch (command.kind) {
     case 'put':
     case 'delete':
@@ -33,6 +36,8 @@ function isAllowed({ access }: Keyspace, command: WriteCommand, isEdge: boolean)
     case 'set-access':
       return isEdge || access.revision === 0;
     case 'change-definition':
+      // Without its cursor, a sink would send its last changes again and again.
+      if (role === 'demoted' && command.id.kind === SINK_KIND) return true;
       return isEdge || command.change.kind === 'claim' || isLocalDefinition(command.id);
     case 'upload-discard':
     case 'compact':
