@@ -133,7 +133,8 @@ export class Turn {
     const { source, sourceLineage: lineage, namespace, prefix } = this.#state;
     const { signal } = this.#stop;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
-    const isDue = performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
+    // Why also without a digest: a standby must not count as complete before its definitions have come.
+    const isDue = this.#digest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = Date.now();
     const fields = {
       ...{ mirror: clusterOf(client), source, lineage, position, level: client.featureLevel },
