@@ -10,6 +10,7 @@ import { benchGraphs } from './graphs.ts';
 import { benchIdle } from './idle.ts';
 import { benchIndexes } from './indexes.ts';
 import { benchLog } from './log.ts';
+import { benchMirror } from './mirror.ts';
 import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
 import { benchRaft } from './raft.ts';
@@ -35,6 +36,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   series: benchSeries,
   watch: benchWatch,
   sinks: benchSinks,
+  mirror: benchMirror,
   client: benchClient,
   idle: benchIdle,
   start: benchStart,
