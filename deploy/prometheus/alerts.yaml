@@ -84,6 +84,14 @@ groups:
           summary: 'The sink {{ $labels.sink }} has missed changes.'
           runbook: docs/runbook.md#kvstoresinklost
 
+      - alert: KVStoreMirrorLags
+        expr: min by (job, cluster) (kvstore_gateway_mirror_age_seconds) > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The mirror is {{ $value | humanizeDuration }} behind its source.'
+          runbook: docs/runbook.md#kvstoremirrorlags
+
       - alert: KVStoreHighLatency
         expr: |
           histogram_quantile(0.95, sum by (job, cluster, instance, le) (

@@ -17,6 +17,7 @@ import { Authority } from '@kvstore/tls/authority';
 import { eventually } from '@kvstore/testing';
 import type { ClusterProcess } from '../support/cluster-process.ts';
 import { freePort } from '../support/free-port.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
 import { Vault } from '../support/vault.ts';
 
@@ -44,6 +45,9 @@ const ONE = ['--layout', 'nodes', '--nodes', '1'];
 const ONE_AND_BACKUP = [...ONE, '--nats', '1'];
 const THREE = ['--layout', 'nodes'];
 
+/** Of `lost-source`. */
+let source: NodeProcess;
+
 function withBackups(folder: string): Record<string, string> {
   mkdirSync(join(folder, 'backups'));
   return { KVSTORE_BACKUP_FOLDER: join(folder, 'backups') };
@@ -67,6 +71,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'kvstore_storage_sink_paused',
       'kvstore_storage_sink_lost',
       'kvstore_gateway_sink_failing',
+      'kvstore_gateway_mirror_age_seconds',
       'kvstore_backup_archive_failing',
       'kvstore_backup_copy_failing',
       'kvstore_backup_copy_lag_seconds',
@@ -132,6 +137,21 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       writeFileSync(join(folder, 'clock'), String(DAY_MS / 24));
       await pause(95_000);
       writeFileSync(join(folder, 'clock'), String(2 * DAY_MS));
+    },
+  },
+  'lost-source': {
+    ...{ causes: ['MirrorLags'], args: ONE, minutes: 2.5 },
+    async prepare(folder, later) {
+      mkdirSync(join(folder, 'source'));
+      source = await NodeProcess.start({ dataDir: join(folder, 'source') });
+      later(() => void source.kill());
+      return { KVSTORE_MIRROR_PEER: source.rest };
+    },
+    async strike(cluster) {
+      const api = `${cluster.http[0]}/api/v1/admin/mirror`;
+      await fetch(`${api}/demote`, { method: 'POST', body: '{}' });
+      await fetch(`${api}/follow`, { method: 'POST', body: '{"discard":true}' });
+      await source.kill();
     },
   },
   'bad-machines': {

@@ -21,6 +21,8 @@ export class Region {
   /** The way of its peer to it. */
   readonly proxy: TcpProxy;
   readonly dataDir: string;
+  /** Of each call. */
+  headers: Variables = {};
   readonly #options: RegionOptions;
   #process: NodeProcess | ClusterProcess | undefined;
 
@@ -61,7 +63,11 @@ export class Region {
   /** The JSON of the answer, which is a problem if it fails. `path` is below `/api/v1/`. */
   async call(method: string, path: string, body?: object | string): Promise<Fields> {
     const text = typeof body === 'object' ? JSON.stringify(body) : (body ?? null);
-    const answer = await fetch(`${this.url}/api/v1/${path}`, { method, body: text });
+    const answer = await fetch(`${this.url}/api/v1/${path}`, {
+      method,
+      body: text,
+      headers: this.headers,
+    });
     return JSON.parse((await answer.text()) || '{}') as Fields;
   }
 

@@ -85,6 +85,8 @@ function Summary({
     Keys: count(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
     'Requests a second': count(metrics.seconds?.at(-1)?.count),
     Encryption: encryption && (encryption.complete ? 'on' : encryption.enabled ? 'partial' : 'off'),
+    ...(status.mirror && { Role: status.mirror.role }),
+    ...(status.mirror?.state && { Mirror: mirrorOf(status.mirror) }),
   };
   return (
     <dl class="facts">
@@ -96,6 +98,11 @@ function Summary({
       ))}
     </dl>
   );
+}
+
+function mirrorOf({ state, lag = 0, age_ms: ageMs }: NonNullable<Status['mirror']>): string {
+  const age = typeof ageMs === 'number' ? `, ${count(Math.ceil(ageMs / 1_000))} s old` : '';
+  return `${state}, lag ${count(lag)}${age}`;
 }
 
 function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {

@@ -27,6 +27,7 @@ export function needsOf({
   upgrade_pending: pending = [],
   open_gateways: open = [],
   quotas = [],
+  mirror,
 }: Status): readonly Need[] {
   const { leader, members = [] } = groups?.[0] ?? {};
   const needs: Need[] = [];
@@ -41,6 +42,10 @@ export function needsOf({
       level: 'critical',
       text: `Anyone may use the store through ${open.join(', ')}. Give every gateway the same token file and TLS settings.`,
     });
+  }
+  if (mirror?.detail) {
+    const level = mirror.state === 'failing' || mirror.role === 'demoted' ? 'critical' : 'warning';
+    needs.push({ level, text: `Role ${mirror.role}: ${mirror.detail}` });
   }
   for (const member of members) {
     const fault = faultOf(member);

@@ -1,4 +1,5 @@
 /** Commands for the role of a store. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -8,6 +9,8 @@ import type { Session } from '../session.ts';
 
 type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
+
+const POLL_MS = 250;
 
 const status: ClientCommand = {
   name: 'mirror status',
@@ -20,9 +23,20 @@ const follow: ClientCommand = {
   name: 'mirror follow',
   usage: '',
   operations: ['MirrorFollow'],
-  options: { discard: { text: 'replace its keys, even if the peer lacks their writes' } },
-  run: async (session, given) =>
-    show(session, await session.kv.call('MirrorFollow', { discard: given.has('discard') })),
+  options: {
+    discard: { text: 'replace its keys, even if the peer lacks their writes' },
+    wait: { text: 'until it has copied all keys, or is failing' },
+  },
+  async run(session, given) {
+    let reply = await session.kv.call('MirrorFollow', { discard: given.has('discard') });
+    while (given.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
+      const { state, detail } = reply.mirror;
+      if (state === 'failing') throw new CommandError(`${detail} It retries by itself`);
+      await sleep(POLL_MS);
+      reply = await session.kv.call('MirrorStatus', {});
+    }
+    await show(session, reply);
+  },
 };
 
 const promote: ClientCommand = {
