@@ -55,12 +55,15 @@ export async function benchMirror(args: readonly string[]): Promise<unknown> {
   try {
     const directory = teardown.temporaryDirectory();
     const certificate = secure ? makeCertificate(directory) : undefined;
-    const start = (name: string, more: Readonly<Record<string, string>> = {}) => {
+    const start = async (name: string, more: Readonly<Record<string, string>> = {}) => {
       const folder = join(directory, name);
       mkdirSync(folder);
       const keyFile = secure && { KVSTORE_ENCRYPTION_KEY_FILE: fileWith(folder, randomBytes(32)) };
       const variables = { ...keyFile, ...more };
-      return startKvstoreCluster(folder, teardown, { layout, certificate, variables });
+      const cluster = await startKvstoreCluster(folder, teardown, { layout, certificate, variables });
+      // Why once: finding the leader is a request of its own.
+      const endpoints = await cluster.endpoints();
+      return { ...cluster, endpoints: async () => endpoints };
     };
     const primary = await start('primary');
     const peer = new URL((await primary.endpoints()).http);
@@ -137,7 +140,8 @@ async function catchUp({ primary, standby }: Bench): Promise<number> {
     const { cursor = 0, is_incomplete: isIncomplete } = await call<Shown>(standby, 'admin/mirror');
     return isIncomplete !== true && cursor >= revision;
   };
-  await eventually('the standby has caught up', hasAll, CATCH_UP_MS);
+  // Why ignored: a request fails if the standby's own user is replaced meanwhile.
+  await eventually('the standby has caught up', () => hasAll().catch(() => false), CATCH_UP_MS);
   return performance.now() - startMs;
 }
 
