@@ -60,7 +60,11 @@ export async function benchMirror(args: readonly string[]): Promise<unknown> {
       mkdirSync(folder);
       const keyFile = secure && { KVSTORE_ENCRYPTION_KEY_FILE: fileWith(folder, randomBytes(32)) };
       const variables = { ...keyFile, ...more };
-      const cluster = await startKvstoreCluster(folder, teardown, { layout, certificate, variables });
+      const cluster = await startKvstoreCluster(folder, teardown, {
+        layout,
+        certificate,
+        variables,
+      });
       // Why once: finding the leader is a request of its own.
       const endpoints = await cluster.endpoints();
       return { ...cluster, endpoints: async () => endpoints };

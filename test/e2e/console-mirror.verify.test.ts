@@ -6,28 +6,30 @@ import { killLeftovers } from '../support/node-process.ts';
 import { startRegions } from '../support/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-(browserPath === undefined ? describe.skip : describe)('in a browser (chromium in PATH, or CHROME_BIN)', () => {
-  const directory = temporaryDirectory();
-  let browser: Browser | undefined;
+(browserPath === undefined ? describe.skip : describe)(
+  'in a browser (chromium in PATH, or CHROME_BIN)',
+  () => {
+    const directory = temporaryDirectory();
+    let browser: Browser | undefined;
 
-  afterAll(async () => {
-    await browser?.close();
-    killLeftovers();
-    await TcpProxy.closeAll();
-    directory.remove();
-  });
+    afterAll(async () => {
+      await browser?.close();
+      killLeftovers();
+      await TcpProxy.closeAll();
+      directory.remove();
+    });
 
-  test('it shows role and lag, why it does not copy, and what a forced promotion may have lost', async () => {
-    const [primary, standby] = await startRegions(directory.path);
-    await standby.mirror('follow');
-    browser = await Browser.start();
-    const page = new ConsolePage(browser);
-    await page.open(standby.url);
-    await page.shows(/Role standby Mirror following, lag 0, \d+ s old/);
-    await primary.kill();
-    await page.shows(/Role standby: \S+ cannot be reached/);
-    await page.look('standby');
-    await standby.mirror('promote', { force: true });
-    await page.shows('from revision 1 on may be lost');
-  }, 120_000);
-});
+    test('it shows role and lag, why it does not copy, and what a forced promotion may have lost', async () => {
+      const [primary, standby] = await startRegions(directory.path);
+      await standby.mirror('follow');
+      browser = await Browser.start();
+      const page = new ConsolePage(browser);
+      await page.open(standby.url);
+      await page.shows(/Role standby Mirror following Lag in revisions 0 Age \d+ s/);
+      await primary.kill();
+      await page.shows(/Role standby: \S+ cannot be reached/);
+      await standby.mirror('promote', { force: true });
+      await page.shows('from revision 1 on may be lost');
+    }, 120_000);
+  },
+);

@@ -141,7 +141,9 @@ test('a standby refuses a restore, and does not copy one of its primary', async 
   );
   await primary.call('PUT', 'keys/new', 'v');
   await standby.catchUp();
-  expect(await restore(standby, { replace: true })).toMatch(/only a primary takes writes/);
+  expect(await standby.call('POST', 'admin/restore', { replace: true })).toMatchObject({
+    detail: expect.stringMatching(/only a primary takes writes/),
+  });
   expect(await restore(primary, { replace: true, revision })).toMatch(/"done"/);
   await eventually('the standby reports it', async () =>
     /was restored/.test(String((await standby.mirror())['detail'])),

@@ -86,7 +86,7 @@ function Summary({
     'Requests a second': count(metrics.seconds?.at(-1)?.count),
     Encryption: encryption && (encryption.complete ? 'on' : encryption.enabled ? 'partial' : 'off'),
     ...(status.mirror && { Role: status.mirror.role }),
-    ...(status.mirror?.state && { Mirror: mirrorOf(status.mirror) }),
+    ...(status.mirror?.state && mirrorFacts(status.mirror)),
   };
   return (
     <dl class="facts">
@@ -100,9 +100,9 @@ function Summary({
   );
 }
 
-function mirrorOf({ state, lag = 0, age_ms: ageMs }: NonNullable<Status['mirror']>): string {
-  const age = typeof ageMs === 'number' ? `, ${count(Math.ceil(ageMs / 1_000))} s old` : '';
-  return `${state}, lag ${count(lag)}${age}`;
+function mirrorFacts({ state, lag, age_ms: ageMs }: NonNullable<Status['mirror']>) {
+  const age = typeof ageMs === 'number' ? `${count(Math.ceil(ageMs / 1_000))} s` : undefined;
+  return { Mirror: state, 'Lag in revisions': count(lag), Age: age };
 }
 
 function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {
