@@ -172,10 +172,11 @@ longTest()('alternatives that multiply with the depth of a value are stopped', a
   expect((await put('p/a', '[[]]')).status).toBe(201);
 });
 
-longTest()('uniqueItems on a long array is stopped', async () => {
+longTest()('uniqueItems on a long array is done in time', async () => {
   await setSchema('p/', { uniqueItems: true });
   const items = Array.from({ length: 40_000 }, (_, n) => [n]);
-  expect(problemOf(await put('p/a', JSON.stringify(items))).detail).toMatch(/uniqueItems/);
+  const answer = await put('p/a', JSON.stringify([[0], ...items.toReversed()]));
+  expect(problemOf(answer).detail).toMatch(/0 and 40000 are equal/);
 });
 
 longTest()(

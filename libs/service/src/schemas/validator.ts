@@ -42,7 +42,7 @@ const FULL = failure('OVERLOADED', 'Too many values wait for their validation.',
 });
 const TOO_SLOW: Mismatch = {
   pointer: '',
-  detail: `the validation was stopped, because it takes more than ${SLOW_MS} ms or ${HEAP_MB} MB: look for a pattern that backtracks, uniqueItems on a long array, or alternatives within alternatives`,
+  detail: `the validation was stopped, because it takes more than ${SLOW_MS} ms or ${HEAP_MB} MB: look for a pattern that backtracks, or alternatives within alternatives`,
 };
 
 export class Validator {

@@ -25,6 +25,8 @@ test.each<[string, Json, RegExp]>([
   ['an unknown format', { format: 'mail' }, /unknown format "mail"/],
   ['an unknown type', { type: 'text' }, /\/type must be/],
   ['a broken pattern', { pattern: '(' }, /Invalid regular expression/],
+  ['__proto__', JSON.parse('{"properties":{"__proto__":{}}}') as Json, /__proto__ has a name/],
+  ['an enum that is not a list', { enum: 1 }, /enum must be array/],
   ['a list', [], /must be an object/],
 ])('a schema with %s is refused', (_, schema, says) => {
   expect(compileNew(schema)).toMatch(says);
@@ -35,6 +37,30 @@ test.each<[Json, Json, Json, string]>([
   [{ required: ['constructor'] }, { constructor: 1 }, {}, '/constructor is required'],
   [{ additionalProperties: false }, {}, { 'a/b~': 1 }, '/a~1b~0 is not allowed'],
   [{ properties: { $ref: { enum: [1, 'a'] } } }, {}, { $ref: 2 }, '/$ref must be one of [1,"a"]'],
+  [
+    { const: { a: 1, b: [0] } },
+    { b: [-0], a: 1 },
+    { valueOf: 1 },
+    'the value must be one of [{"a":1,"b":[0]}]',
+  ],
+  [
+    { uniqueItems: true },
+    [{ valueOf: 1 }, { valueOf: 2 }, 1, '1'],
+    [{ constructor: {} }, { constructor: {} }],
+    'the value must have unique items, but 0 and 1 are equal',
+  ],
+  [
+    { items: { type: 'string' }, uniqueItems: true },
+    ['__proto__'],
+    ['__proto__', '__proto__'],
+    'the value must have unique items, but 0 and 1 are equal',
+  ],
+  [
+    { anyOf: [{ properties: { a: {} } }, { properties: { b: {} } }], unevaluatedProperties: false },
+    { b: 1 },
+    { constructor: 1 },
+    '/constructor has a name that cannot be validated beside unevaluatedProperties',
+  ],
   [{ multipleOf: 0.01 }, 19.99, 19.991, 'the value must be multiple of 0.01'],
   [{ format: 'email' }, 'a@example.com', 'a', 'the value must match format "email"'],
   [

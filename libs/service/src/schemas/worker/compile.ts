@@ -2,6 +2,7 @@
 import { Ajv, type AnySchema, type ErrorObject, type Options } from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import formats from 'ajv-formats';
+import { findMember, withOwnEquality } from './inherited-names.ts';
 import { below, isObject, type Json, shortName } from './json.ts';
 import { unsafeReference } from './references.ts';
 import type { Mismatch } from './task.ts';
@@ -29,7 +30,14 @@ export function compile(schema: Json): Validate {
     const validate = ajvFor(schema, { meta: false, validateSchema: false }).compile(
       schema as AnySchema,
     );
-    return (value) => (validate(value) === true ? undefined : mismatchOf(validate.errors ?? []));
+    const tracksNames =
+      findMember(schema, (name) => name === 'unevaluatedProperties') !== undefined;
+    return (value) => {
+      if (validate(value) !== true) return mismatchOf(validate.errors ?? []);
+      const path = tracksNames ? findMember(value, (name) => name in Object.prototype) : undefined;
+      if (path === undefined) return undefined;
+      return mismatchAt(path, 'has a name that cannot be validated beside unevaluatedProperties');
+    };
   } catch (error) {
     const detail = `the schema cannot be compiled, and has to be set again: ${messageOf(error)}`;
     return () => ({ pointer: '', detail });
@@ -44,6 +52,8 @@ export function compileNew(schema: Json): string | undefined {
   if (draft !== undefined && !DRAFT_7.test(draft) && !DRAFT_2020.test(draft)) {
     return '$schema must be https://json-schema.org/draft/2020-12/schema or http://json-schema.org/draft-07/schema#';
   }
+  const prototype = findMember(schema, (name) => name === '__proto__');
+  if (prototype !== undefined) return `#${shortName(prototype)} has a name that is not supported`;
   try {
     const unsafe = unsafeReference(schema);
     if (unsafe === undefined) ajvFor(schema, {}).compile(schema);
@@ -56,7 +66,7 @@ export function compileNew(schema: Json): string | undefined {
 /** Why one for each schema: an instance keeps all that it has compiled, and refuses an `$id` that comes twice. */
 function ajvFor(schema: Json, more: Options): Ajv {
   const ajv = new (DRAFT_7.test(draftOf(schema) ?? '') ? Ajv : Ajv2020)({ ...OPTIONS, ...more });
-  return formats.default(ajv, { keywords: false });
+  return formats.default(withOwnEquality(ajv), { keywords: false });
 }
 
 function draftOf(schema: Json): string | undefined {
@@ -78,12 +88,14 @@ function mismatchOf(errors: readonly ErrorObject[]): Mismatch {
   const given = params as Readonly<Record<string, unknown>>;
   const missing = given['missingProperty'];
   const unknown = given['additionalProperty'] ?? given['unevaluatedProperty'];
-  const allowed = 'allowedValue' in given ? [given['allowedValue']] : given['allowedValues'];
   let [path, why] = [instancePath, message];
   if (typeof missing === 'string') [path, why] = [below(path, missing), 'is required'];
   else if (typeof unknown === 'string') [path, why] = [below(path, unknown), 'is not allowed'];
-  else if (allowed !== undefined) why = `must be one of ${JSON.stringify(allowed)}`;
   else if (message === 'boolean schema is false') why = 'is not allowed';
+  return mismatchAt(path, why);
+}
+
+function mismatchAt(path: string, why: string): Mismatch {
   const pointer = shortName(path, TEXT_SHOWN_MAX);
   return { pointer, detail: `${pointer || 'the value'} ${shortName(why, TEXT_SHOWN_MAX)}` };
 }
