@@ -1,5 +1,6 @@
 /** A unary call of gRPC as a call of the service. */
 import type { Duplex } from 'node:stream';
+import { FieldError } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits, refuse } from '@kvstore/contract';
 import type { StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
@@ -68,6 +69,7 @@ export class GrpcCall implements TraceableCall {
     try {
       return decode(this.#message);
     } catch (error) {
+      if (error instanceof FieldError) refuse(error.message);
       if (error instanceof DecodeError) refuse('The message is not what this method takes.');
       throw error;
     }
