@@ -143,6 +143,8 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
       // With an id, a gateway has answered, and its message names the cause.
       error.requestId === undefined &&
       `--endpoints or KVSTORE_ENDPOINTS name the gateways${RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
+    KvError.is(error, 'ROUTE_NOT_FOUND') &&
+      'The store may be older than this command: `kvstore status` shows its version',
     KvError.is(error, 'UNAUTHENTICATED') &&
       (error.message.startsWith('TLS: ')
         ? '--cert-file and --key-file name yours'
