@@ -13,7 +13,11 @@ export function sampleTime(text: string, what: string): number {
   if (BELOW_A_MILLISECOND.test(text)) throw invalid(what, text, 'whole milliseconds');
   const time = /^\d+$/.test(text) ? Number(text) : (parseTime(text) ?? NaN);
   if (time > 0 && time < Limits.seriesTimeEndMs) return time;
-  throw invalid(what, text, 'milliseconds since 1970, or a time such as 2026-12-27T12:00:00Z');
+  throw invalid(
+    what,
+    text,
+    'milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z',
+  );
 }
 
 export function sampleValue(text: string, what: string): number {

@@ -92,9 +92,10 @@ function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
   if (depth > DEPTH_MAX) refuseField(`depth is ${depth}, the limit is ${DEPTH_MAX}`);
   if (limit > NODES_MAX) refuseField(`limit is ${limit}, and may be ${NODES_MAX} at most`);
   const nodes = limit || NODES_MAX;
-  const startsMax = Math.min(nodes, STARTS_MAX);
-  if (start.length === 0 || start.length > startsMax) {
-    refuseField(`start has ${start.length} nodes, and may have 1 to ${startsMax}`);
+  if (start.length === 0 || start.length > Math.min(nodes, STARTS_MAX)) {
+    refuseField(
+      `start has ${start.length} nodes, and may have 1 to ${STARTS_MAX}, but not more than limit`,
+    );
   }
   return { depth: depth || DEPTH_MAX, nodes };
 }

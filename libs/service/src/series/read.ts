@@ -164,7 +164,8 @@ function bucketsOf({ step, aggregate, limit }: SeriesGetRequest): Buckets {
       : refuseField('aggregate needs a step');
   }
   const stepMs =
-    parseDuration(step) || refuseField('step is a duration above 0, such as 500ms or 5m');
+    parseDuration(step) ||
+    refuseField('step is a duration from 1ms to 2^53 ms, in ms, s, m, h or d, such as 5m');
   return new Buckets(stepMs, given ?? 'AVG', points);
 }
 
