@@ -1,6 +1,8 @@
 /** Count, sum and extremes of numbers, in constant memory. */
 import { failure, FailureException } from '@kvstore/contract';
 
+const SCALE = 2 ** -64;
+
 export class Statistics {
   count = 0;
   min = Infinity;
@@ -8,6 +10,8 @@ export class Statistics {
   #sum = 0;
   /** What rounding has taken from the sum (Neumaier's summation). */
   #lost = 0;
+  /** The sum times `SCALE`, which cannot overflow. */
+  #scaled = 0;
 
   add(value: number): void {
     this.count += 1;
@@ -17,6 +21,14 @@ export class Statistics {
     const sum = before + value;
     this.#lost += Math.abs(before) >= Math.abs(value) ? before - sum + value : value - sum + before;
     this.#sum = sum;
+    this.#scaled += value * SCALE;
+  }
+
+  /** Never outside the extremes, which rounding could otherwise cause. */
+  get mean(): number {
+    const sum = this.#sum + this.#lost;
+    const mean = Number.isFinite(sum) ? sum / this.count : this.#scaled / this.count / SCALE;
+    return Math.min(Math.max(mean, this.min), this.max);
   }
 
   /** Throws `FailureException` after an overflow. */

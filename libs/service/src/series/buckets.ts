@@ -48,7 +48,7 @@ export class Buckets {
     const open = this.#open;
     switch (this.#aggregate) {
       case 'AVG':
-        return open.sum / open.count;
+        return open.mean;
       case 'SUM':
         return open.sum;
       case 'MIN':
