@@ -23,6 +23,7 @@ test.each<[string, Json, Json, string]>([
   ['integer becomes number', { type: 'integer' }, { type: 'number' }, 'backward'],
   ['the type changes', { type: 'string' }, { type: 'number' }, ''],
   ['a choice is added', { const: 1 }, { enum: [1, 2] }, 'backward'],
+  ['choices become their type', { enum: [1, 2] }, { type: 'integer' }, 'backward'],
   ['a bound is added', {}, { maxLength: 3 }, 'forward'],
   ['the description changes', { description: 'a' }, { description: 'b' }, 'backward forward'],
   ['the pattern changes', { pattern: 'a' }, { pattern: 'a|b' }, ''],

@@ -128,7 +128,7 @@ class Comparison {
 /** Of the keywords without subschemas. */
 function narrowing(writer: JsonObject, reader: JsonObject): string | undefined {
   const types = listOf(reader['type'] ?? TYPES);
-  const type = listOf(writer['type'] ?? TYPES).find(
+  const type = listOf(writer['type'] ?? typesOfChoices(writer) ?? TYPES).find(
     (each) => !types.includes(each) && !(each === 'integer' && types.includes('number')),
   );
   if (type !== undefined) return `does not allow the type ${JSON.stringify(type)}`;
@@ -152,6 +152,17 @@ function choicesOf({ const: only, enum: list }: JsonObject): ReadonlySet<string>
   const listed = list === undefined ? undefined : listOf(list).map((each) => JSON.stringify(each));
   if (only === undefined) return listed && new Set(listed);
   return new Set([JSON.stringify(only)].filter((each) => listed?.includes(each) ?? true));
+}
+
+function typesOfChoices(schema: JsonObject): readonly string[] | undefined {
+  const choices = choicesOf(schema);
+  return choices && Array.from(choices, (text) => typeOf(JSON.parse(text) as Json));
+}
+
+function typeOf(json: Json): string {
+  if (json === null) return 'null';
+  if (Array.isArray(json)) return 'array';
+  return Number.isInteger(json) ? 'integer' : typeof json;
 }
 
 function listOf(json: Json | undefined): readonly Json[] {
