@@ -24,8 +24,13 @@ import {
   term,
 } from '@kvstore/std';
 import {
+  ACTIVE_LEVEL,
+  type ActiveAction,
+  type ActiveState,
+  encodeActiveParts,
   type Compare,
   type Condition,
+  decodeRecord,
   decodeResult,
   type DefinitionChange,
   type Encodable,
@@ -56,7 +61,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15;
   readonly hasLives: boolean;
 }
 
@@ -77,6 +82,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-12': { level: 12, hasLives: true },
   'level-13': { level: 13, hasLives: true },
   'level-14': { level: 14, hasLives: true },
+  'level-15': { level: 15, hasLives: true },
 };
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
@@ -275,7 +281,56 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       ttlMs: 1 + random.below(10 * HOUR_MS),
     };
   };
+  const ofActive = (): Encodable => {
+    const write = { principal: 'mirror', namespace: 'active', ...NOT_ONCE };
+    const key = encodeUtf8(`k${random.below(30)}`);
+    const asked = { kind: 'active', namespace: 'active', after: undefined } as const;
+    const result = decodeResult<typeof asked>(
+      'active',
+      machine.query(asked, () => false),
+    );
+    const [own] = 'states' in result ? result.states : [];
+    const act = (action: ActiveAction): Encodable => ({ kind: 'active-active', ...write, action });
+    if (own === undefined) {
+      const settings = { winsTies: pick(true, false), backlogMax: pick(8, 99, 99) };
+      return act({ kind: 'add', epoch: index, peer: 'a', ...settings, emptyAt: undefined });
+    }
+    if (random.below(own.phase === 'running' ? 200 : 5) === 0) return act({ kind: 'remove' });
+    const content = { value: key, contentType: '', tags: [], ttlMs: pick(undefined, HOUR_MS) };
+    const stamp = Math.max(own.cursor.stamp + 1, own.clock + pick(0, 5, -1e9));
+    const acknowledged = {
+      stamp: pick(0, own.acknowledged, own.acknowledged, own.acknowledged, own.clock),
+      key: undefined,
+    };
+    const peer: ActiveState = {
+      ...own,
+      epoch: 7,
+      peerEpoch: 0,
+      isSeed: false,
+      cursor: acknowledged,
+    };
+    const stored = machine.get('active', encodeUtf8(`k${random.below(30)}`));
+    const record = stored.kind === 'found' ? decodeRecord(stored.record) : undefined;
+    const page = { writes: [{ stamp, key, record }], next: { stamp, key: undefined }, more: false };
+    const [part = key] = encodeActiveParts(own.cursor, { states: [peer], ...page }, []);
+    const step = { step: own.step, holder: 'g' };
+    return pick<Encodable>(
+      { kind: 'put', ...write, key, conditions: [], ...content },
+      { kind: 'put', ...write, key, conditions: [], ...content },
+      { kind: 'delete', ...write, key, conditions: [] },
+      act({ kind: 'merge', ...step, isFirst: true, syncedAt: 5, part }),
+      act({ kind: 'merge', ...step, isFirst: false, syncedAt: 0, part }),
+      pick(act({ kind: 'report', ...step, problem: 'ä' }), {
+        kind: 'lease-grant',
+        ...write,
+        ttlMs: 1_000,
+      }),
+    );
+  };
   const command = (writer: ByteWriter): void => {
+    if (level >= ACTIVE_LEVEL && index > 150 && random.below(3) === 0) {
+      return encodeCommand(writer, ofActive());
+    }
     if (level >= INDEXES_LEVEL && random.below(4) === 0) {
       return encodeCommand(writer, random.below(8) === 0 ? changeIndex() : putJson());
     }

@@ -23,6 +23,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import {
+  ACTIVE_LEVEL,
   EXEMPT,
   type ChangePosition,
   INDEXES_LEVEL,
@@ -114,6 +115,7 @@ const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
   access: 7,
   definitions: 9,
   mirror: MIRRORS_LEVEL,
+  active: ACTIVE_LEVEL,
   index: INDEXES_LEVEL,
 };
 const ENCRYPTION_LEVEL = 9;

@@ -122,6 +122,7 @@ export class Definitions {
 function failureOf({ code, detail: why, actualVersion: version }: Rejected): Failure {
   const detail = `Nothing was changed: ${why}.`;
   if (code === RejectCode.notPrimary) return failure('NOT_PRIMARY', detail);
+  if (code === RejectCode.activeActive) return failure('INVALID_ARGUMENT', detail);
   if (code === RejectCode.definitionsFull) {
     return failure('QUOTA_EXCEEDED', `${detail} Delete one that is no longer needed.`);
   }

@@ -469,6 +469,18 @@ const commands: readonly Encodable[] = [
     idempotencyKey: undefined,
     action,
   })),
+  ...(
+    [
+      { kind: 'add', epoch: 3, peer: 'a', winsTies: true, backlogMax: 9, emptyAt: revision(9) },
+      { kind: 'merge', step: 3, holder: 'g', isFirst: true, syncedAt: 9, part: bytes('p') },
+      { kind: 'report', step: 3, holder: 'g', problem: 'é' },
+    ] as const
+  ).map((action): Encodable => ({
+    kind: 'active-active',
+    ...write,
+    idempotencyKey: undefined,
+    action,
+  })),
   { kind: 'upload-discard', ...write, idempotencyKey: undefined, upload: 9 },
   { kind: 'advance-revision', ...write, idempotencyKey: undefined, to: revision(9) },
   { kind: 'set-access', ...write, idempotencyKey: undefined, replaces: 3, document: bytes('{}') },

@@ -17,8 +17,9 @@
  * 12: schemas; a write names those that it was validated with.
  * 13: mirrors, and the role of a store.
  * 14: secondary indexes.
+ * 15: active-active namespaces.
  */
-export const FEATURE_LEVEL = 14;
+export const FEATURE_LEVEL = 15;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

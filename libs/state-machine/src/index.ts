@@ -50,6 +50,10 @@ export type { Compare } from './compare.ts';
 export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL } from './definition-table.ts';
 export type { DefinitionId } from './definition-table.ts';
 export { FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-level.ts';
+export type { ActiveAction } from './active/active-active.ts';
+export { ACTIVE_LEVEL } from './active/active-table.ts';
+export type { ActivePosition, ActiveState } from './active/active-table.ts';
+export { encodeActiveParts } from './active/parts.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export type { IndexQuery, IndexResult } from './indexes/index-query.ts';
 export {

@@ -14,8 +14,9 @@
  *   6. The chunks of a live version are stored, and those of older versions down to the watermark.
  *   7. The rows of a key in indexes change in the same revision as the key.
  */
-import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
+import { assert, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
 import { AccessRules } from './access-rules.ts';
+import { ActiveTable } from './active/active-table.ts';
 import { isKey, isNamespace } from './command-validity.ts';
 import type { Content } from './commands/content.ts';
 import { DefinitionTable } from './definition-table.ts';
@@ -28,6 +29,7 @@ import { MirrorTable } from './mirror/mirror-table.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import {
   changeKey,
+  CHANGES_END,
   decodeIdentity,
   identityOf,
   namespaceEnd,
@@ -76,6 +78,8 @@ export type ReadResult =
 
 const NOT_FOUND: ReadResult = { kind: 'not-found' };
 const FUTURE: ReadResult = { kind: 'future' };
+/** Changes that `mayHaveChanged` reads. */
+const CHANGES_READ_MAX = 50_000;
 /** The key whose versions give a time to the revisions that change no key of a user. */
 const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
@@ -87,6 +91,7 @@ export interface NewValue extends Content {
 
 export class Keyspace {
   readonly access: AccessRules;
+  readonly active: ActiveTable;
   readonly definitions: DefinitionTable;
   readonly indexes: IndexTable;
   readonly mirror: MirrorTable;
@@ -116,6 +121,7 @@ export class Keyspace {
     this.definitions = new DefinitionTable(store, state);
     this.indexes = new IndexTable(store, this.definitions);
     this.mirror = new MirrorTable(store, state);
+    this.active = new ActiveTable(store, state, this.mirror);
     this.quotas = new QuotaTable(store, this.definitions);
     this.retention = new Retention(store, state, this.definitions);
     this.schemas = new SchemaDigests(this.definitions);
@@ -249,6 +255,7 @@ export class Keyspace {
     this.#moveEnd(identity, live?.expiresAt, expiresAt);
     this.leases.move(identity, live?.lease, lease);
     if (at.indexed !== undefined) this.indexes.changed(at.indexed, at.key, revision, content);
+    this.active.written(at.namespace, at.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
@@ -256,6 +263,7 @@ export class Keyspace {
   delete(at: KeyAtHand, cause: TombstoneCause = 'delete'): DeletedOutcome {
     const existed = at.live !== undefined;
     if (at.live !== undefined) this.#remove(at, at.live, cause);
+    this.active.written(at.namespace, at.key);
     return { kind: 'deleted', revision: this.#state.revision, existed };
   }
 
@@ -291,6 +299,18 @@ export class Keyspace {
     }
   }
 
+  /** False if no key of the namespace has changed after this revision, which has to be recent. */
+  mayHaveChanged(namespace: string, since: Revision): boolean {
+    if (since < this.#state.watermark || since > this.#state.revision) return true;
+    const prefix = namespacePrefix(namespace).subarray(1);
+    const bounds = { from: changeKey((since + 1) as Revision, 0), to: CHANGES_END };
+    let left = CHANGES_READ_MAX;
+    for (const { value: identity } of this.#store.scan(bounds)) {
+      if (left-- === 0 || sharesPrefix(identity, prefix, prefix.length)) return true;
+    }
+    return false;
+  }
+
   /**
    * Changes when a key expires, and removes it from its lease. Undefined if the key does not exist.
    * `at` cannot be used afterwards.
@@ -312,6 +332,7 @@ export class Keyspace {
     );
     this.#moveEnd(identity, live.expiresAt, expiresAt);
     this.leases.move(identity, live.lease, undefined);
+    this.active.written(at.namespace, at.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 

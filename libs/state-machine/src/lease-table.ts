@@ -92,6 +92,14 @@ export class LeaseTable {
     return keys;
   }
 
+  /** It reads every lease. */
+  hasAnyIn(namespace: string): boolean {
+    for (const { value } of this.#store.scan({ from: leaseKey(0), to: leaseKey(this.#last + 1) })) {
+      if (decodeLease(0, value).namespace === namespace) return true;
+    }
+    return false;
+  }
+
   grant(namespace: string, ttlMs: number, principal: string): Lease {
     const id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
     this.#last = id;

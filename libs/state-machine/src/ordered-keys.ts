@@ -24,6 +24,7 @@
  *                12 · u8 n                                   staged part of a mirrored revision
  *                13 · text namespace · text name             state of an index
  *                14 · u64 id                                 rows of an index that are being removed
+ *                16 · u8 part · text namespace · rest        active-active: state, stamps of keys, backlog
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -60,6 +61,7 @@ export const System = {
   mirrorPart: 18,
   indexState: 19,
   droppedRows: 20,
+  active: 22,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -328,6 +330,16 @@ export const DROPPED_ROWS = {
   from: droppedRowsKey(0),
   to: Uint8Array.of(Space.system, System.droppedRows + 1),
 } as const;
+
+export const ActivePart = { state: 0, stamp: 1, backlog: 2 } as const;
+
+export function activeKey(part: number, namespace: string, rest: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(3 + asciiTextLength(namespace) + rest.length);
+  bytes[1] = System.active;
+  bytes[2] = part;
+  bytes.set(rest, writeAsciiText(bytes, 3, namespace));
+  return bytes;
+}
 
 export const LEASE_COUNT_KEY: Uint8Array = Uint8Array.of(Space.system, System.lease);
 

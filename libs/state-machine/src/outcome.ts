@@ -44,6 +44,8 @@ export const RejectCode = {
   schemasChanged: 22,
   /** The store is a mirror, or was demoted. An idempotency key does not remember this. */
   notPrimary: 15,
+  /** An active-active namespace does not support it, or the namespace cannot become one. */
+  activeActive: 24,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 

@@ -28,6 +28,7 @@ import {
   revision,
   type Term,
 } from '@kvstore/std';
+import { refusedAsActive } from './active/refusals.ts';
 import { invalidSession } from './command-validity.ts';
 import { levelOf } from './commands/command-codec.ts';
 import type { Batch, Command, WriteCommand } from './commands/command.ts';
@@ -204,7 +205,8 @@ export class StateMachine {
   }
 
   get #hasSteps(): boolean {
-    return this.#keyspace.quotas.nextToCount !== undefined || this.#keyspace.indexes.hasWork;
+    const { quotas, indexes, active } = this.#keyspace;
+    return quotas.nextToCount !== undefined || indexes.hasWork || active.hasWork;
   }
 
   /** When the history ends that needs the first of the chunks that were replaced. */
@@ -233,7 +235,7 @@ export class StateMachine {
    * called periodically; true ends the page early.
    */
   query(query: Query, isTimeUp: () => boolean, writer = new ByteWriter()): Uint8Array {
-    const { leases, retention, uploads, access, quotas, mirror, indexes } = this.#keyspace;
+    const { leases, retention, uploads, access, quotas, mirror, indexes, active } = this.#keyspace;
     const source = {
       store: this.#store,
       state: this.#state,
@@ -245,6 +247,7 @@ export class StateMachine {
       mirror,
       quotas,
       indexes,
+      active,
     };
     runQuery(source, query, isTimeUp, writer);
     return writer.view();
@@ -278,6 +281,7 @@ export class StateMachine {
       encoded.push(this.#applyBatch(batch, entry.index, position));
       position += batch.commands.length;
     }
+    this.#keyspace.active.endEntry(entry.batches.length > 0);
     // Why here: the watermark may have risen in this entry.
     this.#isBehind ||= this.#keyspace.uploads.ended.isDue || this.#hasSteps;
     this.#keyspace.quotas.flush();
@@ -296,6 +300,7 @@ export class StateMachine {
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     this.#keyspace.retention.beginAt(revision(state.revision + REVISIONS_AHEAD));
     this.#keyspace.mirror.startsOver();
+    this.#keyspace.active.stopAll();
     state.save(this.#store);
   }
 
@@ -368,6 +373,7 @@ export class StateMachine {
     }
     const refusal =
       refusedByRole(this.#keyspace, command) ??
+      refusedAsActive(this.#keyspace, command) ??
       this.#keyspace.schemas.refusal(command, this.#state.revision);
     if (command.idempotencyKey === undefined) {
       encodeOutcome(writer, refusal ?? type.apply(this.#keyspace, command));

@@ -71,6 +71,7 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'advance-revision':
     case 'mirror-apply':
     case 'mirror-control':
+    case 'active-active':
     case 'change-definition':
       return [CLUSTER_WRITE];
     case 'set-access':
@@ -120,6 +121,10 @@ export function needsOfQuery(query: Query): readonly Need[] {
     case 'mirror':
     case 'definitions':
       return [CLUSTER_READ];
+    case 'active':
+      return query.after === undefined
+        ? [CLUSTER_READ]
+        : ofChanges(query.namespace, { from: new Uint8Array(0), to: undefined });
     case 'access':
       return [CLUSTER_ACCESS];
   }

@@ -33,7 +33,14 @@ import {
 /** What clients can write. Only restores move the revision ahead, and access rules and definitions have checks of their own. */
 export type ClientWrite = Exclude<
   WriteRequest,
-  { readonly kind: 'advance-revision' | 'set-access' | 'change-definition' | `mirror-${string}` }
+  {
+    readonly kind:
+      | 'advance-revision'
+      | 'set-access'
+      | 'change-definition'
+      | `mirror-${string}`
+      | 'active-active';
+  }
 >;
 
 export function checkWrite(request: ClientWrite): Failure | undefined {

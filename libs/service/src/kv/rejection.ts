@@ -51,6 +51,11 @@ export function rejection(outcome: Rejected): Failure {
         'QUOTA_EXCEEDED',
         `Nothing was changed: ${outcome.detail}. Delete keys there, or have the quota raised with \`kvstore quota set\`.`,
       );
+    case RejectCode.activeActive:
+      return failure(
+        'INVALID_ARGUMENT',
+        `Nothing was changed: ${outcome.detail}. Use another namespace for that.`,
+      );
     case RejectCode.notPrimary:
       return failure('NOT_PRIMARY', `Nothing was changed: ${outcome.detail}.`);
     case RejectCode.uniqueViolation:

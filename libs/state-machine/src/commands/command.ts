@@ -3,6 +3,7 @@
  * `malformed` command. Its outcome is INVALID_ARGUMENT on every replica, so apply never throws
  * because of its input.
  */
+import type { ActiveActiveCommand } from '../active/active-active.ts';
 import type { MirrorApplyCommand } from '../mirror/mirror-apply.ts';
 import type { MirrorControlCommand } from '../mirror/mirror-control.ts';
 import type { AdvanceRevisionCommand } from './advance-revision.ts';
@@ -50,6 +51,7 @@ export type WriteCommand =
   | SetAccessCommand
   | MirrorApplyCommand
   | MirrorControlCommand
+  | ActiveActiveCommand
   | ChangeDefinitionCommand;
 
 export type Command =

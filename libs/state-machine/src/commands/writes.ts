@@ -1,5 +1,6 @@
 /** Lists all kinds of writes. If a kind is missing here, the code does not compile. */
 import { assert } from '@kvstore/std';
+import { activeActive } from '../active/active-active.ts';
 import { invalidWrite } from '../command-validity.ts';
 import { mirrorApply } from '../mirror/mirror-apply.ts';
 import { mirrorControl } from '../mirror/mirror-control.ts';
@@ -44,6 +45,7 @@ const writes: {
   'set-access': setAccess,
   'mirror-apply': mirrorApply,
   'mirror-control': mirrorControl,
+  'active-active': activeActive,
   'change-definition': changeDefinition,
 };
 

@@ -7,17 +7,26 @@ import { invalidContent, isNamespace } from '../command-validity.ts';
 import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
 import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import type { MirroredChange, MirroredContent } from './items.ts';
+import type { MirrorState } from './mirror-table.ts';
+
+/** Remembers the upload that takes the chunks of the next large value. */
+export interface UploadSlot {
+  readonly state: Pick<MirrorState, 'upload'>;
+  update(state: Pick<MirrorState, 'upload'>): void;
+}
 
 /** Returns why they are invalid. Then nothing is written. */
 export function applyChanges(
   keyspace: Keyspace,
   changes: readonly MirroredChange[],
+  slot: UploadSlot = keyspace.mirror,
 ): string | undefined {
-  const invalid = invalidChanges(keyspace, changes);
+  const invalid = invalidChanges(keyspace, changes, slot);
   if (invalid !== undefined) return invalid;
   const keys = changes.map(({ namespace, key }) => keyspace.touch(namespace, key));
   keyspace.atOnce(() => {
-    for (const [n, change] of changes.entries()) write(keyspace, keys[n] as KeyAtHand, change);
+    for (const [n, change] of changes.entries())
+      write(keyspace, keys[n] as KeyAtHand, change, slot);
   });
   return undefined;
 }
@@ -27,36 +36,37 @@ export function addChunk(
   keyspace: Keyspace,
   namespace: string,
   bytes: Uint8Array,
+  slot: UploadSlot = keyspace.mirror,
 ): string | undefined {
-  const { uploads, mirror } = keyspace;
+  const { uploads } = keyspace;
   if (!isNamespace(namespace) || bytes.length === 0 || bytes.length > CHUNK_BYTES_MAX) {
     return 'an invalid chunk';
   }
-  const upload = uploadOf(keyspace) ?? uploads.begin(namespace, 0);
+  const upload = uploadOf(keyspace, slot) ?? uploads.begin(namespace, 0);
   if (upload.chunks === UPLOAD_CHUNKS_MAX) return 'a value with too many chunks';
   uploads.add(upload, bytes);
-  mirror.update({ upload: { namespace: upload.namespace, id: upload.id } });
+  slot.update({ upload: { namespace: upload.namespace, id: upload.id } });
   return undefined;
 }
 
 /** Drops what has come of a revision without its end. */
 export function discardIncomplete(keyspace: Keyspace): void {
   keyspace.mirror.takeStaged();
-  discardUpload(keyspace);
+  discardUpload(keyspace, keyspace.mirror);
 }
 
-function discardUpload(keyspace: Keyspace): void {
-  const upload = uploadOf(keyspace);
+export function discardUpload(keyspace: Keyspace, slot: UploadSlot): void {
+  const upload = uploadOf(keyspace, slot);
   if (upload !== undefined) keyspace.uploads.discard(upload);
-  keyspace.mirror.update({ upload: undefined });
+  slot.update({ upload: undefined });
 }
 
-function uploadOf({ mirror, uploads }: Keyspace): Upload | undefined {
-  const { upload } = mirror.state;
+function uploadOf({ uploads }: Keyspace, slot: UploadSlot): Upload | undefined {
+  const { upload } = slot.state;
   return upload && uploads.find(upload.namespace, upload.id);
 }
 
-function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange): void {
+function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: UploadSlot): void {
   if (change.kind === 'delete') {
     return void keyspace.delete(at, change.hasExpired ? 'expire' : 'delete');
   }
@@ -67,10 +77,10 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange): void 
   } else if (change.kind === 'put') {
     keyspace.put(at, valueOf(change.content, ttlMs));
   } else {
-    const chunks = keyspace.uploads.take(uploadOf(keyspace) as Upload);
+    const chunks = keyspace.uploads.take(uploadOf(keyspace, slot) as Upload);
     keyspace.put(at, { ...valueOf(change.content, ttlMs), chunks, checksum: change.checksum });
   }
-  if (change.kind === 'put-chunks') discardUpload(keyspace);
+  if (change.kind === 'put-chunks') discardUpload(keyspace, slot);
 }
 
 function valueOf(content: MirroredContent, ttlMs: number | undefined): NewValue {
@@ -81,6 +91,7 @@ function valueOf(content: MirroredContent, ttlMs: number | undefined): NewValue 
 function invalidChanges(
   keyspace: Keyspace,
   changes: readonly MirroredChange[],
+  slot: UploadSlot,
 ): string | undefined {
   let large = 0;
   for (const change of changes) {
@@ -89,7 +100,7 @@ function invalidChanges(
     const invalid = invalidContent(valueOf(change.content, undefined));
     if (invalid !== undefined) return invalid;
     if (change.kind === 'put') continue;
-    const upload = uploadOf(keyspace);
+    const upload = uploadOf(keyspace, slot);
     const isWhole = upload?.namespace === change.namespace && upload.bytes === change.bytes;
     if (!isWhole || change.content.value.length > 0 || ++large > 1) {
       return 'a large value without its chunks';

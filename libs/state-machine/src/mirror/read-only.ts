@@ -30,6 +30,8 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
     case 'put-upload':
     case 'advance-revision':
       return false;
+    case 'active-active':
+      return command.action.kind === 'remove';
     case 'set-retention':
       return isEdge;
     // The first rules come from the configuration.

@@ -29,6 +29,7 @@ hostileBytes('query', {
     encodeQuery({ kind: 'chunk', upload: 9, n: 3 }),
     encodeQuery({ kind: 'namespaces', at: undefined, resumeAt: undefined }),
     encodeQuery(lease(9)),
+    encodeQuery({ kind: 'active', namespace: 'a', after: { stamp: 3, key } }),
     encodeQuery(indexQuery('a', { equal: ['b'], from: '', to: 'c', at, resumeAt: key })),
     encodeQuery({ ...usage, at, resumeAt: key }),
     encodeQuery({ kind: 'definitions', prefix: ['quota', 'a'], resumeAt: key }),

@@ -4,12 +4,20 @@
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions, 12 mirror, 14 index, 17 usage.
+ *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import type { Revision } from '@kvstore/std';
 import { readStoredRules, type StoredRules, writeStoredRules } from '../access-rules.ts';
+import {
+  type ActiveQuery,
+  type ActiveResult,
+  readActiveQuery,
+  readActiveResult,
+  runActiveQuery,
+  writeActiveQuery,
+} from '../active/active-query.ts';
 import {
   type IndexedSource,
   type IndexQuery,
@@ -110,6 +118,7 @@ export type Query =
   | ChunkQuery
   | AccessQuery
   | MirrorQuery
+  | ActiveQuery
   | DefinitionsQuery;
 
 interface Results {
@@ -125,6 +134,7 @@ interface Results {
   readonly access: StoredRules;
   /** `access`: revision of the access rules. */
   readonly mirror: MirrorState & { readonly access: number };
+  readonly active: ActiveResult;
   readonly definitions: DefinitionsResult;
 }
 
@@ -144,6 +154,7 @@ const QueryKind = {
   definitions: 11,
   mirror: 12,
   index: 14,
+  active: 18,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** Enough for most queries. */
@@ -160,6 +171,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
     case 'chunk':
     case 'access':
     case 'mirror':
+    case 'active':
     case 'definitions':
       return undefined;
     default:
@@ -197,6 +209,9 @@ export function encodeQuery(query: Query): Uint8Array {
       break;
     case 'chunk':
       writeChunkQuery(writer, query);
+      break;
+    case 'active':
+      writeActiveQuery(writer, query);
       break;
     case 'definitions':
       writeDefinitionsQuery(writer, query);
@@ -237,6 +252,8 @@ function readQuery(reader: ByteReader): Query {
       return readChunkQuery(reader);
     case QueryKind.mirror:
       return { kind: 'mirror' };
+    case QueryKind.active:
+      return readActiveQuery(reader);
     case QueryKind.access:
       return { kind: 'access' };
     case QueryKind.definitions:
@@ -285,6 +302,8 @@ export function runQuery(
       return runChunk(source.uploads, query, writer);
     case 'mirror':
       return writeMirrorState(writer.u64(source.access.revision), source.mirror.state);
+    case 'active':
+      return runActiveQuery(source, query, new Slice(isTimeUp), writer);
     case 'access':
       return writeStoredRules(writer, source.access.stored);
     case 'definitions':
@@ -338,6 +357,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return readChunkResult(reader);
     case 'mirror':
       return { access: reader.u64(), ...readMirrorState(reader) };
+    case 'active':
+      return readActiveResult(reader);
     case 'access':
       return readStoredRules(reader);
     case 'definitions':

@@ -6,6 +6,7 @@
  */
 import { type ByteReader, type ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { AccessRules } from '../access-rules.ts';
+import type { ActiveTable } from '../active/active-table.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
 import type { LeaseTable } from '../lease-table.ts';
 import type { MirrorTable } from '../mirror/mirror-table.ts';
@@ -24,6 +25,7 @@ export interface Source {
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly access: AccessRules;
+  readonly active: ActiveTable;
   readonly mirror: MirrorTable;
   readonly quotas: QuotaTable;
 }

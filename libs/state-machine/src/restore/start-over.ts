@@ -90,6 +90,7 @@ export function* startOver(
   retention.beginAt(first);
   retention.setRule(rule);
   if (keyspace.mirror.state.turn > 0) become(keyspace, { role: 'primary' });
+  keyspace.active.stopAll();
   markRestored(store, { revision: first, at: now });
   endStep();
   yield;

@@ -1,0 +1,92 @@
+/**
+ * Applies a part from the peer. Its write of a key loses only against a higher stamp in the backlog: any other
+ * write of this region was known to the peer before it read the part. As for a mirror, conditions, quotas and
+ * schemas do not apply.
+ */
+import { DecodeError } from '@kvstore/std';
+import { isKey } from '../command-validity.ts';
+import type { Keyspace } from '../keyspace.ts';
+import { addChunk, applyChanges, discardUpload, type UploadSlot } from '../mirror/apply-changes.ts';
+import type { MirroredChange, MirrorItem } from '../mirror/items.ts';
+import { type ActiveState, STAMP_MAX } from './active-table.ts';
+import { decodePart, type Part } from './parts.ts';
+
+/** Returns why it is refused. Then no key has changed. */
+export function merge(
+  keyspace: Keyspace,
+  state: ActiveState,
+  bytes: Uint8Array,
+): string | undefined {
+  const { active } = keyspace;
+  const { namespace } = state;
+  const part = partOf(bytes);
+  if (part === undefined) return 'its writes cannot be decoded';
+  const refusal = refusalOf(state, part);
+  if (refusal !== undefined) return refusal;
+  active.update(namespace, { peerEpoch: part.epoch, acknowledged: part.acknowledged });
+  const slot = slotOf(keyspace, state);
+  const [first] = part.items;
+  if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
+
+  const writes = (part.items as readonly MirroredChange[]).map((change, n) => {
+    const [stamp, own] = [part.stamps[n] as number, active.stampOf(state, change.key)];
+    const wins = own === undefined || stamp > own || (stamp === own && !state.winsTies);
+    return { change, own, wins };
+  });
+  const winners = writes.filter(({ wins }) => wins);
+  const changes = winners.map(({ change }) => change);
+  const invalid = active.receive(() => applyChanges(keyspace, changes, slot));
+  discardUpload(keyspace, slot);
+  if (invalid !== undefined) return invalid;
+  for (const { change, own } of winners) {
+    if (own !== undefined) active.forget(namespace, { key: change.key, stamp: own });
+  }
+  active.update(namespace, {
+    cursor: part.next,
+    clock: Math.max(state.clock, part.next.stamp),
+    conflicts: state.conflicts + writes.filter(({ own }) => own !== undefined).length,
+  });
+  return undefined;
+}
+
+export function slotOf({ active }: Keyspace, { namespace }: ActiveState): UploadSlot {
+  return {
+    get state() {
+      const id = active.find(namespace)?.upload;
+      return { upload: id === undefined ? undefined : { namespace, id } };
+    },
+    update: ({ upload }) => active.update(namespace, { upload: upload?.id }),
+  };
+}
+
+function refusalOf(state: ActiveState, part: Part): string | undefined {
+  const { namespace, cursor } = state;
+  const { next, stamps, items } = part;
+  if (state.peerEpoch !== 0 && state.peerEpoch !== part.epoch) {
+    return 'the namespace was removed and added again in the other region, but not here';
+  }
+  if (part.peerEpoch !== 0 && part.peerEpoch !== state.epoch) {
+    return 'the namespace was removed and added again here, but not in the other region';
+  }
+  if (part.isSeed && state.isSeed) return 'both regions had keys when the namespace was added';
+  if (part.acknowledged > state.clock) return 'the other region has writes that this one has lost';
+  if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
+  const isChunk = items.length === 1 && items[0]?.kind === 'chunk';
+  const isOwn = (item: MirrorItem): boolean =>
+    'key' in item && item.namespace === namespace && isKey(item.key);
+  const isValid =
+    (isChunk || (items.length === stamps.length && items.every(isOwn))) &&
+    stamps.every((stamp) => stamp <= next.stamp) &&
+    next.stamp >= cursor.stamp &&
+    next.stamp <= STAMP_MAX;
+  return isValid ? undefined : 'its writes are invalid';
+}
+
+function partOf(bytes: Uint8Array): Part | undefined {
+  try {
+    return decodePart(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

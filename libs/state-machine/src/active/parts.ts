@@ -1,0 +1,67 @@
+/**
+ * What a region sends its peer. Each part becomes one command there, unread by the gateway. So this is also the
+ * format between two clusters.
+ *
+ *   u64 epoch · u64 epoch of the receiver (0: not known) · u8 is the seed · u64 acknowledged · position after it
+ *   · u16 stamps × u64 · items of a mirror: one chunk, or a change for each stamp
+ */
+import { ByteReader, ByteWriter } from '@kvstore/std';
+import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from '../mirror/items.ts';
+import type { ActiveResult } from './active-query.ts';
+import {
+  type ActivePosition,
+  type ActiveState,
+  readActivePosition,
+  writeActivePosition,
+} from './active-table.ts';
+
+export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'> {
+  /** The sender had received the writes up to this stamp when it read the part. */
+  readonly acknowledged: number;
+  readonly next: ActivePosition;
+  readonly stamps: readonly number[];
+  readonly items: readonly MirrorItem[];
+}
+
+/** For a result of the query from `after`, which has found its namespace. `chunks`: of its last write. */
+export function encodeActiveParts(
+  after: ActivePosition,
+  result: ActiveResult,
+  chunks: readonly Uint8Array[],
+): readonly Uint8Array[] {
+  const { namespace, epoch, peerEpoch, isSeed, cursor } = result.states[0] as ActiveState;
+  const sender = { epoch, peerEpoch, isSeed, acknowledged: cursor.stamp };
+  const items = result.writes.map(({ key, record }): MirrorItem => {
+    if (record?.kind !== 'value') {
+      return { kind: 'delete', namespace, key, hasExpired: record?.cause === 'expire' };
+    }
+    const { chunks: large, checksum = 0 } = record;
+    return large === undefined
+      ? { kind: 'put', namespace, key, content: record }
+      : { kind: 'put-chunks', namespace, key, content: record, bytes: large.bytes, checksum };
+  });
+  const stamps = result.writes.map(({ stamp }) => stamp);
+  const ofChunks = chunks.map((bytes): Part => {
+    return { ...sender, next: after, stamps: [], items: [{ kind: 'chunk', namespace, bytes }] };
+  });
+  return [...ofChunks, { ...sender, next: result.next, stamps, items }].map(encodePart);
+}
+
+export function encodePart(part: Part): Uint8Array {
+  const writer = new ByteWriter().u64(part.epoch).u64(part.peerEpoch).u8(Number(part.isSeed));
+  writeActivePosition(writer.u64(part.acknowledged), part.next).u16(part.stamps.length);
+  for (const stamp of part.stamps) writer.u64(stamp);
+  for (const item of part.items) writeMirrorItem(writer, item);
+  return writer.finish();
+}
+
+/** Throws `DecodeError`. */
+export function decodePart(bytes: Uint8Array): Part {
+  const reader = new ByteReader(bytes);
+  return {
+    ...{ epoch: reader.u64(), peerEpoch: reader.u64(), isSeed: reader.flag() },
+    ...{ acknowledged: reader.u64(), next: readActivePosition(reader) },
+    stamps: reader.list(reader.u16(), () => reader.u64()),
+    items: decodeMirrorItems(bytes.subarray(bytes.length - reader.remaining)),
+  };
+}
