@@ -45,7 +45,7 @@ export async function readPage(
   );
   const source = { source: clusterOf(client), lineage: state.lineage, revision: present };
   expectSource(source.source, state, request);
-  if (request.source === '') return source;
+  if (request.source === '') return { ...source, parts: [], next: '', more: false, drained: 0 };
   const reader = new PageReader(client, range);
   const isNew = request.position === START;
   const from = isNew ? reader.begin(present) : parsePosition(request.position);
