@@ -12,6 +12,7 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/sinks';
 import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
+import { Exchange } from './active/exchange.ts';
 import { ageMsOf, isMirror, lagOf, mirrorDocument } from './document.ts';
 import type { MirrorLink } from './link.ts';
 import { control, demote, follow, isSuccessor, mirrorState, peerStatus } from './roles.ts';
@@ -32,6 +33,8 @@ const SILENT_MS = 3_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
 export class Follower {
+  /** Of the active-active namespaces. */
+  readonly active: Exchange;
   readonly #parts: FollowerParts;
   readonly #stop = new AbortController();
   #state: MirrorState | undefined;
@@ -48,6 +51,7 @@ export class Follower {
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
+    this.active = new Exchange(parts, this.#stop.signal);
     const { metrics } = parts;
     metrics.observe(
       'gauge',
@@ -69,10 +73,14 @@ export class Follower {
         },
       );
     gauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
-    gauge(
-      'age_seconds',
-      'Time since it last had all writes of its source, or took its role.',
-      (state) => (ageMsOf(state) ?? Math.max(Date.now() - state.changedAt, 0)) / 1_000,
+    metrics.gauge(
+      'kvstore_gateway_mirror_age_seconds',
+      'Time since a mirror last had all writes of its source, or took its role. Otherwise the highest age of an active-active namespace, or 0.',
+      () => {
+        const state = this.#state;
+        if (state === undefined || !isMirror(state)) return state && this.active.ageMs / 1_000;
+        return (ageMsOf(state) ?? Math.max(Date.now() - state.changedAt, 0)) / 1_000;
+      },
     );
     gauge('failing', '1 while it cannot copy.', ({ problem }) => Number(problem !== ''));
   }
@@ -128,6 +136,7 @@ export class Follower {
     this.#parts.link.peer.close();
     await this.#polling;
     await this.#work;
+    await this.active.stopped();
   }
 
   async #run(): Promise<void> {
@@ -141,6 +150,7 @@ export class Follower {
         this.#work ??= this.#act(state)
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#work = undefined));
+        await this.active.poll(state.role === 'primary');
       }
       await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
     }

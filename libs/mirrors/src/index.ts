@@ -2,6 +2,9 @@
  * mirrors: a store that follows another one, as a standby or an edge. `readPage` is the source's side,
  * `Follower` the mirror's, and `roles.ts` switches between the two. See DESIGN.md.
  */
+export { addActive, removeActive } from './active/admin.ts';
+export { activeDocument } from './active/document.ts';
+export { readActivePage } from './active/source.ts';
 export { mirrorDocument } from './document.ts';
 export { Follower } from './follower.ts';
 export { type MirrorLink, openLink, openPeer } from './link.ts';

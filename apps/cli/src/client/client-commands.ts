@@ -1,6 +1,7 @@
 /** All commands that talk to a store, and how a command line selects one. */
 import { type ClientCommand, DECLARED } from './client-command.ts';
 import { analyticsCommands } from './commands/analytics.ts';
+import { activeCommands } from './commands/active.ts';
 import { auditVerify } from './commands/audit.ts';
 import { backupCommands } from './commands/backups.ts';
 import { callCommands } from './commands/calls.ts';
@@ -43,6 +44,7 @@ const written: readonly ClientCommand[] = [
   traverse,
   ...sinkCommands,
   ...mirrorCommands,
+  ...activeCommands,
 ];
 
 /** Built lazily: most invocations need none of them. */

@@ -4,6 +4,7 @@ import { Badge, Problem, Table } from '../parts/controls.tsx';
 import { byNode, bytes, count, micros, percent } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
+import { ActiveNamespaces } from './active-namespaces.tsx';
 import { faultOf, needsOf } from './needs.ts';
 import { Plot } from './plot.tsx';
 
@@ -61,6 +62,7 @@ export function ClusterView({ session: { kv } }: { session: Session }) {
         <Hour metrics={metrics} />
         <Requests metrics={metrics} />
         <Capacities rows={byNode(status.capacity)} />
+        {status.active?.length ? <ActiveNamespaces rows={status.active} /> : null}
         {status.quotas?.length ? <Quotas rows={status.quotas} /> : null}
       </div>
     </>

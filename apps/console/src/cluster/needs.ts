@@ -28,6 +28,7 @@ export function needsOf({
   open_gateways: open = [],
   quotas = [],
   mirror,
+  active = [],
 }: Status): readonly Need[] {
   const { leader, members = [] } = groups?.[0] ?? {};
   const needs: Need[] = [];
@@ -55,6 +56,10 @@ export function needsOf({
   needs.push(...capacity.flatMap((each) => needOf(each) ?? []));
   for (const { warning: text, used_percent: used = 0 } of quotas) {
     if (text) needs.push({ level: used >= 100 ? 'critical' : 'warning', text });
+  }
+  for (const { namespace, state, detail } of active) {
+    const level = state === 'stopped' ? 'critical' : 'warning';
+    if (detail) needs.push({ level, text: `Active-active namespace ${namespace}: ${detail}` });
   }
   if (pending.length > 0) {
     needs.push({ level: 'warning', text: `The upgrade is not finished: ${pending.join(', ')}.` });

@@ -31,7 +31,11 @@ const cases: readonly Case[] = [
     permissions: [permission],
     may: ({ needs }: Row) => needs.every((need) => need === permission),
   })),
-  { name: 'own-keys', permissions: ['kvstore:*:own/*'], may: isOfKeys },
+  {
+    name: 'own-keys',
+    permissions: ['kvstore:*:own/*'],
+    may: (row) => isOfKeys(row) && !row.ofAllKeys,
+  },
   {
     name: 'other-keys',
     permissions: ['kvstore:*:other/*'],

@@ -10,6 +10,8 @@ export interface Row {
   readonly needs: readonly string[];
   /** It concerns no key of its own, so a right to any key of the namespace is enough. */
   readonly ofAnyKey?: true;
+  /** It concerns the whole namespace, so a right to a prefix is not enough. */
+  readonly ofAllKeys?: true;
 }
 
 const key = 'own/a';
@@ -97,6 +99,14 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   MirrorRead: {
     request: { mirror: '0123456789abc', prefix: 'own/' },
     needs: ['kvstore:list', 'kvstore:read'],
+  },
+  ActiveAdd: { request: { namespace: 'default' }, needs: ['cluster:write'] },
+  ActiveList: { request: {}, needs: ['cluster:read'] },
+  ActiveRemove: { request: { namespace: 'default' }, needs: ['cluster:write'] },
+  ActiveRead: {
+    request: { cluster: '0123456789abc' },
+    needs: ['kvstore:list', 'kvstore:read'],
+    ofAllKeys: true,
   },
   MemberList: { request: {}, needs: ['cluster:read'] },
   MemberAdd: ofMembers('cluster:write'),

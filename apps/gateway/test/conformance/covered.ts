@@ -44,7 +44,7 @@ type Elsewhere =
   | 'FailoverStatus'
   | 'Invite'
   | 'WhoAmI'
-  | `${'Encryption' | 'Member' | 'Mirror' | 'Role' | 'User' | 'Limit'}${string}`;
+  | `${'Active' | 'Encryption' | 'Member' | 'Mirror' | 'Role' | 'User' | 'Limit'}${string}`;
 
 /** If an operation has no cases, the code does not compile. */
 const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases>> = {

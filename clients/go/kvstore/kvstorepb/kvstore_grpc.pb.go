@@ -232,6 +232,19 @@ type KVStoreClient interface {
 	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
 	// Example: {"mirror": "3f9c2a71b04de"}
 	MirrorRead(ctx context.Context, in *MirrorReadRequest, opts ...grpc.CallOption) (*MirrorReadResponse, error)
+	// Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
+	// CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+	// Example: {"namespace": "carts"}
+	ActiveAdd(ctx context.Context, in *ActiveAddRequest, opts ...grpc.CallOption) (*ActiveAddResponse, error)
+	// Lists the active-active namespaces, with their state and conflicts.
+	// Example: {}
+	ActiveList(ctx context.Context, in *ActiveListRequest, opts ...grpc.CallOption) (*ActiveListResponse, error)
+	// Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one.
+	// Example: {"namespace": "carts"}
+	ActiveRemove(ctx context.Context, in *ActiveRemoveRequest, opts ...grpc.CallOption) (*ActiveRemoveResponse, error)
+	// Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`.
+	// Example: {"namespace": "carts", "cluster": "3f9c2a71b04de"}
+	ActiveRead(ctx context.Context, in *ActiveReadRequest, opts ...grpc.CallOption) (*ActiveReadResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error)
@@ -879,6 +892,42 @@ func (c *kVStoreClient) MirrorRead(ctx context.Context, in *MirrorReadRequest, o
 	return out, nil
 }
 
+func (c *kVStoreClient) ActiveAdd(ctx context.Context, in *ActiveAddRequest, opts ...grpc.CallOption) (*ActiveAddResponse, error) {
+	out := new(ActiveAddResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/ActiveAdd", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) ActiveList(ctx context.Context, in *ActiveListRequest, opts ...grpc.CallOption) (*ActiveListResponse, error) {
+	out := new(ActiveListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/ActiveList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) ActiveRemove(ctx context.Context, in *ActiveRemoveRequest, opts ...grpc.CallOption) (*ActiveRemoveResponse, error) {
+	out := new(ActiveRemoveResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/ActiveRemove", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) ActiveRead(ctx context.Context, in *ActiveReadRequest, opts ...grpc.CallOption) (*ActiveReadResponse, error) {
+	out := new(ActiveReadResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/ActiveRead", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) MemberList(ctx context.Context, in *MemberListRequest, opts ...grpc.CallOption) (*MemberListResponse, error) {
 	out := new(MemberListResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/MemberList", in, out, opts...)
@@ -1296,6 +1345,19 @@ type KVStoreServer interface {
 	// Reads the next page for a mirror. Stores call it; programs use `Changes`.
 	// Example: {"mirror": "3f9c2a71b04de"}
 	MirrorRead(context.Context, *MirrorReadRequest) (*MirrorReadResponse, error)
+	// Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
+	// CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+	// Example: {"namespace": "carts"}
+	ActiveAdd(context.Context, *ActiveAddRequest) (*ActiveAddResponse, error)
+	// Lists the active-active namespaces, with their state and conflicts.
+	// Example: {}
+	ActiveList(context.Context, *ActiveListRequest) (*ActiveListResponse, error)
+	// Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one.
+	// Example: {"namespace": "carts"}
+	ActiveRemove(context.Context, *ActiveRemoveRequest) (*ActiveRemoveResponse, error)
+	// Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`.
+	// Example: {"namespace": "carts", "cluster": "3f9c2a71b04de"}
+	ActiveRead(context.Context, *ActiveReadRequest) (*ActiveReadResponse, error)
 	// Lists the members of the cluster.
 	// Example: {}
 	MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error)
@@ -1556,6 +1618,18 @@ func (UnimplementedKVStoreServer) FailoverStatus(context.Context, *FailoverStatu
 }
 func (UnimplementedKVStoreServer) MirrorRead(context.Context, *MirrorReadRequest) (*MirrorReadResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MirrorRead not implemented")
+}
+func (UnimplementedKVStoreServer) ActiveAdd(context.Context, *ActiveAddRequest) (*ActiveAddResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ActiveAdd not implemented")
+}
+func (UnimplementedKVStoreServer) ActiveList(context.Context, *ActiveListRequest) (*ActiveListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ActiveList not implemented")
+}
+func (UnimplementedKVStoreServer) ActiveRemove(context.Context, *ActiveRemoveRequest) (*ActiveRemoveResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ActiveRemove not implemented")
+}
+func (UnimplementedKVStoreServer) ActiveRead(context.Context, *ActiveReadRequest) (*ActiveReadResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ActiveRead not implemented")
 }
 func (UnimplementedKVStoreServer) MemberList(context.Context, *MemberListRequest) (*MemberListResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberList not implemented")
@@ -2719,6 +2793,78 @@ func _KVStore_MirrorRead_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_ActiveAdd_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ActiveAddRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).ActiveAdd(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/ActiveAdd",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).ActiveAdd(ctx, req.(*ActiveAddRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_ActiveList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ActiveListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).ActiveList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/ActiveList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).ActiveList(ctx, req.(*ActiveListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_ActiveRemove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ActiveRemoveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).ActiveRemove(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/ActiveRemove",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).ActiveRemove(ctx, req.(*ActiveRemoveRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_ActiveRead_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ActiveReadRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).ActiveRead(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/ActiveRead",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).ActiveRead(ctx, req.(*ActiveReadRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_MemberList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(MemberListRequest)
 	if err := dec(in); err != nil {
@@ -3354,6 +3500,22 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "MirrorRead",
 			Handler:    _KVStore_MirrorRead_Handler,
+		},
+		{
+			MethodName: "ActiveAdd",
+			Handler:    _KVStore_ActiveAdd_Handler,
+		},
+		{
+			MethodName: "ActiveList",
+			Handler:    _KVStore_ActiveList_Handler,
+		},
+		{
+			MethodName: "ActiveRemove",
+			Handler:    _KVStore_ActiveRemove_Handler,
+		},
+		{
+			MethodName: "ActiveRead",
+			Handler:    _KVStore_ActiveRead_Handler,
 		},
 		{
 			MethodName: "MemberList",

@@ -1043,6 +1043,24 @@ export interface Mirror {
   readonly turn?: number;
 }
 
+export interface ActiveNamespace {
+  readonly namespace?: string;
+  /** "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
+  readonly state?: string;
+  /** What an operator should know, and what to do. */
+  readonly detail?: string;
+  /** Milliseconds since this region last had all writes of the other one. Absent: it never had. */
+  readonly age_ms?: number;
+  /** Keys whose last write the other region has not acknowledged. */
+  readonly backlog?: number;
+  /** Writes of the other region that met such a key. One of the two writes was discarded. */
+  readonly conflicts?: number;
+  /** The cluster of the other region. */
+  readonly peer?: string;
+  /** The gateway that pulls its writes. */
+  readonly gateway?: string;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id?: string;
@@ -1077,6 +1095,8 @@ export interface StatusResponse {
   readonly mirror?: Mirror;
   /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
   readonly failover?: string;
+  /** Empty unless the gateway has `mirror.peer`. */
+  readonly active?: readonly ActiveNamespace[];
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -1227,6 +1247,52 @@ export interface QuotaDeleteRequest {
 
 export interface QuotaDeleteResponse {
   readonly existed?: boolean;
+}
+
+export interface ActiveAddRequest {
+  readonly namespace: string;
+}
+
+export interface ActiveAddResponse {
+  readonly active?: ActiveNamespace;
+}
+
+export interface ActiveListRequest {}
+
+export interface ActiveListResponse {
+  /** By name. */
+  readonly namespaces?: readonly ActiveNamespace[];
+}
+
+export interface ActiveRemoveRequest {
+  readonly namespace: string;
+}
+
+export interface ActiveRemoveResponse {
+  readonly existed?: boolean;
+}
+
+export interface ActiveReadRequest {
+  /** Empty: "default". */
+  readonly namespace?: string;
+  /** The first 13 digits of the id of the cluster that asks. */
+  readonly cluster: string;
+  /** `next` of the last page. Empty: it only asks whether the namespace has keys. */
+  readonly position?: string;
+  /** CONDITION_FAILED unless this cluster answers. Empty: any. */
+  readonly if_cluster?: string;
+}
+
+export interface ActiveReadResponse {
+  /** The cluster that answers. */
+  readonly cluster?: string;
+  /** Only in the answer to a request without a position. */
+  readonly has_keys?: boolean;
+  /** In base64. Each is one command of the store that asks. */
+  readonly parts?: readonly string[];
+  readonly next?: string;
+  /** There are writes after these. */
+  readonly more?: boolean;
 }
 
 export interface MirrorStatusRequest {}
@@ -2180,6 +2246,17 @@ export interface Operations {
   readonly FailoverStatus: { readonly request: FailoverStatusRequest; readonly reply: FailoverStatusResponse };
   /** Reads the next page for a mirror. Stores call it; programs use `Changes`. */
   readonly MirrorRead: { readonly request: MirrorReadRequest; readonly reply: MirrorReadResponse };
+  /**
+   * Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
+   * CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+   */
+  readonly ActiveAdd: { readonly request: ActiveAddRequest; readonly reply: ActiveAddResponse };
+  /** Lists the active-active namespaces, with their state and conflicts. */
+  readonly ActiveList: { readonly request: ActiveListRequest; readonly reply: ActiveListResponse };
+  /** Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one. */
+  readonly ActiveRemove: { readonly request: ActiveRemoveRequest; readonly reply: ActiveRemoveResponse };
+  /** Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`. */
+  readonly ActiveRead: { readonly request: ActiveReadRequest; readonly reply: ActiveReadResponse };
   /** Lists the members of the cluster. */
   readonly MemberList: { readonly request: MemberListRequest; readonly reply: MemberListResponse };
   /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
@@ -2306,6 +2383,10 @@ export const routes = {
   MirrorPromote: {"method":"POST","path":"/api/v1/admin/mirror/promote","body":"*","answer":"mirror","once":false,"namespaced":false},
   FailoverStatus: {"method":"GET","path":"/api/v1/admin/failover","body":"","answer":"","once":false,"namespaced":false},
   MirrorRead: {"method":"GET","path":"/api/v1/mirror/page","body":"","answer":"","once":false,"namespaced":false},
+  ActiveAdd: {"method":"PUT","path":"/api/v1/admin/active/{namespace}","body":"*","answer":"active","once":false,"namespaced":true},
+  ActiveList: {"method":"GET","path":"/api/v1/admin/active","body":"","answer":"","once":false,"namespaced":false},
+  ActiveRemove: {"method":"DELETE","path":"/api/v1/admin/active/{namespace}","body":"","answer":"","once":false,"namespaced":true},
+  ActiveRead: {"method":"GET","path":"/api/v1/active/page","body":"","answer":"","once":false,"namespaced":true},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},
   Invite: {"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":"","once":false,"namespaced":false},

@@ -63,6 +63,10 @@ export const declarationTexts = (): DeclarationTexts => ({
     "MirrorPromote": "Makes a standby the primary. It demotes its source first, and waits until all writes are copied.",
     "FailoverStatus": "Shows whether this gateway serves as the primary, and whether the other region and the witness answer.",
     "MirrorRead": "Reads the next page for a mirror. Stores call it; programs use `Changes`.",
+    "ActiveAdd": "Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both. CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.",
+    "ActiveList": "Lists the active-active namespaces, with their state and conflicts.",
+    "ActiveRemove": "Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one.",
+    "ActiveRead": "Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
     "Invite": "Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds. CONDITION_FAILED: the cluster has nats-servers.",
@@ -310,6 +314,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.quotas": "The 20 quotas of which most is used, the fullest first.",
     "StatusResponse.mirror": "Unset unless the gateway has `mirror.peer` or `follow`.",
     "StatusResponse.failover": "Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`.",
+    "StatusResponse.active": "Empty unless the gateway has `mirror.peer`.",
     "Schema": "The limits of a namespace, and its usage. History does not count.",
     "Schema.version": "1, 2, 3…",
     "Schema.oldest_version": "The oldest version that is kept.",
@@ -366,6 +371,22 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Mirror.cluster": "The first 13 digits of this cluster's id.",
     "Mirror.lineage": "Rises when this store starts over, as by a restore.",
     "Mirror.turn": "Rises with every change of the role, and of the gateway that copies.",
+    "ActiveNamespace.state": "\"active\", \"catching-up\", \"waiting\" (for a gateway), \"failing\" or \"stopped\".",
+    "ActiveNamespace.detail": "What an operator should know, and what to do.",
+    "ActiveNamespace.age_ms": "Milliseconds since this region last had all writes of the other one. Absent: it never had.",
+    "ActiveNamespace.backlog": "Keys whose last write the other region has not acknowledged.",
+    "ActiveNamespace.conflicts": "Writes of the other region that met such a key. One of the two writes was discarded.",
+    "ActiveNamespace.peer": "The cluster of the other region.",
+    "ActiveNamespace.gateway": "The gateway that pulls its writes.",
+    "ActiveListResponse.namespaces": "By name.",
+    "ActiveReadRequest.namespace": "Empty: \"default\".",
+    "ActiveReadRequest.cluster": "The first 13 digits of the id of the cluster that asks.",
+    "ActiveReadRequest.position": "`next` of the last page. Empty: it only asks whether the namespace has keys.",
+    "ActiveReadRequest.if_cluster": "CONDITION_FAILED unless this cluster answers. Empty: any.",
+    "ActiveReadResponse.cluster": "The cluster that answers.",
+    "ActiveReadResponse.has_keys": "Only in the answer to a request without a position.",
+    "ActiveReadResponse.parts": "In base64. Each is one command of the store that asks.",
+    "ActiveReadResponse.more": "There are writes after these.",
     "MirrorFollowRequest.discard": "Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes.",
     "MirrorPromoteRequest.force": "Does not ask the source: for one that is lost. Its last writes may be missing.",
     "MirrorPromoteRequest.incomplete": "With force: even within a copy of all keys.",
@@ -930,6 +951,25 @@ export const declarationTexts = (): DeclarationTexts => ({
     "MirrorRead": [
       {
         "mirror": "3f9c2a71b04de"
+      }
+    ],
+    "ActiveAdd": [
+      {
+        "namespace": "carts"
+      }
+    ],
+    "ActiveList": [
+      {}
+    ],
+    "ActiveRemove": [
+      {
+        "namespace": "carts"
+      }
+    ],
+    "ActiveRead": [
+      {
+        "namespace": "carts",
+        "cluster": "3f9c2a71b04de"
       }
     ],
     "MemberList": [

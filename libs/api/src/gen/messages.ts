@@ -1047,6 +1047,24 @@ export interface Mirror {
   readonly turn: number;
 }
 
+export interface ActiveNamespace {
+  readonly namespace: string;
+  /** "active", "catching-up", "waiting" (for a gateway), "failing" or "stopped". */
+  readonly state: string;
+  /** What an operator should know, and what to do. */
+  readonly detail: string | undefined;
+  /** Milliseconds since this region last had all writes of the other one. Absent: it never had. */
+  readonly age_ms: number | undefined;
+  /** Keys whose last write the other region has not acknowledged. */
+  readonly backlog: number;
+  /** Writes of the other region that met such a key. One of the two writes was discarded. */
+  readonly conflicts: number;
+  /** The cluster of the other region. */
+  readonly peer: string;
+  /** The gateway that pulls its writes. */
+  readonly gateway: string | undefined;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id: string;
@@ -1081,6 +1099,8 @@ export interface StatusResponse {
   readonly mirror: Mirror | undefined;
   /** Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`. */
   readonly failover: string | undefined;
+  /** Empty unless the gateway has `mirror.peer`. */
+  readonly active: readonly ActiveNamespace[];
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -1229,6 +1249,52 @@ export interface QuotaDeleteRequest {
 
 export interface QuotaDeleteResponse {
   readonly existed: boolean;
+}
+
+export interface ActiveAddRequest {
+  readonly namespace: string;
+}
+
+export interface ActiveAddResponse {
+  readonly active: ActiveNamespace | undefined;
+}
+
+export type ActiveListRequest = Readonly<Record<never, never>>;
+
+export interface ActiveListResponse {
+  /** By name. */
+  readonly namespaces: readonly ActiveNamespace[];
+}
+
+export interface ActiveRemoveRequest {
+  readonly namespace: string;
+}
+
+export interface ActiveRemoveResponse {
+  readonly existed: boolean;
+}
+
+export interface ActiveReadRequest {
+  /** Empty: "default". */
+  readonly namespace: string;
+  /** The first 13 digits of the id of the cluster that asks. */
+  readonly cluster: string;
+  /** `next` of the last page. Empty: it only asks whether the namespace has keys. */
+  readonly position: string;
+  /** CONDITION_FAILED unless this cluster answers. Empty: any. */
+  readonly if_cluster: string;
+}
+
+export interface ActiveReadResponse {
+  /** The cluster that answers. */
+  readonly cluster: string;
+  /** Only in the answer to a request without a position. */
+  readonly has_keys: boolean;
+  /** In base64. Each is one command of the store that asks. */
+  readonly parts: readonly string[];
+  readonly next: string;
+  /** There are writes after these. */
+  readonly more: boolean;
 }
 
 export type MirrorStatusRequest = Readonly<Record<never, never>>;

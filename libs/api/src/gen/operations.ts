@@ -693,6 +693,16 @@ const Mirror = message('Mirror', [
   ['source_lineage', 16, 'uint64', 'optional'],
   ['turn', 17, 'uint64', 'one'],
 ]);
+const ActiveNamespace = message('ActiveNamespace', [
+  ['namespace', 1, 'text', 'one'],
+  ['state', 2, 'text', 'one'],
+  ['detail', 3, 'text', 'optional'],
+  ['age_ms', 4, 'uint64', 'optional'],
+  ['backlog', 5, 'uint64', 'one'],
+  ['conflicts', 6, 'uint64', 'one'],
+  ['peer', 7, 'text', 'one'],
+  ['gateway', 8, 'text', 'optional'],
+]);
 const StatusResponse = message('StatusResponse', [
   ['cluster_id', 1, 'text', 'one'],
   ['cluster', 2, 'text', 'one'],
@@ -712,6 +722,7 @@ const StatusResponse = message('StatusResponse', [
   ['quotas', 16, Quota, 'list'],
   ['mirror', 20, Mirror, 'optional'],
   ['failover', 21, 'text', 'optional'],
+  ['active', 22, ActiveNamespace, 'list'],
 ]);
 const Schema = message('Schema', [
   ['namespace', 1, 'text', 'one'],
@@ -803,6 +814,35 @@ const QuotaDeleteRequest = message('QuotaDeleteRequest', [
 ]);
 const QuotaDeleteResponse = message('QuotaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
+]);
+const ActiveAddRequest = message('ActiveAddRequest', [
+  ['namespace', 1, 'text', 'required'],
+]);
+const ActiveAddResponse = message('ActiveAddResponse', [
+  ['active', 1, ActiveNamespace, 'optional'],
+]);
+const ActiveListRequest = message('ActiveListRequest', []);
+const ActiveListResponse = message('ActiveListResponse', [
+  ['namespaces', 1, ActiveNamespace, 'list'],
+]);
+const ActiveRemoveRequest = message('ActiveRemoveRequest', [
+  ['namespace', 1, 'text', 'required'],
+]);
+const ActiveRemoveResponse = message('ActiveRemoveResponse', [
+  ['existed', 1, 'bool', 'one'],
+]);
+const ActiveReadRequest = message('ActiveReadRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['cluster', 2, 'text', 'required'],
+  ['position', 3, 'text', 'one'],
+  ['if_cluster', 4, 'text', 'one'],
+]);
+const ActiveReadResponse = message('ActiveReadResponse', [
+  ['cluster', 1, 'text', 'one'],
+  ['has_keys', 2, 'bool', 'one'],
+  ['parts', 3, 'text', 'list'],
+  ['next', 4, 'text', 'one'],
+  ['more', 5, 'bool', 'one'],
 ]);
 const MirrorStatusRequest = message('MirrorStatusRequest', []);
 const MirrorStatusResponse = message('MirrorStatusResponse', [
@@ -1822,6 +1862,41 @@ export const operations = {
     request: MirrorReadRequest,
     reply: MirrorReadResponse,
   } as Operation<messages.MirrorReadRequest, messages.MirrorReadResponse>,
+  /**
+   * Makes a namespace active-active with `mirror.peer`: both regions take writes, and the last writer wins. Call it in both.
+   * CONDITION_FAILED if both have keys in it, or if it has leases or a unique index.
+   */
+  ActiveAdd: {
+    name: 'ActiveAdd',
+    path: '/kvstore.v1.KVStore/ActiveAdd',
+    routes: [{"method":"PUT","path":"/api/v1/admin/active/{namespace}","body":"*","answer":"active"}],
+    request: ActiveAddRequest,
+    reply: ActiveAddResponse,
+  } as Operation<messages.ActiveAddRequest, messages.ActiveAddResponse>,
+  /** Lists the active-active namespaces, with their state and conflicts. */
+  ActiveList: {
+    name: 'ActiveList',
+    path: '/kvstore.v1.KVStore/ActiveList',
+    routes: [{"method":"GET","path":"/api/v1/admin/active","body":"","answer":""}],
+    request: ActiveListRequest,
+    reply: ActiveListResponse,
+  } as Operation<messages.ActiveListRequest, messages.ActiveListResponse>,
+  /** Makes a namespace an ordinary one again. Its keys stay, and its backlog is not sent. It succeeds also when it is one. */
+  ActiveRemove: {
+    name: 'ActiveRemove',
+    path: '/kvstore.v1.KVStore/ActiveRemove',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/active/{namespace}","body":"","answer":""}],
+    request: ActiveRemoveRequest,
+    reply: ActiveRemoveResponse,
+  } as Operation<messages.ActiveRemoveRequest, messages.ActiveRemoveResponse>,
+  /** Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`. */
+  ActiveRead: {
+    name: 'ActiveRead',
+    path: '/kvstore.v1.KVStore/ActiveRead',
+    routes: [{"method":"GET","path":"/api/v1/active/page","body":"","answer":""}],
+    request: ActiveReadRequest,
+    reply: ActiveReadResponse,
+  } as Operation<messages.ActiveReadRequest, messages.ActiveReadResponse>,
   /** Lists the members of the cluster. */
   MemberList: {
     name: 'MemberList',

@@ -69,7 +69,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   return { ...page, needs_protection: restoreAccess.isProtected && !restoreAccess.hasUsers };
 };
 
-function linkOf({ identity }: OperationContext): MirrorLink {
+export function linkOf({ identity }: OperationContext): MirrorLink {
   const detail = 'This gateway knows no other region: set mirror.peer in its configuration.';
   return identity.mirror?.link ?? fail('CONDITION_FAILED', detail);
 }

@@ -1,6 +1,7 @@
 /** The handler of each operation. The build fails until a declared method is registered here. */
 import { auditAnchors } from '../audit/anchor-store.ts';
 import { accessHandlers } from './access.ts';
+import { activeHandlers } from './active.ts';
 import { analyticsHandlers } from './analytics.ts';
 import { backupHandlers } from './backups.ts';
 import { batchDelete, batchGet, batchPut } from './batch.ts';
@@ -60,6 +61,7 @@ export const handlers: Handlers = {
   ...sinkHandlers,
   ...mirrorHandlers,
   FailoverStatus: failoverStatus,
+  ...activeHandlers,
   ...memberHandlers,
   Invite: invite,
   ...encryptionHandlers,

@@ -21,6 +21,7 @@ export const status: Handler<'Status'> = async (_request, { kv, identity, timeou
     backups: backups ?? null,
     mirror: identity.mirror?.follower.document ?? null,
     failover: identity.failover?.summary ?? null,
+    active: identity.mirror?.follower.active.documents ?? [],
     plain_traffic: [
       ...(identity.plainTraffic ?? []).map((what) => `${identity.gateway}: ${what}`),
       ...nodes.flatMap(({ node, consensus }) =>

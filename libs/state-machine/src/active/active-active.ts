@@ -94,7 +94,11 @@ export const activeActive: WriteType<ActiveActiveCommand> = {
 };
 
 /** Returns why not. */
-function carryOut(keyspace: Keyspace, state: ActiveState, action: Exclude<ActiveAction, Add>): string | undefined {
+function carryOut(
+  keyspace: Keyspace,
+  state: ActiveState,
+  action: Exclude<ActiveAction, Add>,
+): string | undefined {
   const { active } = keyspace;
   const { namespace, step } = state;
   if (action.kind !== 'merge' || action.isFirst) discardUpload(keyspace, slotOf(keyspace, state));

@@ -4,6 +4,7 @@ import { faultsOf } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import { activeRow } from './active.ts';
 import { mirrorLine } from './mirrors.ts';
 import { quotaRow } from './quotas.ts';
 
@@ -67,6 +68,7 @@ export function statusRow(reply: Status): Row {
         ...{ used_percent, warning_in_days },
       };
     }),
+    ...(reply.active?.length && { active_active: reply.active.map(activeRow) }),
     ...(reply.quotas?.length && { quotas: reply.quotas.map(quotaRow) }),
   };
 }

@@ -111,6 +111,7 @@ test('each example answers as the document says', async () => {
     .filter((route) => !route.includes('/watch/'))
     // It needs a second store.
     .filter((route) => !route.endsWith('/mirror/follow'))
+    .filter((route) => route !== 'PUT /api/v1/admin/active/{namespace}')
     .toSorted((a, b) => placeOf(a) - placeOf(b));
   await gateway.put('/api/v1/keys/greeting');
   let lease = '4096';

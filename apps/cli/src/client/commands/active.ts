@@ -1,0 +1,54 @@
+/** Commands for active-active namespaces. The namespace is a positional argument, as for quotas. */
+import type { ReplyOf } from '@kvstore/client';
+import { notice } from '../../terminal.ts';
+import type { ClientCommand } from '../client-command.ts';
+import type { Row } from '../output.ts';
+import type { Session } from '../session.ts';
+import { namespaceArgument } from './quotas.ts';
+
+type Active = NonNullable<ReplyOf<'ActiveAdd'>['active']>;
+
+const DEFAULT = 'Without NAMESPACE it is the one of --namespace.';
+
+const add: ClientCommand = {
+  name: 'active add',
+  usage: '[NAMESPACE]',
+  operations: ['ActiveAdd'],
+  details: DEFAULT,
+  async run(session, given) {
+    const namespace = namespaceArgument(session, given);
+    const { active = {} } = await session.kv.call('ActiveAdd', { namespace });
+    await session.output.document(session.output.isJson ? { ...active } : activeRow(active));
+    notice('unless you have done so, add it in the other region, too');
+  },
+};
+
+const list: ClientCommand = {
+  name: 'active list',
+  usage: '',
+  operations: ['ActiveList'],
+  async run({ kv, output }: Session) {
+    const { namespaces = [] } = await kv.call('ActiveList', {});
+    await output.document({ namespaces: output.isJson ? namespaces : namespaces.map(activeRow) });
+    for (const { namespace, detail } of namespaces) if (detail) notice(`${namespace}: ${detail}`);
+  },
+};
+
+const remove: ClientCommand = {
+  name: 'active remove',
+  usage: '[NAMESPACE]',
+  operations: ['ActiveRemove'],
+  details: DEFAULT,
+  async run(session, given) {
+    const namespace = namespaceArgument(session, given);
+    const { existed = false } = await session.kv.call('ActiveRemove', { namespace });
+    await session.output.document({ existed });
+  },
+};
+
+export const activeCommands: readonly ClientCommand[] = [add, list, remove];
+
+export function activeRow({ namespace, state, conflicts = 0, backlog = 0, age_ms }: Active): Row {
+  const age = typeof age_ms === 'number' ? `${(age_ms / 1_000).toFixed(1)} s` : undefined;
+  return { namespace, state, age, backlog, conflicts };
+}

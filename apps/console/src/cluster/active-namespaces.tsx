@@ -1,0 +1,27 @@
+/** The active-active namespaces: how far each is behind the other region, and its conflicts. */
+import type { ReplyOf } from '@kvstore/client';
+import { Badge, Table } from '../parts/controls.tsx';
+import { count } from '../parts/format.ts';
+
+/** Any other state is a warning. */
+const LEVELS: Readonly<Record<string, string>> = { active: 'ok', stopped: 'critical' };
+
+export function ActiveNamespaces({ rows }: { rows: ReplyOf<'Status'>['active'] }) {
+  return (
+    <Table
+      title="Active-active"
+      rows={rows}
+      idOf={({ namespace = '' }) => namespace}
+      columns={[
+        ['Namespace', ({ namespace }) => namespace],
+        ['State', ({ state = '' }) => <Badge level={LEVELS[state] ?? 'warning'}>{state}</Badge>],
+        [
+          '#Age',
+          ({ age_ms: ms }) => (typeof ms === 'number' ? `${count(Math.ceil(ms / 1_000))} s` : ''),
+        ],
+        ['#Backlog', ({ backlog }) => count(backlog)],
+        ['#Conflicts', ({ conflicts }) => count(conflicts)],
+      ]}
+    />
+  );
+}

@@ -1,0 +1,201 @@
+/** Active-active between two gateways. `libs/state-machine/src/active` has the model of the protocol. */
+import { failure } from '@kvstore/contract';
+import { SeededRandom } from '@kvstore/std';
+import { pair, Region, until } from './pair.test-support.ts';
+
+afterEach(() => Region.closeAll());
+
+const ADD = ['PUT', 'admin/active/default', {}] as const;
+const REMOVE = ['DELETE', 'admin/active/default'] as const;
+const TIMEOUT_MS = 90_000;
+
+function refused(text: string, code = 'CONDITION_FAILED') {
+  return { code, detail: expect.stringContaining(text) };
+}
+
+async function shown(region: Region): Promise<Record<string, unknown>> {
+  const { namespaces } = await region.call('GET', 'admin/active');
+  return (namespaces as Record<string, unknown>[])[0] ?? {};
+}
+
+function reports(region: Region, text: string): Promise<void> {
+  return until(async () => String((await shown(region))['detail']).includes(text));
+}
+
+function settled(...regions: readonly Region[]): Promise<void> {
+  return until(async () =>
+    (await Promise.all(regions.map(shown))).every(
+      ({ state, backlog }) => state === 'active' && backlog === 0,
+    ),
+  );
+}
+
+async function regions(): Promise<readonly [Region, Region]> {
+  const east = await Region.start();
+  return [east, await Region.start(east)];
+}
+
+async function joined(): Promise<readonly [Region, Region]> {
+  const [east, west] = await regions();
+  await east.call('PUT', 'keys/first', '1');
+  for (const region of [east, west]) {
+    expect(await region.call(...ADD)).toMatchObject({ namespace: 'default' });
+  }
+  await settled(east, west);
+  expect(await west.text('first')).toBe('1');
+  return [east, west];
+}
+
+test(
+  'both regions end with the same keys, through cuts, lost steps and restarts',
+  async () => {
+    const random = new SeededRandom(Number(process.env['SEED'] ?? 1));
+    const both = await joined();
+    const keys = ['a', 'b', 'c', 'd', 'e'];
+    let isFaulty = true;
+    for (const region of both) {
+      const { write } = region;
+      region.write = async (request) => {
+        const fault = isFaulty ? random.below(20) : -1;
+        if (fault === 0) setTimeout(() => void write(request), random.below(900));
+        const done = fault === 0 ? undefined : await write(request);
+        return done === undefined || fault === 1 ? failure('COMMIT_UNKNOWN', 'late') : done;
+      };
+    }
+    for (let round = 0; round < 80; round++) {
+      const region = both[random.below(2)] as Region;
+      const key = `keys/${keys[random.below(keys.length)]}`;
+      const operations = [
+        { type: 'put', key: 'a', value: `${round}` },
+        { type: 'delete', key: 'b' },
+      ];
+      const steps: readonly (() => unknown)[] = [
+        () => region.call('PUT', key, `${round}`),
+        () => region.call('PUT', key, `${round}`),
+        () => region.call('PUT', key, `${round}.`.repeat(200_000)),
+        () => region.call('DELETE', key),
+        () => region.call('DELETE', 'keys?prefix=c'),
+        () => region.call('POST', 'transaction', { operations }),
+        () => [region.proxy.cut(), region.proxy.refuse()],
+        () => region.proxy.heal(),
+        () => region.proxy.heal(),
+        () => region.restartFollower(),
+      ];
+      await steps[random.below(steps.length)]?.();
+      region.client.nowMs += random.below(3);
+      await new Promise((resolve) => setTimeout(resolve, random.below(80)));
+    }
+    isFaulty = false;
+    for (const region of both) region.proxy.heal();
+    await settled(...both);
+    const [east, west] = await Promise.all(
+      both.map((region) => Promise.all(keys.map((key) => region.text(key)))),
+    );
+    expect(east).toEqual(west);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a peer that is away beyond all history misses nothing, and the conflict is shown',
+  async () => {
+    const [east, west] = await joined();
+    for (const { proxy } of [east, west]) {
+      proxy.refuse();
+      proxy.cut();
+    }
+    await Promise.all([reports(east, 'cannot be reached'), reports(west, 'cannot be reached')]);
+    await west.call('PUT', 'keys/first', 'older');
+    await west.call('PUT', 'keys/own?namespace=other', 'stays');
+    east.client.nowMs += 60_000;
+    await east.call('DELETE', 'keys/first');
+    await east.call('PUT', 'keys/second', '2');
+    east.client.nowMs += 30 * 86_400_000;
+    const revision = await east.revision();
+    await east.call('POST', 'admin/compact', { revision });
+    expect((await east.ask({ kind: 'retention' })).oldest).toBe(revision);
+    west.proxy.heal();
+    await until(async () => (await shown(east))['conflicts'] === 1);
+    east.proxy.heal();
+    await settled(east, west);
+    const texts = [east.text('first'), west.text('first'), west.text('second')];
+    expect(await Promise.all([...texts, east.text('own?namespace=other')])).toEqual([
+      404,
+      404,
+      '2',
+      404,
+    ]);
+
+    const unsupported = refused('is active-active', 'INVALID_ARGUMENT');
+    const operations = [{ type: 'add', key: 'n', by: 1 }];
+    expect([
+      await east.call('POST', 'leases', { ttl_seconds: 5 }),
+      await east.call('POST', 'transaction', { operations }),
+      await east.call('PUT', 'admin/indexes/mail', { fields: ['/mail'], unique: true }),
+    ]).toMatchObject([unsupported, unsupported, unsupported]);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'it is refused with itself, with its standby, at a standby, and with keys in both regions',
+  async () => {
+    expect(await (await Region.start()).call(...ADD)).toMatchObject(refused('its own peer'));
+    const [primary, standby] = await pair();
+    expect(await primary.call(...ADD)).toMatchObject(refused('needs two primaries'));
+    expect(await standby.call('PUT', 'admin/active/new', {})).toMatchObject({
+      code: 'NOT_PRIMARY',
+    });
+
+    const [east, west] = await regions();
+    await east.call(...ADD);
+    await east.call('DELETE', 'keys/k');
+    await west.call('PUT', 'keys/k', 'west');
+    expect(await west.call(...ADD)).toMatchObject(refused('keys in both regions'));
+    await reports(east, 'not active-active here');
+    await east.call(...REMOVE);
+    await east.call('PUT', 'keys/k', 'east');
+    expect(await east.call(...ADD)).toMatchObject(refused('keys in both regions'));
+    expect([await east.text('k'), await west.text('k')]).toEqual(['east', 'west']);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'after a restore, or with a new peer, both keep their keys and say so; then they join again',
+  async () => {
+    const [east, west] = await joined();
+    const origin = { namespace: 'default', principal: 'backup', idempotencyKey: undefined };
+    await east.write({ kind: 'mirror-control', ...origin, action: { kind: 'restore' } });
+    await east.call('DELETE', 'keys/first');
+    expect(await shown(east)).toMatchObject({ state: 'stopped' });
+    expect(await east.call(...ADD)).toMatchObject(refused('was restored'));
+    await reports(west, 'was restored');
+    await east.call(...REMOVE);
+    expect(await east.call(...ADD)).toMatchObject(refused('from an earlier time'));
+
+    const fresh = await Region.start(west);
+    await reports(west, 'set up again');
+    expect(await fresh.call(...ADD)).toMatchObject(refused('from an earlier time'));
+    await west.call(...REMOVE);
+    for (const region of [fresh, west]) await region.call(...ADD);
+    await settled(fresh, west);
+    expect([await fresh.text('first'), await west.text('first')]).toEqual(['1', '1']);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a standby of one region gets the writes of both',
+  async () => {
+    const [east, west] = await joined();
+    const standby = await Region.start(east);
+    east.urls[0] = west.url;
+    await standby.mirror('follow');
+    await west.call('PUT', 'keys/large', 'w'.repeat(600_000));
+    await settled(east, west);
+    await standby.catchUp(east);
+    expect([await standby.text('large'), await shown(standby)]).toEqual(['w'.repeat(600_000), {}]);
+  },
+  TIMEOUT_MS,
+);

@@ -1,0 +1,39 @@
+/** An active-active namespace as the API shows it. It is derived from what is stored, so every gateway says the same. */
+import type { ActiveNamespace, Draft } from '@kvstore/api';
+import type { ActiveState } from '@kvstore/state-machine';
+
+export const JOIN_AGAIN =
+  'To join the regions again, remove the namespace from active-active in both, delete its keys in one, and add it in both.';
+/** A gateway that exchanges makes a step about once a second. */
+const SILENT_MS = 10_000;
+const WAITING =
+  'No gateway exchanges it now. If this lasts, check that one has mirror.peer in its configuration.';
+
+export function activeDocument(state: ActiveState): Draft<ActiveNamespace> {
+  const { namespace, peer, conflicts, backlog, holder, syncedAt } = state;
+  const ageMs = syncedAt === 0 ? undefined : Math.max(Date.now() - syncedAt, 0);
+  return {
+    ...{ namespace, ...conditionOf(state, ageMs), peer, conflicts, backlog },
+    ...{ age_ms: ageMs, gateway: holder || undefined },
+  };
+}
+
+/** Undefined: it is not stopped. */
+export function whyStopped({ phase, backlogMax }: ActiveState): string | undefined {
+  if (phase === 'restored') return 'this store was restored, or has followed another one';
+  return phase === 'overflowed'
+    ? `the other region has not acknowledged the writes of more than ${backlogMax} keys`
+    : undefined;
+}
+
+function conditionOf(state: ActiveState, ageMs: number | undefined) {
+  const { problem, holder, isBehind } = state;
+  const why = whyStopped(state);
+  if (why !== undefined)
+    return { state: 'stopped', detail: `It has stopped: ${why}. ${JOIN_AGAIN}` };
+  if (problem !== '') return { state: 'failing', detail: problem };
+  if (holder !== '' && isBehind) return { state: 'catching-up' };
+  return (ageMs ?? Infinity) > SILENT_MS
+    ? { state: 'waiting', detail: WAITING }
+    : { state: 'active' };
+}

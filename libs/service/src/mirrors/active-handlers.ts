@@ -1,0 +1,39 @@
+/** Shows and changes the active-active namespaces, and serves the other region. `libs/mirrors` does the work. */
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { activeDocument, addActive, readActivePage, removeActive } from '@kvstore/mirrors';
+import { holdName, isHoldName } from '@kvstore/state-machine';
+import { knownNamespace, refuseField } from '../operations/fields.ts';
+import type { Handler } from '../operations/operation.ts';
+import { presentQuery } from '../sinks/feed-access.ts';
+import { must, SinkRequest } from '../sinks/sink-request.ts';
+import { linkOf } from './mirror-handlers.ts';
+
+export const list: Handler<'ActiveList'> = async (_request, { client, timeoutMs }) => {
+  const all = { kind: 'active', namespace: '', after: undefined } as const;
+  const { states } = must(await client.query(all, LINEARIZABLE, timeoutMs)).result;
+  return { namespaces: states.map(activeDocument) };
+};
+
+export const add: Handler<'ActiveAdd'> = async (request, context) => {
+  const { client, sinks, timeoutMs } = context;
+  const namespace = knownNamespace(request);
+  must(await client.refusalOfSinks(timeoutMs));
+  const state = await addActive(sinks.client, linkOf(context).peer, namespace, timeoutMs);
+  return { active: activeDocument(state) };
+};
+
+export const remove: Handler<'ActiveRemove'> = async (request, { client, sinks, timeoutMs }) => {
+  const namespace = knownNamespace(request);
+  must(await client.refusalOfSinks(timeoutMs));
+  return { existed: await removeActive(sinks.client, namespace) };
+};
+
+export const read: Handler<'ActiveRead'> = async (request, context) => {
+  const range = { namespace: knownNamespace(request), prefix: '' };
+  await new SinkRequest(context).present(range);
+  if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
+  const page = await readActivePage(context.sinks.client, { ...request, ...range });
+  // The page may have waited, and the rules may have changed meanwhile.
+  must(await context.client.refusalOfQuery(presentQuery(range)));
+  return page;
+};
