@@ -13,7 +13,7 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/sinks';
 import { ACTIVE_LEVEL, type ActiveState } from '@kvstore/state-machine';
 import type { MirrorLink } from '../link.ts';
-import { isFailure, must, refuse, TIMEOUT_MS } from '../store.ts';
+import { isFailure, must, refuse } from '../store.ts';
 import type { TurnParts } from '../turn.ts';
 import { change, stateOf } from './admin.ts';
 import { activeDocument, JOIN_AGAIN, whyStopped } from './document.ts';
@@ -77,7 +77,7 @@ export class Exchange {
     const { client, link, gateway, log } = this.#parts;
     if (link.edge !== undefined || (client.featureLevel ?? 0) < ACTIVE_LEVEL) return;
     const all = { kind: 'active', namespace: '', after: undefined } as const;
-    const found = await client.query(all, EVENTUAL, TIMEOUT_MS);
+    const found = await client.query(all, EVENTUAL, RETRY_MS);
     if (isFailure(found) || this.#signal.aborted) return;
     this.#seen = found.result.states.map((state) => this.#see(state));
     for (const { state, stepMs } of isPrimary ? this.#seen : []) {

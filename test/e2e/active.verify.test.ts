@@ -1,0 +1,116 @@
+/** Active-active with real processes: the commands of docs/regions.md, a partition, a kill, and restores. */
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { eventually, TcpProxy } from '@kvstore/testing';
+import { killLeftovers, root } from '../support/node-process.ts';
+import { blocksOf } from '../support/quick-start.ts';
+import { type Region, startRegions } from '../support/regions.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+type Fields = Record<string, unknown>;
+
+const WAIT_MS = 60_000;
+const directory = temporaryDirectory();
+
+afterAll(async () => {
+  killLeftovers();
+  await TcpProxy.closeAll();
+  directory.remove();
+});
+
+const path = (key: string): string => `keys/${key}?namespace=carts`;
+
+async function shown(region: Region): Promise<Fields> {
+  return ((await region.call('GET', 'admin/active'))['namespaces'] as Fields[])[0] ?? {};
+}
+
+async function value(region: Region, key: string): Promise<string | number> {
+  const answer = await fetch(`${region.url}/api/v1/${path(key)}`);
+  return answer.ok ? answer.text() : answer.status;
+}
+
+async function restore(region: Region, request: object): Promise<void> {
+  expect(await region.call('POST', 'admin/restore', request)).not.toHaveProperty('code');
+  const state = async () => (await region.call('GET', 'admin/backups'))['restore'] as Fields | null;
+  const hasEnded = async () => /done|failed/.test(String((await state())?.['phase']));
+  await eventually('the restore ends', hasEnded, WAIT_MS);
+  expect(await state()).toMatchObject({ phase: 'done' });
+}
+
+test('two regions converge after a partition and a kill, and a restore of everything stays in its region', async () => {
+  const backups = join(directory.path, 'backups');
+  mkdirSync(backups);
+  const both = await startRegions(directory.path, [
+    { env: { KVSTORE_BACKUP_FOLDER: backups } },
+    {},
+  ]);
+  const [east, west] = both;
+  const settled = () =>
+    eventually(
+      'both backlogs are empty',
+      async () =>
+        (await Promise.all(both.map(shown))).every(
+          ({ state, backlog }) => state === 'active' && backlog === 0,
+        ),
+      WAIT_MS,
+    );
+  const values = (key: string) => Promise.all(both.map((region) => value(region, key)));
+  const shell = async (code: string): Promise<string> => {
+    const cli = `'${process.execPath}' '${join(root, 'dist/cli/main.js')}' "$@" --endpoints`;
+    const functions = `east() { ${cli} ${east.url}; }; west() { ${cli} ${west.url}; }`;
+    return (await promisify(execFile)('bash', ['-ec', `${functions}\n${code}`])).stdout;
+  };
+  const page = blocksOf(readFileSync(join(root, 'docs/regions.md'), 'utf8'));
+  const commands = page.find(({ heading }) => heading === 'Active-active')?.code ?? 'false';
+  expect(await shell(commands)).toContain('carts');
+  await settled();
+  expect([await values('ann'), await values('bob')]).toEqual([
+    ['apples', 'apples'],
+    ['pears', 'pears'],
+  ]);
+
+  for (const { proxy } of both) {
+    proxy.refuse();
+    proxy.cut();
+  }
+  const large = randomBytes(8 * 1024 * 1024).toString('hex');
+  await east.call('PUT', path('ann'), 'older');
+  await west.call('PUT', path('large'), large);
+  await west.call('DELETE', path('ann'));
+  await west.kill();
+  await west.start();
+  west.proxy.heal();
+  await eventually('it is a conflict', async () => (await shown(east))['conflicts'] === 1, WAIT_MS);
+  east.proxy.heal();
+  await settled();
+  expect(await values('ann')).toEqual([404, 404]);
+  expect((await value(east, 'large')) === large).toBe(true);
+  expect(await shell('east status')).toMatch(/carts +active .* 1\n/);
+
+  await east.call('DELETE', path('large'));
+  const { revision } = await east.call('PUT', path('bob'), 'backed up');
+  await east.call('POST', 'admin/backup', {});
+  const isBackedUp = async () => {
+    const { backups: all = [] } = await east.call('GET', 'admin/backups');
+    return (all as Fields[]).some((each) => Number(each['revision']) >= Number(revision));
+  };
+  await eventually('there is a backup', isBackedUp, WAIT_MS);
+  await west.call('PUT', path('bob'), 'newer');
+  await settled();
+  await restore(east, { replace: true, revision, only_namespace: 'carts' });
+  await settled();
+  expect(await values('bob')).toEqual(['backed up', 'backed up']);
+
+  await west.call('PUT', path('bob'), 'newest');
+  await settled();
+  await restore(east, { replace: true, revision });
+  const isReported = async () => /was restored/.test(String((await shown(west))['detail']));
+  await eventually('the other region reports it', isReported, WAIT_MS);
+  expect([(await shown(east))['state'], await values('bob')]).toEqual([
+    'stopped',
+    ['backed up', 'newest'],
+  ]);
+}, 170_000);
