@@ -68,6 +68,10 @@ test('a standby, a switch, a lost primary, its return, and an edge', async () =>
     new RegExp(`lost_from +${lost.headers.get('kv-revision')}`),
   );
   await start(westLine);
+  const from = Number(lost.headers.get('kv-revision')) + 1;
+  expect(
+    await shell(`${functions}west mirror demote > /dev/null; west mirror export --from ${from}`),
+  ).toMatch(/^{.*"delete".*}\n$/);
   expect(await run('Bring the old primary back')).toMatch(/role +demoted[^]*role +standby/);
   const lines = readFileSync(join(cwd, 'uncopied.jsonl'), 'utf8').trim().split('\n');
   expect(lines.map((line) => JSON.parse(line) as unknown)).toMatchObject([

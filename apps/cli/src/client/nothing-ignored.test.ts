@@ -76,12 +76,19 @@ function sampleOf([name, { value }]: readonly [string, Option]): readonly string
 const commands = allClientCommands().map((command) => [command.name, command] as const);
 
 /** The options whose help gives an empty value a meaning, and those that may be repeated. */
-const MAY_BE_EMPTY = ['ls --start', 'lock --value', 'lock acquire --value', 'index query --eq'];
+const MAY_BE_EMPTY = [
+  'ls --start',
+  'lock --value',
+  'lock acquire --value',
+  'index query --eq',
+  'traverse --eq',
+];
 const REPEATABLE = [
   'audit verify --audit-key-file',
   'index add --field',
   'index query --eq',
   'put --tag',
+  'traverse --eq',
   'user set --role',
   'user set --in-namespace',
 ];
@@ -107,7 +114,8 @@ test.each(commands)('%s refuses what is empty, repeated or unknown', async (name
 });
 
 /** Their effect comes after the first request, or on standard error. The end-to-end tests have them. */
-const LATER = /^(watch|lock|import) --|--(progress|no-wait)$|^del --strict$/;
+const LATER =
+  /^(watch|lock|import) --|--(progress|no-wait)$|^del --strict$|^mirror \w+ --(wait|from)$/;
 /** What the second one asks for is part of the first. */
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 

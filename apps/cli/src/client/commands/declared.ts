@@ -4,7 +4,7 @@
  */
 import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvstore/api';
 import type { OperationName } from '@kvstore/client';
-import { type Option, wholeNumber } from '@kvstore/config';
+import { type Option, UsageError, wholeNumber } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import { type ClientCommand, commentOf, type Declared } from '../client-command.ts';
 import type { Row } from '../output.ts';
@@ -55,6 +55,9 @@ export function declaredCommand(name: OperationName): ClientCommand {
       ]),
     ),
     async run(session, given) {
+      if (given.has('namespace') && !request.byName.has('namespace')) {
+        throw new UsageError('--namespace has no effect here: use --only-namespace');
+      }
       const asked: Record<string, unknown> = {};
       for (const [i, field] of words.entries()) {
         Object.assign(asked, await fieldsOf(field, [given.words[i] ?? '']));

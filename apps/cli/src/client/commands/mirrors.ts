@@ -1,6 +1,7 @@
 /** Commands for the role of a store. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/client';
+import { UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -74,6 +75,9 @@ const exportWrites: ClientCommand = {
     'They are changes as `kvstore changes` prints them, of all namespaces and in order, with large values. Keys of leases are left out.',
   options: { from: { value: 'REVISION', text: 'the first one; else lost_from of mirror status' } },
   async run(session, given) {
+    if (given.has('namespace')) {
+      throw new UsageError('--namespace has no effect: mirror export has all namespaces');
+    }
     const { mirror = {} } = await session.kv.call('MirrorStatus', {});
     if (mirror.role !== 'demoted') {
       throw new CommandError(
