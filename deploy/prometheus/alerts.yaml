@@ -59,6 +59,24 @@ groups:
           summary: 'The namespace {{ $labels.kv_namespace }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
           runbook: docs/runbook.md#kvstorequotanearlyfull
 
+      - alert: KVStoreWitnessLost
+        expr: min by (job, cluster) (kvstore_gateway_failover_witness_ok) == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The witness cannot decide a failover.'
+          runbook: docs/runbook.md#kvstorewitnesslost
+
+      - alert: KVStorePrimaryFenced
+        expr: |
+          kvstore_gateway_failover_serving == 0
+            and on (job, cluster, instance) kvstore_gateway_mirror_role{role="primary"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} of the primary refuses requests: it reaches neither its standby nor the witness.'
+          runbook: docs/runbook.md#kvstoreprimaryfenced
+
       - alert: KVStoreSinkFails
         expr: max by (job, cluster, sink) (kvstore_gateway_sink_failing) == 1
         for: 1m

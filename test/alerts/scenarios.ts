@@ -72,6 +72,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'kvstore_storage_sink_lost',
       'kvstore_gateway_sink_failing',
       'kvstore_gateway_mirror_age_seconds',
+      'kvstore_gateway_failover_witness_ok',
+      'kvstore_gateway_failover_serving',
+      'kvstore_gateway_mirror_role',
       'kvstore_backup_archive_failing',
       'kvstore_backup_copy_failing',
       'kvstore_backup_copy_lag_seconds',
@@ -121,6 +124,13 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       await fetch(`${api}/admin/quotas/default`, { method: 'PUT', body: '{"bytes":1000}' });
       await fetch(`${api}/keys/large`, { method: 'PUT', body: 'x'.repeat(850) });
     },
+  },
+  'lost-witness': {
+    ...{ causes: ['WitnessLost', 'PrimaryFenced'], args: ONE, minutes: 1.5 },
+    prepare: async () => ({
+      KVSTORE_MIRROR_PEER: `http://127.0.0.1:${await freePort()}`,
+      KVSTORE_FAILOVER_WITNESS: `http://localhost:${await freePort()}`,
+    }),
   },
   'lost-receiver': {
     ...{ causes: ['SinkFails', 'SinkLags', 'SinkLost'], args: ONE, minutes: 2.5 },

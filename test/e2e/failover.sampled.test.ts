@@ -1,10 +1,13 @@
 /** Clients and the command line that know both regions, when the primary changes. */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { type Fetch, KvClient } from '@kvstore/client';
 import { eventually, longTest, TcpProxy } from '@kvstore/testing';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { pythonWith } from '../support/python.ts';
 import type { Region } from '../support/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { failoverOf, WitnessedRegions } from '../support/witnessed-regions.ts';
@@ -42,7 +45,9 @@ async function switchOver(): Promise<void> {
 
 async function kvstore(...words: readonly string[]): Promise<string> {
   const env = { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: `${primary.url},${standby.url}` };
-  return (await promisify(execFile)(join(root, 'scripts/kvstore.sh'), words, { env })).stdout;
+  return (
+    await promisify(execFile)(process.execPath, [join(root, 'dist/cli/main.js'), ...words], { env })
+  ).stdout;
 }
 
 test('a client follows a switchover, and its watches and locks learn that history has changed', async () => {
@@ -106,6 +111,39 @@ longTest()('the command line follows, and exports what a former primary has', as
   expect(await kvstore('failover', 'status', ...old)).toMatch(/phase +yielded/);
   expect(await kvstore('mirror', 'export', '--from', String(revision), ...old)).toContain('before');
 });
+
+const python = pythonWith('json');
+
+(python === undefined ? test.skip : longTest())(
+  'the client for Python follows, and its watch and lock learn of it',
+  async () => {
+    const program = `
+import sys
+from kvstore import KvClient, KvError
+kv = KvClient(sys.argv[1:], timeout=60)
+watch, lock = kv.watch('p'), kv.lock('held', ttl=600)
+print('ready', flush=True)
+try:
+    next(watch)
+except KvError as error:
+    kv.put('p', 'v')
+    print(error.code, lock.lost.wait(60), kv.get('p').value)`;
+    const env = {
+      PYTHONPATH: join(root, 'clients/python'),
+      PYTHONDONTWRITEBYTECODE: '1',
+      PATH: process.env['PATH'],
+    };
+    const running = promisify(execFile)(
+      python as string,
+      ['-c', program, standby.url, primary.url],
+      { env, timeout: 90_000 },
+    );
+    await Promise.race([running, once(running.child.stdout as Readable, 'data')]);
+    await switchOver();
+    expect((await running).stdout).toBe('ready\nREVISION_COMPACTED True v\n');
+  },
+  120_000,
+);
 
 longTest().each([
   [{ KVSTORE_MIRROR_PEER: undefined }, 'needs mirror.peer'],
