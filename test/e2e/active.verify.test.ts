@@ -5,7 +5,9 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { killLeftovers, root } from '../support/node-process.ts';
+import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
+import { ConsolePage } from '../support/console-page.ts';
+import { killLeftovers, type NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { type Region, startRegions } from '../support/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -14,6 +16,9 @@ type Fields = Record<string, unknown>;
 
 const WAIT_MS = 60_000;
 const directory = temporaryDirectory();
+
+/** What the first test leaves. */
+let stopped: Region;
 
 afterAll(async () => {
   killLeftovers();
@@ -88,6 +93,10 @@ test('two regions converge after a partition and a kill, and a restore of everyt
   await settled();
   expect(await values('ann')).toEqual([404, 404]);
   expect((await value(east, 'large')) === large).toBe(true);
+  const metrics = async () => (await fetch((east.process as NodeProcess).metrics)).text();
+  await eventually('the metric counts it', async () =>
+    /active_conflicts_total(\{.*\})? 1\n/.test(await metrics()),
+  );
   expect(await shell('east status')).toMatch(/carts +active .* 1\n/);
 
   await east.call('DELETE', path('large'));
@@ -113,4 +122,25 @@ test('two regions converge after a partition and a kill, and a restore of everyt
     'stopped',
     ['backed up', 'newest'],
   ]);
+  const isOld = async () =>
+    Number(/mirror_age_seconds(?:\{.*\})? ([\d.]+)\n/.exec(await metrics())?.[1]) > 5;
+  await eventually('the age of the alert rises', isOld, WAIT_MS);
+  stopped = east;
 }, 170_000);
+
+const testInBrowser = browserPath === undefined ? test.skip : test;
+
+testInBrowser(
+  'the console shows state and conflicts (chromium in PATH, or CHROME_BIN)',
+  async () => {
+    const browser = await Browser.start();
+    try {
+      const page = new ConsolePage(browser);
+      await page.open(stopped.url);
+      await page.shows('Active-active namespace carts: It has stopped');
+      await page.shows(/carts stopped \d+ s 0 1/);
+    } finally {
+      await browser.close();
+    }
+  },
+);

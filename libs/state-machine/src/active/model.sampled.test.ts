@@ -3,7 +3,7 @@
  * forever, and the one with the highest stamp wins. The regions, which forget, must end with the same keys.
  * Each region has a second replica, which restarts, and drops the history below its watermark.
  */
-import { encodeUtf8, SeededRandom } from '@kvstore/std';
+import { decodeUtf8, encodeUtf8, SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
 import type { Batch, Command } from '../commands/command.ts';
 import { putOperation } from '../commands/transaction.ts';
@@ -51,6 +51,8 @@ test.each(SEEDS)('both regions end with the last write of each key, seed %i', (s
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
   const [a, b] = [Replicated.of(true), Replicated.of(false)];
   const model = new Map<string, { readonly rank: bigint; readonly text: string }>();
+  /** By region and stamp. */
+  const written = new Map<string, string>();
   const seeded = pick([a, b]);
   for (const key of KEYS.slice(0, random.below(5))) {
     seeded.do(put(key, 'old'));
@@ -61,8 +63,22 @@ test.each(SEEDS)('both regions end with the last write of each key, seed %i', (s
   /** These keys were written, in this order. */
   const wrote = (side: Side, keys: readonly string[]): void => {
     for (const [n, key] of keys.entries()) {
-      const rank = 2n * BigInt(side.state.clock - keys.length + 1 + n) + BigInt(side === a);
+      const stamp = side.state.clock - keys.length + 1 + n;
+      const rank = 2n * BigInt(stamp) + BigInt(side === a);
+      written.set(`${side === a} ${stamp}`, side.text(key));
       if (rank > (model.get(key)?.rank ?? 0n)) model.set(key, { rank, text: side.text(key) });
+    }
+  };
+  const converge = (): void => {
+    sync(a, b);
+    b.pull(a);
+    const expected = KEYS.map((key) => model.get(key)?.text ?? MISSING);
+    for (const side of [a, b]) expect(KEYS.map((key) => side.text(key))).toEqual(expected);
+  };
+  /** A backlog has only what its own region has written. */
+  const expectNoEcho = (side: Side): void => {
+    for (const { key, stamp } of side.read({ stamp: 0, key: undefined }).writes) {
+      expect(written.get(`${side === a} ${stamp}`)).toBe(side.text(decodeUtf8(key)));
     }
   };
   const late = new Map<Side, Command[][]>([a, b].map((side) => [side, []]));
@@ -104,20 +120,27 @@ test.each(SEEDS)('both regions end with the last write of each key, seed %i', (s
           live.filter((each) => each >= key),
         );
       },
+      () => {
+        const nowMs = Math.max(a.machine.logTime, b.machine.logTime) + 1;
+        for (const each of [side, peer]) {
+          each.clock(nowMs);
+          each.do(put(key, `${value} ${each === a}`));
+          wrote(each, [key]);
+        }
+      },
       ...[fetch, fetch, deliver, deliver, () => [fetch(), deliver()]],
       () => side.clock(Math.max(side.machine.logTime + pick([0, 1]), peer.machine.logTime)),
       () => pick([() => side.compact(), () => side.restart(), () => side.compareReplicas()])(),
     ])();
+    expectNoEcho(side);
+    if (round % 15 === 14) converge();
     expect(side.pairs).toBeLessThanOrEqual(1 + 2 * KEYS.length);
   }
 
-  sync(a, b);
-  b.pull(a);
-  const expected = KEYS.map((key) => model.get(key)?.text ?? MISSING);
+  converge();
   const ends = (side: Side) => KEYS.map((key) => Object(side.get(key)).expiresAt as unknown);
   expect(ends(a)).toEqual(ends(b));
   for (const side of [a, b]) {
-    expect(KEYS.map((key) => side.text(key))).toEqual(expected);
     expect([side.pairs, side.state.backlog, side.machine.staged.uploads]).toEqual([1, 0, 0]);
     side.compareReplicas();
     checkStore(side.store);
