@@ -51,6 +51,7 @@ import {
   schemaDigest,
   SCHEMAS_LEVEL,
   SINK_KIND,
+  STAMPS_LEVEL,
   StateMachine,
   writeMirrorItem,
 } from '@kvstore/state-machine';
@@ -61,7 +62,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16;
   readonly hasLives: boolean;
 }
 
@@ -83,6 +84,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-13': { level: 13, hasLives: true },
   'level-14': { level: 14, hasLives: true },
   'level-15': { level: 15, hasLives: true },
+  'level-16': { level: 16, hasLives: true },
 };
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
@@ -327,7 +329,18 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       }),
     );
   };
+  const putStamped = (): Encodable => ({
+    ...{ kind: 'transaction', principal: 'alice', namespace: 'stamped', ...NOT_ONCE },
+    ...{ compares: [], failure: [] },
+    success: [
+      {
+        ...{ kind: 'put', key: encodeUtf8(`s${random.below(10)}`), value: encodeUtf8('v') },
+        ...{ contentType: '', tags: [], ttlMs: pick(undefined, HOUR_MS), isStamped: true },
+      },
+    ],
+  });
   const command = (writer: ByteWriter): void => {
+    if (level >= STAMPS_LEVEL && random.below(15) === 0) return encodeCommand(writer, putStamped());
     if (level >= ACTIVE_LEVEL && index > 150 && random.below(3) === 0) {
       return encodeCommand(writer, ofActive());
     }

@@ -18,8 +18,9 @@
  * 13: mirrors, and the role of a store.
  * 14: secondary indexes.
  * 15: active-active namespaces.
+ * 16: stamped puts in transactions; the query for usage.
  */
-export const FEATURE_LEVEL = 15;
+export const FEATURE_LEVEL = 16;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

@@ -15,3 +15,17 @@ test('a standby follows the appends and corrections of a series, and counts the 
   const { groups } = await primary.call('GET', 'usage?delimiter=/');
   expect(await standby.call('GET', 'usage?delimiter=/')).toMatchObject({ keys: 5, groups });
 });
+
+test('corrections still win in a full copy, which writes the blocks in the order of their keys', async () => {
+  const primary = await Region.start();
+  const standby = await Region.start(primary);
+  const samples = [1, 2, 3, 4, 5, 6].map((time) => ({ time_ms: time, value: 4 }));
+  for (const value of [1, 2, 3, 4]) {
+    for (const sample of samples) {
+      await primary.call('POST', 'series/s', { samples: [{ ...sample, value }] });
+    }
+  }
+  await standby.mirror('follow');
+  await standby.catchUp(primary);
+  expect(await standby.call('GET', 'series/s')).toMatchObject({ samples });
+});

@@ -1,9 +1,9 @@
 /**
  * `SeriesAppend`: one transaction with a block for each hour. The blocks are ordinary keys, so roles,
- * quotas, idempotency keys and expiry apply as to any write.
+ * quotas, idempotency keys and expiry apply as to any write. Their stamps say which append was later.
  */
 import { Limits, refuse } from '@kvstore/contract';
-import { type Operation, putOperation } from '@kvstore/state-machine';
+import type { Operation } from '@kvstore/state-machine';
 import { bytesOf, namespaceOf, refuseField } from '../operations/fields.ts';
 import type { Handler } from '../operations/operation.ts';
 import { blockKey, HOUR_MS, prefixOf, TIME_END_MS } from './block-key.ts';
@@ -69,5 +69,5 @@ function putOf(prefix: string, samples: readonly Sample[], retentionSeconds: num
   const span = { first: samples[0]?.time_ms ?? 0, last: samples.at(-1)?.time_ms ?? 0 };
   const ttlMs = retentionSeconds === 0 ? undefined : retentionSeconds * 1_000;
   const content = { value, contentType: CONTENT_TYPE, tags: [], ttlMs };
-  return putOperation(bytesOf(blockKey(prefix, span, value)), content);
+  return { kind: 'put', key: bytesOf(blockKey(prefix, span, value)), ...content, isStamped: true };
 }

@@ -6,6 +6,7 @@ import { BlockReader, encodeBlock, type Sample } from './block.ts';
 import { Merge } from './merge.ts';
 
 const HOUR = Date.UTC(2026, 11, 27, 12);
+const stamp = { logTime: 1, revision: 1 };
 
 function decodeBlock(bytes: Uint8Array): readonly Sample[] {
   const samples: Sample[] = [];
@@ -60,12 +61,12 @@ test('stored blocks and their keys keep their format', () => {
   ]);
 });
 
-test('of blocks with one revision the same one wins, in whatever order they come', () => {
+test('of blocks with one stamp the same one wins, in whatever order they come', () => {
   const winners = ['12', '21'].map((keys) => {
     const merge = new Merge();
     for (const key of keys) {
       const samples = new BlockReader(encodeBlock(regular([Number(key)]), 0));
-      merge.add({ key, revision: 1, bytes: 1, samples }, 0);
+      merge.add({ key, stamp, bytes: 1, samples }, 0);
     }
     return merge.next(Infinity) && merge.value;
   });
@@ -76,7 +77,7 @@ test('a merge refuses to hold more than its bound, and frees what it has read', 
   const bytes = encodeBlock(regular([1]), 0);
   const merge = new Merge();
   const add = () =>
-    merge.add({ key: 'k', revision: 1, bytes: 20_000_000, samples: new BlockReader(bytes) }, 0);
+    merge.add({ key: 'k', stamp, bytes: 20_000_000, samples: new BlockReader(bytes) }, 0);
   add();
   expect(merge.next(Infinity)).toBe(true);
   add();

@@ -1,14 +1,15 @@
 /**
  * Merges blocks into one ascending sequence of samples. Of samples with the same time, that of the
- * latest revision stays. Blocks are decoded as they are read, and dropped at their end.
+ * latest stamp stays. Blocks are decoded as they are read, and dropped at their end.
  */
 import { failure, FailureException } from '@kvstore/contract';
+import { compareStamps, type Stamp } from '@kvstore/state-machine';
 import { DecodeError } from '@kvstore/std';
 import type { BlockReader } from './block.ts';
 
 export interface Block {
   readonly key: string;
-  readonly revision: number;
+  readonly stamp: Stamp;
   readonly bytes: number;
   readonly samples: BlockReader;
 }
@@ -85,9 +86,9 @@ export class Merge {
   }
 }
 
-/** Why the key too: after a restore, blocks may share a revision, and all reads must choose the same one. */
+/** Why the key too: blocks of two regions may share a stamp, and all reads must choose the same one. */
 function isBefore(a: Block, b: Block): boolean {
-  const order = a.samples.time - b.samples.time || b.revision - a.revision;
+  const order = a.samples.time - b.samples.time || compareStamps(b.stamp, a.stamp);
   return order === 0 ? a.key > b.key : order < 0;
 }
 

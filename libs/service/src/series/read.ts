@@ -14,6 +14,7 @@ import {
   type RangeQuery,
   type RangeResult,
   type ReadPoint,
+  stampOf,
 } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import { decodeCursor, encodeCursor } from '../operations/cursor.ts';
@@ -128,13 +129,14 @@ class Page {
 /** Throws `FailureException` unless key and value belong together. */
 function blockOf(prefix: string, item: RangeItems): Block {
   const key = textOf(item.key);
+  const record = item.record as NonNullable<RangeItems['record']>;
   // Why a copy: a view would keep the whole slice in memory.
-  const value = new Uint8Array(item.record?.value ?? []);
+  const value = new Uint8Array(record.value);
   try {
     const samples = new BlockReader(value);
     const isOfOneHour = Math.floor(samples.first / HOUR_MS) === Math.floor(samples.last / HOUR_MS);
     if (isOfOneHour && samples.last < TIME_END_MS && blockKey(prefix, samples, value) === key) {
-      return { key, revision: item.modRevision, bytes: value.length, samples };
+      return { key, stamp: stampOf(record), bytes: value.length, samples };
     }
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;

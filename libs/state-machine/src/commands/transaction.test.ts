@@ -53,6 +53,14 @@ test('all of its changes share one revision, and become visible together', () =>
   expect(['a', 'b', 'c'].map((key) => machine.text(key, 2))).toEqual(['not-found', 'old', 'old']);
 });
 
+test('a stamped put stores the log time and the revision before it as its tag', () => {
+  machine.run([put('b', 'old')]);
+  const stamped = { ...putOf('a', '1'), isStamped: true } as const;
+  const [, got] = run({ success: [stamped, get('a')] }, 5_000_000).results;
+  const record = got?.kind === 'got' && got.record && decodeRecord(got.record);
+  expect(record).toMatchObject({ tags: [{ name: 'stamp', value: '5000000.1' }] });
+});
+
 test('what changes nothing takes no revision', () => {
   const { revision, results } = run({ success: [remove('a'), get('a')] });
   expect(revision).toBe(0);

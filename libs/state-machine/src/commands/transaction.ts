@@ -4,7 +4,7 @@
  *
  *   once · u16 compares × compare · u16 operations × operation, twice: then, else
  *   compare:   u16+key · u8 target · u8 relation · value: u32+bytes, others: u64
- *   operation: u8 kind · u16+key · put: content · more · add: integer
+ *   operation: u8 kind · u16+key · put, stamped put: content · more · add: integer
  */
 import {
   type ByteReader,
@@ -27,6 +27,7 @@ import {
 } from '../outcome.ts';
 import { refusedByLease } from '../leased-keys.ts';
 import { type Growth, growthOf, refusedByQuota } from '../quotas.ts';
+import { STAMPS_LEVEL, stampTags } from '../stamps.ts';
 import type { ValueRecord } from '../stored-record.ts';
 import type { Write } from './write.ts';
 import type { Content } from './content.ts';
@@ -63,10 +64,11 @@ const RECORDS_BYTES_MAX = 16 * 1024;
  */
 const RECORD_BYTES_MAX = 1024;
 const NO_KEY = new Uint8Array(0);
-const OperationKind = { put: 1, delete: 2, get: 3, add: 4 } as const;
+const OperationKind = { put: 1, delete: 2, get: 3, add: 4, stampedPut: 5 } as const;
 
 export type Operation =
-  | ({ readonly kind: 'put'; readonly key: Uint8Array } & Content)
+  /** `isStamped`: apply sets its tags (`stamps.ts`). */
+  | ({ readonly kind: 'put'; readonly key: Uint8Array; readonly isStamped?: true } & Content)
   | { readonly kind: 'delete'; readonly key: Uint8Array }
   /** Sees the effects of the operations before it. */
   | { readonly kind: 'get'; readonly key: Uint8Array }
@@ -191,7 +193,10 @@ interface Step {
 
 function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): Step {
   const at = keyspace.touch(namespace, operation.key);
-  const content = operation.kind === 'put' ? operation : undefined;
+  let content: Content | undefined;
+  if (operation.kind === 'put') {
+    content = operation.isStamped ? { ...operation, tags: stampTags(keyspace) } : operation;
+  }
   const record = operation.kind === 'get' ? keyspace.copyOf(at, RECORD_BYTES_MAX) : undefined;
   return { operation, at, lease: content?.lease, record, content, sum: 0 };
 }
@@ -286,7 +291,8 @@ function invalidOperations(operations: readonly Operation[]): string | undefined
 function levelOfOperations(operations: readonly Operation[]): number {
   let level = 2;
   for (const each of operations) {
-    if (each.kind === 'put') level = Math.max(level, contentLevel(each));
+    if (each.kind !== 'put') continue;
+    level = Math.max(level, each.isStamped ? STAMPS_LEVEL : contentLevel(each));
   }
   return level;
 }
@@ -297,7 +303,8 @@ function writeOperations(writer: ByteWriter, operations: readonly Operation[]): 
 }
 
 function writeOperation(writer: ByteWriter, operation: Operation): void {
-  writer.u8(OperationKind[operation.kind]).bytes16(operation.key);
+  const kind = operation.kind === 'put' && operation.isStamped ? 'stampedPut' : operation.kind;
+  writer.u8(OperationKind[kind]).bytes16(operation.key);
   if (operation.kind === 'put') {
     writeContent(writer, operation);
     writeMore(writer, operation);
@@ -309,6 +316,9 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
 function readOperation(reader: ByteReader, level: number): Operation {
   const kind = reader.u8();
   const key = readKey(reader);
+  if (kind === OperationKind.stampedPut && level >= STAMPS_LEVEL) {
+    return { kind: 'put', key, ...readMore(reader, readContent(reader), level), isStamped: true };
+  }
   switch (kind) {
     case OperationKind.put:
       return putOperation(key, readMore(reader, readContent(reader), level));

@@ -24,7 +24,7 @@ import { RESULT_BYTES_MAX } from './result.ts';
 import type { Slice } from './slice.ts';
 
 /** Storages of a lower feature level do not know this query. */
-export const USAGE_LEVEL = 13;
+export const USAGE_LEVEL = 16;
 
 export interface UsageQuery {
   readonly kind: 'usage';

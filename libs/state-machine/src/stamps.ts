@@ -1,0 +1,35 @@
+/**
+ * A stamped put stores when it was applied, as its only tag. A restore, an import and a mirror give keys
+ * new revisions and times, but they keep tags. So stamps still order the writes afterwards.
+ *
+ *   tag `stamp`: <log time>.<revision before the write>
+ *
+ * Invariant: in one store, a later command has a higher stamp.
+ */
+import type { Tag } from './commands/write.ts';
+import type { ValueRecord } from './stored-record.ts';
+
+export const STAMPS_LEVEL = 16;
+
+export interface Stamp {
+  readonly logTime: number;
+  readonly revision: number;
+}
+
+const NAME = 'stamp';
+const TEXT = /^(\d{1,16})[.](\d{1,16})$/;
+
+export function stampTags({ logTime, revision }: Stamp): readonly Tag[] {
+  return [{ name: NAME, value: `${logTime}.${revision}` }];
+}
+
+/** A record without the tag counts as stamped when it was written. */
+export function stampOf(record: Pick<ValueRecord, 'tags' | 'updatedAt' | 'modRevision'>): Stamp {
+  const text = record.tags.find(({ name }) => name === NAME)?.value ?? '';
+  const [, logTime = record.updatedAt, revision = record.modRevision - 1] = TEXT.exec(text) ?? [];
+  return { logTime: Number(logTime), revision: Number(revision) };
+}
+
+export function compareStamps(a: Stamp, b: Stamp): number {
+  return a.logTime - b.logTime || a.revision - b.revision;
+}
