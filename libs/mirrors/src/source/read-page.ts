@@ -31,7 +31,7 @@ type Request = RequestOf<'MirrorRead'>;
 type Page = Draft<MirrorReadResponse>;
 
 const START_OVER =
-  'To replace its keys with those of this source, run `kvstore mirror follow --discard` there.';
+  'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
 /** `owner`: of the hold on history. Throws `FailureException`. */
 export async function readPage(
