@@ -1,6 +1,6 @@
 /** Commands for the role of a store. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ReplyOf } from '@kvstore/client';
+import { KvError, type ReplyOf } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -34,7 +34,7 @@ const follow: ClientCommand = {
       const { state, detail } = reply.mirror;
       if (state === 'failing') throw new CommandError(`${detail} It retries by itself`);
       await sleep(POLL_MS);
-      reply = await session.kv.call('MirrorStatus', {});
+      reply = await session.kv.call('MirrorStatus', {}).catch(explainLogin);
     }
     await show(session, reply);
   },
@@ -103,6 +103,13 @@ export function mirrorLine({ role, state, lag, age_ms: ageMs, detail }: Mirror):
   const age = typeof ageMs === 'number' ? `, ${(ageMs / 1_000).toFixed(1)} s old` : '';
   const copying = state ? `, ${state}, lag ${lag ?? 0}${age}` : '';
   return `${role}${copying}${detail ? `. ${detail}` : ''}`;
+}
+
+function explainLogin(error: unknown): never {
+  if (!KvError.is(error, 'UNAUTHENTICATED') && !KvError.is(error, 'PERMISSION_DENIED')) throw error;
+  throw new CommandError(
+    'this store follows now, and has the users of its primary. To wait for the keys, run the command again as one of them, without --discard',
+  );
 }
 
 async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'>): Promise<void> {
