@@ -1,7 +1,7 @@
 /** A sink as the API shows it. Its state is derived from what is stored, so every gateway says the same. */
 import type { Draft, Sink as Shown } from '@kvstore/api';
 import { decodeSink, hasGap, isInSnapshot, PULL, type Sink } from '@kvstore/sinks';
-import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import { type FoundDefinition, isHoldName, type Retained } from '@kvstore/state-machine';
 import type { Stores } from '../access/stores.ts';
 import { refusalOfOwner } from './feed-access.ts';
 
@@ -24,7 +24,9 @@ export async function sinkDocument(
     ...{ owner: sink.owner.principal, reader: settings.reader || undefined },
     ...(stopped ??
       (denied ? { state: 'denied', detail: denied.detail } : activeState(sink, gateway))),
-    ...{ cursor: cursor.revision, lag: Math.max(history.revision - cursor.revision, 0) },
+    cursor: cursor.revision,
+    // Its cursor is of another history.
+    lag: sink.mode === 'restored' ? 0 : Math.max(history.revision - cursor.revision, 0),
     ...{ gateway: stopped ? undefined : gateway, resynced_at: sink.resyncedAt },
   };
 }
@@ -35,6 +37,11 @@ export function gapText(name: string, { cursor }: Sink, oldest: number): string 
 
 function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
   const { mode, settings } = sink;
+  if (mode === 'restored' && isHoldName(name)) {
+    const detail =
+      'It held history for a standby. It resumes by itself if that follows this store again, and may be removed.';
+    return { state: 'paused', detail };
+  }
   if (mode === 'restored') {
     const detail = `The store was restored or recovered, or has copied it as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`.`;
     return { state: 'paused', detail };
