@@ -24,6 +24,7 @@ interface Connection {
 /** A full page in base64, with the largest settings that are likely. */
 const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
 const DETAIL_LENGTH_MAX = 600;
+const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
 
 export class Peer {
   readonly #urls: readonly string[];
@@ -66,7 +67,11 @@ export class Peer {
       why = failureOf(origin, this.#section, status, document);
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
-      why = failure('UNAVAILABLE', `${origin} cannot be reached: ${message || code}.`);
+      // Why replaced: the message of Node.js advises one of its own flags.
+      const cause = UNTRUSTED.test(code ?? '')
+        ? `its certificate is not trusted (${code}). Name its authority in ${this.#section}.ca_file`
+        : message || code;
+      why = failure('UNAVAILABLE', `${origin} cannot be reached: ${cause}.`);
     }
     if (at === this.#at) {
       this.#at = (at + 1) % this.#urls.length;

@@ -57,7 +57,10 @@ export function rejection(outcome: Rejected): Failure {
         `Nothing was changed: ${outcome.detail}. Use another namespace for that.`,
       );
     case RejectCode.notPrimary:
-      return failure('NOT_PRIMARY', `Nothing was changed: ${outcome.detail}.`);
+      return failure(
+        'NOT_PRIMARY',
+        `Nothing was changed: ${outcome.detail}. Send them to the primary.`,
+      );
     case RejectCode.uniqueViolation:
       return failure('UNIQUE_VIOLATION', `Nothing was changed: ${outcome.detail}.`);
     case RejectCode.notIndexable:
