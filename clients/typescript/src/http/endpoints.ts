@@ -1,7 +1,8 @@
 /**
  * The gateways that a client knows. A request goes to the one that answers soonest, measured by its answers and by what is
  * in progress; one that failed is left alone for a time that doubles. One that was not used is asked again periodically:
- * what was measured counts half after a few seconds.
+ * what was measured counts half after a few seconds. One that let a request time out is asked only while the others fail,
+ * because each try there may stall a call.
  */
 import { checkText } from '../checks.ts';
 import { nowMs } from '../clock.ts';
@@ -12,6 +13,7 @@ const HALF_LIFE_MS = 5_000;
 const SHARE = 0.2;
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 10_000;
+const AVOID_MS = 300_000;
 
 export interface Endpoint {
   /** Without a slash at its end. */
@@ -22,6 +24,8 @@ export interface Endpoint {
   pauseMs: number;
   /** It failed, and is left alone until then. */
   restsUntil: number;
+  /** It let a request time out, and is the last choice until then. */
+  avoidedUntil: number;
 }
 
 export class Endpoints {
@@ -38,6 +42,7 @@ export class Endpoints {
       inFlight: 0,
       pauseMs: 0,
       restsUntil: 0,
+      avoidedUntil: 0,
     }));
   }
 
@@ -45,6 +50,7 @@ export class Endpoints {
   pick(last?: Endpoint): Endpoint {
     const now = nowMs();
     const cost = (each: Endpoint): number => {
+      if (each.avoidedUntil > now) return Number.MAX_VALUE;
       const measured = each.delayMs * 2 ** ((each.usedAt - now) / HALF_LIFE_MS);
       return (measured + 1) * (each.inFlight + 1);
     };
@@ -69,11 +75,16 @@ export class Endpoints {
     endpoint.usedAt = nowMs();
     endpoint.pauseMs = 0;
     endpoint.restsUntil = 0;
+    endpoint.avoidedUntil = 0;
   }
 
   failed(endpoint: Endpoint): void {
     endpoint.pauseMs = Math.min(Math.max(endpoint.pauseMs * 2, PAUSE_MIN_MS), PAUSE_MAX_MS);
     endpoint.restsUntil = nowMs() + endpoint.pauseMs;
+  }
+
+  timedOut(endpoint: Endpoint): void {
+    endpoint.avoidedUntil = nowMs() + AVOID_MS;
   }
 
   /** Its region is not the primary. That seldom changes, so every other gateway is tried before it. */

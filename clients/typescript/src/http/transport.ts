@@ -220,6 +220,7 @@ export class Transport {
         throw thrown;
       }
       this.endpoints.failed(endpoint);
+      if (timer.isOver) this.endpoints.timedOut(endpoint);
       throw unanswered(thrown, endpoint, writes, timer.isOver);
     } finally {
       endpoint.inFlight--;
