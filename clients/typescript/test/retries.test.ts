@@ -128,6 +128,13 @@ test('only the retry of a write that may have been applied says its age', async 
   expect(ages.slice(2).map((age) => Number(age) >= 500)).toEqual([true, true]);
 });
 
+test('a retry that a promoted region refuses is not sent again', async () => {
+  const refusal = { status: 504, code: 'COMMIT_UNKNOWN', promoted: true };
+  const store = await storeThat((_asked, count) => (count === 0 ? 'drop' : refusal));
+  const error = await errorOf(new KvClient(store.address).put('a', 'x'));
+  expect([error.code, store.asked.length]).toEqual(['COMMIT_UNKNOWN', 2]);
+});
+
 test('calls go to the region that is primary, and follow when that changes', async () => {
   let primary = 1;
   const regions = await Promise.all(

@@ -138,7 +138,7 @@ export class Transport {
         const isElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
         const askedMs = isElsewhere ? 0 : retryAfterMs(thrown);
         const waitMs = Math.max(pauseMs * (0.5 + Math.random()), askedMs);
-        const isLast = nowMs() + waitMs >= endsAt;
+        const isLast = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
           throw unknownSince !== undefined && thrown.retryable ? unknownAfter(thrown) : thrown;
         }

@@ -29,5 +29,5 @@ export async function refusalOfRetry(
   if (primaryMs > Number(age) + MARGIN_MS) return undefined;
   const detail =
     'This region became the primary at about the time of the first try, which may have been applied in the other one. It is not applied again: read the key to find out.';
-  return failure('COMMIT_UNKNOWN', detail);
+  return failure('COMMIT_UNKNOWN', detail, { extra: { promoted: true } });
 }
