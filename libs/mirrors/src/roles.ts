@@ -14,7 +14,7 @@ import {
 import { encodeUtf8, revision } from '@kvstore/std';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
-import { isFailure, type MirrorClient, must, ORIGIN, refuse } from './store.ts';
+import { isFailure, type MirrorClient, must, ORIGIN, refuse, sharedDefinitions } from './store.ts';
 
 type Client = Pick<KvClient, 'query' | 'write'>;
 type Changed = Promise<MirrorState | Failure>;
@@ -118,6 +118,8 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
     const isSame =
       state.role === role && state.source === source && state.sourceLineage === sourceLineage;
     if (isSame && !options.discards) return state;
+    if (role === 'standby' && state.role === 'primary' && !options.discards)
+      await expectNoDefinitions(client);
     const discards = options.discards || (await isCopiedBy(peer, cluster, state, timeoutMs));
     const above =
       (Math.floor(Math.max(hello.revision ?? 0, own) / REVISIONS_APART) + 1) * REVISIONS_APART;
@@ -173,6 +175,16 @@ function expectCurrent({ role, copy, problem, syncedAt }: MirrorState): void {
   if (problem === '' && Date.now() - syncedAt <= SWITCH_AGE_MS_MAX) return;
   refuse(
     `Nothing was changed: the standby is behind. ${problem} If the primary is lost, promote with --force.`,
+  );
+}
+
+/** A standby replaces them with those of its source. */
+async function expectNoDefinitions(client: MirrorClient): Promise<void> {
+  const ids = (await sharedDefinitions(client)).map(({ id }) => id);
+  const [first] = ids;
+  if (first === undefined) return;
+  refuse(
+    `Nothing was changed: the store is not empty. It has ${ids.length} quotas, indexes, schemas or sinks, such as the ${first.kind} ${JSON.stringify(first.name || first.namespace)}. To replace them with those of the source, follow with --discard.`,
   );
 }
 
