@@ -38,7 +38,7 @@ const remove: ClientCommand = {
   name: 'active remove',
   usage: '[NAMESPACE]',
   operations: ['ActiveRemove'],
-  details: DEFAULT,
+  details: `${DEFAULT} Writes in its backlog are never sent: wait until \`active list\` shows none.`,
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { existed = false } = await session.kv.call('ActiveRemove', { namespace });
