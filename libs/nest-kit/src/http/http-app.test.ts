@@ -362,11 +362,12 @@ describe('life', () => {
     const log = new KvLogger('fatal');
     const hot = await HttpApp.create(RootModule, { log });
     const methods = { GET: { body: false } };
-    const handler = (): void => undefined;
+    const arrived = Promise.withResolvers<void>();
+    const handler = (): void => arrived.resolve();
     hot.serveHot({ methods, prefix: '/hot/', fields: [], serves: () => true, handler });
     const hotPort = await hot.listen('127.0.0.1', 0);
     const answer = exchange(hotPort, 'GET /hot/a HTTP/1.1\r\nhost: x\r\n\r\n');
-    await new Promise(setImmediate);
+    await arrived.promise;
     await hot.close(30);
     expect(await answer).toBe('');
   });
