@@ -318,10 +318,13 @@ longTest()(
     await kv.call('IndexAdd', { name: 'team', fields: ['/team'], unique: true });
     await kv.call('IndexAdd', { name: 'own', fields: ['/team'] });
     expect(backup(node, 'restore').stderr).toMatch(
-      /Nothing was changed: the index team .*two keys/,
+      /Nothing was changed: the index team .*two keys.* remove team -n default`, and restore again\./,
     );
     await kv.call('IndexRemove', { name: 'team' });
-    expect(backup(node, 'restore').status).toBe(0);
+    expect(backup(node, 'restore')).toMatchObject({
+      status: 0,
+      rows: [{ settings: { indexes: 'merged', schemas: 'none' } }],
+    });
     const isReady = async () => (await kv.call('IndexGet', { name: 'n' })).index?.state === 'ready';
     await eventually('it is built', isReady);
     expect(await kv.call('IndexList', {})).toMatchObject({
@@ -332,6 +335,36 @@ longTest()(
     await node.stop();
   },
 );
+
+longTest()('a restore names the definitions that differ or that the cluster refuses', async () => {
+  const old = await start('old');
+  let kv = new KvClient(old.rest, { timeout: '60s' });
+  const setSchema = (prefix: string, schema: object) =>
+    kv.call('SchemaSet', { prefix, schema: JSON.stringify(schema), compatibility: 'none' });
+  await kv.put('u/1', { m: 'a' });
+  await kv.call('IndexAdd', { name: 'm', fields: ['/m'], unique: true });
+  await kv.call('IndexAdd', { name: 'ninth', fields: ['/m'] });
+  await setSchema('u/', { required: ['m'] });
+  await setSchema('same/', {});
+  await setSchema('same/', { type: 'object', required: ['a'] });
+  await setSchema('new/', {});
+  expect(backup(old, 'now').status).toBe(0);
+  await old.stop();
+  const node = await start('new');
+  kv = new KvClient(node.rest, { timeout: '60s' });
+  for (const name of 'mabcdefg') await kv.call('IndexAdd', { name, fields: ['/x'] });
+  await setSchema('u/', {});
+  await setSchema('same/', { required: ['a'], type: 'object' });
+  const { rows, stderr } = backup(node, 'restore');
+  expect(rows).toMatchObject([{ settings: { indexes: 'kept', schemas: 'merged' } }]);
+  expect(stderr).toContain(
+    'Not restored: the index ninth of the namespace default. The cluster refused: a namespace has at most 8',
+  );
+  expect(stderr).toContain(
+    `backup's: the index m of the namespace default, the schema for "u/" of the namespace default. To get`,
+  );
+  await node.stop();
+});
 
 longTest()('a wrong key harms nothing', async () => {
   const old = await start('old');

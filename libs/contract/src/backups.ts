@@ -97,6 +97,9 @@ export type RestoredSettings = Readonly<
   Record<'users' | 'roles' | 'limits' | 'retention', SettingOutcome> & {
     /** Absent if the backup service is older than quotas. */
     quotas?: SettingOutcome;
+    /** Both are absent if the backup service is older than indexes. */
+    indexes?: SettingOutcome;
+    schemas?: SettingOutcome;
   }
 >;
 

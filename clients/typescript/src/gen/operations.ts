@@ -1839,6 +1839,10 @@ export interface RestoredSettings {
   readonly retention?: string;
   /** Of namespaces. Unset if the backup service is older than quotas. */
   readonly quotas?: string;
+  /** Unset if the backup service is older than indexes. */
+  readonly indexes?: string;
+  /** Unset if the backup service is older than schemas. */
+  readonly schemas?: string;
 }
 
 export interface RestoreState {

@@ -556,6 +556,8 @@ export const declarationTexts = (): DeclarationTexts => ({
     "RestoredSettings.limits": "Of namespaces.",
     "RestoredSettings.retention": "How much history is kept. The default counts as none.",
     "RestoredSettings.quotas": "Of namespaces. Unset if the backup service is older than quotas.",
+    "RestoredSettings.indexes": "Unset if the backup service is older than indexes.",
+    "RestoredSettings.schemas": "Unset if the backup service is older than schemas.",
     "RestoreSource.cluster_id": "Id of the old cluster.",
     "RestoreSource.backup": "Id of the backup that it begins with.",
     "RestoreSource.revision": "The revision of the old cluster that is restored.",

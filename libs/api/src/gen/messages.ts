@@ -1841,6 +1841,10 @@ export interface RestoredSettings {
   readonly retention: string;
   /** Of namespaces. Unset if the backup service is older than quotas. */
   readonly quotas: string | undefined;
+  /** Unset if the backup service is older than indexes. */
+  readonly indexes: string | undefined;
+  /** Unset if the backup service is older than schemas. */
+  readonly schemas: string | undefined;
 }
 
 export interface RestoreState {

@@ -1189,6 +1189,8 @@ const RestoredSettings = message('RestoredSettings', [
   ['limits', 3, 'text', 'one'],
   ['retention', 4, 'text', 'one'],
   ['quotas', 5, 'text', 'optional'],
+  ['indexes', 6, 'text', 'optional'],
+  ['schemas', 7, 'text', 'optional'],
 ]);
 const RestoreState = message('RestoreState', [
   ['since', 1, 'time', 'optional'],

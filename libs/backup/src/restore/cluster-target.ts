@@ -6,10 +6,7 @@ import {
   decodeQuota,
   type DefinitionId,
   definitionLevel,
-  DEFINITIONS_LEVEL,
   type FoundDefinition,
-  INDEX_KIND,
-  INDEXES_LEVEL,
   MIRRORS_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
@@ -153,20 +150,15 @@ export class ClusterTarget implements RestoreTarget {
     await this.#retrier.until(() => write(this.#client, request, 'retained'));
   }
 
-  quotas(): Promise<readonly Quota[]> {
-    return this.#retrier.until(async () => {
-      const found = await this.#definitions.list(QUOTA_KIND, TIMEOUT_MS);
-      if (!('code' in found)) return found.map(decodeQuota);
-      if (this.#isBelow(DEFINITIONS_LEVEL)) return [];
-      throw unavailable(found);
-    });
+  async quotas(): Promise<readonly Quota[]> {
+    return (await this.definitions(QUOTA_KIND)).map(decodeQuota);
   }
 
-  indexes(): Promise<readonly FoundDefinition[]> {
+  definitions(kind: string): Promise<readonly FoundDefinition[]> {
     return this.#retrier.until(async () => {
-      const found = await this.#definitions.list(INDEX_KIND, TIMEOUT_MS);
+      const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!('code' in found)) return found;
-      if (this.#isBelow(INDEXES_LEVEL)) return [];
+      if (this.#isBelow(definitionLevel({ kind, namespace: '', name: '' }))) return [];
       throw unavailable(found);
     });
   }
@@ -190,7 +182,8 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(async () => {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (done.kind !== 'failure' || done.code === 'CONDITION_FAILED') return undefined;
-      if (done.code === 'QUOTA_EXCEEDED' || this.#isBelow(definitionLevel(id))) return done.detail;
+      const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
+      if (isFinal || this.#isBelow(definitionLevel(id))) return done.detail;
       throw unavailable(done);
     });
   }

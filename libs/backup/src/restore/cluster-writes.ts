@@ -19,7 +19,6 @@ import {
 } from '@kvstore/state-machine';
 import { crc32c, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { INDEX_REMEDY } from './restore-indexes.ts';
 
 export interface ClusterCalls extends Pick<
   KvClient,
@@ -38,6 +37,8 @@ export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
 /** A chunked value is uploaded again if its upload has expired meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
+const INDEX_REMEDY =
+  'Remove that index with `kvstore index remove`, restore again with `replace`, and add it when the values fit.';
 const REMEDIES: Partial<Record<RejectCode, string>> = {
   [RejectCode.quotaExceeded]:
     'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',

@@ -79,7 +79,7 @@ export class MemoryCluster implements RestoreTarget {
     return [];
   }
 
-  async indexes(): Promise<readonly never[]> {
+  async definitions(): Promise<readonly never[]> {
     return [];
   }
 

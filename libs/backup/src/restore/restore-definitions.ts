@@ -1,21 +1,26 @@
 /**
- * What a restore does with stored definitions, such as quotas.
+ * What a restore does with stored definitions, such as quotas, indexes and schemas.
  *
  * Invariants
  *   1. A restore of everything adds those that the cluster lacks, without their claims. The cluster
  *      keeps its own. All sinks are paused, before a key is removed. A partial restore changes none.
  *   2. They are added after the keys, so that a namespace which was above its quota comes back whole.
  *   3. The quotas of the cluster apply to the restore. If the keys do not fit, nothing is changed.
+ *   4. A warning names those that the cluster refuses, or has with other content.
  */
-import type { SettingOutcome } from '@kvstore/contract';
+import { isDeepStrictEqual } from 'node:util';
+import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
 import {
+  type DefinitionId,
   type FoundDefinition,
+  INDEX_KIND,
   type Quota,
   QUOTA_KIND,
   restoredSink,
+  SCHEMA_KIND,
   SINK_KIND,
 } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import { decodeUtf8, equalBytes, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { type KeyChoice, LiveKeys } from '../scratch/live-keys.ts';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
@@ -29,42 +34,118 @@ export interface Restored {
   readonly nowMs: number;
 }
 
-const WRITES_AT_ONCE = 64;
+/** The kinds that a restore reports, by their names in `RestoredSettings`. */
+const KINDS = { quotas: QUOTA_KIND, indexes: INDEX_KIND, schemas: SCHEMA_KIND } as const;
+const SETTINGS = Object.keys(KINDS) as readonly (keyof typeof KINDS)[];
 
-/** Returns what will become of the quotas. Throws `BackupError` REFUSED if the keys do not fit those of the cluster. */
-export async function planQuotas(
+export type DefinitionOutcomes = Pick<RestoredSettings, keyof typeof KINDS>;
+
+const WRITES_AT_ONCE = 64;
+const NAMED_MAX = 20;
+
+/** Throws `BackupError` REFUSED if the keys do not fit the quotas of the cluster. */
+export async function expectWithinQuotas(
   restored: Restored,
   cluster: RestoreTarget,
-): Promise<SettingOutcome> {
+): Promise<void> {
   const { namespace } = restored.range;
-  const own = await cluster.quotas();
-  for (const quota of own) {
+  for (const quota of await cluster.quotas()) {
     if (namespace === undefined || namespace === quota.namespace) {
       await expectRoom(restored, cluster, quota);
     }
   }
-  const limited = new Set(own.map((quota) => quota.namespace));
-  const old = [...pagesOf(restored.scratch, [QUOTA_KIND])].flat();
-  const added = old.filter(({ id }) => !limited.has(id.namespace));
-  return outcomeOf(added.length, own.length, namespace === undefined);
 }
 
-/** Returns a warning if the cluster did not take all of them. Safe to repeat. */
+/** What will become of them, if the cluster takes all that it lacks. */
+export async function planDefinitions(
+  scratch: ScratchStore,
+  cluster: Pick<RestoreTarget, 'definitions'>,
+  isWhole: boolean,
+): Promise<DefinitionOutcomes> {
+  const outcomes: Record<string, SettingOutcome> = {};
+  for (const setting of SETTINGS) {
+    const own = byId(await cluster.definitions(KINDS[setting]));
+    const old = [...pagesOf(scratch, [KINDS[setting]])].flat();
+    const added = old.filter(({ id }) => !own.has(describe(id)));
+    outcomes[setting] = outcomeOf(added.length, own.size, isWhole);
+  }
+  return outcomes;
+}
+
+/** Returns warnings, and the outcomes that are not as planned. Safe to repeat. */
 export async function copyDefinitions(
   scratch: ScratchStore,
   cluster: RestoreTarget,
-): Promise<string | undefined> {
-  const refusals: string[] = [];
-  for (const page of pagesOf(scratch, [])) {
-    for (let at = 0; at < page.length; at += WRITES_AT_ONCE) {
-      const adding = page
-        .slice(at, at + WRITES_AT_ONCE)
-        .map((each) => cluster.addDefinition(asRestored(each)));
-      refusals.push(...(await Promise.all(adding)).filter((why) => why !== undefined));
+): Promise<{ readonly warnings: readonly string[]; readonly outcomes: DefinitionOutcomes }> {
+  const refused = await addAll(scratch, cluster);
+  const warnings = [...new Set(refused.map(({ why }) => why))].map((why) => {
+    const names = listOf(refused.filter((each) => each.why === why));
+    const cause = why.replace(/^Nothing was changed: /, '').replace(/[.]$/, '');
+    return `Not restored: ${names}. The cluster refused: ${cause}. Once that is fixed, add what is missing by hand.`;
+  });
+  const outcomes: Record<string, SettingOutcome> = {};
+  const differing: FoundDefinition[] = [];
+  for (const setting of SETTINGS) {
+    const kind = KINDS[setting];
+    const present = byId(await cluster.definitions(kind));
+    let same = 0;
+    for (const old of [...pagesOf(scratch, [kind])].flat()) {
+      const own = present.get(describe(old.id));
+      if (own === undefined) continue;
+      if (isEquivalent(old, own)) same += 1;
+      else differing.push(old);
+    }
+    if (same === 0 && refused.some(({ id }) => id.kind === kind)) {
+      outcomes[setting] = present.size > 0 ? 'kept' : 'skipped';
     }
   }
-  if (refusals.length === 0) return undefined;
-  return `${refusals.length} of the backup's quotas and other definitions were not restored. The cluster answered: ${refusals[0]}`;
+  if (differing.length > 0) {
+    warnings.push(
+      `Not restored, because the cluster keeps its own, which differs from the backup's: ${listOf(differing)}. To get the backup's, remove the cluster's and restore again with \`replace\`, or change it by hand.`,
+    );
+  }
+  return { warnings, outcomes };
+}
+
+/** Returns those that the cluster refuses. */
+async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
+  const refused: { readonly id: DefinitionId; readonly why: string }[] = [];
+  for (const page of pagesOf(scratch, [])) {
+    for (let at = 0; at < page.length; at += WRITES_AT_ONCE) {
+      const adding = page.slice(at, at + WRITES_AT_ONCE).map(async (each) => {
+        const why = await cluster.addDefinition(asRestored(each));
+        return why === undefined ? [] : [{ id: each.id, why }];
+      });
+      refused.push(...(await Promise.all(adding)).flat());
+    }
+  }
+  return refused;
+}
+
+/** The body of a schema is a JSON list of its versions. Only the first one is enforced. */
+function isEquivalent(old: FoundDefinition, own: FoundDefinition): boolean {
+  if (old.id.kind !== SCHEMA_KIND) return equalBytes(old.body, own.body);
+  const enforced = ({ body }: FoundDefinition): unknown =>
+    (JSON.parse(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
+  return isDeepStrictEqual(enforced(old), enforced(own));
+}
+
+function byId(all: readonly FoundDefinition[]): ReadonlyMap<string, FoundDefinition> {
+  return new Map(all.map((each) => [describe(each.id), each]));
+}
+
+/** No two ids have the same description. */
+function describe({ kind, namespace, name }: DefinitionId): string {
+  const where = namespace === '' ? '' : ` of the namespace ${namespace}`;
+  if (kind === QUOTA_KIND) return `the quota${where}`;
+  if (kind === SCHEMA_KIND) return `the schema for ${JSON.stringify(name)}${where}`;
+  return `the ${kind === SINK_KIND ? 'sink' : kind} ${name}${where}`;
+}
+
+function listOf(all: readonly { readonly id: DefinitionId }[]): string {
+  const named = all.slice(0, NAMED_MAX).map(({ id }) => describe(id));
+  const more = all.length > NAMED_MAX ? `, and ${all.length - NAMED_MAX} more` : '';
+  return `${named.join(', ')}${more}`;
 }
 
 export function pausedSinkWarnings(sinks: readonly { readonly name: string }[]): readonly string[] {

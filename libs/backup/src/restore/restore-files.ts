@@ -16,11 +16,11 @@ import {
   type ScratchStoreOptions,
 } from '../scratch/scratch-store.ts';
 import { firstRevisionAfter } from './first-revision.ts';
-import { pausedSinkWarnings } from './restore-definitions.ts';
+import { pausedSinkWarnings, planDefinitions } from './restore-definitions.ts';
 import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
-import { outcomeOf, planSettings, type Settings } from './settings-plan.ts';
+import { planSettings, type Settings } from './settings-plan.ts';
 
 export interface RestoreFilesOptions
   extends Pick<SourceOptions, 'target' | 'keys'>, Pick<RebuildOptions, 'progress'> {
@@ -56,9 +56,9 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
     const { backup, revision: at } = rebuilt;
     expectNoWriteAfter(scratch, at);
-    const quotas = outcomeOf(scratch.machine.quotas.length, 0, true);
+    const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
     const { outcome } = planSettings(settingsOf(scratch), OF_EMPTY_CLUSTER, true);
-    const settings = { ...outcome, quotas };
+    const settings = { ...outcome, ...definitions };
     const { sinks } = scratch.machine;
     const newRevision = revision(firstRevisionAfter(at));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));

@@ -17,9 +17,6 @@ import type { Restored } from './restore-definitions.ts';
 const TERMS_MAX = 2_000_000;
 const NOTHING = new Uint8Array(0);
 
-export const INDEX_REMEDY =
-  'Remove that index with `kvstore index remove`, restore again with `replace`, and add it when the values fit.';
-
 /** Throws `BackupError` REFUSED. It names no key: who may restore need not be allowed to read. */
 export async function expectIndexable(
   restored: Restored,
@@ -30,7 +27,8 @@ export async function expectIndexable(
     if (problem === undefined) continue;
     const { namespace, name } = index.id;
     const detail = `the index ${name} of the namespace ${namespace} would refuse a key of the backup: ${problem}`;
-    throw new BackupError('REFUSED', detail, INDEX_REMEDY);
+    const remedy = `Remove it with \`kvstore index remove ${name} -n ${namespace}\`, and restore again. Then add it again: its build names the key that does not fit.`;
+    throw new BackupError('REFUSED', detail, remedy);
   }
 }
 

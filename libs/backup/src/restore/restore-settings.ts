@@ -1,7 +1,8 @@
 /** Applies the plan for users, roles, limits and retention, before any key changes. */
-import type { RestoredSettings, RestoreRequest, SettingOutcome } from '@kvstore/contract';
+import type { RestoredSettings, RestoreRequest } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
+import type { DefinitionOutcomes } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { planSettings, type Settings } from './settings-plan.ts';
@@ -9,12 +10,12 @@ import { planSettings, type Settings } from './settings-plan.ts';
 /** Rules are changed by hand. */
 const TRIES_MAX = 10;
 
-/** `quotas` is only reported. Throws `BackupError`. */
+/** `definitions` is only reported. Throws `BackupError`. */
 export async function restoreSettings(
   backup: Settings,
   cluster: Pick<RestoreTarget, 'settings' | 'setAccess' | 'setRetention'>,
   progress: RestoreProgress,
-  quotas: SettingOutcome,
+  definitions: DefinitionOutcomes,
 ): Promise<void> {
   // Why: after an interruption, what was restored before it looks like the cluster's own.
   const { request, state: before } = progress.note;
@@ -25,7 +26,7 @@ export async function restoreSettings(
       own,
       request.namespace === undefined,
     );
-    const settings = before.settings ?? { ...outcome, quotas };
+    const settings = before.settings ?? { ...outcome, ...definitions };
     progress.update({ settings, warnings: accessWarnings(settings, request) });
     if (document === undefined && retention === undefined) return;
     await progress.save({ isChanging: true });

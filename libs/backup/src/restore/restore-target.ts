@@ -29,7 +29,7 @@ export interface RestoreTarget {
   /** Replaces the access rules of revision `replaces`. False: the cluster has others by now. */
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
-  indexes(): Promise<readonly FoundDefinition[]>;
+  definitions(kind: string): Promise<readonly FoundDefinition[]>;
   quotas(): Promise<readonly Quota[]>;
   /** Of the keys with this prefix, except those of leases. */
   sizeOf(namespace: string, prefix: Uint8Array): Promise<Size>;

@@ -4,6 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import type { RestoreRequest } from '@kvstore/contract';
+import { INDEX_KIND } from '@kvstore/state-machine';
 import { encodeUtf8, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
@@ -14,7 +15,12 @@ import { copyKeys } from './copy-keys.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
-import { copyDefinitions, pausedSinkWarnings, planQuotas } from './restore-definitions.ts';
+import {
+  copyDefinitions,
+  expectWithinQuotas,
+  pausedSinkWarnings,
+  planDefinitions,
+} from './restore-definitions.ts';
 import { expectIndexable } from './restore-indexes.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
@@ -73,18 +79,24 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isEmptied !== true) await expectEmpty(options, range);
     // Why before the keys: those of a store that had users must not be open for a moment.
     if (isEmptied !== true || state.settings === undefined) {
-      const nowMs = scratchOptions.clock.wallMs();
-      const quotas = await planQuotas({ scratch, at, range, nowMs }, options.cluster);
-      await expectIndexable({ scratch, at, range, nowMs }, await options.cluster.indexes());
-      await restoreSettings(settingsOf(scratch), options.cluster, progress, quotas);
+      const restored = { scratch, at, range, nowMs: scratchOptions.clock.wallMs() };
+      await expectWithinQuotas(restored, options.cluster);
+      await expectIndexable(restored, await options.cluster.definitions(INDEX_KIND));
+      const planned = await planDefinitions(
+        scratch,
+        options.cluster,
+        range.namespace === undefined,
+      );
+      await restoreSettings(settingsOf(scratch), options.cluster, progress, planned);
     }
     if (isEmptied !== true) await makeRoom(options, range, at);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
     if (range.namespace === undefined) {
-      const leftOut = await copyDefinitions(scratch, options.cluster);
-      if (leftOut !== undefined) warnings.push(leftOut);
-      warnings.push(...pausedSinkWarnings(await options.cluster.sinks()));
+      const copied = await copyDefinitions(scratch, options.cluster);
+      const { settings } = progress.note.state;
+      progress.update({ settings: settings && { ...settings, ...copied.outcomes } });
+      warnings.push(...copied.warnings, ...pausedSinkWarnings(await options.cluster.sinks()));
     }
     await compare(options, scratch, at, range);
   } finally {

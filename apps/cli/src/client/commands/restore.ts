@@ -170,6 +170,8 @@ const SETTINGS = {
   roles: 'Roles',
   limits: 'Limits',
   quotas: 'Quotas',
+  indexes: 'Indexes',
+  schemas: 'Schemas',
   retention: 'Retention of history',
 } as const;
 const OUTCOMES: Readonly<Record<string, string>> = {
