@@ -315,3 +315,23 @@ longTest()('the longest line that an export can have comes back', async () => {
   const entry = { key: 'zeros', value: Buffer.alloc(Limits.valueBytesMax), contentType: BYTES };
   await expectImport(Buffer.from(await kvstore('export', '-n', await stored([entry]))), [entry]);
 });
+
+test('an import names the keys that the store refuses, and the line that it has reached', async () => {
+  const namespace = 'refusing';
+  await kv.call('SchemaSet', { namespace, prefix: '', schema: '{"type":"object"}' });
+  const file = join(directory.path, 'refused.jsonl');
+  const importing = (values: readonly string[]) => {
+    const lines = values.map((value, i) => JSON.stringify({ key: `k${i + 1}`, value }));
+    writeFileSync(file, lines.join('\n'));
+    return kvstore('import', file, '--namespace', namespace);
+  };
+  await expect(importing(['1', '{}', '2', '{}'])).rejects.toMatchObject({
+    code: 'SCHEMA_VIOLATION',
+    message: expect.stringMatching(
+      /^line 1: "k1": "k1" does not match .*\. Also failed: "k3" \(line 3\)\. The other keys up to line 4 were imported\. Stopped after 2 keys written$/,
+    ) as string,
+  });
+  expect(await Array.fromAsync(kv.namespace(namespace).keys())).toEqual(['k2', 'k4']);
+  await expect(importing(Array<string>(13).fill('1'))).rejects.toThrow('(line 11), and 2 more.');
+  await expect(importing(['{}', '1'])).rejects.toThrow(/object\. Stopped after 1 /);
+});

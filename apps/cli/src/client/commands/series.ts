@@ -8,6 +8,7 @@ import {
 import { type Arguments, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { causeOf } from '../import/checks.ts';
 import { appendsOf, sampleTime, samplesIn, sampleValue } from '../samples.ts';
 import { durationOf, secondsOf } from '../session.ts';
 import { readValue } from '../values.ts';
@@ -49,7 +50,7 @@ const importFile: ClientCommand = {
       const { revision } = await series.append(samples, options).catch((error: Error) => {
         if (done.samples === 0) throw error;
         throw new CommandError(
-          `only the earliest ${done.samples} samples were appended, and it is safe to run the command again: ${error.message}`,
+          `only the earliest ${done.samples} samples were appended, and it is safe to run the command again: ${causeOf(error)}`,
         );
       });
       done = { samples: done.samples + samples.length, revision };

@@ -65,6 +65,7 @@ const importKeys: ClientCommand = {
   summary: 'Writes the keys of a file, or of standard input: -',
   details: [
     'It reads what kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json print, a flat JSON object, and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
+    'Up to 4,000 keys are sent at once. If the store refuses some of them, the others are written, and the import stops there and names the refused ones.',
     'When it was interrupted, repeat it: keys are written again with the same values. Keys that had a lease are left out. It prints how many keys were written, existed already with --if-absent, and had a lease.',
   ].join('\n'),
   options: {

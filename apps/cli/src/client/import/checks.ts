@@ -72,6 +72,11 @@ export function needsTransaction({ key, contentType = '' }: Imported): boolean {
 
 export function writeError({ place, key }: Imported, error: unknown): CommandError {
   const code = error instanceof KvError ? error.code : undefined;
-  const message = `${place}: ${quoted(key)}: ${(error as Error).message}`;
+  const message = `${place}: ${quoted(key)}: ${causeOf(error)}`;
   return new CommandError(message, exitCodeOf(error), code);
+}
+
+/** "Nothing was changed" is true of one write, and not of the import that it belongs to. */
+export function causeOf(error: unknown): string {
+  return (error as Error).message.replace(/^Nothing was changed: /, '');
 }

@@ -1,5 +1,7 @@
 /** Writes the keys of an import, many at a time. Of a key that comes twice, the last value stays. */
 import { type KvClient, KvError } from '@kvstore/client';
+import { CommandError } from '../../command-error.ts';
+import { quoted } from '../json-scanner.ts';
 import type { Progress } from '../progress.ts';
 import { needsTransaction, writeError } from './checks.ts';
 import type { Imported } from './imported.ts';
@@ -7,6 +9,7 @@ import type { Imported } from './imported.ts';
 /** What is written at once, as several requests. */
 const PART_KEYS = 4_000;
 const PART_BYTES = 8_388_608;
+const NAMED_MAX = 10;
 
 export class ImportWriter {
   readonly #kv: KvClient;
@@ -38,7 +41,17 @@ export class ImportWriter {
     this.#part = new Map();
     this.#bytes = 0;
     const results = await Promise.allSettled(part.map((record) => this.#write(record)));
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    const first = results.find((result) => result.status === 'rejected');
+    if (first === undefined) return;
+    const [failed, ...others] = part.filter((_, i) => results[i]?.status === 'rejected');
+    const last = part.at(-1) as Imported;
+    const { message, exitCode, code } = writeError(failed as Imported, first.reason);
+    const sentences = [
+      message.replace(/[.]$/, ''),
+      ...(others.length > 0 ? [`Also failed: ${listOf(others)}`] : []),
+      ...(failed === last ? [] : [`The other keys up to ${last.place} were imported`]),
+    ];
+    throw new CommandError(sentences.join('. '), exitCode, code);
   }
 
   async #write(record: Imported): Promise<void> {
@@ -70,7 +83,13 @@ export class ImportWriter {
       this.#written.add(1);
     } catch (error) {
       if (this.#ifAbsent && KvError.is(error, 'CONDITION_FAILED')) return void this.existed++;
-      throw writeError(record, error);
+      throw error;
     }
   }
+}
+
+function listOf(records: readonly Imported[]): string {
+  const named = records.slice(0, NAMED_MAX).map(({ place, key }) => `${quoted(key)} (${place})`);
+  const more = records.length > NAMED_MAX ? `, and ${records.length - NAMED_MAX} more` : '';
+  return `${named.join(', ')}${more}`;
 }
