@@ -1,4 +1,7 @@
-import { appendsOf, samplesIn } from './samples.ts';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { appendsOf, readSamples, samplesIn } from './samples.ts';
 
 const read = (text: string) => samplesIn(Buffer.from(text), 'f');
 
@@ -37,4 +40,17 @@ test('samples are cut at both limits of an append', () => {
     ].map(({ length }) => length);
   expect(sizes(20_001, 1)).toEqual([10_000, 10_000, 1]);
   expect(sizes(1_001, 3_600_000)).toEqual([500, 500, 1]);
+});
+
+test('a file above 16 MiB is refused by its name, with a remedy', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'kvstore-'));
+  try {
+    const file = join(directory, 'big.csv');
+    writeFileSync(file, Buffer.alloc(2 ** 24 + 4, '1,2\n'));
+    await expect(readSamples(file)).rejects.toThrow(
+      /big.csv is larger than 16777216 bytes: .*parts/,
+    );
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
 });

@@ -3,6 +3,7 @@ import type { Sample } from '@kvstore/client';
 import { parseTime, UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { DecodeError, decodeText } from '@kvstore/std';
+import { readValue } from './values.ts';
 
 const HOUR_MS = 3_600_000;
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
@@ -23,6 +24,14 @@ export function sampleTime(text: string, what: string): number {
 export function sampleValue(text: string, what: string): number {
   if (DECIMAL.test(text) && Number.isFinite(Number(text))) return Number(text);
   throw invalid(what, text, 'a number such as 21.5');
+}
+
+/** `-` is standard input. Throws `CommandError` if it cannot be read, or is too large. */
+export async function readSamples(file: string): Promise<readonly Sample[]> {
+  const [word, what] =
+    file === '-' ? [file, 'standard input'] : [`@${file.replace(/^@/, './@')}`, file];
+  const remedy = 'import the samples in parts. `series get` prints a part with --from and --to';
+  return samplesIn((await readValue(word, what, remedy)) as Uint8Array, what);
 }
 
 /** A comma or else the last space ends the time, so what `series get` prints can be read. */

@@ -11,13 +11,21 @@ import { JsonError, JsonScanner, positionAfter } from './json-scanner.ts';
 export const VALUE_HELP =
   'A value is text, - for standard input, @FILE for the bytes of a file, or @@TEXT for a text that begins with @.';
 
-export async function readValue(word: string): Promise<string | Uint8Array> {
-  if (word === '-') return readWhole(process.stdin);
+const LARGER = `is larger than ${Limits.valueBytesMax} bytes`;
+
+/** `what` and `remedy` are for the error if it is too large. */
+export async function readValue(
+  word: string,
+  what = 'the value',
+  remedy?: string,
+): Promise<string | Uint8Array> {
+  const tooLong = `${what} ${LARGER}${remedy === undefined ? '' : `: ${remedy}`}`;
+  if (word === '-') return readWhole(process.stdin, tooLong);
   if (word.startsWith('@@') || !word.startsWith('@')) return word.replace(/^@@/, '@');
   const path = word.slice(1);
   if (path === '') throw new UsageError('@ names no file: the text @ is written @@');
   try {
-    return await readWhole(createReadStream(path));
+    return await readWhole(createReadStream(path), tooLong);
   } catch (error) {
     if (error instanceof CommandError) throw error;
     throw new CommandError(`cannot read ${path} (${(error as NodeJS.ErrnoException).code})`);
@@ -25,25 +33,24 @@ export async function readValue(word: string): Promise<string | Uint8Array> {
 }
 
 /** Stops where it is too large: a pipe may have no end. */
-async function readWhole(stream: AsyncIterable<Buffer>): Promise<Uint8Array> {
+async function readWhole(
+  stream: AsyncIterable<Buffer>,
+  tooLong = `the value ${LARGER}`,
+): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of stream) {
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes <= Limits.valueBytesMax) continue;
-    throw new CommandError(
-      `the value is larger than ${Limits.valueBytesMax} bytes`,
-      ExitCode.usage,
-      'VALUE_TOO_LARGE',
-    );
+    throw new CommandError(tooLong, ExitCode.usage, 'VALUE_TOO_LARGE');
   }
   return Buffer.concat(chunks);
 }
 
 /** JSON of the command line: an object. A file may be UTF-8, or UTF-16 with a byte-order mark. */
 export async function readObject(word: string, what: string): Promise<object> {
-  const source = jsonIn(await readValue(word), what, { refusesLoss: true });
+  const source = jsonIn(await readValue(word, what), what, { refusesLoss: true });
   if (source.startsWith('{')) return JSON.parse(source) as object;
   throw new UsageError(`${what} is a JSON object: {…}`);
 }

@@ -130,7 +130,7 @@ const remove: ClientCommand = {
 export const schemaCommands: readonly ClientCommand[] = [set, get, list, check, validate, remove];
 
 async function readSchema(word: string): Promise<string> {
-  return jsonIn(await readValue(word), 'the schema', { refusesLoss: true });
+  return jsonIn(await readValue(word, 'the schema'), 'the schema', { refusesLoss: true });
 }
 
 function show({ output }: Session, schemas: readonly Schema[]): Promise<void> {

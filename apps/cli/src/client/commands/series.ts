@@ -9,9 +9,8 @@ import { type Arguments, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { causeOf } from '../import/checks.ts';
-import { appendsOf, sampleTime, samplesIn, sampleValue } from '../samples.ts';
+import { appendsOf, readSamples, sampleTime, sampleValue } from '../samples.ts';
 import { durationOf, secondsOf } from '../session.ts';
-import { readValue } from '../values.ts';
 
 const TIMES = 'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
 const RETENTION = {
@@ -44,9 +43,8 @@ const importFile: ClientCommand = {
   async run({ kv, output }, given) {
     const [name = '', file = ''] = given.words;
     const [series, options] = [kv.series(name), retentionIn(given)];
-    const bytes = await readValue(file === '-' ? file : `@${file.replace(/^@/, './@')}`);
     let done = { samples: 0, revision: 0 };
-    for (const samples of appendsOf(samplesIn(bytes as Uint8Array, file))) {
+    for (const samples of appendsOf(await readSamples(file))) {
       const { revision } = await series.append(samples, options).catch((error: Error) => {
         if (done.samples === 0) throw error;
         throw new CommandError(
