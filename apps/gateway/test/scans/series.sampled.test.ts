@@ -153,6 +153,19 @@ describe('with a key for each of many samples', () => {
   });
 });
 
+test('an append under a schema or an index is refused in terms of the series', async () => {
+  const { kv } = harness;
+  await kv.call('SchemaSet', { prefix: 'a', schema: '{}' });
+  await kv.call('IndexAdd', { name: 'i', prefix: 'b', fields: ['/f'] });
+  const append = (name: string) => kv.series(name).append([{ time: 1, value: 1 }]);
+  await expect(append('a1')).rejects.toThrow('the schema of "a" covers the series "a1"');
+  await expect(append('b1')).rejects.toThrow('an index of JSON fields covers the series "b1"');
+  await kv.call('SchemaDelete', { prefix: 'a' });
+  await kv.call('IndexRemove', { name: 'i' });
+  await append('a1');
+  await append('b1');
+});
+
 test('a block that was changed or moved is named, and other times stay readable', () =>
   forSeeds(amount(10, 500), async (dice) => {
     gateway.client.clear();

@@ -3,6 +3,9 @@ import { failure, type Failure } from '@kvstore/contract';
 import { RejectCode, type Rejected } from '@kvstore/state-machine';
 import { assertNever } from '@kvstore/std';
 
+/** The `reason` of a value that an index cannot read. */
+export const NOT_INDEXABLE = 'not-indexable';
+
 const RETRY_AFTER_MS = 1_000;
 
 export function keyNotFound(revision: number): Failure {
@@ -67,6 +70,7 @@ export function rejection(outcome: Rejected): Failure {
       return failure(
         'INVALID_ARGUMENT',
         `Nothing was changed: ${outcome.detail}. Correct the value, or use a key outside the prefix of the index.`,
+        { extra: { reason: NOT_INDEXABLE } },
       );
     // The caller judges the request again, so clients hardly ever see it.
     case RejectCode.accessChanged:

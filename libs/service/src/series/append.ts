@@ -8,6 +8,7 @@ import { bytesOf, namespaceOf, refuseField } from '../operations/fields.ts';
 import type { Handler } from '../operations/operation.ts';
 import { blockKey, HOUR_MS, prefixOf, TIME_END_MS } from './block-key.ts';
 import { encodeBlock, type Sample } from './block.ts';
+import { appendRefusal } from './refusal.ts';
 
 const CONTENT_TYPE = 'application/vnd.kvstore.samples';
 
@@ -35,7 +36,9 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
     },
     timeoutMs,
   );
-  return outcome.kind === 'failure' ? outcome : { revision: outcome.revision };
+  return outcome.kind === 'failure'
+    ? appendRefusal(request.name, outcome)
+    : { revision: outcome.revision };
 };
 
 function checkSamples(samples: readonly Sample[]): void {

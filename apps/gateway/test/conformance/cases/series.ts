@@ -25,7 +25,11 @@ export const seriesAppend: OperationCases = {
     ],
     'blocks are not JSON, so a schema for their prefix refuses them': [
       { schema: { type: 'object' }, prefix: 'room/' },
-      { ask: { name, samples: one }, reply: 'SCHEMA_VIOLATION', says: /room\/1\/@samples/ },
+      {
+        ask: { name, samples: one },
+        reply: 'SCHEMA_VIOLATION',
+        says: /covers the series "room\/1"/,
+      },
       { ask: { name: 'rooms', samples: one }, reply: { revision: 1 } },
     ],
     'so does an index of JSON fields': [
