@@ -9,6 +9,7 @@ const ROLES = {
   admin: ['kvstore:*', 'cluster:*'],
   part: ['kvstore:*:u/own/*', 'cluster:*'],
   lister: ['kvstore:list', 'kvstore:read:u/own/*'],
+  blind: ['kvstore:list'],
 };
 const DENIED = {
   code: 'PERMISSION_DENIED',
@@ -54,6 +55,16 @@ test('a query is refused unless all keys of the index may be read, whatever it w
   }
   const request = { name: 'probe', prefix: 'u/', fields: ['/mail'], unique: true };
   await expect(as('part').call('IndexAdd', request)).rejects.toMatchObject(DENIED);
+});
+
+test('a refusal names the index', async () => {
+  const lacks = 'lacks kvstore:read for the keys of the index mail';
+  await expect(as('blind').findOne('mail', 'a')).rejects.toThrow(
+    `${lacks} in the namespace default`,
+  );
+  await expect(as('lister').findOne('mail', 'a')).rejects.toThrow(
+    `${lacks} (keys that begin with "u/")`,
+  );
 });
 
 test('neither a failed build nor a unique violation names a key that may not be read', async () => {

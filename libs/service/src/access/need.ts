@@ -24,6 +24,8 @@ export type Need =
       readonly namespace: string | undefined;
       /** All of these, or `some`: any one key of the namespace. */
       readonly keys: KeyRange | 'some';
+      /** For a refusal: the index whose keys these are. */
+      readonly index?: string;
     }
   | { readonly service: Exclude<Service, 'kvstore'>; readonly verb: Verb };
 
@@ -145,8 +147,17 @@ export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly
 }
 
 /** Also without values, because a match tells a part of the value. */
-function ofIndexedKeys({ namespace }: IndexQuery, keys: KeyRange | 'some'): readonly Need[] {
-  return [of('list', namespace, keys), of('read', namespace, keys)];
+function ofIndexedKeys(
+  { namespace, name: index }: IndexQuery,
+  keys: KeyRange | 'some',
+): readonly Need[] {
+  return (['list', 'read'] as const).map((verb) => ({
+    service: 'kvstore',
+    verb,
+    namespace,
+    keys,
+    index,
+  }));
 }
 
 function ofChanges(namespace: string | undefined, keys: KeyRange): readonly Need[] {

@@ -15,13 +15,18 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
     const has = roles.length === 0 ? 'it has no roles' : `its roles are ${roles.join(', ')}`;
     return failure('PERMISSION_DENIED', `${username} lacks ${permission}: ${has}.`);
   }
-  const { keys, namespace } = need;
-  const what = keys === 'some' ? 'this' : rangeText(keys);
+  const { keys, namespace, index } = need;
+  const what = keysText(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission} for ${what} in ${where}. It has it for ${allowedText(user, need)}.`,
+    `${username} lacks ${permission}${what} in ${where}. It has it for ${allowedText(user, need)}.`,
   );
+}
+
+function keysText(keys: KeyRange | 'some', index: string | undefined): string {
+  if (index === undefined) return keys === 'some' ? '' : ` for ${rangeText(keys)}`;
+  return ` for the keys of the index ${index}${keys === 'some' ? '' : ` (${rangeText(keys)})`}`;
 }
 
 function allowedText(user: KnownUser, need: Need): string {
