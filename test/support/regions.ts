@@ -39,14 +39,20 @@ export class Region {
 
   /** Of its first gateway. It changes with each start. */
   get url(): string {
-    const { process } = this;
-    return process instanceof NodeProcess ? process.rest : (process.http[0] as string);
+    return this.urls[0] as string;
   }
 
-  /** Also after `kill`, with the same data. */
-  async start(): Promise<void> {
+  /** Of all its gateways. */
+  get urls(): readonly string[] {
+    const { process } = this;
+    return process instanceof NodeProcess ? [process.rest] : process.http;
+  }
+
+  /** Also after `kill`, with the same data. `more` holds for this start only. */
+  async start(more: Variables = {}): Promise<void> {
     const { dataDir } = this;
-    const { env = {}, cluster: args } = this.#options;
+    const args = this.#options.cluster;
+    const env = { ...this.#options.env, ...more };
     mkdirSync(dataDir, { recursive: true });
     this.#process = await (args
       ? ClusterProcess.start({ dataDir, env, args })
@@ -60,10 +66,22 @@ export class Region {
     await (process instanceof NodeProcess ? process.kill() : process?.stop());
   }
 
+  /** To the single node, or to all nodes of a cluster of the layout `nodes`. */
+  signal(signal: NodeJS.Signals): void {
+    const own = this.process;
+    if (own instanceof NodeProcess) process.kill(own.pid, signal);
+    else for (const name of own.names('node')) own.signal(name, signal);
+  }
+
   /** The JSON of the answer, which is a problem if it fails. `path` is below `/api/v1/`. */
-  async call(method: string, path: string, body?: object | string): Promise<Fields> {
+  async call(
+    method: string,
+    path: string,
+    body?: object | string,
+    url = this.url,
+  ): Promise<Fields> {
     const text = typeof body === 'object' ? JSON.stringify(body) : (body ?? null);
-    const answer = await fetch(`${this.url}/api/v1/${path}`, {
+    const answer = await fetch(`${url}/api/v1/${path}`, {
       method,
       body: text,
       headers: this.headers,

@@ -116,6 +116,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     (await import('@kvstore/failover')).openFailover(config, {
       client,
       link: mirror.link,
+      hasActiveNamespaces: () => mirror.follower.active.documents.length > 0,
       metrics,
       clock,
       timers,

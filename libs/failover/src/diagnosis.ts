@@ -30,7 +30,7 @@ export function witnessProblem(
   return isBound(state, lock) ? undefined : 'the regions have not both accepted its lock yet';
 }
 
-export function whyNotServing(region: Region | undefined): string {
+export function whyNotServing(region: Region | undefined, hasActiveNamespaces: boolean): string {
   if (region === undefined) return 'this gateway cannot read the state of its own region';
   const { role, state } = region;
   if (state.phase === 'yielded') return 'the other region has taken over';
@@ -38,5 +38,8 @@ export function whyNotServing(region: Region | undefined): string {
     return 'this region is taking over, and waits until the other one has stopped';
   if (role === 'demoted') return 'this region is demoted';
   if (role !== 'primary') return 'this region is the standby';
+  if (hasActiveNamespaces && state.pair === undefined) {
+    return 'this region has active-active namespaces, so mirror.peer names no standby, which failover.witness needs: restart the gateways without the options under failover';
+  }
   return 'neither the other region nor the witness confirms that this region is the primary';
 }

@@ -23,6 +23,7 @@ export interface FailoverParts {
   readonly timeoutMs: number;
   readonly client: KvClient;
   readonly witness: Witness;
+  readonly hasActiveNamespaces: () => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: EventLog;
@@ -54,14 +55,14 @@ export class Failover {
   /** Undefined: this gateway holds a promise at this moment. */
   get refusal(): Failure | undefined {
     if (this.#protocol.isServing) return undefined;
-    const detail = `Not served here, because ${whyNotServing(this.#protocol.region)}.`;
+    const detail = `Not served here, because ${this.#whyNotServing()}.`;
     return failure('NOT_PRIMARY', detail);
   }
 
   /** One line, as of the last round. */
   get summary(): string {
-    const { isServing, region } = this.#protocol;
-    const own = isServing ? 'serving as the primary' : `not serving: ${whyNotServing(region)}`;
+    const { isServing } = this.#protocol;
+    const own = isServing ? 'serving as the primary' : `not serving: ${this.#whyNotServing()}`;
     const others = Object.entries(this.#problems).map(
       ([name, problem]) => `${name}: ${problem ?? 'ok'}`,
     );
@@ -91,6 +92,10 @@ export class Failover {
     this.#timer?.cancel();
     this.#parts.witness.close();
     await this.#round;
+  }
+
+  #whyNotServing(): string {
+    return whyNotServing(this.#protocol.region, this.#parts.hasActiveNamespaces());
   }
 
   async #run(): Promise<void> {

@@ -11,6 +11,7 @@ import type { Query } from '@kvstore/state-machine';
 
 const UNFENCED: ReadonlySet<Query['kind']> = new Set([
   'access',
+  'active',
   'changes',
   'chunk',
   'definitions',

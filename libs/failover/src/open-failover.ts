@@ -9,7 +9,10 @@ import { Home } from './home.ts';
 import { observeFailover } from './metrics.ts';
 import { Witness } from './witness.ts';
 
-export interface GatewayParts extends Pick<FailoverParts, 'clock' | 'timers' | 'log'> {
+export interface GatewayParts extends Pick<
+  FailoverParts,
+  'clock' | 'timers' | 'log' | 'hasActiveNamespaces'
+> {
   readonly client: KvClient & Parameters<typeof clusterOf>[0];
   readonly link: MirrorLink;
   readonly metrics: MetricRegistry;

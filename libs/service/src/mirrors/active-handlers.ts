@@ -1,5 +1,6 @@
 /** Shows and changes the active-active namespaces, and serves the other region. `libs/mirrors` does the work. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { failure } from '@kvstore/contract';
 import { activeDocument, addActive, readActivePage, removeActive } from '@kvstore/mirrors';
 import { holdName, isHoldName } from '@kvstore/state-machine';
 import { knownNamespace, refuseField } from '../operations/fields.ts';
@@ -7,6 +8,11 @@ import type { Handler } from '../operations/operation.ts';
 import { presentQuery } from '../sinks/feed-access.ts';
 import { must, SinkRequest } from '../sinks/sink-request.ts';
 import { linkOf } from './mirror-handlers.ts';
+
+const HAS_WITNESS = failure(
+  'CONDITION_FAILED',
+  'Nothing was changed: this gateway has failover.witness, so mirror.peer names a standby, and active-active needs a second primary. Restart the gateways of both regions without the options under failover, or use another pair of stores.',
+);
 
 export const list: Handler<'ActiveList'> = async (_request, { client, timeoutMs }) => {
   const all = { kind: 'active', namespace: '', after: undefined } as const;
@@ -18,6 +24,7 @@ export const add: Handler<'ActiveAdd'> = async (request, context) => {
   const { client, sinks, timeoutMs } = context;
   const namespace = knownNamespace(request);
   must(await client.refusalOfSinks(timeoutMs));
+  if (context.identity.failover !== undefined) return HAS_WITNESS;
   const state = await addActive(sinks.client, linkOf(context).peer, namespace, timeoutMs);
   return { active: activeDocument(state) };
 };
