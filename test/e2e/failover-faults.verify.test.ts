@@ -2,15 +2,19 @@
  * Failover of real processes with short times, while clients write at both regions: in every partition
  * of the three sites, with paused processes and with wall clocks that jump. A busy machine may cause a
  * failover of its own, so only the simulation asserts that there is none.
+ *
+ * Each region is a single node. With `FAILOVER_CLUSTERS=1` it is a cluster of three nodes, the times are
+ * longer, clients write at every gateway, and each fault hits all nodes of its region.
  */
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, TcpProxy } from '@kvstore/testing';
+import { killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
 import { killLeftovers, root } from '../support/node-process.ts';
 import type { Region } from '../support/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { failoverOf, SHORT_TIMES, WitnessedRegions } from '../support/witnessed-regions.ts';
+import { failoverOf, WitnessedRegions } from '../support/witnessed-regions.ts';
 
 interface Ack {
   readonly region: Region;
@@ -20,8 +24,12 @@ interface Ack {
   readonly answeredMs: number;
 }
 
+const HAS_CLUSTERS = process.env['FAILOVER_CLUSTERS'] === '1';
+const [PROMISE_MS, WAIT_MS] = HAS_CLUSTERS ? [9_000, 12_000] : [3_000, 4_000];
 /** Longer than a promise. */
-const EXPIRED_MS = 3_500;
+const EXPIRED_MS = PROMISE_MS + 500;
+/** Added to the data directory of a region, it names the folder that sets its clocks. */
+const FAULTS = '-faults';
 const directory = temporaryDirectory();
 const acks: Ack[] = [];
 const codes = new Set<unknown>();
@@ -30,9 +38,10 @@ let writers: Promise<unknown>;
 let sites: WitnessedRegions;
 let primary: Region;
 
-async function write(region: Region): Promise<void> {
+async function write(region: Region, turn: number): Promise<void> {
+  const { urls } = region;
   const sentMs = performance.now();
-  const { revision, code } = await region.call('PUT', 'keys/k', {});
+  const { revision, code } = await region.call('PUT', 'keys/k', {}, urls[turn % urls.length]);
   if (typeof revision !== 'number') return void codes.add(code);
   acks.push({
     region,
@@ -45,9 +54,9 @@ async function write(region: Region): Promise<void> {
 /** Requests do not wait for each other, so some are in the socket of a paused process when it resumes. */
 async function keepWriting(region: Region): Promise<void> {
   const open = new Set<Promise<void>>();
-  while (!stop.signal.aborted) {
+  for (let turn = 0; !stop.signal.aborted; turn++) {
     if (open.size < 200) {
-      const one: Promise<void> = write(region)
+      const one: Promise<void> = write(region, turn)
         .catch(() => undefined)
         .finally(() => open.delete(one));
       open.add(one);
@@ -63,23 +72,31 @@ function acknowledges(region: Region | undefined, afterMs = 0): Promise<void> {
 }
 
 function refuses(region: Region): Promise<void> {
-  return eventually(
-    'it refuses reads',
-    async () => (await region.call('GET', 'keys/k'))['code'] === 'NOT_PRIMARY',
-  );
+  return eventually('it refuses reads', () => isRefusing(region));
+}
+
+async function isRefusing(region: Region): Promise<boolean> {
+  const reads = region.urls.map((url) => region.call('GET', 'keys/k', undefined, url));
+  return (await Promise.all(reads)).every(({ code }) => code === 'NOT_PRIMARY');
+}
+
+async function crash(region: Region): Promise<void> {
+  region.signal('SIGKILL');
+  await region.kill();
 }
 
 function setClock(region: Region, offsetMs: number): void {
-  writeFileSync(
-    join(directory.path, `clock-${region === sites.regions[0] ? 'east' : 'west'}`),
-    String(offsetMs),
-  );
+  mkdirSync(region.dataDir + FAULTS, { recursive: true });
+  writeFileSync(join(region.dataDir + FAULTS, 'clock'), String(offsetMs));
 }
 
 beforeAll(async () => {
   sites = await WitnessedRegions.start(directory.path, (name) => ({
+    ...(HAS_CLUSTERS && { cluster: [...LAYOUTS.nodes, '--no-restart'] }),
     env: {
-      ...{ ...SHORT_TIMES, KVSTORE_NODE_ID: name, TEST_FAULTS: directory.path },
+      KVSTORE_FAILOVER_PROMISE: `${PROMISE_MS}ms`,
+      KVSTORE_FAILOVER_WAIT: `${WAIT_MS}ms`,
+      TEST_FAULTS: join(directory.path, name + FAULTS),
       NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
     },
   }));
@@ -107,7 +124,7 @@ afterAll(async () => {
   stop.abort();
   await writers;
   killLeftovers();
-  await TcpProxy.closeAll();
+  await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
   directory.remove();
 });
 
@@ -134,14 +151,14 @@ test('a primary that is isolated with its clients refuses before the standby acc
   const standby = sites.other(primary);
   sites.cutRegions();
   sites.cutWitness(primary);
-  setClock(primary, -2_500);
+  setClock(primary, 500 - PROMISE_MS);
   await eventually(
     'the standby takes over',
     async () => (await failoverOf(standby))['phase'] !== 'new',
   );
   setClock(standby, 3_600_000);
   await acknowledges(standby);
-  expect((await primary.call('GET', 'keys/k'))['code']).toBe('NOT_PRIMARY');
+  expect(await isRefusing(primary)).toBe(true);
   expect((await primary.call('GET', 'keys/k?consistency=eventual'))['code']).toBeUndefined();
   for (const region of sites.regions) setClock(region, 0);
   sites.heal();
@@ -149,15 +166,19 @@ test('a primary that is isolated with its clients refuses before the standby acc
 });
 
 test('a paused primary acknowledges nothing when it resumes, and stays demoted after a restart', async () => {
-  process.kill(primary.process.pid, 'SIGSTOP');
-  await acknowledges(sites.other(primary)).then(() => acknowledges(sites.other(primary), 500));
-  sites.cutRegions();
-  process.kill(primary.process.pid, 'SIGCONT');
+  primary.signal('SIGSTOP');
+  try {
+    await acknowledges(sites.other(primary));
+    await acknowledges(sites.other(primary), 500);
+    sites.cutRegions();
+  } finally {
+    primary.signal('SIGCONT');
+  }
   await eventually(
     'the witness tells it',
     async () => (await primary.mirror())['role'] === 'demoted',
   );
-  await primary.kill();
+  await crash(primary);
   sites.cutWitness(primary);
   await primary.start();
   expect(await failoverOf(primary)).toMatchObject({
@@ -180,7 +201,7 @@ test('a lost witness is reported, and one that is set up again empty decides the
     'the standby accepts the new lock',
     async () => (await failoverOf(standby))['lock'] !== before,
   );
-  await primary.kill();
+  await crash(primary);
   await acknowledges(standby);
   await primary.start();
 });

@@ -7,7 +7,6 @@ import { type Region, type RegionOptions, startRegions } from './regions.ts';
 
 type Pair<Item> = readonly [Item, Item];
 
-export const SHORT_TIMES = { KVSTORE_FAILOVER_PROMISE: '3s', KVSTORE_FAILOVER_WAIT: '4s' };
 const DELAY_MS = 80;
 const TOKEN_FILE = 'witness-token';
 
