@@ -2,6 +2,7 @@
 import type { Draft, Mirror } from '@kvstore/api';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
+import { REVISIONS_APART } from './roles.ts';
 
 /** `held`: what a standby has acknowledged, if that is known. */
 export function mirrorDocument(state: MirrorState, cluster: string, held?: number): Draft<Mirror> {
@@ -39,7 +40,8 @@ function ofPrimary({ isForced, source, cursor, syncedAt }: MirrorState): Draft<M
 }
 
 function ofDemoted({ cursor, changedRevision }: MirrorState, held = 0): Draft<Mirror> {
-  const copied = cursor || held;
+  // A former standby has no revisions below the start of its generation.
+  const copied = cursor || held || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
     return { detail: 'It takes no writes. All that it has are copied.' };
   const detail = `It takes no writes. Those from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;

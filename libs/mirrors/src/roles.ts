@@ -28,7 +28,7 @@ export interface FollowOptions {
 }
 
 /** A mirror begins at the next multiple above its source, which the source never reaches. */
-const REVISIONS_APART = 2 ** 44;
+export const REVISIONS_APART = 2 ** 44;
 const DRAIN_POLL_MS = 100;
 /** A standby that is further behind would keep both regions from writing for too long. */
 const SWITCH_AGE_MS_MAX = 10_000;

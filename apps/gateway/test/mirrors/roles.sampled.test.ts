@@ -138,6 +138,16 @@ test('a store with definitions of its own follows only if they may be discarded'
   expect(await standby.mirror('follow', { discard: true })).toMatchObject({ role: 'standby' });
 });
 
+test('a former standby that is demoted names a first revision that it has', async () => {
+  const [, standby] = await pair();
+  await standby.mirror('promote');
+  await standby.call('PUT', 'keys/own', 'v');
+  const after = Number((await standby.mirror('demote'))['lost_from']) - 1;
+  expect(await standby.call('GET', `changes?after=${after}`)).toMatchObject({
+    changes: [{ key: 'first' }, { key: 'own' }],
+  });
+});
+
 const STARTS_OVER: readonly (readonly [string, RegExp, (source: Region) => Promise<unknown>])[] = [
   [
     'was restored',

@@ -112,6 +112,12 @@ function explainLogin(error: unknown): never {
   );
 }
 
+function explainCompaction(error: unknown): never {
+  if (!KvError.is(error, 'REVISION_COMPACTED')) throw error;
+  const remedy = '--from prints the later writes, and `kvstore export` the present keys';
+  throw new CommandError(`${error.message.replace(/[.]$/, '')}. ${remedy}`, undefined, error.code);
+}
+
 async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'>): Promise<void> {
   const { detail, lineage: _, source_lineage: __, turn: ___, ...shown } = mirror;
   await output.document(output.isJson ? { ...mirror } : shown);
@@ -120,7 +126,7 @@ async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'
 
 async function* changesFrom(session: Session, from: number): AsyncGenerator<Row, void> {
   for (let after = String(from - 1), more = true; more;) {
-    const page = await session.kv.call('Changes', { after });
+    const page = await session.kv.call('Changes', { after }).catch(explainCompaction);
     for (const change of page.changes ?? []) {
       if (!change.lease) yield await withValue(session, change);
     }
