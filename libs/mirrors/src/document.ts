@@ -32,8 +32,8 @@ export function lagOf({ sourceRevision, cursor }: MirrorState): number {
   return Math.max(sourceRevision - cursor, 0);
 }
 
-function ofPrimary({ isForced, source, cursor, syncedAt }: MirrorState): Draft<Mirror> {
-  if (!isForced) return {};
+function ofPrimary({ isForced, source, cursor, syncedAt, problem }: MirrorState): Draft<Mirror> {
+  if (!isForced) return { detail: problem || undefined };
   const since = syncedAt === 0 ? '' : `, and none before ${new Date(syncedAt).toISOString()}`;
   const detail = `It was promoted by force. Writes of the cluster ${source} from revision ${cursor + 1} on may be lost${since}.`;
   return { lost_from: cursor + 1, detail };

@@ -25,6 +25,7 @@ export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
   readonly metrics: MetricRegistry;
 }
 
+const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
 const POLL_MS = 500;
 const ASK_PEER_MS = 2_000;
 /** A holder writes every two seconds. A claim that may still be valid is tried only after this silence. */
@@ -48,6 +49,8 @@ export class Follower {
   #polling: Promise<void> | undefined;
   /** Why this gateway cannot copy, where that cannot be stored. */
   #problem = '';
+  /** The peer last answered as a primary, and nothing says which of the two has to yield. */
+  #hasRival = false;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
@@ -116,7 +119,8 @@ export class Follower {
 
   /** Adds what only this gateway knows. */
   withProblem(state: MirrorState): MirrorState {
-    return this.#problem === '' ? state : { ...state, problem: this.#problem };
+    const problem = state.role === 'primary' && this.#hasRival ? TWO_PRIMARIES : this.#problem;
+    return problem === '' ? state : { ...state, problem };
   }
 
   /** Makes a new store an edge, so that it never takes a write. Throws `StartError` if it has other data. */
@@ -208,7 +212,18 @@ export class Follower {
     if (performance.now() - this.#askedMs < ASK_PEER_MS) return;
     this.#askedMs = performance.now();
     const other = await peerStatus(link.peer, ASK_PEER_MS, this.#stop.signal);
-    if (isFailure(other) || !isSuccessor(other, clusterOf(client), state)) return;
+    if (isFailure(other)) return;
+    const isReplaced = isSuccessor(other, clusterOf(client), state);
+    // Stores begin as primaries, and active-active needs two.
+    const isExpected = state.turn === 0 || this.active.documents.length > 0;
+    const hasRival =
+      [state.role, other.role].every((role) => role === 'primary') &&
+      !isReplaced &&
+      !isExpected &&
+      state.source !== other.cluster;
+    if (hasRival && !this.#hasRival) log.event('error', TWO_PRIMARIES);
+    this.#hasRival = hasRival;
+    if (!isReplaced) return;
     // Why again: the role may have changed while the peer was asked.
     const present = await mirrorState(client, TIMEOUT_MS);
     if (isFailure(present) || present.turn !== state.turn) return;

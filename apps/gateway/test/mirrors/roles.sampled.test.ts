@@ -148,6 +148,19 @@ test('a former standby that is demoted names a first revision that it has', asyn
   });
 });
 
+test('two primaries of which neither has to yield are reported', async () => {
+  const regions = await pair();
+  await regions[1].mirror('promote');
+  for (const region of regions.toReversed()) {
+    await region.mirror('demote');
+    await region.mirror('promote', { force: true });
+  }
+  for (const region of regions) {
+    await until(async () => String((await region.mirror())['detail']).includes('primary too'));
+    expect(await region.mirror()).toMatchObject({ role: 'primary' });
+  }
+});
+
 const STARTS_OVER: readonly (readonly [string, RegExp, (source: Region) => Promise<unknown>])[] = [
   [
     'was restored',
