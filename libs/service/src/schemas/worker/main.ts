@@ -2,6 +2,8 @@
  * A validation thread: an entry point of its own, and the only code that loads the validator. Work is stopped at its
  * time limit by `node:vm`, also within a regular expression, so the thread keeps its compiled schemas.
  */
+// Why not the global one: Node.js loads that at its first use, and a time limit that ends there breaks it for good.
+import { performance } from 'node:perf_hooks';
 import { createContext, Script } from 'node:vm';
 import { parentPort } from 'node:worker_threads';
 import { incompatibility } from './compatibility.ts';
