@@ -47,8 +47,10 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const { request, isEmptied, state } = progress.note;
   const range = rangeOf(request);
   progress.begin('choosing');
-  await options.cluster.expectPrimary();
-  if (isEmptied !== true) await expectEmpty(options, range);
+  if (isEmptied !== true) {
+    await options.cluster.expectPrimary();
+    await expectEmpty(options, range);
+  }
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await sourceOf(options, isRollback);
   /** Throws SEVERAL_CLUSTERS if the backups of another cluster may have been meant. */
