@@ -150,9 +150,13 @@ async function catchUp({ primary, standby }: Bench): Promise<number> {
 }
 
 /** From sending a write to the primary until a reader of the standby's feed has it. */
-async function lags({ primary, standby, seconds }: Bench) {
+async function lags(bench: Bench) {
+  const { primary, standby, seconds } = bench;
   type Page = { readonly next: string; readonly changes?: readonly { readonly key: string }[] };
   const caller = await restCaller(primary, 64);
+  // Otherwise the first writes wait for their connections and TLS handshakes.
+  await Promise.all(Array.from({ length: 64 }, () => caller.call('put', 'warm-up')));
+  await catchUp(bench);
   const [sentMs, lagMs]: [number[], number[]] = [[], []];
   let { next } = await call<Page>(standby, 'changes');
   const send = () => caller.call('put', String(sentMs.push(performance.now()) - 1));
