@@ -54,8 +54,8 @@ longTest()(
     const expected = sections
       .filter((section) => !section.startsWith('Backup'))
       .flatMap((section) => [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name))
-      // Only with TLS.
-      .filter((name) => !name?.startsWith('kvstore_tls'));
+      // Only with TLS, or with a witness.
+      .filter((name) => !/^kvstore_(tls|gateway_failover)_/.test(name ?? ''));
     expect(expected.length).toBeGreaterThan(100);
     let page = '';
     let served: (string | undefined)[] = [];
