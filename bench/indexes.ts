@@ -12,7 +12,7 @@ import { runWrk, WRK_REPORT } from './load/wrk.ts';
 import { median, round } from './measure/statistics.ts';
 import { layoutOption, parseOptions, positiveInteger, profileDirectory } from './options.ts';
 import { machine } from './report/machine.ts';
-import { cell, printTable } from './report/table.ts';
+import { cell, printTable, progress } from './report/table.ts';
 import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
 import { Teardown } from './teardown.ts';
 
@@ -65,12 +65,16 @@ export async function benchIndexes(args: readonly string[]): Promise<unknown> {
       if (result.errors > 0) throw new Error(`${result.errors} requests have failed: ${request}`);
       return result;
     };
+    progress(`putting ${keys} keys`);
     await fill(kv, keys);
+    progress('writing without the index');
     // It writes the addresses that the keys have, so that lookups find them.
     const plain = await putRate(run, putTo('u/', '', '"m" .. n'), rounds);
+    progress('building the index');
     const { buildSeconds, others } = await build(kv, run, given.unique, rounds);
     const found = await kv.findOne('mail', `m${keys}`);
     if (found?.key !== `u/${keys}`) throw new Error('the index does not find the last key');
+    progress(`ready after ${buildSeconds} s; reading and writing with the index`);
     const figures = [others, ...(await afterBuild(run, rounds))];
     const indexed = await putRate(run, putTo('u/'), rounds);
     figures.push(figure('PUT/s: a new address under the index, before it', indexed, plain));
