@@ -23,16 +23,13 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import {
-  ACTIVE_LEVEL,
   EXEMPT,
   type ChangePosition,
-  INDEXES_LEVEL,
   levelOf,
-  MIRRORS_LEVEL,
+  levelOfQuery,
   type Query,
   RejectCode,
   type RetainedOutcome,
-  USAGE_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore/std';
@@ -104,20 +101,6 @@ const HELD_BYTES_MAX = 64 * 1024 * 1024;
 const WAITING_READS_MAX = 65_536;
 const WAITING_QUERIES_MAX = 1_024;
 const SESSION_TTL_MS = 60_000;
-/** Storages of level 1 do not know the frames of queries, those of level 2 not all kinds. */
-const QUERIES_LEVEL = 2;
-const LEVELS: { readonly [Kind in Query['kind']]?: number } = {
-  usage: USAGE_LEVEL,
-  changes: 3,
-  retention: 3,
-  lease: 3,
-  chunk: 5,
-  access: 7,
-  definitions: 9,
-  mirror: MIRRORS_LEVEL,
-  active: ACTIVE_LEVEL,
-  index: INDEXES_LEVEL,
-};
 const ENCRYPTION_LEVEL = 9;
 const RAISE_TIMEOUT_MS = 2_000;
 const BACKUP = 'backup-1';
@@ -369,8 +352,7 @@ export class ClusterClient implements KvClient, FeedSource {
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
     // Why not when it is alone: a query writes nothing that the previous version could not read.
-    const needed = LEVELS[query.kind] ?? QUERIES_LEVEL;
-    const level = this.#options.isAlone === true ? 0 : needed;
+    const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     return this.#traced(options, this.#atLevel(level, timeoutMs, ask));
   }

@@ -60,6 +60,8 @@ export interface KvEntry {
   readonly contentEncoding?: string;
   /** The key expires with it. */
   readonly lease?: number;
+  /** The id that a client of etcd's API has chosen for that lease. */
+  readonly leaseAlias?: bigint;
   readonly value: Uint8Array;
   readonly contentType: string;
   readonly tags: readonly Tag[];

@@ -20,6 +20,7 @@ const PRINCIPAL_BYTES_MAX = 255;
 const IDEMPOTENCY_KEY_BYTES_MAX = 255;
 const LEASE_TTL_MS_MIN = 1_000;
 const LEASE_TTL_MS_MAX = 86_400_000;
+const WIDE_LEASE_TTL_MS_MAX = 9e12;
 
 /** Checks the fields that all writes have. */
 export function invalidWrite(command: Write): string | undefined {
@@ -57,10 +58,11 @@ export function invalidTtl(ttlMs: number | 'keep' | undefined): string | undefin
   return isValid ? undefined : 'ttl must be 1 to 2^53-1 ms';
 }
 
-/** From a second to a day: the keys of a client that has gone should not stay longer. */
-export function invalidLeaseTtl(ttlMs: number): string | undefined {
-  const isValid = isCount(ttlMs) && ttlMs >= LEASE_TTL_MS_MIN && ttlMs <= LEASE_TTL_MS_MAX;
-  return isValid ? undefined : 'a lease lives for 1 s to 24 h';
+/** From a second to a day: the keys of a client that has gone should not stay longer. A wide lease lives as long as in etcd. */
+export function invalidLeaseTtl(ttlMs: number, isWide: boolean): string | undefined {
+  const max = isWide ? WIDE_LEASE_TTL_MS_MAX : LEASE_TTL_MS_MAX;
+  if (isCount(ttlMs) && ttlMs >= LEASE_TTL_MS_MIN && ttlMs <= max) return undefined;
+  return `a lease lives for 1 s to ${isWide ? `${max / 1_000} s` : '24 h'}`;
 }
 
 export function invalidContent(content: Content): string | undefined {

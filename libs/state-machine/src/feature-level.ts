@@ -19,8 +19,12 @@
  * 14: secondary indexes.
  * 15: active-active namespaces.
  * 16: stamped puts in transactions; the query for usage.
+ * 17: what etcd's API needs: nested transactions, wide leases, marks of compaction, ranges without values.
+ * Transactions name uploads, and history always has the revision before the present one.
  */
-export const FEATURE_LEVEL = 16;
+export const FEATURE_LEVEL = 17;
+
+export const ETCD_LEVEL = 17;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

@@ -49,7 +49,7 @@ export type { Condition, Tag } from './commands/write.ts';
 export type { Compare } from './compare.ts';
 export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL } from './definition-table.ts';
 export type { DefinitionId } from './definition-table.ts';
-export { FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-level.ts';
+export { ETCD_LEVEL, FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-level.ts';
 export type { ActiveAction } from './active/active-active.ts';
 export { ACTIVE_LEVEL } from './active/active-table.ts';
 export type { ActivePosition, ActiveState } from './active/active-table.ts';
@@ -105,6 +105,7 @@ export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
 export type { DefinitionsResult, FoundDefinition } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';
+export type { LeasesQuery, LeasesResult } from './queries/leases.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';
 export type {
   NamespacesPosition,
@@ -113,6 +114,7 @@ export type {
 } from './queries/namespaces.ts';
 export { decodeQuery, decodeResult, encodeQuery, revisionNeededBy } from './queries/query.ts';
 export type { Query, ResultOf } from './queries/query.ts';
+export { levelOfQuery } from './queries/query-level.ts';
 export { RangeItems } from './queries/range-result.ts';
 export type { RangeResult } from './queries/range-result.ts';
 export type { RangeGive, RangeQuery } from './queries/range.ts';
@@ -156,5 +158,6 @@ export type {
   TombstoneRecord,
   ValueRecord,
 } from './stored-record.ts';
+export { wideLeaseId } from './wide-ids.ts';
 export { startOver } from './restore/start-over.ts';
 export type { StartedOver } from './restore/start-over.ts';

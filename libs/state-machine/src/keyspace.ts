@@ -241,6 +241,7 @@ export class Keyspace {
         value: content.value,
         contentEncoding: content.contentEncoding,
         lease,
+        leaseAlias: this.leases.aliasOf(lease),
         checksum,
         chunks,
       },
@@ -312,26 +313,39 @@ export class Keyspace {
   }
 
   /**
-   * Changes when a key expires, and removes it from its lease. Undefined if the key does not exist.
-   * `at` cannot be used afterwards.
+   * Changes when a key expires: after a time to live, with a lease, or never. Undefined if the key does
+   * not exist. `at` cannot be used afterwards.
    */
-  setEnd(at: KeyAtHand, ttlMs: number | undefined): PutOutcome | undefined {
+  setEnd(
+    at: KeyAtHand,
+    ttlMs: number | 'keep' | undefined,
+    newLease?: number,
+  ): PutOutcome | undefined {
     const { live } = at;
     const record = this.#storedOf(at);
     if (live === undefined || record === undefined) return undefined;
     const now = this.#state.logTime;
     const { createRevision, createdAt } = live;
     const revision = this.#nextRevision();
-    const expiresAt = this.#endAfter(now, ttlMs);
+    const expiresAt = ttlMs === 'keep' ? live.expiresAt : this.#endAfter(now, ttlMs);
+    const lease = ttlMs === 'keep' ? live.lease : newLease;
+    const leaseAlias = this.leases.aliasOf(lease);
     const version = live.version + 1;
-    const successor = { modRevision: revision, version, updatedAt: now, expiresAt };
+    const successor = {
+      modRevision: revision,
+      version,
+      updatedAt: now,
+      expiresAt,
+      lease,
+      leaseAlias,
+    };
     const identity = this.#write(
       this.#versionKeyOf(at, revision),
       revision,
       withEnd(record, successor),
     );
     this.#moveEnd(identity, live.expiresAt, expiresAt);
-    this.leases.move(identity, live.lease, undefined);
+    this.leases.move(identity, live.lease, lease);
     this.active.written(at.namespace, at.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }

@@ -2,11 +2,13 @@
  * Leases: groups of keys that expire together when their client no longer extends the lease.
  *
  * Invariants
- *   1. A lease lists exactly the live keys whose newest version names it, at most 1,000.
+ *   1. A lease lists exactly the live keys whose newest version names it: at most 1,000, or
+ *      100,000 if it is wide.
  *   2. A lease is alive until an entry removes it together with all its keys. So no read sees only
  *      a part of them.
  *   3. Ids increase, and none is reused.
  *   4. The owner of a lease never changes. The gateway decides what an owner may do.
+ *   5. No two live leases of a namespace have the same wide id (`wide-ids.ts`).
  *
  * A lease's entry in the expiry index may be too early, because extending a lease does not change
  * the index. When the entry is due, it is moved to the real expiry. Leases have their own index, so
@@ -27,7 +29,9 @@ import { after } from './log-time.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import {
   identityOf,
+  LEASE_ALIASES,
   LEASE_COUNT_KEY,
+  leaseAliasKey,
   leaseKey,
   leaseMemberKey,
   memberOf,
@@ -35,15 +39,17 @@ import {
 } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { SystemState } from './system-state.ts';
+import { type LeaseId, readWideId, someId, writeWideId } from './wide-ids.ts';
 
-export const LEASE_KEYS_MAX = 1_000;
-/** A leader's opening entry extends leases by their time to live, but by no more than this. */
+const KeysMax = { plain: 1_000, wide: 100_000 } as const;
+/** A leader's opening entry extends leases by their time to live, and plain ones by no more than this. */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** An id is higher than the last one, and at least the entry's index × this. */
 const IDS_PER_ENTRY = 1_024;
 /** The first feature level at which a lease records its owner. */
 const OWNER_LEVEL = 8;
 const HAS_OWNER = 2 ** 31;
+const IS_WIDE = 2 ** 30;
 const NOTHING = new Uint8Array(0);
 
 export interface Lease {
@@ -59,6 +65,16 @@ export interface Lease {
   readonly keys: number;
   /** The principal that granted it. Undefined: it was granted below feature level 8. */
   readonly owner: string | undefined;
+  /** Set if the lease is wide: it has the limits of etcd. It is `id`, unless the client chose one. */
+  readonly wideId?: bigint;
+}
+
+export function keysMaxOf({ wideId }: Lease): number {
+  return wideId === undefined ? KeysMax.plain : KeysMax.wide;
+}
+
+function aliasOf({ id, wideId }: Lease): bigint | undefined {
+  return wideId === undefined || wideId === BigInt(id) ? undefined : wideId;
 }
 
 export class LeaseTable {
@@ -68,6 +84,8 @@ export class LeaseTable {
   /** The last id that was assigned. */
   #last = 0;
   #count = 0;
+  /** False: no lease has an alias, so none is looked for. */
+  #mayHaveAliases = false;
 
   constructor(store: OrderedStore, state: SystemState, expiry: ExpiryIndex) {
     this.#store = store;
@@ -77,6 +95,8 @@ export class LeaseTable {
     if (stored === undefined) return;
     this.#count = readU64(stored, 0);
     this.#last = readU64(stored, 8);
+    const [first] = store.scan(LEASE_ALIASES);
+    this.#mayHaveAliases = first !== undefined;
   }
 
   /** Number of live leases. */
@@ -100,13 +120,29 @@ export class LeaseTable {
     return false;
   }
 
-  grant(namespace: string, ttlMs: number, principal: string): Lease {
-    const id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
+  /** The leases of all namespaces in order, from this id on. The store must not be written meanwhile. */
+  *from(id: number): Iterable<Lease> {
+    if (id > this.#last) return;
+    const bounds = { from: leaseKey(id), to: leaseKey(this.#last + 1) };
+    for (const { key, value } of this.#store.scan(bounds))
+      yield decodeLease(readU64(key, 2), value);
+  }
+
+  /** `wide`: the chosen id of a wide lease, which must be free, or 0n for its own. */
+  grant(namespace: string, ttlMs: number, principal: string, wide?: bigint): Lease {
+    let id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
+    while (this.#mayHaveAliases && this.#aliased(namespace, BigInt(id)) !== undefined) id += 1;
     this.#last = id;
     const expiresAt = after(this.#state.logTime, ttlMs);
     const owner = this.#state.featureLevel < OWNER_LEVEL ? undefined : principal;
-    const lease = { id, namespace, ttlMs, expiresAt, indexedAt: expiresAt, keys: 0, owner };
+    const plain = { id, namespace, ttlMs, expiresAt, indexedAt: expiresAt, keys: 0, owner };
+    const lease = wide === undefined ? plain : { ...plain, wideId: wide || BigInt(id) };
     this.#write(lease);
+    const alias = aliasOf(lease);
+    if (alias !== undefined) {
+      this.#store.put(leaseAliasKey(namespace, alias), u64Bytes(id));
+      this.#mayHaveAliases = true;
+    }
     this.#expiry.insert(expiresAt, ExpiryKind.lease, u64Bytes(id));
     this.#changeCount(1);
     return lease;
@@ -123,9 +159,32 @@ export class LeaseTable {
     return stored && decodeLease(id, stored);
   }
 
+  /** The lease with this id, if it belongs to the namespace. */
+  findIn(namespace: string, id: LeaseId): Lease | undefined {
+    if (typeof id === 'number') {
+      const lease = this.find(id);
+      return lease?.namespace === namespace ? lease : undefined;
+    }
+    const aliased = this.#mayHaveAliases ? this.#aliased(namespace, id) : undefined;
+    if (aliased !== undefined) return this.find(aliased);
+    const lease = id > 0 && id <= this.#last ? this.findIn(namespace, Number(id)) : undefined;
+    return lease && aliasOf(lease) === undefined ? lease : undefined;
+  }
+
+  /** The chosen id of a live lease, which the records of its keys store: changes outlive leases. */
+  aliasOf(id: number | undefined): bigint | undefined {
+    const lease = id !== undefined && this.#mayHaveAliases ? this.find(id) : undefined;
+    return lease && aliasOf(lease);
+  }
+
+  #aliased(namespace: string, alias: bigint): number | undefined {
+    const stored = this.#store.get(leaseAliasKey(namespace, alias));
+    return stored && readU64(stored, 0);
+  }
+
   /** When the lease expires if it is not extended. */
-  endOf({ ttlMs, expiresAt }: Lease): LogTimeMs {
-    const extension = Math.min(ttlMs, OPENING_EXTENSION_MS_MAX);
+  endOf({ ttlMs, expiresAt, wideId }: Lease): LogTimeMs {
+    const extension = wideId === undefined ? Math.min(ttlMs, OPENING_EXTENSION_MS_MAX) : ttlMs;
     const opened = after(this.#state.openedAt, extension);
     return opened > expiresAt ? opened : expiresAt;
   }
@@ -150,20 +209,25 @@ export class LeaseTable {
     }
   }
 
-  /** Identities of its keys in order, beginning with key `from` if given. The caller owns them. */
-  membersOf({ id, namespace }: Lease, from?: Uint8Array): readonly Uint8Array[] {
+  /**
+   * Identities of its keys in order, beginning with key `from` if given. The caller owns them. The
+   * store must not be written meanwhile.
+   */
+  *membersOf({ id, namespace }: Lease, from?: Uint8Array): Iterable<Uint8Array> {
     const first = from === undefined ? NOTHING : identityOf(newestVersionKey(namespace, from));
     const bounds = { from: leaseMemberKey(id, first), to: leaseMemberKey(id + 1, NOTHING) };
-    return Array.from(this.#store.scan(bounds), ({ key }) => memberOf(key.slice()));
+    for (const { key } of this.#store.scan(bounds)) yield memberOf(key.slice());
   }
 
   /** Removes the lease and returns the identities of its keys. The caller must remove the keys. */
   remove(lease: Lease): readonly Uint8Array[] {
     const { id, indexedAt, keys } = lease;
-    const members = this.membersOf(lease);
+    const members = [...this.membersOf(lease)];
     assert(members.length === keys, 'a lease has other keys than it counts');
     for (const identity of members) this.#store.delete(leaseMemberKey(id, identity));
     this.#store.delete(leaseKey(id));
+    const alias = aliasOf(lease);
+    if (alias !== undefined) this.#store.delete(leaseAliasKey(lease.namespace, alias));
     this.#expiry.remove(indexedAt, ExpiryKind.lease, u64Bytes(id));
     this.#changeCount(-1);
     return members;
@@ -191,7 +255,7 @@ export class LeaseTable {
     const lease = this.find(id);
     assert(lease !== undefined, 'a key of a lease that does not exist');
     const keys = lease.keys + by;
-    assert(keys >= 0 && keys <= LEASE_KEYS_MAX, 'a lease with more keys than it may have');
+    assert(keys >= 0 && keys <= keysMaxOf(lease), 'a lease with more keys than it may have');
     this.#write({ ...lease, keys });
   }
 
@@ -231,17 +295,20 @@ export function decodeLease(id: number, bytes: Uint8Array): Lease {
 }
 
 /**
- *   u32 number of keys, plus 2^31 if there is an owner · then: u16+owner
+ *   u32 number of keys, plus 2^31 if there is an owner, plus 2^30 if it is wide · [u16+owner] · [i64 wide id]
  *
  * Without an owner these are the bytes of feature level 7.
  */
-export function writeKeysAndOwner(writer: ByteWriter, { keys, owner }: Lease): void {
-  if (owner === undefined) writer.u32(keys);
-  else writer.u32(keys + HAS_OWNER).bytes16(encodeUtf8(owner));
+export function writeKeysAndOwner(writer: ByteWriter, { keys, owner, wideId }: Lease): void {
+  writer.u32(keys + (owner === undefined ? 0 : HAS_OWNER) + (wideId === undefined ? 0 : IS_WIDE));
+  if (owner !== undefined) writer.bytes16(encodeUtf8(owner));
+  if (wideId !== undefined) writeWideId(writer, wideId);
 }
 
-export function readKeysAndOwner(reader: ByteReader): Pick<Lease, 'keys' | 'owner'> {
-  const keys = reader.u32();
-  if (keys < HAS_OWNER) return { keys, owner: undefined };
-  return { keys: keys - HAS_OWNER, owner: decodeUtf8(reader.bytes16()) };
+export function readKeysAndOwner(reader: ByteReader): Pick<Lease, 'keys' | 'owner' | 'wideId'> {
+  const field = reader.u32();
+  const keys = field % IS_WIDE;
+  const owner = field < HAS_OWNER ? undefined : decodeUtf8(reader.bytes16());
+  if ((field & IS_WIDE) === 0) return { keys, owner };
+  return { keys, owner, wideId: someId(readWideId(reader)) };
 }

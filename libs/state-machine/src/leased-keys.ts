@@ -1,19 +1,13 @@
 /** Adds keys to leases, and removes them with their lease. */
 import type { KeyAtHand, Keyspace } from './keyspace.ts';
-import { type Lease, LEASE_KEYS_MAX } from './lease-table.ts';
-import { rejected, RejectCode, type Rejected } from './outcome.ts';
+import { keysMaxOf, type Lease } from './lease-table.ts';
+import { type LeasedOutcome, rejected, RejectCode, type Rejected } from './outcome.ts';
 import type { TombstoneCause } from './stored-record.ts';
 
 interface LeasedWrite {
   readonly at: KeyAtHand;
   /** The lease that the key shall have. */
   readonly lease: number | undefined;
-}
-
-/** The lease with this id, if it belongs to the namespace. */
-export function leaseIn(keyspace: Keyspace, namespace: string, id: number): Lease | undefined {
-  const lease = keyspace.leases.find(id);
-  return lease?.namespace === namespace ? lease : undefined;
 }
 
 /**
@@ -28,17 +22,24 @@ export function refusedByLease(
   let keys: Map<number, number> | undefined;
   for (const { at, lease: id } of writes) {
     if (id === undefined || id === at.live?.lease) continue;
-    const lease = leaseIn(keyspace, namespace, id);
+    const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
     keys ??= new Map();
     const before = keys.get(id) ?? lease.keys;
-    if (before >= LEASE_KEYS_MAX) {
-      const detail = `the lease has ${LEASE_KEYS_MAX} keys, which is the most`;
+    if (before >= keysMaxOf(lease)) {
+      const detail = `the lease has ${keysMaxOf(lease)} keys, which is the most`;
       return rejected(RejectCode.leaseFull, keyspace.revision, detail);
     }
     keys.set(id, before + 1);
   }
   return undefined;
+}
+
+/** `isWide`: for a command that names wide ids. */
+export function leased({ revision }: Keyspace, lease: Lease, isWide: boolean): LeasedOutcome {
+  const { id, ttlMs, expiresAt, wideId } = lease;
+  const outcome = { kind: 'leased', lease: id, ttlMs, expiresAt } as const;
+  return isWide ? { ...outcome, wide: { id: wideId ?? BigInt(id), revision } } : outcome;
 }
 
 export function leaseNotFound({ revision }: Keyspace): Rejected {

@@ -25,6 +25,7 @@
  *                13 · text namespace · text name             state of an index
  *                14 · u64 id                                 rows of an index that are being removed
  *                16 · u8 part · text namespace · rest        active-active: state, stamps of keys, backlog
+ *                17 · text namespace · i64 alias             lease with a chosen id
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -62,6 +63,7 @@ export const System = {
   indexState: 19,
   droppedRows: 20,
   active: 22,
+  leaseAlias: 23,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -346,6 +348,18 @@ export const LEASE_COUNT_KEY: Uint8Array = Uint8Array.of(Space.system, System.le
 export function leaseKey(lease: number): Uint8Array {
   return systemKey(System.lease, lease);
 }
+
+export function leaseAliasKey(namespace: string, alias: bigint): Uint8Array {
+  const bytes = new Uint8Array(2 + asciiTextLength(namespace) + 8);
+  bytes[1] = System.leaseAlias;
+  new DataView(bytes.buffer).setBigInt64(writeAsciiText(bytes, 2, namespace), alias);
+  return bytes;
+}
+
+export const LEASE_ALIASES = {
+  from: Uint8Array.of(Space.system, System.leaseAlias),
+  to: Uint8Array.of(Space.system, System.leaseAlias + 1),
+} as const;
 
 /** All keys of a lease are between (lease, '') and (lease + 1, ''). */
 export function leaseMemberKey(lease: number, identity: Uint8Array): Uint8Array {

@@ -10,6 +10,7 @@
  *     rejected            u8 code · u64 revision · u64 actual mod revision · u64 actual version · u16+detail
  *     level-raised        u16 level
  *     leased              u64 lease · u64 ttl ms · u64 expires
+ *     leased, wide        the same · i64 wide id · u64 revision
  *     lease-revoked       u64 revision · u32 keys
  *     range-deleted       u64 revision · u32 keys · u64 revision before · u16+next (empty: done)
  *     transaction         u64 revision · u8 succeeded · u16 failed compares × (u16 place · u64 mod revision · u64 version)
@@ -38,6 +39,7 @@ import {
 import { readInteger, writeInteger } from './commands/wire-fields.ts';
 import {
   type BatchOutcome,
+  type LeasedOutcome,
   type OperationResult,
   type Outcome,
   RejectCode,
@@ -45,6 +47,7 @@ import {
   type Written,
 } from './outcome.ts';
 import { readRetained, writeRetained } from './retention.ts';
+import { readWideId, writeWideId } from './wide-ids.ts';
 
 const BatchKind = { applied: 1, sessionExpired: 2, stale: 3, windowExceeded: 4 } as const;
 const OutcomeKind = {
@@ -63,6 +66,7 @@ const OutcomeKind = {
   accessSet: 13,
   definitionChanged: 14,
   mirrored: 15,
+  leasedWide: 16,
 } as const;
 const NOTHING = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
@@ -109,7 +113,7 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
       writeTransaction(writer.u8(OutcomeKind.transaction), outcome);
       return;
     case 'leased':
-      writer.u8(OutcomeKind.leased).u64(outcome.lease).u64(outcome.ttlMs).u64(outcome.expiresAt);
+      writeLeased(writer, outcome);
       return;
     case 'lease-revoked':
       writer.u8(OutcomeKind.leaseRevoked).u64(outcome.revision).u32(outcome.deleted);
@@ -141,6 +145,12 @@ function writeWritten(writer: ByteWriter, written: Written): void {
     .u64(written.createdAt)
     .u64(written.updatedAt)
     .u64(written.expiresAt ?? 0);
+}
+
+function writeLeased(writer: ByteWriter, { lease, ttlMs, expiresAt, wide }: LeasedOutcome): void {
+  writer.u8(wide === undefined ? OutcomeKind.leased : OutcomeKind.leasedWide);
+  writer.u64(lease).u64(ttlMs).u64(expiresAt);
+  if (wide !== undefined) writeWideId(writer, wide.id).u64(wide.revision);
 }
 
 function writeTransaction(writer: ByteWriter, outcome: TransactionOutcome): void {
@@ -243,11 +253,11 @@ function decodeOutcome(reader: ByteReader): Outcome {
     case OutcomeKind.transaction:
       return readTransaction(reader);
     case OutcomeKind.leased:
+      return readLeased(reader);
+    case OutcomeKind.leasedWide:
       return {
-        kind: 'leased',
-        lease: reader.u64(),
-        ttlMs: reader.u64(),
-        expiresAt: logTimeMs(reader.u64()),
+        ...readLeased(reader),
+        wide: { id: readWideId(reader), revision: revision(reader.u64()) },
       };
     case OutcomeKind.leaseRevoked:
       return { kind: 'lease-revoked', revision: revision(reader.u64()), deleted: reader.u32() };
@@ -286,6 +296,11 @@ function readWritten(reader: ByteReader): Extract<OperationResult, { kind: 'put'
     updatedAt,
     expiresAt: expiresAt === 0 ? undefined : logTimeMs(expiresAt),
   };
+}
+
+function readLeased(reader: ByteReader): LeasedOutcome {
+  const [lease, ttlMs] = [reader.u64(), reader.u64()];
+  return { kind: 'leased', lease, ttlMs, expiresAt: logTimeMs(reader.u64()) };
 }
 
 function readRangeDeleted(reader: ByteReader): Outcome {

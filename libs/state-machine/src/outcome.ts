@@ -46,6 +46,8 @@ export const RejectCode = {
   notPrimary: 15,
   /** An active-active namespace does not support it, or the namespace cannot become one. */
   activeActive: 24,
+  /** A live lease of the namespace has the chosen id. */
+  leaseExists: 25,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -119,6 +121,8 @@ export interface LeasedOutcome {
   readonly lease: number;
   readonly ttlMs: number;
   readonly expiresAt: LogTimeMs;
+  /** For a command with a wide id: that of the lease, and the present revision. */
+  readonly wide?: { readonly id: bigint; readonly revision: Revision };
 }
 
 export interface LeaseRevokedOutcome {

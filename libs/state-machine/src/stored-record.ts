@@ -10,7 +10,7 @@
  *   more:       a value with attributes that builds of feature level 1 do not know. As above up to 49; then
  *               49 u32 length of the whole value · 53 u8 flags · [1: u8+content encoding] · [2: u64 lease]
  *               · [4: u32 CRC-32C of the whole value] · [8: u64 upload · u32 chunks, of which the value consists]
- *               · u32+value (empty where it consists of chunks) · content type and tags as above
+ *               · [16: i64 alias of the lease] · u32+value (empty where it consists of chunks) · content type and tags as above
  *
  * Everything that apply reads from an earlier version has a fixed offset, except the lease
  * (`readVersion`).
@@ -30,10 +30,11 @@ import type { Tag } from './commands/write.ts';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
 import type { Scratch } from './scratch.ts';
 import type { Slab } from './slab.ts';
+import { someId, wideIdAt, writeWideId } from './wide-ids.ts';
 
 const RecordKind = { value: 1, deleted: 2, expired: 3, more: 4 } as const;
-const MoreFlag = { contentEncoding: 1, lease: 2, checksum: 4, chunks: 8 } as const;
-const MORE_FLAGS = 15;
+const MoreFlag = { contentEncoding: 1, lease: 2, checksum: 4, chunks: 8, leaseAlias: 16 } as const;
+const MORE_FLAGS = 31;
 
 const NOTHING = new Uint8Array(0);
 const NO_VIEW = new DataView(NOTHING.buffer);
@@ -58,13 +59,15 @@ export interface ValueRecord {
   readonly contentEncoding?: string;
   /** The key expires with this lease. */
   readonly lease?: number;
+  /** The id that a client has chosen for that lease (`wide-ids.ts`). */
+  readonly leaseAlias?: bigint;
   /** CRC-32C of the whole value, if the client sent one. */
   readonly checksum?: number;
   /** The value consists of these chunks, and `value` is empty. */
   readonly chunks?: Chunks;
 }
 
-type Rare = 'contentEncoding' | 'lease' | 'checksum' | 'chunks';
+type Rare = 'contentEncoding' | 'lease' | 'leaseAlias' | 'checksum' | 'chunks';
 
 /** What a record is made from. Rare attributes may be undefined, so that all have one shape. */
 type RecordFields = Omit<ValueRecord, 'kind' | Rare> & {
@@ -218,28 +221,35 @@ function saysMore({ contentEncoding, lease, checksum, chunks }: RecordFields): b
 
 /** The fields from the flags up to the length of the stored value. */
 function encodeMore(record: RecordFields): Uint8Array {
-  const { contentEncoding, lease, checksum, chunks, value } = record;
+  const { contentEncoding, lease, leaseAlias, checksum, chunks, value } = record;
   const flags =
     (contentEncoding === undefined ? 0 : MoreFlag.contentEncoding) |
     (lease === undefined ? 0 : MoreFlag.lease) |
     (checksum === undefined ? 0 : MoreFlag.checksum) |
-    (chunks === undefined ? 0 : MoreFlag.chunks);
+    (chunks === undefined ? 0 : MoreFlag.chunks) |
+    (leaseAlias === undefined ? 0 : MoreFlag.leaseAlias);
   const writer = new ByteWriter(32).u8(flags);
   if (contentEncoding !== undefined) writer.bytes8(encodeUtf8(contentEncoding));
   if (lease !== undefined) writer.u64(lease);
   if (checksum !== undefined) writer.u32(checksum);
   if (chunks !== undefined) writer.u64(chunks.upload).u32(chunks.count);
+  if (leaseAlias !== undefined) writeWideId(writer, leaseAlias);
   return writer.u32(value.length).finish();
 }
 
-/** The same value as a later version of its key, with another expiry and without a lease. */
+/** The same value as a later version of its key, with another expiry and lease. */
 export function withEnd(
   record: Uint8Array,
-  successor: Pick<ValueRecord, 'modRevision' | 'version' | 'updatedAt' | 'expiresAt'>,
+  successor: Pick<
+    RecordFields,
+    'modRevision' | 'version' | 'updatedAt' | 'expiresAt' | 'lease' | 'leaseAlias'
+  >,
 ): Uint8Array {
-  if (record[0] === RecordKind.more && readRest(record).lease !== undefined) {
-    const { lease: _, ...unleased } = decodeRecord(record) as ValueRecord;
-    return encodeValueRecord({ ...unleased, ...successor });
+  const { lease, leaseAlias } = successor;
+  const had = record[0] === RecordKind.more ? readRest(record).lease : undefined;
+  if (lease !== had) {
+    const before = decodeRecord(record) as ValueRecord;
+    return encodeValueRecord({ ...before, ...successor, lease, leaseAlias });
   }
   const { modRevision, version, updatedAt, expiresAt } = successor;
   const bytes = record.slice();
@@ -301,6 +311,7 @@ export class RecordView {
   tags = NO_TAGS;
   contentEncoding: string | undefined;
   lease: number | undefined;
+  leaseAlias: bigint | undefined;
   checksum: number | undefined;
   chunks: Chunks | undefined;
   #bytes: Uint8Array = NOTHING;
@@ -336,7 +347,7 @@ export class RecordView {
     this.createdAt = this.#u64(from + 25) as LogTimeMs;
     this.updatedAt = this.#u64(from + 33) as LogTimeMs;
     this.expiresAt = (this.#u64(from + 41) || undefined) as LogTimeMs | undefined;
-    this.contentEncoding = this.lease = this.checksum = this.chunks = undefined;
+    this.contentEncoding = this.lease = this.leaseAlias = this.checksum = this.chunks = undefined;
     const whole = this.#view.getUint32(from + 49);
     this.#valueAt = this.#take(bytes[from] === RecordKind.more ? this.#readMore(whole) : whole);
     this.#valueEnd = this.#at;
@@ -349,7 +360,7 @@ export class RecordView {
 
   /** The present record as an object of its own. */
   toRecord(): ValueRecord {
-    const { contentEncoding, lease, checksum, chunks } = this;
+    const { contentEncoding, lease, leaseAlias, checksum, chunks } = this;
     const record: ValueRecord = {
       kind: 'value',
       modRevision: this.modRevision,
@@ -367,6 +378,7 @@ export class RecordView {
       ...record,
       ...(contentEncoding !== undefined && { contentEncoding }),
       ...(lease !== undefined && { lease }),
+      ...(leaseAlias !== undefined && { leaseAlias }),
       ...(checksum !== undefined && { checksum }),
       ...(chunks !== undefined && { chunks }),
     };
@@ -383,6 +395,10 @@ export class RecordView {
     if (flags & MoreFlag.chunks) {
       const at = this.#take(12);
       this.chunks = { upload: readU64(bytes, at), count: readU32(bytes, at + 8), bytes: whole };
+    }
+    if (flags & MoreFlag.leaseAlias) {
+      if (this.lease === undefined) throw new DecodeError('an alias without a lease');
+      this.leaseAlias = someId(wideIdAt(bytes, this.#take(8)));
     }
     const length = readU32(bytes, this.#take(4));
     if (length === (this.chunks === undefined ? whole : 0)) return length;

@@ -69,7 +69,7 @@ export class LeaseLife {
         this.#checkGrant(command, each);
         if (isRepeated) continue;
         if (command.kind === 'lease-revoke' && each.kind === 'lease-revoked') {
-          revoked.add(command.lease);
+          revoked.add(Number(command.lease));
         }
         this.#extend(command, each, now);
       }

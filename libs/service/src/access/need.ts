@@ -115,6 +115,7 @@ export function needsOfQuery(query: Query): readonly Need[] {
       return NOTHING;
     // Of its keys, the answer names those that may be listed.
     case 'lease':
+    case 'leases':
       return [of('write', query.namespace, 'some')];
     // Only an entry that was read names its chunks.
     case 'chunk':

@@ -66,7 +66,8 @@ function checkKind(request: ClientWrite): Failure | undefined {
     case 'delete-range':
       return checkBound(request.from) ?? checkBound(request.to);
     case 'lease-grant':
-      return checkLeaseTtl(request.ttlMs);
+      // Apply checks the time of a wide one.
+      return request.wide === undefined ? checkLeaseTtl(request.ttlMs) : undefined;
     case 'delete':
     case 'lease-keep-alive':
     case 'lease-revoke':

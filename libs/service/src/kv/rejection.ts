@@ -40,6 +40,10 @@ export function rejection(outcome: Rejected): Failure {
     case RejectCode.notEmpty:
     case RejectCode.definitionsFull:
       return failure('CONDITION_FAILED', `Nothing was changed: ${outcome.detail}.`);
+    case RejectCode.leaseExists:
+      return failure('CONDITION_FAILED', `Nothing was changed: ${outcome.detail}.`, {
+        extra: { reason: 'lease-exists' },
+      });
     case RejectCode.uploadNotFound:
       return failure(
         'UNAVAILABLE',

@@ -1,9 +1,13 @@
 /**
  * Creates a lease. Keys that are written with it are deleted when it ends.
  *
- *   once · u64 ttl ms
+ *   once · u64 ttl ms · (from level 17 on) u8 is wide · [i64 id]
  */
 import { invalidLeaseTtl } from '../command-validity.ts';
+import { ETCD_LEVEL } from '../feature-level.ts';
+import { leased } from '../leased-keys.ts';
+import { rejected, RejectCode } from '../outcome.ts';
+import { readWideId, writeWideId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
 import { digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -14,26 +18,38 @@ const NO_KEY = new Uint8Array(0);
 export interface LeaseGrantCommand extends Write {
   readonly kind: 'lease-grant';
   readonly ttlMs: number;
+  /** A lease with the limits of etcd. `id`: the one that the client has chosen, or 0n. */
+  readonly wide?: { readonly id: bigint };
 }
 
 export const leaseGrant: WriteType<LeaseGrantCommand> = {
   number: NUMBER,
-  level: () => 3,
+  level: ({ wide }) => (wide === undefined ? 3 : ETCD_LEVEL),
   bytesMax: () => onKeyBytesMax(NO_KEY, []),
-  encode(writer, { idempotencyKey, ttlMs }) {
+  encode(writer, { idempotencyKey, ttlMs, wide }, level) {
     writeOnce(writer, idempotencyKey);
     writer.u64(ttlMs);
+    if (level >= ETCD_LEVEL) writer.u8(wide === undefined ? 0 : 1);
+    if (wide !== undefined) writeWideId(writer, wide.id);
   },
-  decode(reader, { principal, namespace }) {
+  decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readOnce(reader);
     const start = reader.offset;
     const ttlMs = reader.u64();
+    const wide = level >= ETCD_LEVEL && reader.flag() && { wide: { id: readWideId(reader) } };
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
-    return { kind: 'lease-grant', namespace, principal, idempotencyKey, digest, ttlMs };
+    return { kind: 'lease-grant', namespace, principal, idempotencyKey, digest, ttlMs, ...wide };
   },
-  invalidReason: ({ ttlMs }) => invalidLeaseTtl(ttlMs),
-  apply({ leases }, { namespace, ttlMs, principal }) {
-    const { id: lease, expiresAt } = leases.grant(namespace, ttlMs, principal);
-    return { kind: 'leased', lease, ttlMs, expiresAt };
+  invalidReason: ({ ttlMs, wide }) => invalidLeaseTtl(ttlMs, wide !== undefined),
+  apply(keyspace, { namespace, ttlMs, principal, wide }) {
+    const { leases, revision } = keyspace;
+    if (wide !== undefined && leases.findIn(namespace, wide.id) !== undefined) {
+      return rejected(RejectCode.leaseExists, revision, `the lease ${wide.id} exists already`);
+    }
+    return leased(
+      keyspace,
+      leases.grant(namespace, ttlMs, principal, wide?.id),
+      wide !== undefined,
+    );
   },
 };

@@ -2,9 +2,10 @@
  * Extends a lease by its whole time to live from now on. Retrying this is harmless, so it needs no
  * idempotency key.
  *
- *   u64 lease
+ *   lease (`wide-ids.ts`)
  */
-import { leaseIn, leaseNotFound } from '../leased-keys.ts';
+import { leased, leaseNotFound } from '../leased-keys.ts';
+import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -14,25 +15,24 @@ const NO_KEY = new Uint8Array(0);
 export interface LeaseKeepAliveCommand extends Write {
   readonly kind: 'lease-keep-alive';
   readonly idempotencyKey: undefined;
-  readonly lease: number;
+  readonly lease: LeaseId;
 }
 
 export const leaseKeepAlive: WriteType<LeaseKeepAliveCommand> = {
   number: 10,
-  level: () => 3,
+  level: ({ lease }) => levelOfLeaseId(lease),
   bytesMax: () => onKeyBytesMax(NO_KEY, []),
-  encode(writer, { lease }) {
-    writer.u64(lease);
+  encode(writer, { lease }, level) {
+    writeLeaseId(writer, lease, level);
   },
-  decode(reader, { principal, namespace }) {
+  decode(reader, { principal, namespace }, level) {
     const write = { namespace, principal, idempotencyKey: undefined, digest: 0 };
-    return { kind: 'lease-keep-alive', ...write, lease: reader.u64() };
+    return { kind: 'lease-keep-alive', ...write, lease: readLeaseId(reader, level) };
   },
   invalidReason: () => undefined,
   apply(keyspace, { namespace, lease: id }) {
-    const lease = leaseIn(keyspace, namespace, id);
+    const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
-    const { ttlMs, expiresAt } = keyspace.leases.keepAlive(lease);
-    return { kind: 'leased', lease: id, ttlMs, expiresAt };
+    return leased(keyspace, keyspace.leases.keepAlive(lease), typeof id === 'bigint');
   },
 };

@@ -1,9 +1,10 @@
 /**
  * Ends a lease at once: its keys are deleted in one revision.
  *
- *   once · u64 lease
+ *   once · lease (`wide-ids.ts`)
  */
-import { endLease, leaseIn, leaseNotFound } from '../leased-keys.ts';
+import { endLease, leaseNotFound } from '../leased-keys.ts';
+import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
 import { digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -13,27 +14,27 @@ const NO_KEY = new Uint8Array(0);
 
 export interface LeaseRevokeCommand extends Write {
   readonly kind: 'lease-revoke';
-  readonly lease: number;
+  readonly lease: LeaseId;
 }
 
 export const leaseRevoke: WriteType<LeaseRevokeCommand> = {
   number: NUMBER,
-  level: () => 3,
+  level: ({ lease }) => levelOfLeaseId(lease),
   bytesMax: () => onKeyBytesMax(NO_KEY, []),
-  encode(writer, { idempotencyKey, lease }) {
+  encode(writer, { idempotencyKey, lease }, level) {
     writeOnce(writer, idempotencyKey);
-    writer.u64(lease);
+    writeLeaseId(writer, lease, level);
   },
-  decode(reader, { principal, namespace }) {
+  decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readOnce(reader);
     const start = reader.offset;
-    const lease = reader.u64();
+    const lease = readLeaseId(reader, level);
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
     return { kind: 'lease-revoke', namespace, principal, idempotencyKey, digest, lease };
   },
   invalidReason: () => undefined,
   apply(keyspace, { namespace, lease: id }) {
-    const lease = leaseIn(keyspace, namespace, id);
+    const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
     const deleted = endLease(keyspace, lease, 'delete');
     return { kind: 'lease-revoked', revision: keyspace.revision, deleted };

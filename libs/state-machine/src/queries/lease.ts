@@ -2,6 +2,7 @@
  * A lease and its keys.
  *
  *   query:  u8+namespace · u64 lease · u16+from
+ *           with a wide id: lease is 0, and then: i64 wide id · u8 without keys
  *   result: u8 exists · then: u64 ttl ms · u64 ends at · keys in all and owner (`writeKeysAndOwner`)
  *           · u32 keys × u16+key · u16+next (empty: that was all)
  */
@@ -16,12 +17,15 @@ import {
 import { isKey, isNamespace } from '../command-validity.ts';
 import { type LeaseTable, readKeysAndOwner, writeKeysAndOwner } from '../lease-table.ts';
 import { decodeIdentity } from '../ordered-keys.ts';
+import { type LeaseId, readWideId, writeWideId } from '../wide-ids.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
 
 export interface LeaseQuery {
   readonly kind: 'lease';
   readonly namespace: string;
-  readonly lease: number;
+  readonly lease: LeaseId;
+  /** With a wide id: the result has no keys, only their number. */
+  readonly withoutKeys?: boolean;
   /** First key of this page: `next` of the page before. Empty: begin at the first key. */
   readonly from: Uint8Array;
   /** A lease is always read at present. */
@@ -47,19 +51,26 @@ export interface FoundLease {
   readonly owner: string | undefined;
 }
 
+const PAGE_KEYS_MAX = 10_000;
 const NONE: Uint8Array = new Uint8Array(0);
 
 export function writeLeaseQuery(writer: ByteWriter, query: LeaseQuery): void {
-  writer.bytes8(encodeUtf8(query.namespace)).u64(query.lease).bytes16(query.from);
+  const { namespace, lease, from, withoutKeys } = query;
+  const isWide = typeof lease === 'bigint';
+  writer.bytes8(encodeUtf8(namespace));
+  writer.u64(isWide ? 0 : lease).bytes16(from);
+  if (isWide) writeWideId(writer, lease).u8(withoutKeys === true ? 1 : 0);
 }
 
 export function readLeaseQuery(reader: ByteReader): LeaseQuery {
-  return {
+  const query: LeaseQuery = {
     kind: 'lease',
     namespace: decodeUtf8(reader.bytes8()),
     lease: reader.u64(),
     from: reader.bytes16(),
   };
+  if (query.lease !== 0 || reader.remaining === 0) return query;
+  return { ...query, lease: readWideId(reader), withoutKeys: reader.flag() };
 }
 
 export function readLeaseResult(reader: ByteReader): LeaseResult {
@@ -75,8 +86,10 @@ export function readLeaseResult(reader: ByteReader): LeaseResult {
 
 /** Appends the result. */
 export function runLease(leases: LeaseTable, query: LeaseQuery, writer: ByteWriter): void {
-  const lease = leases.find(query.lease);
-  if (lease === undefined || lease.namespace !== query.namespace) {
+  const lease = isNamespace(query.namespace)
+    ? leases.findIn(query.namespace, query.lease)
+    : undefined;
+  if (lease === undefined) {
     writer.u8(0);
     return;
   }
@@ -86,10 +99,10 @@ export function runLease(leases: LeaseTable, query: LeaseQuery, writer: ByteWrit
   writer.u32(0);
   let count = 0;
   let next: Uint8Array = NONE;
-  const canBegin = isNamespace(query.namespace) && isKey(query.from);
-  for (const identity of leases.membersOf(lease, canBegin ? query.from : undefined)) {
+  const from = isKey(query.from) ? query.from : undefined;
+  for (const identity of query.withoutKeys === true ? [] : leases.membersOf(lease, from)) {
     const { key } = decodeIdentity(identity);
-    if (writer.length + key.length > RESULT_BYTES_MAX) {
+    if (count === PAGE_KEYS_MAX || writer.length + key.length > RESULT_BYTES_MAX) {
       next = key;
       break;
     }

@@ -4,7 +4,7 @@
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active.
+ *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active, 19 leases.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
@@ -71,6 +71,14 @@ import {
   writeLeaseQuery,
 } from './lease.ts';
 import {
+  type LeasesQuery,
+  type LeasesResult,
+  readLeasesQuery,
+  readLeasesResult,
+  runLeases,
+  writeLeasesQuery,
+} from './leases.ts';
+import {
   type NamespacesQuery,
   type NamespacesResult,
   readNamespacesQuery,
@@ -114,6 +122,7 @@ export type Query =
   | UsageQuery
   | ChangesQuery
   | LeaseQuery
+  | LeasesQuery
   | RetentionQuery
   | ChunkQuery
   | AccessQuery
@@ -128,6 +137,7 @@ interface Results {
   readonly namespaces: NamespacesResult;
   readonly usage: UsageResult;
   readonly lease: LeaseResult;
+  readonly leases: LeasesResult;
   readonly changes: ChangesResult;
   readonly retention: Retained;
   readonly chunk: ChunkResult;
@@ -155,6 +165,7 @@ const QueryKind = {
   mirror: 12,
   index: 14,
   active: 18,
+  leases: 19,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** Enough for most queries. */
@@ -167,6 +178,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
       return query.below;
     case 'changes':
       return query.at && ((query.at.revision - 1) as Revision);
+    case 'leases':
     case 'retention':
     case 'chunk':
     case 'access':
@@ -199,6 +211,9 @@ export function encodeQuery(query: Query): Uint8Array {
       break;
     case 'lease':
       writeLeaseQuery(writer, query);
+      break;
+    case 'leases':
+      writeLeasesQuery(writer, query);
       break;
     case 'changes':
       writeChangesQuery(writer, query);
@@ -244,6 +259,8 @@ function readQuery(reader: ByteReader): Query {
       return readUsageQuery(reader);
     case QueryKind.lease:
       return readLeaseQuery(reader);
+    case QueryKind.leases:
+      return readLeasesQuery(reader);
     case QueryKind.changes:
       return readChangesQuery(reader);
     case QueryKind.retention:
@@ -296,6 +313,8 @@ export function runQuery(
       return runChanges(store, query, state.revision, new Slice(isTimeUp), writer);
     case 'lease':
       return runLease(source.leases, query, writer);
+    case 'leases':
+      return runLeases(source.leases, query, new Slice(isTimeUp), writer);
     case 'retention':
       return writeRetained(writer, source.retention.retained);
     case 'chunk':
@@ -349,6 +368,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return readUsageResult(reader);
     case 'lease':
       return readLeaseResult(reader);
+    case 'leases':
+      return readLeasesResult(reader);
     case 'changes':
       return readChangesResult(reader);
     case 'retention':

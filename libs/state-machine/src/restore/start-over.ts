@@ -31,7 +31,7 @@ export interface StartedOver {
   readonly leasedKeys: number;
 }
 
-/** Pairs in one step. A lease has up to 1,000 keys, and a definition up to 64 KiB. */
+/** Pairs in one step. Most leases have up to 1,000 keys, and a definition up to 64 KiB. */
 const PAGE_PAIRS = 128;
 
 /**

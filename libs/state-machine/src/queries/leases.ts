@@ -1,0 +1,61 @@
+/**
+ * The wide ids of the leases of a namespace, in pages. Every page reads the present.
+ *
+ *   query:  u8+namespace · u64 from
+ *   result: u32 leases × i64 wide id · u64 next (0: that was all)
+ */
+import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import type { LeaseTable } from '../lease-table.ts';
+import { readWideId, writeWideId } from '../wide-ids.ts';
+import type { Slice } from './slice.ts';
+
+export interface LeasesQuery {
+  readonly kind: 'leases';
+  readonly namespace: string;
+  /** `next` of the page before, or 0. */
+  readonly from: number;
+}
+
+export interface LeasesResult {
+  /** It may be empty although others follow. */
+  readonly ids: readonly bigint[];
+  readonly next: number | undefined;
+}
+
+export function writeLeasesQuery(writer: ByteWriter, { namespace, from }: LeasesQuery): void {
+  writer.bytes8(encodeUtf8(namespace)).u64(from);
+}
+
+export function readLeasesQuery(reader: ByteReader): LeasesQuery {
+  return { kind: 'leases', namespace: decodeUtf8(reader.bytes8()), from: reader.u64() };
+}
+
+export function readLeasesResult(reader: ByteReader): LeasesResult {
+  return { ids: reader.list(reader.u32(), readWideId), next: reader.u64() || undefined };
+}
+
+/** Appends the result. */
+export function runLeases(
+  leases: LeaseTable,
+  query: LeasesQuery,
+  slice: Slice,
+  writer: ByteWriter,
+): void {
+  const countAt = writer.length;
+  writer.u32(0);
+  let [count, next] = [0, 0];
+  for (const { id, namespace, wideId } of leases.from(query.from)) {
+    if (slice.isSpent) {
+      next = id;
+      break;
+    }
+    if (namespace === query.namespace) {
+      writeWideId(writer, wideId ?? BigInt(id));
+      count += 1;
+    }
+    slice.spend(1);
+    slice.progress();
+  }
+  writer.patchU32(countAt, count);
+  writer.u64(next);
+}

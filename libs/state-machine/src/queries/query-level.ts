@@ -1,0 +1,29 @@
+/** Storages of level 1 do not know the frames of queries, and those of later levels not all kinds. */
+import { ACTIVE_LEVEL } from '../active/active-table.ts';
+import { ETCD_LEVEL } from '../feature-level.ts';
+import { INDEXES_LEVEL } from '../indexes/index-spec.ts';
+import { MIRRORS_LEVEL } from '../mirror/mirror-table.ts';
+import { levelOfLeaseId } from '../wide-ids.ts';
+import type { Query } from './query.ts';
+import { USAGE_LEVEL } from './usage.ts';
+
+const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease'>]: number } = {
+  range: 2,
+  history: 2,
+  namespaces: 2,
+  changes: 3,
+  retention: 3,
+  chunk: 5,
+  access: 7,
+  definitions: 9,
+  mirror: MIRRORS_LEVEL,
+  index: INDEXES_LEVEL,
+  active: ACTIVE_LEVEL,
+  usage: USAGE_LEVEL,
+  leases: ETCD_LEVEL,
+};
+
+/** The lowest feature level at which every storage can answer the query. */
+export function levelOfQuery(query: Query): number {
+  return query.kind === 'lease' ? levelOfLeaseId(query.lease) : LEVELS[query.kind];
+}

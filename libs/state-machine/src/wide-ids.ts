@@ -1,0 +1,58 @@
+/**
+ * The ids of leases as etcd's API shows them: signed integers of 64 bits, which a client may choose.
+ * A chosen id is an alias of the lease's own number, which keys and indexes go on using.
+ */
+import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
+import { ETCD_LEVEL } from './feature-level.ts';
+import { readU32 } from './fixed-fields.ts';
+
+/** A number is a lease's own id. A bigint is its wide one, and needs feature level 17. */
+export type LeaseId = number | bigint;
+
+interface Leased {
+  readonly lease?: number | undefined;
+  readonly leaseAlias?: bigint | undefined;
+}
+
+/** The wide id of a key's lease. 0n: it has none. */
+export function wideLeaseId({ lease, leaseAlias }: Leased): bigint {
+  return leaseAlias ?? (lease === undefined ? 0n : BigInt(lease));
+}
+
+export function writeWideId(writer: ByteWriter, id: bigint): ByteWriter {
+  return writer.u32(Number(BigInt.asUintN(32, id >> 32n))).u32(Number(BigInt.asUintN(32, id)));
+}
+
+export function readWideId(reader: ByteReader): bigint {
+  return joined(reader.u32(), reader.u32());
+}
+
+export function wideIdAt(bytes: Uint8Array, at: number): bigint {
+  return joined(readU32(bytes, at), readU32(bytes, at + 4));
+}
+
+function joined(high: number, low: number): bigint {
+  return high === 0 ? BigInt(low) : (BigInt(high | 0) << 32n) | BigInt(low);
+}
+
+export function levelOfLeaseId(id: LeaseId): number {
+  return typeof id === 'bigint' ? ETCD_LEVEL : 3;
+}
+
+/** u64, and from level 17 on: u8 is wide · u64 or i64. */
+export function writeLeaseId(writer: ByteWriter, id: LeaseId, level: number): void {
+  if (typeof id === 'bigint') writeWideId(writer.u8(1), id);
+  else if (level < ETCD_LEVEL) writer.u64(id);
+  else writer.u8(0).u64(id);
+}
+
+/** Throws `DecodeError`. */
+export function readLeaseId(reader: ByteReader, level: number): LeaseId {
+  return level >= ETCD_LEVEL && reader.flag() ? readWideId(reader) : reader.u64();
+}
+
+/** For a field that cannot be 0. Throws `DecodeError`. */
+export function someId(id: bigint): bigint {
+  if (id === 0n) throw new DecodeError('a lease with the id 0');
+  return id;
+}
