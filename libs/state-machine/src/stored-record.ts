@@ -260,6 +260,34 @@ export function withEnd(
   return bytes;
 }
 
+/** A value's record with only its revisions, times and lease. */
+export function withoutContent(record: Uint8Array): Uint8Array {
+  const view = new RecordView().read(record, 0, record.length);
+  const {
+    modRevision,
+    createRevision,
+    version,
+    createdAt,
+    updatedAt,
+    expiresAt,
+    lease,
+    leaseAlias,
+  } = view;
+  return encodeValueRecord({
+    modRevision,
+    createRevision,
+    version,
+    createdAt,
+    updatedAt,
+    expiresAt,
+    contentType: '',
+    tags: NO_TAGS,
+    value: NOTHING,
+    lease,
+    leaseAlias,
+  });
+}
+
 function writeTag(bytes: Uint8Array, offset: number, tag: Tag): number {
   const nameLength = utf8Length(tag.name);
   bytes[offset] = nameLength;

@@ -25,5 +25,6 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease'>]: number } = {
 
 /** The lowest feature level at which every storage can answer the query. */
 export function levelOfQuery(query: Query): number {
+  if (query.kind === 'range' && query.give === 'attributes') return ETCD_LEVEL;
   return query.kind === 'lease' ? levelOfLeaseId(query.lease) : LEVELS[query.kind];
 }

@@ -16,7 +16,7 @@ export interface RangeEntry {
   readonly key: Uint8Array;
   readonly modRevision: Revision;
   readonly version: number;
-  /** Set with `give: 'entries'`. */
+  /** Set with `give: 'entries'` or `'attributes'`. */
   readonly record: ValueRecord | undefined;
 }
 
@@ -88,7 +88,7 @@ export class RangeItems {
   isPrefix = false;
   modRevision = 0 as Revision;
   version = 0;
-  /** Set with `give: 'entries'`. */
+  /** Set with `give: 'entries'` or `'attributes'`. */
   record: RecordView | undefined;
   readonly #view = new RecordView();
 

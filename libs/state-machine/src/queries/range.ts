@@ -25,6 +25,7 @@ import {
   userKeyOf,
 } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
+import { withoutContent } from '../stored-record.ts';
 import { ItemWriter } from './item-writer.ts';
 import { KeyWalk } from './key-walk.ts';
 import { knownCounts } from './known-counts.ts';
@@ -50,7 +51,7 @@ export interface RangeQuery {
   readonly reverse: boolean;
   /**
    * What is returned for each key: the whole entry, or its revision and version, or only the number
-   * of keys.
+   * of keys. `attributes`: an entry with an empty value, and without content type and tags.
    */
   readonly give: RangeGive;
   /**
@@ -74,9 +75,9 @@ export interface RangeQuery {
   readonly resumeAt: Uint8Array | undefined;
 }
 
-export type RangeGive = 'entries' | 'keys' | 'count';
+export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
 
-const GIVES: readonly RangeGive[] = ['entries', 'keys', 'count'];
+const GIVES: readonly RangeGive[] = ['entries', 'keys', 'count', 'attributes'];
 /** What an item adds besides its key and record. */
 const ITEM_BYTES = 19;
 const NONE = new Uint8Array(0);
@@ -115,7 +116,8 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
 
 function giveOf(place: number): RangeGive {
   const give = GIVES[place];
-  if (give === undefined) throw new DecodeError('a range gives entries, keys or a count');
+  if (give === undefined)
+    throw new DecodeError('a range gives entries, keys, attributes or a count');
   return give;
 }
 
@@ -226,7 +228,11 @@ class RangePage {
     if (give !== 'count') {
       if (this.#count >= Math.max(1, limit)) return false;
       const hasRecord = common === 0 && give === 'entries';
-      const size = ITEM_BYTES + (common || keyLength) + (hasRecord ? recordLength : 0);
+      const bare =
+        common === 0 && give === 'attributes'
+          ? withoutContent(bytes.subarray(recordAt, recordAt + recordLength))
+          : NONE;
+      const size = ITEM_BYTES + (common || keyLength) + (hasRecord ? recordLength : bare.length);
       const isOver = this.#bytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
       if (isOver && this.#count > 0) return false;
       this.#bytes += size;
@@ -234,6 +240,7 @@ class RangePage {
       const items = this.#itemWriter;
       if (hasRecord) items.entry(this.#key, keyLength, bytes, recordAt, recordLength);
       else if (common > 0) items.prefix(this.#key, common);
+      else if (bare !== NONE) items.entry(this.#key, keyLength, bare, 0, bare.length);
       else items.key(this.#key, keyLength, bytes, recordAt);
     }
     this.#count += 1;
