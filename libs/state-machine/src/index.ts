@@ -91,6 +91,7 @@ export type {
   FailedCompare,
   LeasedOutcome,
   LeaseRevokedOutcome,
+  MarkedOutcome,
   OperationResult,
   Outcome,
   PutOutcome,

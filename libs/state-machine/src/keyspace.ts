@@ -19,6 +19,7 @@ import { AccessRules } from './access-rules.ts';
 import { ActiveTable } from './active/active-table.ts';
 import { isKey, isNamespace } from './command-validity.ts';
 import type { Content } from './commands/content.ts';
+import { CompactionMarks } from './compaction-marks.ts';
 import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { encodeBareRecord } from './indexes/index-rows.ts';
@@ -94,6 +95,7 @@ export class Keyspace {
   readonly active: ActiveTable;
   readonly definitions: DefinitionTable;
   readonly indexes: IndexTable;
+  readonly marks: CompactionMarks;
   readonly mirror: MirrorTable;
   readonly quotas: QuotaTable;
   readonly retention: Retention;
@@ -120,6 +122,7 @@ export class Keyspace {
     this.access = new AccessRules(store, state);
     this.definitions = new DefinitionTable(store, state);
     this.indexes = new IndexTable(store, this.definitions);
+    this.marks = new CompactionMarks(store, state);
     this.mirror = new MirrorTable(store, state);
     this.active = new ActiveTable(store, state, this.mirror);
     this.quotas = new QuotaTable(store, this.definitions);

@@ -26,6 +26,7 @@
  *                14 · u64 id                                 rows of an index that are being removed
  *                16 · u8 part · text namespace · rest        active-active: state, stamps of keys, backlog
  *                17 · text namespace · i64 alias             lease with a chosen id
+ *                18 · text namespace                         mark of compaction
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
@@ -64,6 +65,7 @@ export const System = {
   droppedRows: 20,
   active: 22,
   leaseAlias: 23,
+  compactionMark: 24,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -311,8 +313,16 @@ export function definitionBounds(parts: readonly string[]): { from: Uint8Array; 
 }
 
 export function quotaUsageKey(namespace: string): Uint8Array {
+  return namespaceKey(System.quotaUsage, namespace);
+}
+
+export function compactionMarkKey(namespace: string): Uint8Array {
+  return namespaceKey(System.compactionMark, namespace);
+}
+
+function namespaceKey(kind: number, namespace: string): Uint8Array {
   const bytes = new Uint8Array(2 + asciiTextLength(namespace));
-  bytes[1] = System.quotaUsage;
+  bytes[1] = kind;
   writeAsciiText(bytes, 2, namespace);
   return bytes;
 }

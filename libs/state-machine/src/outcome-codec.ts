@@ -25,6 +25,7 @@
  *     access-set          u64 revision of the access rules
  *     definition-changed  u64 version · u8 existed
  *     mirrored            u64 turn
+ *     marked              u64 revision
  */
 import {
   assertNever,
@@ -67,6 +68,7 @@ const OutcomeKind = {
   definitionChanged: 14,
   mirrored: 15,
   leasedWide: 16,
+  marked: 17,
 } as const;
 const NOTHING = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
@@ -126,6 +128,9 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
       return;
     case 'mirrored':
       writer.u8(OutcomeKind.mirrored).u64(outcome.turn);
+      return;
+    case 'marked':
+      writer.u8(OutcomeKind.marked).u64(outcome.revision);
       return;
     case 'access-set':
       writer.u8(OutcomeKind.accessSet).u64(outcome.access);
@@ -267,6 +272,8 @@ function decodeOutcome(reader: ByteReader): Outcome {
       return { kind: 'upload', upload: reader.u64(), chunks: reader.u32(), bytes: reader.u64() };
     case OutcomeKind.mirrored:
       return { kind: 'mirrored', turn: reader.u64() };
+    case OutcomeKind.marked:
+      return { kind: 'marked', revision: revision(reader.u64()) };
     case OutcomeKind.accessSet:
       return { kind: 'access-set', access: reader.u64() };
     case OutcomeKind.definitionChanged:

@@ -48,6 +48,9 @@ export const RejectCode = {
   activeActive: 24,
   /** A live lease of the namespace has the chosen id. */
   leaseExists: 25,
+  /** The revision is below `actualModRevision`, the oldest one of the namespace. */
+  revisionCompacted: 26,
+  futureRevision: 27,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -156,6 +159,13 @@ export interface RetainedOutcome extends Retained {
   readonly kind: 'retained';
 }
 
+/** The mark of compaction of a namespace has moved. */
+export interface MarkedOutcome {
+  readonly kind: 'marked';
+  /** The present one. */
+  readonly revision: Revision;
+}
+
 /** The access rules were replaced, and have this revision now. */
 export interface AccessSetOutcome {
   readonly kind: 'access-set';
@@ -176,6 +186,7 @@ export type Outcome =
   | RangeDeletedOutcome
   | TransactionOutcome
   | RetainedOutcome
+  | MarkedOutcome
   | { readonly kind: 'session-registered'; readonly session: number }
   | { readonly kind: 'kept-alive' }
   | { readonly kind: 'level-raised'; readonly level: number }

@@ -244,6 +244,7 @@ export class StateMachine {
       retention,
       uploads,
       access,
+      marks: this.#keyspace.marks,
       mirror,
       quotas,
       indexes,

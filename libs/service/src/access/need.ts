@@ -13,7 +13,7 @@ import type {
   RangeQuery,
   WriteRequest,
 } from '@kvstore/state-machine';
-import { common, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
+import { ALL_KEYS, common, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
 import type { KeyVerb, Service, Verb } from './permission.ts';
 
 export type Need =
@@ -68,6 +68,8 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'upload-chunk':
     case 'upload-discard':
       return [of('write', namespace, 'some')];
+    case 'mark-compacted':
+      return [of('write', namespace, ALL_KEYS)];
     case 'compact':
     case 'set-retention':
     case 'advance-revision':
@@ -119,6 +121,9 @@ export function needsOfQuery(query: Query): readonly Need[] {
       return [of('write', query.namespace, 'some')];
     // Only an entry that was read names its chunks.
     case 'chunk':
+      return NOTHING;
+    // Every refused read tells it, too.
+    case 'compaction':
       return NOTHING;
     case 'retention':
     case 'mirror':

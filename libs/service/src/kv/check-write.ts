@@ -72,6 +72,7 @@ function checkKind(request: ClientWrite): Failure | undefined {
     case 'lease-keep-alive':
     case 'lease-revoke':
     case 'compact':
+    case 'mark-compacted':
     case 'set-retention':
     case 'upload-begin':
     case 'upload-chunk':

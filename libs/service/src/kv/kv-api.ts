@@ -24,6 +24,7 @@ import type {
   DeletedOutcome,
   LeasedOutcome,
   LeaseRevokedOutcome,
+  MarkedOutcome,
   PutOutcome,
   RangeDeletedOutcome,
   RetainedOutcome,
@@ -50,6 +51,7 @@ interface Done {
   readonly 'lease-keep-alive': LeasedOutcome;
   readonly 'lease-revoke': LeaseRevokedOutcome;
   readonly compact: RetainedOutcome;
+  readonly 'mark-compacted': MarkedOutcome;
   readonly 'set-retention': RetainedOutcome;
   readonly 'upload-begin': UploadOutcome;
   readonly 'upload-chunk': UploadOutcome;
@@ -66,6 +68,7 @@ const doneKinds: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
   'lease-keep-alive': 'leased',
   'lease-revoke': 'lease-revoked',
   compact: 'retained',
+  'mark-compacted': 'marked',
   'set-retention': 'retained',
   'upload-begin': 'upload',
   'upload-chunk': 'upload',

@@ -41,8 +41,12 @@ export function rejection(outcome: Rejected): Failure {
     case RejectCode.definitionsFull:
       return failure('CONDITION_FAILED', `Nothing was changed: ${outcome.detail}.`);
     case RejectCode.leaseExists:
-      return failure('CONDITION_FAILED', `Nothing was changed: ${outcome.detail}.`, {
-        extra: { reason: 'lease-exists' },
+      return withReason('CONDITION_FAILED', 'lease-exists', outcome);
+    case RejectCode.futureRevision:
+      return withReason('INVALID_ARGUMENT', 'future-revision', outcome);
+    case RejectCode.revisionCompacted:
+      return failure('REVISION_COMPACTED', `Nothing was changed: ${outcome.detail}.`, {
+        extra: { oldest: outcome.actualModRevision },
       });
     case RejectCode.uploadNotFound:
       return failure(
@@ -84,6 +88,10 @@ export function rejection(outcome: Rejected): Failure {
     default:
       return assertNever(outcome.code);
   }
+}
+
+function withReason(code: Failure['code'], reason: string, { detail }: Rejected): Failure {
+  return failure(code, `Nothing was changed: ${detail}.`, { extra: { reason } });
 }
 
 /** Tells the present state of the key, so that the client can decide without another read. */

@@ -14,6 +14,7 @@ import type { DeleteRangeCommand } from './delete-range.ts';
 import type { LeaseGrantCommand } from './lease-grant.ts';
 import type { LeaseKeepAliveCommand } from './lease-keep-alive.ts';
 import type { LeaseRevokeCommand } from './lease-revoke.ts';
+import type { MarkCompactedCommand } from './mark-compacted.ts';
 import type { PutCommand } from './put.ts';
 import type { RaiseLevelCommand } from './raise-level.ts';
 import type { KeepAliveCommand, RegisterSessionCommand } from './session.ts';
@@ -42,6 +43,7 @@ export type WriteCommand =
   | LeaseKeepAliveCommand
   | LeaseRevokeCommand
   | CompactCommand
+  | MarkCompactedCommand
   | SetRetentionCommand
   | UploadBeginCommand
   | UploadChunkCommand

@@ -13,6 +13,7 @@ import { deleteRange } from './delete-range.ts';
 import { leaseGrant } from './lease-grant.ts';
 import { leaseKeepAlive } from './lease-keep-alive.ts';
 import { leaseRevoke } from './lease-revoke.ts';
+import { markCompacted } from './mark-compacted.ts';
 import { put } from './put.ts';
 import { putUpload } from './put-upload.ts';
 import { setAccess } from './set-access.ts';
@@ -36,6 +37,7 @@ const writes: {
   'lease-keep-alive': leaseKeepAlive,
   'lease-revoke': leaseRevoke,
   compact,
+  'mark-compacted': markCompacted,
   'set-retention': setRetention,
   'upload-begin': uploadBegin,
   'upload-chunk': uploadChunk,

@@ -43,6 +43,7 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
       return isEdge || command.change.kind === 'claim' || isLocalDefinition(command.id);
     case 'upload-discard':
     case 'compact':
+    case 'mark-compacted':
     case 'mirror-apply':
     case 'mirror-control':
       return true;

@@ -21,10 +21,12 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease'>]: number } = {
   active: ACTIVE_LEVEL,
   usage: USAGE_LEVEL,
   leases: ETCD_LEVEL,
+  compaction: ETCD_LEVEL,
 };
 
 /** The lowest feature level at which every storage can answer the query. */
 export function levelOfQuery(query: Query): number {
-  if (query.kind === 'range' && query.give === 'attributes') return ETCD_LEVEL;
+  if (query.kind === 'range' && (query.give === 'attributes' || query.heedsMark === true))
+    return ETCD_LEVEL;
   return query.kind === 'lease' ? levelOfLeaseId(query.lease) : LEVELS[query.kind];
 }

@@ -4,10 +4,17 @@
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active, 19 leases.
+ *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active, 19 leases, 20 compaction.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
-import { assertNever, ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
+import {
+  assertNever,
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+} from '@kvstore/std';
 import type { Revision } from '@kvstore/std';
 import { readStoredRules, type StoredRules, writeStoredRules } from '../access-rules.ts';
 import {
@@ -104,6 +111,12 @@ export interface RetentionQuery {
   readonly kind: 'retention';
 }
 
+/** Asks for the oldest revision of a namespace by its mark (`compaction-marks.ts`). */
+interface CompactionQuery {
+  readonly kind: 'compaction';
+  readonly namespace: string;
+}
+
 /** Asks for the access rules. */
 export interface AccessQuery {
   readonly kind: 'access';
@@ -124,6 +137,7 @@ export type Query =
   | LeaseQuery
   | LeasesQuery
   | RetentionQuery
+  | CompactionQuery
   | ChunkQuery
   | AccessQuery
   | MirrorQuery
@@ -140,6 +154,7 @@ interface Results {
   readonly leases: LeasesResult;
   readonly changes: ChangesResult;
   readonly retention: Retained;
+  readonly compaction: { readonly oldest: Revision };
   readonly chunk: ChunkResult;
   readonly access: StoredRules;
   /** `access`: revision of the access rules. */
@@ -166,6 +181,7 @@ const QueryKind = {
   index: 14,
   active: 18,
   leases: 19,
+  compaction: 20,
 } as const;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** Enough for most queries. */
@@ -179,6 +195,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
     case 'changes':
       return query.at && ((query.at.revision - 1) as Revision);
     case 'leases':
+    case 'compaction':
     case 'retention':
     case 'chunk':
     case 'access':
@@ -221,6 +238,9 @@ export function encodeQuery(query: Query): Uint8Array {
     case 'retention':
     case 'access':
     case 'mirror':
+      break;
+    case 'compaction':
+      writer.bytes8(encodeUtf8(query.namespace));
       break;
     case 'chunk':
       writeChunkQuery(writer, query);
@@ -265,6 +285,8 @@ function readQuery(reader: ByteReader): Query {
       return readChangesQuery(reader);
     case QueryKind.retention:
       return { kind: 'retention' };
+    case QueryKind.compaction:
+      return { kind: 'compaction', namespace: decodeUtf8(reader.bytes8()) };
     case QueryKind.chunk:
       return readChunkQuery(reader);
     case QueryKind.mirror:
@@ -294,7 +316,7 @@ export function runQuery(
     query.kind === 'index' ||
     query.kind === 'usage'
   ) {
-    const at = readPointOf(state, query.at);
+    const at = belowMark(source, query) ?? readPointOf(state, query.at);
     if ('kind' in at) return writeUnreadable(writer, at);
     writer.u8(QueryKind[query.kind]);
     if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
@@ -317,6 +339,8 @@ export function runQuery(
       return runLeases(source.leases, query, new Slice(isTimeUp), writer);
     case 'retention':
       return writeRetained(writer, source.retention.retained);
+    case 'compaction':
+      return void writer.u64(source.marks.oldest(query.namespace));
     case 'chunk':
       return runChunk(source.uploads, query, writer);
     case 'mirror':
@@ -330,6 +354,15 @@ export function runQuery(
     default:
       return assertNever(query);
   }
+}
+
+function belowMark({ marks }: IndexedSource, query: Query): Unreadable | undefined {
+  if (query.kind !== 'range' || query.heedsMark !== true || query.at === undefined)
+    return undefined;
+  const { namespace, at } = query;
+  return marks.isCompacted(namespace, at.revision)
+    ? { kind: 'compacted', oldest: marks.oldest(namespace) }
+    : undefined;
 }
 
 function writeUnreadable(writer: ByteWriter, why: Unreadable): void {
@@ -374,6 +407,8 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
       return readChangesResult(reader);
     case 'retention':
       return readRetained(reader);
+    case 'compaction':
+      return { oldest: reader.u64() as Revision };
     case 'chunk':
       return readChunkResult(reader);
     case 'mirror':

@@ -4,6 +4,7 @@
  *
  *   query:  u8+namespace · u16+prefix · u16+from · u16+to (empty: none) · u8 flag reverse · u8 give
  *           · u16+delimiter (empty: none) · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
+ *           · [u8 1: it heeds the mark]
  *   result: `range-result.ts`
  */
 import {
@@ -73,6 +74,8 @@ export interface RangeQuery {
   readonly at: ReadPoint | undefined;
   /** Where the page before ended. Undefined for the first one. */
   readonly resumeAt: Uint8Array | undefined;
+  /** `at` counts as compacted below the namespace's mark, too (`compaction-marks.ts`). */
+  readonly heedsMark?: boolean;
 }
 
 export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
@@ -95,10 +98,11 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
     .u32(query.bytesMax);
   writeReadPoint(writer, query.at);
   writer.bytes16(query.resumeAt ?? NONE);
+  if (query.heedsMark === true) writer.u8(1);
 }
 
 export function readRangeQuery(reader: ByteReader): RangeQuery {
-  return {
+  const query: RangeQuery = {
     kind: 'range',
     namespace: decodeUtf8(reader.bytes8()),
     prefix: reader.bytes16(),
@@ -112,6 +116,9 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
     at: readReadPoint(reader),
     resumeAt: optional(reader.bytes16()),
   };
+  if (reader.remaining === 0) return query;
+  if (reader.u8() !== 1) throw new DecodeError('unknown flags of a range');
+  return { ...query, heedsMark: true };
 }
 
 function giveOf(place: number): RangeGive {

@@ -7,6 +7,7 @@
 import { type ByteReader, type ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { AccessRules } from '../access-rules.ts';
 import type { ActiveTable } from '../active/active-table.ts';
+import type { CompactionMarks } from '../compaction-marks.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
 import type { LeaseTable } from '../lease-table.ts';
 import type { MirrorTable } from '../mirror/mirror-table.ts';
@@ -26,6 +27,7 @@ export interface Source {
   readonly uploads: UploadTable;
   readonly access: AccessRules;
   readonly active: ActiveTable;
+  readonly marks: CompactionMarks;
   readonly mirror: MirrorTable;
   readonly quotas: QuotaTable;
 }

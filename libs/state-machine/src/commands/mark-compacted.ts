@@ -1,0 +1,36 @@
+/**
+ * Moves the mark of compaction of a namespace (`compaction-marks.ts`).
+ *
+ *   u64 revision
+ */
+import { revision, type Revision } from '@kvstore/std';
+import { ETCD_LEVEL } from '../feature-level.ts';
+import { onKeyBytesMax } from './wire-fields.ts';
+import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
+
+export interface MarkCompactedCommand extends Write {
+  readonly kind: 'mark-compacted';
+  readonly idempotencyKey: undefined;
+  /** The oldest revision that can be read afterwards. */
+  readonly revision: Revision;
+}
+
+const NOTHING = new Uint8Array(0);
+
+export const markCompacted: WriteType<MarkCompactedCommand> = {
+  number: 28,
+  level: () => ETCD_LEVEL,
+  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  encode: (writer, command) => void writer.u64(command.revision),
+  decode: (reader, origin) => ({
+    kind: 'mark-compacted',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    revision: revision(reader.u64()),
+  }),
+  invalidReason: () => undefined,
+  apply: ({ marks, revision: present }, { namespace, revision: at }) =>
+    marks.mark(namespace, at) ?? { kind: 'marked', revision: present },
+};

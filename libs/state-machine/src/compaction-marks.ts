@@ -1,0 +1,72 @@
+/**
+ * For each namespace, the revision up to which a client of etcd's API has compacted it. A mark drops
+ * nothing: namespaces share their history, and retention frees the space. It only makes the reads
+ * that heed it fail as they would in etcd.
+ *
+ *   namespace → u64 revision
+ *
+ * Invariant: a mark never falls.
+ */
+import type { Revision } from '@kvstore/std';
+import { isNamespace } from './command-validity.ts';
+import { readU64, u64Bytes } from './fixed-fields.ts';
+import { compactionMarkKey } from './ordered-keys.ts';
+import type { OrderedStore } from './ordered-store.ts';
+import { type Rejected, rejected, RejectCode } from './outcome.ts';
+import type { SystemState } from './system-state.ts';
+
+export class CompactionMarks {
+  readonly #store: OrderedStore;
+  readonly #state: SystemState;
+
+  constructor(store: OrderedStore, state: SystemState) {
+    this.#store = store;
+    this.#state = state;
+  }
+
+  /** The first revision whose changes can be watched. Those of the watermark's revision are gone. */
+  oldest(namespace: string): Revision {
+    return Math.max(this.#markOf(namespace) ?? 0, this.#state.watermark + 1) as Revision;
+  }
+
+  /** The present can always be read. */
+  isCompacted(namespace: string, at: number): boolean {
+    return at < this.#state.revision && at < this.oldest(namespace);
+  }
+
+  /** Why the namespace cannot be read at this revision. Undefined if it can. */
+  refusalOfRead(namespace: string, at: number): Rejected | undefined {
+    if (at > this.#state.revision) return this.#future(at);
+    return this.isCompacted(namespace, at) ? this.#compacted(namespace) : undefined;
+  }
+
+  /** Returns why the mark does not move. */
+  mark(namespace: string, at: Revision): Rejected | undefined {
+    const { revision, watermark } = this.#state;
+    if (at > revision) return this.#future(at);
+    const isMarked = at <= (this.#markOf(namespace) ?? -1);
+    if (isMarked || (watermark > 0 && at <= watermark)) return this.#compacted(namespace);
+    this.#store.put(compactionMarkKey(namespace), u64Bytes(at));
+    return undefined;
+  }
+
+  #markOf(namespace: string): number | undefined {
+    const stored = isNamespace(namespace)
+      ? this.#store.get(compactionMarkKey(namespace))
+      : undefined;
+    return stored && readU64(stored, 0);
+  }
+
+  #future(at: number): Rejected {
+    const { revision } = this.#state;
+    const detail = `revision ${at} is above the present one, ${revision}`;
+    return rejected(RejectCode.futureRevision, revision, detail);
+  }
+
+  #compacted(namespace: string): Rejected {
+    const oldest = this.oldest(namespace);
+    const detail = `the namespace ${namespace} is compacted up to revision ${oldest}`;
+    const actual = { modRevision: oldest, version: 0 };
+    return rejected(RejectCode.revisionCompacted, this.#state.revision, detail, actual);
+  }
+}
