@@ -350,6 +350,8 @@ const onKey = {
   idempotencyKey: 'once',
 };
 const write = { namespace: 'default', principal: 'anonymous', idempotencyKey: 'once' };
+const keys = { key: bytes('a'), end: bytes('b') };
+const uploaded = { chunks: { upload: 9, count: 2, bytes: 12 }, checksum: 7 };
 const commands: readonly Encodable[] = [
   {
     kind: 'put',
@@ -482,6 +484,32 @@ const commands: readonly Encodable[] = [
     action,
   })),
   { kind: 'upload-discard', ...write, idempotencyKey: undefined, upload: 9 },
+  { kind: 'lease-grant', ...write, ttlMs: 9e12, wide: { id: -5n } },
+  { kind: 'lease-revoke', ...write, lease: -5n },
+  { kind: 'lease-keep-alive', ...write, idempotencyKey: undefined, lease: 5n },
+  { kind: 'mark-compacted', ...write, idempotencyKey: undefined, revision: revision(9) },
+  {
+    kind: 'nested-transaction',
+    ...write,
+    compares: [
+      { ...keys, target: 'version', relation: 'less', operand: -1 },
+      { ...keys, end: undefined, target: 'lease', relation: 'equal', operand: -5n },
+    ],
+    success: [
+      {
+        kind: 'branch',
+        compares: [{ ...keys, target: 'value', relation: 'greater', operand: bytes('v') }],
+        success: [{ kind: 'delete', ...keys, withPrevious: true }],
+        failure: [{ kind: 'range', ...keys, revision: 4, withValues: true }],
+      },
+    ],
+    failure: [
+      {
+        ...{ kind: 'put', key: keys.key, value: bytes(''), lease: 5n, uploaded },
+        ...{ keepsValue: false, keepsLease: false, withPrevious: true },
+      },
+    ],
+  },
   { kind: 'advance-revision', ...write, idempotencyKey: undefined, to: revision(9) },
   { kind: 'set-access', ...write, idempotencyKey: undefined, replaces: 3, document: bytes('{}') },
   ...(

@@ -10,7 +10,7 @@
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Chain, Clock, Timers } from '@kvstore/std';
-import type { StateMachine } from '@kvstore/state-machine';
+import { partsOf, type StateMachine } from '@kvstore/state-machine';
 import { type Applied, contentOf, type EntryContent } from './applier.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { SLICE_MS, TurnTime } from './turn-time.ts';
@@ -138,6 +138,11 @@ function keysOf({ batches }: EntryContent): UserKey[] {
   for (const { commands } of batches) {
     for (const command of commands) {
       if ('key' in command) keys.push(command);
+      if (command.kind === 'nested-transaction') {
+        const { compares, leaves } = partsOf(command);
+        for (const { key } of [...compares, ...leaves])
+          keys.push({ namespace: command.namespace, key });
+      }
       if (command.kind !== 'transaction') continue;
       const { namespace, compares, success, failure } = command;
       for (const { key } of [...compares, ...success, ...failure]) keys.push({ namespace, key });

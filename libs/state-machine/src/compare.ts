@@ -13,7 +13,7 @@ import {
 import { readKey } from './commands/wire-fields.ts';
 
 const TARGETS = ['version', 'create-revision', 'mod-revision', 'exists', 'value', 'lease'] as const;
-const RELATIONS = ['equal', 'not-equal', 'less', 'greater'] as const;
+export const RELATIONS = ['equal', 'not-equal', 'less', 'greater'] as const;
 export type Relation = (typeof RELATIONS)[number];
 
 export type Compare = { readonly key: Uint8Array; readonly relation: Relation } & (
@@ -76,7 +76,7 @@ function numberOf(
   }
 }
 
-function fits(relation: Relation, difference: number): boolean {
+export function fits(relation: Relation, difference: number): boolean {
   switch (relation) {
     case 'equal':
       return difference === 0;

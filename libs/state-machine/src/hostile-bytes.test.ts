@@ -77,6 +77,15 @@ const outcomes: readonly BatchOutcome[] = [
       },
       { kind: 'level-raised', level: 2 },
       { kind: 'leased', lease: 5, ttlMs: 10_000, expiresAt: time },
+      { kind: 'leased', lease: 5, ttlMs: 10_000, expiresAt: time, wide: { id: -5n, revision } },
+      { kind: 'marked', revision },
+      {
+        kind: 'nested',
+        before: { revision, logTime: time },
+        revision,
+        branches: [true, false],
+        deleted: [0, 3],
+      },
       { kind: 'lease-revoked', revision, deleted: 2 },
       { kind: 'range-deleted', revision, deleted: 3, before: revision, next: encodeUtf8('k') },
       {
@@ -174,6 +183,7 @@ const records: readonly StoredRecord[] = [
     value: encodeUtf8('value'),
     contentEncoding: 'gzip',
     lease: 12,
+    leaseAlias: -(2n ** 63n),
     checksum: 0xffff_ffff,
   },
   {
@@ -238,7 +248,7 @@ hostileBytes('expiry key', {
 });
 
 hostileBytes('lease', {
-  samples: [undefined, 'alice'].map((owner) =>
+  samples: [{ owner: undefined }, { owner: 'alice' }, { owner: 'alice', wideId: -4n }].map((more) =>
     encodeLease({
       id: 4,
       namespace: 'default',
@@ -246,7 +256,7 @@ hostileBytes('lease', {
       expiresAt: time,
       indexedAt: time,
       keys: 2,
-      owner,
+      ...more,
     }),
   ),
   decode: (bytes) => decodeLease(4, bytes),

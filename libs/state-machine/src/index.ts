@@ -79,6 +79,17 @@ export { holdName, isHoldName, isLocalDefinition } from './mirror/local-definiti
 export type { MirrorAction, Promotion } from './mirror/mirror-control.ts';
 export { MIRROR_CLAIM_MS, MIRROR_ROLES, MIRRORS_LEVEL } from './mirror/mirror-table.ts';
 export type { MirrorState } from './mirror/mirror-table.ts';
+export { NestedLimits, partsOf } from './nested/branch.ts';
+export type {
+  Branch,
+  Leaf,
+  NestedOperation,
+  NestedPut,
+  Span,
+  SpanCompare,
+} from './nested/branch.ts';
+export { invalidBranch } from './nested/nested-transaction.ts';
+export { spanCompareHolds } from './nested/span-compare.ts';
 export { KEY_RULES } from './ordered-keys.ts';
 export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PlacedPair } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
@@ -92,6 +103,7 @@ export type {
   LeasedOutcome,
   LeaseRevokedOutcome,
   MarkedOutcome,
+  NestedOutcome,
   OperationResult,
   Outcome,
   PutOutcome,
@@ -151,6 +163,8 @@ export { hasNoRevision, STATE_START, StateSum } from './state-sum.ts';
 export type { SumLimits, SumPoint } from './state-sum.ts';
 export { decodeRecord, encodeValueRecord } from './stored-record.ts';
 export { CHUNK_BYTES_MAX } from './upload-table.ts';
+export { JOINED_BYTES_MAX, UPLOADED_BYTES } from './uploaded-values.ts';
+export type { Uploaded } from './uploaded-values.ts';
 export type { StagedTotals } from './upload-table.ts';
 export type {
   Chunks,

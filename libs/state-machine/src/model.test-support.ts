@@ -272,7 +272,7 @@ export class Model {
       this.leases.set(id, { namespace, ttlMs, expiresAt });
       return { kind: 'leased', lease: id, ttlMs, expiresAt };
     }
-    const { lease: id } = command;
+    const id = Number(command.lease);
     const lease = this.leases.get(id);
     if (lease?.namespace !== command.namespace) return this.noLease();
     if (command.kind === 'lease-revoke') {

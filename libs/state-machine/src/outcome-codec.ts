@@ -20,6 +20,7 @@
  *       got               u64 mod revision
  *       got, with record  u64 mod revision · u32+stored record
  *       added             integer · as put
+ *     nested              u64 revision before · u64 log time · u64 revision · u16 branches × u8 · u16 deletes × u32 keys
  *     retained            u64 revision · oldest · its log time · age ms · revisions (0: any number)
  *     upload              u64 upload · u32 chunks · u64 bytes
  *     access-set          u64 revision of the access rules
@@ -41,6 +42,7 @@ import { readInteger, writeInteger } from './commands/wire-fields.ts';
 import {
   type BatchOutcome,
   type LeasedOutcome,
+  type NestedOutcome,
   type OperationResult,
   type Outcome,
   RejectCode,
@@ -69,6 +71,7 @@ const OutcomeKind = {
   mirrored: 15,
   leasedWide: 16,
   marked: 17,
+  nested: 18,
 } as const;
 const NOTHING = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
@@ -114,6 +117,9 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
     case 'transaction':
       writeTransaction(writer.u8(OutcomeKind.transaction), outcome);
       return;
+    case 'nested':
+      writeNested(writer.u8(OutcomeKind.nested), outcome);
+      return;
     case 'leased':
       writeLeased(writer, outcome);
       return;
@@ -150,6 +156,14 @@ function writeWritten(writer: ByteWriter, written: Written): void {
     .u64(written.createdAt)
     .u64(written.updatedAt)
     .u64(written.expiresAt ?? 0);
+}
+
+function writeNested(writer: ByteWriter, outcome: NestedOutcome): void {
+  const { before, branches, deleted } = outcome;
+  writer.u64(before.revision).u64(before.logTime).u64(outcome.revision).u16(branches.length);
+  for (const succeeded of branches) writer.u8(succeeded ? 1 : 0);
+  writer.u16(deleted.length);
+  for (const keys of deleted) writer.u32(keys);
 }
 
 function writeLeased(writer: ByteWriter, { lease, ttlMs, expiresAt, wide }: LeasedOutcome): void {
@@ -257,6 +271,8 @@ function decodeOutcome(reader: ByteReader): Outcome {
       return readRangeDeleted(reader);
     case OutcomeKind.transaction:
       return readTransaction(reader);
+    case OutcomeKind.nested:
+      return readNested(reader);
     case OutcomeKind.leased:
       return readLeased(reader);
     case OutcomeKind.leasedWide:
@@ -302,6 +318,16 @@ function readWritten(reader: ByteReader): Extract<OperationResult, { kind: 'put'
     createdAt,
     updatedAt,
     expiresAt: expiresAt === 0 ? undefined : logTimeMs(expiresAt),
+  };
+}
+
+function readNested(reader: ByteReader): NestedOutcome {
+  return {
+    kind: 'nested',
+    before: { revision: revision(reader.u64()), logTime: logTimeMs(reader.u64()) },
+    revision: revision(reader.u64()),
+    branches: reader.list(reader.u16(), () => reader.flag()),
+    deleted: reader.list(reader.u16(), () => reader.u32()),
   };
 }
 

@@ -51,6 +51,10 @@ export const RejectCode = {
   /** The revision is below `actualModRevision`, the oldest one of the namespace. */
   revisionCompacted: 26,
   futureRevision: 27,
+  /** A nested transaction would change a key twice. */
+  duplicateKey: 28,
+  /** The ranges of a nested transaction are too large. */
+  tooManyKeys: 29,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -96,6 +100,18 @@ export interface TransactionOutcome {
   readonly failed: readonly FailedCompare[];
   /** Results of the operations that were carried out, in order. */
   readonly results: readonly OperationResult[];
+}
+
+export interface NestedOutcome {
+  readonly kind: 'nested';
+  /** The state that its comparisons saw. History keeps it for at least two minutes. */
+  readonly before: { readonly revision: Revision; readonly logTime: LogTimeMs };
+  /** Revision of all its changes. If it changed nothing, that of `before`. */
+  readonly revision: Revision;
+  /** Whether the comparisons held: of the transaction, then of each branch in the order in which it was entered. */
+  readonly branches: readonly boolean[];
+  /** For each delete that ran, the number of its keys that no earlier one has. */
+  readonly deleted: readonly number[];
 }
 
 export interface FailedCompare {
@@ -185,6 +201,7 @@ export type Outcome =
   | DeletedOutcome
   | RangeDeletedOutcome
   | TransactionOutcome
+  | NestedOutcome
   | RetainedOutcome
   | MarkedOutcome
   | { readonly kind: 'session-registered'; readonly session: number }

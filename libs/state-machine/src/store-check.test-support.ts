@@ -12,10 +12,12 @@ import {
   decodeIdentity,
   identityOf,
   LEASE_COUNT_KEY,
+  leaseAliasKey,
   memberOf,
   newestVersionKeyOf,
   RESERVED,
   setRevision,
+  System,
 } from './ordered-keys.ts';
 import type { KeyValue } from './ordered-store.ts';
 import { decodeRecord, type StoredRecord } from './stored-record.ts';
@@ -121,19 +123,23 @@ function checkLeases(store: MemoryStore, leased: ReadonlyMap<number, readonly st
   const places: string[] = [];
   const listed: string[] = [];
   const indexed: string[] = [];
+  const [chosen, aliases]: [string[], string[]] = [[], []];
   for (const { key, value } of store.pairs().filter((pair) => pair.key[0] === 0)) {
     const id = ![6, 7, 8].includes(key[1] ?? 0) || key.length < 10 ? 0 : readU64(key, 2);
     if (key[1] === 6 && key.length === 10) {
-      const { keys, indexedAt } = decodeLease(id, value);
+      const { keys, indexedAt, namespace, wideId = BigInt(id) } = decodeLease(id, value);
+      if (wideId !== BigInt(id)) chosen.push(`${hex(leaseAliasKey(namespace, wideId))} ${id}`);
       assert(keys === (leased.get(id)?.length ?? 0), 'keys of a lease are miscounted');
       places.push(`${indexedAt} ${id}`);
     }
     if (key[1] === 7) listed.push(`${id} ${hex(memberOf(key))}`);
+    if (key[1] === System.leaseAlias) aliases.push(`${hex(key)} ${readU64(value, 0)}`);
     if (key[1] === 8) indexed.push(`${id} ${readU64(decodeExpiryKey(key).id, 0)}`);
   }
   const named = [...leased].flatMap(([id, keys]) => keys.map((key) => `${id} ${key}`));
   assert(named.toSorted().join() === listed.toSorted().join(), 'a lease lists other keys');
   assert(places.toSorted().join() === indexed.toSorted().join(), 'the index has other leases');
+  assert(chosen.toSorted().join() === aliases.join(), 'leases have other aliases');
   const count = store.get(LEASE_COUNT_KEY);
   assert(places.length === (count === undefined ? 0 : readU64(count, 0)), 'leases are miscounted');
 }

@@ -32,6 +32,7 @@ import {
   type IndexResult,
   type LeaseResult,
   type NamespacesResult,
+  partsOf,
   type Query,
   RejectCode,
   type ResultOf,
@@ -435,6 +436,11 @@ function valueBytesOf(request: WriteRequest): number {
       return request.bytes.length;
     case 'transaction':
       return [...request.success, ...request.failure].reduce(
+        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
+        0,
+      );
+    case 'nested-transaction':
+      return partsOf(request).leaves.reduce(
         (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
         0,
       );

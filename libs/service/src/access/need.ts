@@ -5,13 +5,16 @@
  */
 import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
 import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
-import type {
-  IndexQuery,
-  IndexResult,
-  Operation,
-  Query,
-  RangeQuery,
-  WriteRequest,
+import {
+  type Branch,
+  type IndexQuery,
+  type IndexResult,
+  type Operation,
+  partsOf,
+  type Query,
+  type RangeQuery,
+  type Span,
+  type WriteRequest,
 } from '@kvstore/state-machine';
 import { ALL_KEYS, common, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
 import type { KeyVerb, Service, Verb } from './permission.ts';
@@ -59,6 +62,8 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
         ...request.compares.map(({ key }) => of('read', namespace, onlyKey(key))),
         ...[...request.success, ...request.failure].flatMap((each) => ofOperation(namespace, each)),
       ];
+    case 'nested-transaction':
+      return ofNested(namespace, request);
     // It depends on the lease (`lease-access.ts`): an owner needs no permission.
     case 'lease-revoke':
       return NOTHING;
@@ -95,6 +100,34 @@ function ofOperation(namespace: string, { kind, key }: Operation): readonly Need
     case 'add':
       return [of('write', namespace, keys), of('read', namespace, keys)];
   }
+}
+
+/** Of all branches, because only apply knows which ones are taken. */
+function ofNested(namespace: string, root: Branch): readonly Need[] {
+  const { compares, leaves } = partsOf(root);
+  const needs = compares.flatMap((span) => ofSpan(namespace, span, ['read']));
+  for (const leaf of leaves) {
+    if (leaf.kind === 'range') {
+      needs.push(...ofSpan(namespace, leaf, leaf.withValues ? ['list', 'read'] : ['list']));
+    } else {
+      const span = leaf.kind === 'put' ? { key: leaf.key, end: undefined } : leaf;
+      needs.push(
+        ...ofSpan(namespace, span, leaf.withPrevious ? ['write', 'list', 'read'] : ['write']),
+      );
+    }
+  }
+  return needs;
+}
+
+/** As for a get, one key need not be listed to be read. */
+function ofSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]): Need[] {
+  if (end === undefined) {
+    const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
+    return needed.map((verb) => of(verb, namespace, onlyKey(key)));
+  }
+  // A range without keys shows and changes nothing.
+  const keys = common(ALL_KEYS, { from: key, to: end.length === 0 ? undefined : end }) ?? 'some';
+  return verbs.map((verb) => of(verb, namespace, keys));
 }
 
 export function needsOfQuery(query: Query): readonly Need[] {

@@ -64,6 +64,11 @@ export class KeySampler {
       for (const { kind, key } of request.success) {
         if (--this.#gap === 0) this.#sample(namespace, key, kind === 'get' ? 'reads' : 'writes');
       }
+    } else if (request.kind === 'nested-transaction') {
+      for (const each of request.success) {
+        if (each.kind !== 'put' && (each.kind !== 'delete' || each.end !== undefined)) continue;
+        if (--this.#gap === 0) this.#sample(namespace, each.key, 'writes');
+      }
     } else if ('key' in request && request.kind !== 'upload-begin' && --this.#gap === 0) {
       this.#sample(namespace, request.key, 'writes');
     }

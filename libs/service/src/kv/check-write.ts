@@ -15,7 +15,9 @@ import {
   type Content,
   earlierWrites,
   encodeCommand,
+  invalidBranch,
   type Operation,
+  partsOf,
   type TransactionCommand,
   type WriteRequest,
 } from '@kvstore/state-machine';
@@ -43,6 +45,11 @@ export type ClientWrite = Exclude<
   }
 >;
 
+export type TransactionRequest = Extract<
+  WriteRequest,
+  { readonly kind: 'transaction' | 'nested-transaction' }
+>;
+
 export function checkWrite(request: ClientWrite): Failure | undefined {
   return (
     checkNamespace(request.namespace) ??
@@ -63,6 +70,8 @@ function checkKind(request: ClientWrite): Failure | undefined {
       return checkTtl(request.ttlMs);
     case 'transaction':
       return checkTransaction(request);
+    case 'nested-transaction':
+      return checkNested(request);
     case 'delete-range':
       return checkBound(request.from) ?? checkBound(request.to);
     case 'lease-grant':
@@ -108,7 +117,7 @@ function checkEnd({ lease, ttlMs }: Content): Failure | undefined {
 function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure | undefined {
   const { compares, success, failure: otherwise } = request;
   const operations = success.length + otherwise.length;
-  const { transactionOperationsMax: max, transactionBytesMax: bytesMax } = Limits;
+  const { transactionOperationsMax: max } = Limits;
   if (Math.max(operations, compares.length) > max) {
     const what = operations > max ? `${operations} operations` : `${compares.length} comparisons`;
     return failure('INVALID_ARGUMENT', `The transaction has ${what}, the limit is ${max}.`);
@@ -117,14 +126,36 @@ function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure 
     const refusal = checkKey(key);
     if (refusal !== undefined) return refusal;
   }
-  const refusal = checkOperations(success) ?? checkOperations(otherwise);
-  if (refusal !== undefined || commandBytesMax(request) <= bytesMax) return refusal;
-  const writer = new ByteWriter(bytesMax);
-  encodeCommand(writer, request);
-  const { length } = writer;
+  return checkOperations(success) ?? checkOperations(otherwise) ?? checkSize(request);
+}
+
+/** Its keys need not be UTF-8. */
+function checkNested(
+  request: Extract<TransactionRequest, { kind: 'nested-transaction' }>,
+): Failure | undefined {
+  const reason = invalidBranch(request);
+  if (reason !== undefined)
+    return failure('INVALID_ARGUMENT', `The request is invalid: ${reason}.`);
+  for (const leaf of partsOf(request).leaves) {
+    if (leaf.kind === 'put' && leaf.value.length > Limits.inlineBytesMax)
+      return checkValue(leaf.value);
+  }
+  return checkSize(request);
+}
+
+function checkSize(request: TransactionRequest): Failure | undefined {
+  const { transactionBytesMax: bytesMax } = Limits;
+  if (commandBytesMax(request) <= bytesMax) return undefined;
+  const length = storedBytesOf(request);
   if (length <= bytesMax) return undefined;
-  const detail = `The transaction has ${length} bytes as it is stored, the limit is ${bytesMax}.`;
+  const detail = `The transaction has ${length} bytes as it is stored, without its large values. The limit is ${bytesMax}.`;
   return failure('VALUE_TOO_LARGE', detail);
+}
+
+export function storedBytesOf(request: TransactionRequest): number {
+  const writer = new ByteWriter(4_096);
+  encodeCommand(writer, request);
+  return writer.length;
 }
 
 function checkOperations(operations: readonly Operation[]): Failure | undefined {

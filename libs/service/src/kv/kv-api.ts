@@ -25,6 +25,7 @@ import type {
   LeasedOutcome,
   LeaseRevokedOutcome,
   MarkedOutcome,
+  NestedOutcome,
   PutOutcome,
   RangeDeletedOutcome,
   RetainedOutcome,
@@ -35,7 +36,7 @@ import { assert, type Revision } from '@kvstore/std';
 import type { PutAttributes, Steps } from '../values/upload.ts';
 import type { IncomingValue, OutgoingValue, WholeResult } from '../values/value-parts.ts';
 import { Values } from '../values/values.ts';
-import { checkWrite, type ClientWrite } from './check-write.ts';
+import { checkWrite, type ClientWrite, type TransactionRequest } from './check-write.ts';
 import { keyChange } from './key-change.ts';
 import { checkKey, checkNamespace, checkTimeout } from './kv-input.ts';
 import { keyNotFound, rejection } from './rejection.ts';
@@ -47,6 +48,7 @@ interface Done {
   readonly delete: DeletedOutcome;
   readonly 'delete-range': RangeDeletedOutcome;
   readonly transaction: TransactionOutcome;
+  readonly 'nested-transaction': NestedOutcome;
   readonly 'lease-grant': LeasedOutcome;
   readonly 'lease-keep-alive': LeasedOutcome;
   readonly 'lease-revoke': LeaseRevokedOutcome;
@@ -64,6 +66,7 @@ const doneKinds: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
   delete: 'deleted',
   'delete-range': 'range-deleted',
   transaction: 'transaction',
+  'nested-transaction': 'nested',
   'lease-grant': 'leased',
   'lease-keep-alive': 'leased',
   'lease-revoke': 'lease-revoked',
@@ -111,6 +114,14 @@ export class KvApi {
     if (outcome.kind === 'rejected') return rejection(outcome);
     assert(outcome.kind === doneKinds[request.kind], 'a write with the outcome of another kind');
     return outcome as Done[Request['kind']];
+  }
+
+  /** As `write`, but each value may have up to 16 MiB. The largest ones are uploaded until the command fits. */
+  transact<Request extends TransactionRequest>(
+    request: Request,
+    timeoutMs: number,
+  ): Promise<Done[Request['kind']] | Failure> {
+    return this.write(request, timeoutMs);
   }
 
   /** The value may have up to 16 MiB. A large one is written in chunks. */

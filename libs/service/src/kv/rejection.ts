@@ -44,6 +44,10 @@ export function rejection(outcome: Rejected): Failure {
       return withReason('CONDITION_FAILED', 'lease-exists', outcome);
     case RejectCode.futureRevision:
       return withReason('INVALID_ARGUMENT', 'future-revision', outcome);
+    case RejectCode.duplicateKey:
+      return withReason('INVALID_ARGUMENT', 'duplicate-key', outcome);
+    case RejectCode.tooManyKeys:
+      return withReason('INVALID_ARGUMENT', 'too-many-keys', outcome);
     case RejectCode.revisionCompacted:
       return failure('REVISION_COMPACTED', `Nothing was changed: ${outcome.detail}.`, {
         extra: { oldest: outcome.actualModRevision },

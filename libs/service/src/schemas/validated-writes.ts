@@ -10,10 +10,11 @@
 import { Definitions, type KvClient, type WriteResult } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import {
+  type Content,
   type FoundDefinition,
   namesSchemas,
   NO_SCHEMAS,
-  type Operation,
+  partsOf,
   SCHEMA_KIND,
   schemaDigest,
   type WriteRequest,
@@ -38,9 +39,10 @@ interface Known {
 }
 
 /** What stores a value. */
-type Storing =
-  | Extract<Operation, { readonly kind: 'put' | 'add' }>
-  | { readonly kind: 'upload-begin' | 'put-upload'; readonly key: Uint8Array };
+type Storing = { readonly key: Uint8Array } & (
+  | ({ readonly kind: 'put' } & Pick<Content, 'value' | 'contentEncoding'>)
+  | { readonly kind: 'add' | 'upload-begin' | 'put-upload' }
+);
 
 type Finding = Violation | Failure | undefined;
 type Judged = { readonly digest: number; readonly finding: Finding };
@@ -213,6 +215,11 @@ function storingOf(request: WriteRequest): readonly Storing[] {
   if (request.kind === 'transaction') {
     const operations = [...request.success, ...request.failure];
     return operations.filter((each) => each.kind === 'put' || each.kind === 'add');
+  }
+  if (request.kind === 'nested-transaction') {
+    return partsOf(request).leaves.flatMap((each) =>
+      each.kind === 'put' && !each.keepsValue ? each : [],
+    );
   }
   const { kind } = request;
   return kind === 'put' || kind === 'put-upload' || kind === 'upload-begin' ? [request] : [];

@@ -6,6 +6,7 @@
 import type { ActiveActiveCommand } from '../active/active-active.ts';
 import type { MirrorApplyCommand } from '../mirror/mirror-apply.ts';
 import type { MirrorControlCommand } from '../mirror/mirror-control.ts';
+import type { NestedTransactionCommand } from '../nested/nested-transaction.ts';
 import type { AdvanceRevisionCommand } from './advance-revision.ts';
 import type { ChangeDefinitionCommand } from './change-definition.ts';
 import type { CompactCommand } from './compact.ts';
@@ -39,6 +40,7 @@ export type WriteCommand =
   | SetTtlCommand
   | DeleteRangeCommand
   | TransactionCommand
+  | NestedTransactionCommand
   | LeaseGrantCommand
   | LeaseKeepAliveCommand
   | LeaseRevokeCommand

@@ -4,6 +4,7 @@ import { activeActive } from '../active/active-active.ts';
 import { invalidWrite } from '../command-validity.ts';
 import { mirrorApply } from '../mirror/mirror-apply.ts';
 import { mirrorControl } from '../mirror/mirror-control.ts';
+import { nestedTransaction } from '../nested/nested-transaction.ts';
 import { advanceRevision } from './advance-revision.ts';
 import { changeDefinition } from './change-definition.ts';
 import type { WriteCommand } from './command.ts';
@@ -33,6 +34,7 @@ const writes: {
   'set-ttl': setTtl,
   'delete-range': deleteRange,
   transaction,
+  'nested-transaction': nestedTransaction,
   'lease-grant': leaseGrant,
   'lease-keep-alive': leaseKeepAlive,
   'lease-revoke': leaseRevoke,

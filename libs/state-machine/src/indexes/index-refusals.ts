@@ -28,16 +28,18 @@ export function putRefusedByIndex(
 
 /**
  * For writes of one namespace that share a revision. Only their result counts, so two keys can swap
- * their terms. Undefined among them: an operation that writes nothing.
+ * their terms. Undefined among them: an operation that writes nothing. `namesPlaces`: they
+ * are the operations of a request, in order.
  */
 export function refusedByIndex(
   keyspace: Keyspace,
   writes: readonly (IndexedWrite | undefined)[],
+  namesPlaces = writes.length > 1,
 ): Rejected | undefined {
   const claims = new Set<string>();
   for (const [place, write] of writes.entries()) {
     if (write?.content === undefined) continue;
-    const where = writes.length > 1 ? `operation ${place}: ` : '';
+    const where = namesPlaces ? `operation ${place}: ` : '';
     for (const indexed of write.at.indexed ?? []) {
       const { index } = indexed;
       const row = nextRow(indexed, write.content);

@@ -22,6 +22,7 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
     case 'set-ttl':
     case 'delete-range':
     case 'transaction':
+    case 'nested-transaction':
     case 'lease-grant':
     case 'lease-keep-alive':
     case 'lease-revoke':

@@ -29,6 +29,10 @@ hostileBytes('query', {
     encodeQuery({ kind: 'chunk', upload: 9, n: 3 }),
     encodeQuery({ kind: 'namespaces', at: undefined, resumeAt: undefined }),
     encodeQuery(lease(9)),
+    encodeQuery({ ...lease(9), lease: -9n, withoutKeys: true }),
+    encodeQuery({ kind: 'leases', namespace: 'a', from: 9 }),
+    encodeQuery({ kind: 'compaction', namespace: 'a' }),
+    encodeQuery(range({ give: 'attributes', at, heedsMark: true })),
     encodeQuery({ kind: 'active', namespace: 'a', after: { stamp: 3, key } }),
     encodeQuery(indexQuery('a', { equal: ['b'], from: '', to: 'c', at, resumeAt: key })),
     encodeQuery({ ...usage, at, resumeAt: key }),
@@ -51,6 +55,7 @@ function results(...queries: readonly Query[]): Uint8Array[] {
 hostileBytes('range result', {
   samples: results(
     range({ prefix: key }),
+    range({ prefix: key, give: 'attributes' }),
     range({ delimiter: encodeUtf8('/'), give: 'keys', limit: 2 }),
     range({ at: { ...at, revision: 99 as Revision } }),
   ),
@@ -101,6 +106,13 @@ leased.run([put('a', '', { lease: id }), put('b', '', { lease: id })]);
 hostileBytes('lease result', {
   samples: [lease(id), lease(1)].map((query) => leased.machine.query(query, () => false)),
   decode: (bytes) => decodeResult('lease', bytes),
+  corpus,
+});
+
+leased.run([{ kind: 'lease-grant', ...write, ttlMs: 5_000, wide: { id: -9n } }]);
+hostileBytes('leases result', {
+  samples: [leased.machine.query({ kind: 'leases', namespace: 'default', from: 0 }, () => false)],
+  decode: (bytes) => decodeResult('leases', bytes),
   corpus,
 });
 

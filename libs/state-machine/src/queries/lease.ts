@@ -2,7 +2,7 @@
  * A lease and its keys.
  *
  *   query:  u8+namespace · u64 lease · u16+from
- *           with a wide id: lease is 0, and then: i64 wide id · u8 without keys
+ *           with a wide id: u8+namespace · i64 id · u8 without keys · u16+from
  *   result: u8 exists · then: u64 ttl ms · u64 ends at · keys in all and owner (`writeKeysAndOwner`)
  *           · u32 keys × u16+key · u16+next (empty: that was all)
  */
@@ -56,21 +56,18 @@ const NONE: Uint8Array = new Uint8Array(0);
 
 export function writeLeaseQuery(writer: ByteWriter, query: LeaseQuery): void {
   const { namespace, lease, from, withoutKeys } = query;
-  const isWide = typeof lease === 'bigint';
   writer.bytes8(encodeUtf8(namespace));
-  writer.u64(isWide ? 0 : lease).bytes16(from);
-  if (isWide) writeWideId(writer, lease).u8(withoutKeys === true ? 1 : 0);
+  if (typeof lease === 'number') writer.u64(lease);
+  else writeWideId(writer, lease).u8(withoutKeys === true ? 1 : 0);
+  writer.bytes16(from);
 }
 
-export function readLeaseQuery(reader: ByteReader): LeaseQuery {
-  const query: LeaseQuery = {
-    kind: 'lease',
-    namespace: decodeUtf8(reader.bytes8()),
-    lease: reader.u64(),
-    from: reader.bytes16(),
-  };
-  if (query.lease !== 0 || reader.remaining === 0) return query;
-  return { ...query, lease: readWideId(reader), withoutKeys: reader.flag() };
+export function readLeaseQuery(reader: ByteReader, isWide: boolean): LeaseQuery {
+  const namespace = decodeUtf8(reader.bytes8());
+  const asked = isWide
+    ? { lease: readWideId(reader), withoutKeys: reader.flag() }
+    : { lease: reader.u64() };
+  return { kind: 'lease', namespace, ...asked, from: reader.bytes16() };
 }
 
 export function readLeaseResult(reader: ByteReader): LeaseResult {

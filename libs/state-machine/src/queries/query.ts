@@ -4,7 +4,8 @@
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
- *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active, 19 leases, 20 compaction.
+ *   11 definitions, 12 mirror, 14 index, 17 usage, 18 active, 19 leases, 20 compaction,
+ *   21 lease by its wide id, whose result is of kind 7.
  *   result: u8 kind · fields of that kind   4 · u64 oldest (compacted)   5 (future)
  */
 import {
@@ -183,6 +184,7 @@ const QueryKind = {
   leases: 19,
   compaction: 20,
 } as const;
+const WIDE_LEASE = 21;
 const UnreadableKind = { compacted: 4, future: 5 } as const;
 /** Enough for most queries. */
 const QUERY_BYTES = 192;
@@ -209,7 +211,8 @@ export function revisionNeededBy(query: Query): Revision | undefined {
 }
 
 export function encodeQuery(query: Query): Uint8Array {
-  const writer = ByteWriter.pooled(QUERY_BYTES).u8(QueryKind[query.kind]);
+  const isWide = query.kind === 'lease' && typeof query.lease === 'bigint';
+  const writer = ByteWriter.pooled(QUERY_BYTES).u8(isWide ? WIDE_LEASE : QueryKind[query.kind]);
   switch (query.kind) {
     case 'range':
       writeRangeQuery(writer, query);
@@ -278,7 +281,9 @@ function readQuery(reader: ByteReader): Query {
     case QueryKind.usage:
       return readUsageQuery(reader);
     case QueryKind.lease:
-      return readLeaseQuery(reader);
+      return readLeaseQuery(reader, false);
+    case WIDE_LEASE:
+      return readLeaseQuery(reader, true);
     case QueryKind.leases:
       return readLeasesQuery(reader);
     case QueryKind.changes:

@@ -2,9 +2,9 @@
  * The keys of a range in one namespace, as they were at one point. Results come in pages, ascending
  * or descending.
  *
- *   query:  u8+namespace · u16+prefix · u16+from · u16+to (empty: none) · u8 flag reverse · u8 give
+ *   query:  u8+namespace · u16+prefix · u16+from · u16+to (empty: none) · u8 flag reverse · u8 give,
+ *           plus 128 if it heeds the mark
  *           · u16+delimiter (empty: none) · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
- *           · [u8 1: it heeds the mark]
  *   result: `range-result.ts`
  */
 import {
@@ -83,6 +83,7 @@ export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
 const GIVES: readonly RangeGive[] = ['entries', 'keys', 'count', 'attributes'];
 /** What an item adds besides its key and record. */
 const ITEM_BYTES = 19;
+const HEEDS_MARK = 0x80;
 const NONE = new Uint8Array(0);
 
 export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
@@ -92,16 +93,16 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
     .bytes16(query.from)
     .bytes16(query.to ?? NONE)
     .u8(query.reverse ? 1 : 0)
-    .u8(GIVES.indexOf(query.give))
+    .u8(GIVES.indexOf(query.give) | (query.heedsMark === true ? HEEDS_MARK : 0))
     .bytes16(query.delimiter ?? NONE)
     .u32(query.limit)
     .u32(query.bytesMax);
   writeReadPoint(writer, query.at);
   writer.bytes16(query.resumeAt ?? NONE);
-  if (query.heedsMark === true) writer.u8(1);
 }
 
 export function readRangeQuery(reader: ByteReader): RangeQuery {
+  let give = 0;
   const query: RangeQuery = {
     kind: 'range',
     namespace: decodeUtf8(reader.bytes8()),
@@ -109,16 +110,14 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
     from: reader.bytes16(),
     to: optional(reader.bytes16()),
     reverse: reader.flag(),
-    give: giveOf(reader.u8()),
+    give: giveOf((give = reader.u8()) & ~HEEDS_MARK),
     delimiter: optional(reader.bytes16()),
     limit: reader.u32(),
     bytesMax: reader.u32(),
     at: readReadPoint(reader),
     resumeAt: optional(reader.bytes16()),
   };
-  if (reader.remaining === 0) return query;
-  if (reader.u8() !== 1) throw new DecodeError('unknown flags of a range');
-  return { ...query, heedsMark: true };
+  return (give & HEEDS_MARK) === 0 ? query : { ...query, heedsMark: true };
 }
 
 function giveOf(place: number): RangeGive {

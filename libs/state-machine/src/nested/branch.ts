@@ -1,0 +1,102 @@
+/** The parts of a nested transaction, and their limits. */
+import type { Relation } from '../compare.ts';
+import type { Uploaded } from '../uploaded-values.ts';
+
+export const NestedLimits = {
+  /** Of all lists together; of comparisons as many again. */
+  operationsMax: 4_096,
+  depthMax: 128,
+  /** One more than a key has: a longer bound means the same when it is cut to this. */
+  boundBytesMax: 1_025,
+  deletedKeysMax: 100_000,
+  /** Keys that the ranges of comparisons and deletes may pass, with those that history still has. */
+  looksMax: 500_000,
+} as const;
+
+/** One key, or a range of keys. */
+export interface Span {
+  readonly key: Uint8Array;
+  /** Undefined: only `key`. Empty: all keys from `key` on. Otherwise it is excluded, and the range may be empty. */
+  readonly end: Uint8Array | undefined;
+}
+
+/** It must hold for every key of the span. A span without keys counts as one missing key. */
+export type SpanCompare = Span & { readonly relation: Relation } & (
+    | {
+        readonly target: 'version' | 'create-revision' | 'mod-revision';
+        /** It may be negative. */
+        readonly operand: number;
+      }
+    | { readonly target: 'lease'; readonly operand: bigint }
+    | { readonly target: 'value'; readonly operand: Uint8Array }
+  );
+
+export interface NestedPut {
+  readonly kind: 'put';
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  /** A wide id (`wide-ids.ts`). 0n: none. */
+  readonly lease: bigint;
+  /** The key must exist, and keeps its value with all attributes. */
+  readonly keepsValue: boolean;
+  /** The key must exist, and keeps its lease or time to live. */
+  readonly keepsLease: boolean;
+  /** Here and below: the gateway will read what was there. Only permissions depend on it. */
+  readonly withPrevious: boolean;
+  readonly uploaded?: Uploaded;
+}
+
+export interface NestedDelete extends Span {
+  readonly kind: 'delete';
+  readonly withPrevious: boolean;
+}
+
+/** The gateway reads it afterwards. Apply only checks that its revision can be read. */
+export interface NestedRange extends Span {
+  readonly kind: 'range';
+  /** 0: the present. */
+  readonly revision: number;
+  readonly withValues: boolean;
+}
+
+export type Leaf = NestedPut | NestedDelete | NestedRange;
+export type NestedOperation = Leaf | ({ readonly kind: 'branch' } & Branch);
+
+export interface Branch {
+  /** If all of them hold, `success` is carried out, otherwise `failure`. */
+  readonly compares: readonly SpanCompare[];
+  readonly success: readonly NestedOperation[];
+  readonly failure: readonly NestedOperation[];
+}
+
+/** All that a transaction has, whichever branches are taken, in the order of its encoding. */
+export interface Parts {
+  readonly compares: readonly SpanCompare[];
+  readonly leaves: readonly Leaf[];
+  /** Without the root. */
+  readonly branches: number;
+  readonly depth: number;
+}
+
+export function partsOf(root: Branch): Parts {
+  const parts = { compares: [] as SpanCompare[], leaves: [] as Leaf[], branches: -1, depth: 0 };
+  const visit = ({ compares, success, failure }: Branch, depth: number): void => {
+    parts.branches += 1;
+    parts.depth = Math.max(parts.depth, depth);
+    for (const compare of compares) parts.compares.push(compare);
+    for (const list of [success, failure]) {
+      for (const operation of list) {
+        if (operation.kind === 'branch') visit(operation, depth + 1);
+        else parts.leaves.push(operation);
+      }
+    }
+  };
+  visit(root, 1);
+  return parts;
+}
+
+export function uploadsOf(leaves: readonly Leaf[]): readonly Uploaded[] {
+  const all: Uploaded[] = [];
+  for (const leaf of leaves) if (leaf.kind === 'put' && leaf.uploaded) all.push(leaf.uploaded);
+  return all;
+}

@@ -1,0 +1,236 @@
+/**
+ * Applies one nested transaction: it decides all comparisons, checks the operations on the path that
+ * they choose, and only then writes. So an operation that is impossible leaves the others without effect.
+ */
+import { compareBytes, type Revision } from '@kvstore/std';
+import { earlierWrites } from '../commands/earlier-writes.ts';
+import { type IndexedWrite, refusedByIndex } from '../indexes/index-refusals.ts';
+import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
+import { leaseNotFound, refusedByLease } from '../leased-keys.ts';
+import { type NestedOutcome, type Rejected, rejected, RejectCode } from '../outcome.ts';
+import { growthOf, refusedByQuota } from '../quotas.ts';
+import { readValueLength } from '../stored-record.ts';
+import { isRejected, type Uploaded, UploadedValues } from '../uploaded-values.ts';
+import {
+  type Branch,
+  type Leaf,
+  type NestedDelete,
+  NestedLimits,
+  type NestedPut,
+  type Span,
+} from './branch.ts';
+import { SpanReader } from './span-reader.ts';
+
+const CONTENT_TYPE = 'application/octet-stream';
+
+interface PutStep {
+  readonly at: KeyAtHand;
+  readonly lease: number | undefined;
+  readonly ttlMs: 'keep' | undefined;
+  /** Undefined: the key keeps its value. */
+  readonly content: NewValue | undefined;
+}
+
+/** The keys that a delete removes. */
+type DeleteStep = readonly Uint8Array[];
+
+export class NestedRun {
+  readonly #keyspace: Keyspace;
+  readonly #namespace: string;
+  readonly #spans: SpanReader;
+  readonly #uploads: UploadedValues | undefined;
+  readonly #branches: boolean[] = [];
+  readonly #path: Leaf[] = [];
+  readonly #puts: PutStep[] = [];
+  readonly #deletes: DeleteStep[] = [];
+  /** Where deletes may overlap: the keys that one of them has taken. */
+  #taken: Set<string> | undefined;
+  #deleted = 0;
+  readonly #growth = { keys: 0, bytes: 0 };
+
+  constructor(keyspace: Keyspace, namespace: string, uploads: readonly Uploaded[]) {
+    this.#keyspace = keyspace;
+    this.#namespace = namespace;
+    this.#spans = new SpanReader(keyspace, namespace);
+    this.#uploads =
+      uploads.length === 0 ? undefined : new UploadedValues(keyspace, namespace, uploads);
+  }
+
+  apply(root: Branch): NestedOutcome | Rejected {
+    const keyspace = this.#keyspace;
+    const { revision: present } = keyspace;
+    this.#decide(root);
+    const puts = this.#path.filter((leaf) => leaf.kind === 'put');
+    const deletes = this.#path.filter((leaf) => leaf.kind === 'delete');
+    const refusal =
+      this.#refusalOfLooks() ??
+      this.#refusalOfDuplicates(puts, deletes) ??
+      this.#preparePuts(puts) ??
+      this.#refusalOfReads(present) ??
+      this.#prepareDeletes(deletes) ??
+      refusedByLease(keyspace, this.#namespace, this.#puts) ??
+      this.#refusalOfIndexes() ??
+      refusedByQuota(keyspace, this.#namespace, this.#growth, this.#uploads?.charged);
+    if (refusal !== undefined) return refusal;
+    // Why only now: the checks have removed expired keys, each with its own revision.
+    const before = { revision: keyspace.revision, logTime: keyspace.logTime };
+    this.#uploads?.end();
+    const deleted = keyspace.atOnce(() => this.#write());
+    return {
+      kind: 'nested',
+      before,
+      revision: keyspace.revision,
+      branches: this.#branches,
+      deleted,
+    };
+  }
+
+  #decide({ compares, success, failure }: Branch): void {
+    const succeeded = compares.every((compare) => this.#spans.holds(compare));
+    this.#branches.push(succeeded);
+    for (const operation of succeeded ? success : failure) {
+      if (operation.kind === 'branch') this.#decide(operation);
+      else this.#path.push(operation);
+    }
+  }
+
+  #refusalOfLooks(): Rejected | undefined {
+    if (!this.#spans.isSpent) return undefined;
+    const detail = `the ranges of the transaction pass more than ${NestedLimits.looksMax} keys, with those that were deleted lately and every 4 KiB of a value`;
+    return this.#rejected(RejectCode.tooManyKeys, detail);
+  }
+
+  #refusalOfDuplicates(puts: readonly NestedPut[], deletes: readonly Span[]): Rejected | undefined {
+    if (puts.length === 0 || puts.length + deletes.length === 1) return undefined;
+    const keys = puts.map(({ key }) => key).sort(compareBytes);
+    const isTwice =
+      earlierWrites(puts).some((place) => place !== -1) ||
+      deletes.some((span) => hasOneOf(span, keys));
+    if (!isTwice) return undefined;
+    return this.#rejected(
+      RejectCode.duplicateKey,
+      'the transaction puts a key that it also puts or deletes',
+    );
+  }
+
+  #preparePuts(puts: readonly NestedPut[]): Rejected | undefined {
+    const [keyspace, namespace] = [this.#keyspace, this.#namespace];
+    for (const { key, value, lease: id, keepsValue, keepsLease, uploaded } of puts) {
+      const at = keyspace.touch(namespace, key);
+      if ((keepsValue || keepsLease) && at.live === undefined) {
+        return this.#rejected(
+          RejectCode.keyNotFound,
+          'a key that keeps its value or lease must exist',
+        );
+      }
+      const lease = id === 0n ? undefined : keyspace.leases.findIn(namespace, id)?.id;
+      if (id !== 0n && lease === undefined) return leaseNotFound(keyspace);
+      const ttlMs = keepsLease ? 'keep' : undefined;
+      const inline: NewValue = {
+        value,
+        contentType: CONTENT_TYPE,
+        tags: [],
+        ttlMs,
+        contentEncoding: undefined,
+        lease,
+      };
+      const content = (uploaded && this.#uploads?.valueOf(inline, uploaded)) ?? inline;
+      if (isRejected(content)) return content;
+      this.#puts.push({ at, lease, ttlMs, content: keepsValue ? undefined : content });
+      if (keepsValue) continue;
+      const { keys, bytes } = growthOf(at, content.chunks?.bytes ?? content.value.length);
+      this.#grow(keys, bytes);
+    }
+    return undefined;
+  }
+
+  #refusalOfReads(present: Revision): Rejected | undefined {
+    for (const leaf of this.#path) {
+      if (leaf.kind !== 'range' || leaf.revision === 0 || leaf.revision === present) continue;
+      const refusal = this.#keyspace.marks.refusalOfRead(this.#namespace, leaf.revision);
+      if (refusal !== undefined) return refusal;
+    }
+    return undefined;
+  }
+
+  #prepareDeletes(deletes: readonly NestedDelete[]): Rejected | undefined {
+    if (deletes.length > 1) this.#taken = new Set();
+    for (const span of deletes) {
+      const keys: Uint8Array[] = [];
+      this.#deletes.push(keys);
+      if (span.end === undefined) {
+        const { live } = this.#keyspace.touch(this.#namespace, span.key);
+        if (live !== undefined) this.#take(keys, span.key, live.valueLength);
+      } else {
+        for (const { key, record } of this.#spans.liveKeys(span)) {
+          this.#take(keys, key, readValueLength(record));
+          if (this.#deleted > NestedLimits.deletedKeysMax) break;
+        }
+      }
+      if (this.#deleted > NestedLimits.deletedKeysMax) {
+        const detail = `a transaction deletes at most ${NestedLimits.deletedKeysMax} keys`;
+        return this.#rejected(RejectCode.tooManyKeys, detail);
+      }
+    }
+    return this.#refusalOfLooks();
+  }
+
+  #take(keys: Uint8Array[], key: Uint8Array, valueLength: number): void {
+    const taken = this.#taken;
+    if (taken !== undefined && taken.size === taken.add(String.fromCharCode(...key)).size) return;
+    keys.push(key);
+    this.#deleted += 1;
+    this.#grow(-1, -(key.length + valueLength));
+  }
+
+  #grow(keys: number, bytes: number): void {
+    this.#growth.keys += keys;
+    this.#growth.bytes += bytes;
+  }
+
+  /** A key that keeps its value keeps its terms, as one that is not written. A deleted one frees them. */
+  #refusalOfIndexes(): Rejected | undefined {
+    const writes: IndexedWrite[] = this.#puts.filter(({ at, content }) => at.indexed && content);
+    if (writes.length === 0) return undefined;
+    for (const key of this.#deletes.flat()) {
+      writes.push({ at: this.#keyspace.touch(this.#namespace, key), content: undefined });
+    }
+    return refusedByIndex(this.#keyspace, writes, false);
+  }
+
+  /** In the order of the operations. Returns how many keys each delete has removed. */
+  #write(): readonly number[] {
+    const keyspace = this.#keyspace;
+    let [puts, deletes] = [0, 0];
+    for (const { kind } of this.#path) {
+      if (kind === 'put') {
+        const { at, lease, ttlMs, content } = this.#puts[puts++] as PutStep;
+        if (content === undefined) keyspace.setEnd(at, ttlMs, lease);
+        else keyspace.put(at, content);
+      } else if (kind === 'delete') {
+        for (const key of this.#deletes[deletes++] as DeleteStep) {
+          keyspace.delete(keyspace.touch(this.#namespace, key));
+        }
+      }
+    }
+    return this.#deletes.map(({ length }) => length);
+  }
+
+  #rejected(code: RejectCode, detail: string): Rejected {
+    return rejected(code, this.#keyspace.revision, detail);
+  }
+}
+
+/** `keys` are in order. */
+function hasOneOf({ key, end }: Span, keys: readonly Uint8Array[]): boolean {
+  let [low, high] = [0, keys.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (compareBytes(keys[middle] as Uint8Array, key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  const first = keys[low];
+  if (first === undefined) return false;
+  if (end === undefined) return compareBytes(first, key) === 0;
+  return end.length === 0 || compareBytes(first, end) < 0;
+}

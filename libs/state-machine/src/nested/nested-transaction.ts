@@ -1,0 +1,98 @@
+/**
+ * The transaction of etcd's API: comparisons and deletes cover ranges, and an operation may be another
+ * transaction. All comparisons see the state before it, and all its changes share one revision.
+ *
+ * Every replica stores outcomes, so they hold no ranges. The outcome names the point before the writes, at
+ * which the gateway reads.
+ *
+ *   once · uploads (`uploaded-values.ts`) · branch (`branch-codec.ts`)
+ */
+import { invalidKey } from '../command-validity.ts';
+import { digestOf, onKeyBytesMax, readOnce, writeOnce } from '../commands/wire-fields.ts';
+import type { WriteType } from '../commands/write-type.ts';
+import type { Write } from '../commands/write.ts';
+import { ETCD_LEVEL } from '../feature-level.ts';
+import {
+  invalidUploads,
+  UPLOADED_BYTES,
+  UploadReader,
+  writeUploadIds,
+} from '../uploaded-values.ts';
+import { readBranch, writeBranch } from './branch-codec.ts';
+import { type Branch, type Leaf, NestedLimits, partsOf, type Span, uploadsOf } from './branch.ts';
+import { NestedRun } from './nested-run.ts';
+
+const NUMBER = 29;
+/** Upper bound for a comparison, an operation or its part of the outcome, without keys and values. */
+const PART_BYTES = 16;
+const NO_KEY = new Uint8Array(0);
+
+export interface NestedTransactionCommand extends Write, Branch {
+  readonly kind: 'nested-transaction';
+}
+
+export const nestedTransaction: WriteType<NestedTransactionCommand> = {
+  number: NUMBER,
+  level: () => ETCD_LEVEL,
+  bytesMax(request) {
+    const { compares, leaves, branches } = partsOf(request);
+    let bytes =
+      onKeyBytesMax(NO_KEY, []) + PART_BYTES * (1 + compares.length + leaves.length + branches);
+    for (const { key, end = NO_KEY, operand } of compares) {
+      bytes += key.length + end.length + (typeof operand === 'object' ? operand.length : 0);
+    }
+    for (const leaf of leaves) {
+      bytes += leaf.key.length;
+      if (leaf.kind !== 'put') bytes += leaf.end?.length ?? 0;
+      else bytes += leaf.value.length + (leaf.uploaded === undefined ? 0 : UPLOADED_BYTES);
+    }
+    return bytes;
+  },
+  encode(writer, request) {
+    writeOnce(writer, request.idempotencyKey);
+    writeUploadIds(writer, uploadsOf(partsOf(request).leaves));
+    writeBranch(writer, request);
+  },
+  decode(reader, { principal, namespace }) {
+    const idempotencyKey = readOnce(reader);
+    const uploads = new UploadReader(reader);
+    const start = reader.offset;
+    const { compares, success, failure } = readBranch(reader, uploads);
+    uploads.end();
+    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
+    const kind = 'nested-transaction';
+    return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
+  },
+  invalidReason: invalidBranch,
+  apply: (keyspace, command) =>
+    new NestedRun(keyspace, command.namespace, uploadsOf(partsOf(command).leaves)).apply(command),
+};
+
+/** Why the transaction is invalid, whichever branches are taken. Undefined if it is valid. */
+export function invalidBranch(root: Branch): string | undefined {
+  const { compares, leaves, branches, depth } = partsOf(root);
+  const { operationsMax, depthMax } = NestedLimits;
+  if (Math.max(leaves.length + branches, compares.length) > operationsMax) {
+    return `a transaction has at most ${operationsMax} operations and as many compares`;
+  }
+  if (depth > depthMax) return `a transaction is nested at most ${depthMax} deep`;
+  let reason: string | undefined;
+  for (const compare of compares) reason ??= invalidSpan(compare);
+  for (const leaf of leaves) reason ??= invalidLeaf(leaf);
+  const uploads = uploadsOf(leaves);
+  return reason ?? (uploads.length === 0 ? undefined : invalidUploads(uploads));
+}
+
+function invalidSpan({ key, end = NO_KEY }: Span): string | undefined {
+  const { boundBytesMax: max } = NestedLimits;
+  return Math.max(key.length, end.length) > max ? `a bound has at most ${max} bytes` : undefined;
+}
+
+function invalidLeaf(leaf: Leaf): string | undefined {
+  if (leaf.kind !== 'put') return invalidSpan(leaf);
+  const values =
+    Number(leaf.keepsValue) + Number(leaf.value.length > 0) + Number(leaf.uploaded !== undefined);
+  if (values > 1) return 'a put has a value, names an upload, or keeps the value';
+  if (leaf.keepsLease && leaf.lease !== 0n) return 'a put has a lease, or keeps the lease';
+  return invalidKey(leaf.key);
+}

@@ -1,0 +1,77 @@
+/**
+ * Reads the spans of one transaction, within one limit for all of them.
+ *
+ * Invariant: the limit counts only what every replica stores, so all reach it at the same key.
+ */
+import { assert, compareBytes } from '@kvstore/std';
+import type { Keyspace } from '../keyspace.ts';
+import { decodeRecord } from '../stored-record.ts';
+import { NestedLimits, type Span, type SpanCompare } from './branch.ts';
+import { spanCompareHolds } from './span-compare.ts';
+
+/** So many bytes that are read count as another key. */
+const BYTES_PER_LOOK = 4_096;
+const NOTHING = new Uint8Array(0);
+
+interface LiveKey {
+  readonly key: Uint8Array;
+  /** A view. */
+  readonly record: Uint8Array;
+}
+
+export class SpanReader {
+  readonly #keyspace: Keyspace;
+  readonly #namespace: string;
+  #looksLeft: number = NestedLimits.looksMax;
+
+  constructor(keyspace: Keyspace, namespace: string) {
+    this.#keyspace = keyspace;
+    this.#namespace = namespace;
+  }
+
+  /** From then on, what it returns is incomplete. */
+  get isSpent(): boolean {
+    return this.#looksLeft < 0;
+  }
+
+  holds(compare: SpanCompare): boolean {
+    if (compare.end === undefined) {
+      const { live, stored } = this.#keyspace.touch(this.#namespace, compare.key);
+      const isNumber = compare.target !== 'value' && compare.target !== 'lease';
+      if (live === undefined || isNumber) return spanCompareHolds(compare, live, () => NOTHING);
+      return this.#holdsFor(compare, stored as Uint8Array);
+    }
+    let isEmpty = true;
+    for (const { record } of this.liveKeys(compare)) {
+      if (!this.#holdsFor(compare, record)) return false;
+      isEmpty = false;
+    }
+    return !isEmpty || spanCompareHolds(compare, undefined, () => NOTHING);
+  }
+
+  /** Of a range, without expired ones. The store must not be written meanwhile. */
+  *liveKeys({ key: from, end = NOTHING }: Span): Iterable<LiveKey> {
+    const to = end.length === 0 ? undefined : end;
+    if (this.isSpent || (to !== undefined && compareBytes(from, to) >= 0)) return;
+    for (const { key, isLive, record } of this.#keyspace.storedKeys(this.#namespace, from, to)) {
+      this.#spend(record?.length ?? 0);
+      if (this.isSpent) return;
+      if (isLive) yield { key, record: record as Uint8Array };
+    }
+  }
+
+  #holdsFor(compare: SpanCompare, stored: Uint8Array): boolean {
+    const record = decodeRecord(stored);
+    assert(record.kind === 'value', 'a live key without a value');
+    return spanCompareHolds(compare, record, (length) => {
+      if (record.chunks === undefined) return record.value;
+      const value = this.#keyspace.uploads.begins(record.chunks, length);
+      this.#spend(value.length);
+      return value;
+    });
+  }
+
+  #spend(bytes: number): void {
+    this.#looksLeft -= 1 + Math.floor(bytes / BYTES_PER_LOOK);
+  }
+}
