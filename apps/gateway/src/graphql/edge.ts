@@ -56,6 +56,7 @@ export class GraphqlEdge {
   readonly #endpoints: Endpoints;
   /** Counts requests that were refused as a whole. */
   readonly #refused: OperationMonitor;
+  readonly #loadedMs = performance.now();
 
   constructor(service: Service, engine: Engine) {
     this.#calls = service.calls;
@@ -77,8 +78,10 @@ export class GraphqlEdge {
     try {
       type = typeOf(accept);
       const { body, timeoutMs, mayWrite } = decodeRequest(request);
+      // The first requests have waited for this code to load, which is not taken from their time.
+      const deadlineMs = Math.max(request.arrivedMs, this.#loadedMs) + timeoutMs;
       // A batch shares it, and so the limits of time and of values.
-      const context = new GraphqlContext(this.#endpoints, request, timeoutMs);
+      const context = new GraphqlContext(this.#endpoints, request, deadlineMs);
       const run = (members: unknown): Promise<Outcome> =>
         this.#run(members, mayWrite, context, request).catch((error: unknown) =>
           this.#refusal(error, request),

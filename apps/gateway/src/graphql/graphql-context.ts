@@ -40,10 +40,10 @@ export class GraphqlContext {
   #running = 0;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(endpoints: Endpoints, document: Call, timeoutMs: number) {
+  constructor(endpoints: Endpoints, document: Call, deadlineMs: number) {
     this.#endpoints = endpoints;
     this.#document = document;
-    this.#deadlineMs = document.arrivedMs + timeoutMs;
+    this.#deadlineMs = deadlineMs;
   }
 
   /** Throws `FailureException`. */

@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import { failure } from '@kvstore/contract';
 import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
+import { Engine } from './engine.ts';
 import { Endpoints, GraphqlContext } from './graphql-context.ts';
 
 let gateway: GatewayHarness;
@@ -262,6 +263,22 @@ test('the timeout is that of the whole document', async () => {
   await ask(gateway, '{ key(key: "a") { text } }', {}, { parameters: '?timeout=2s' });
   expect(gateway.client.lastTimeoutMs).toBeLessThanOrEqual(2_000);
   expect(gateway.client.lastTimeoutMs).toBeGreaterThan(0);
+});
+
+test('loading the code of GraphQL takes nothing from the time of the first document', async () => {
+  const [now, start] = [performance.now.bind(performance), Engine.start.bind(Engine)];
+  const clock = jest.spyOn(performance, 'now');
+  const starting = jest.spyOn(Engine, 'start').mockImplementation(() => {
+    clock.mockImplementation(() => now() + 60_000);
+    return start();
+  });
+  try {
+    expect((await ask(gateway, '{ key(key: "a") { text } }')).code).toBe('OK');
+    expect(starting).toHaveBeenCalled();
+  } finally {
+    starting.mockRestore();
+    clock.mockRestore();
+  }
 });
 
 test('a field that begins after the time of its document asks for nothing', async () => {
