@@ -50,7 +50,10 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
 export const checkBoolean = rule('true or false', (value) => typeof value === 'boolean');
 export const checkFunction = rule('a function', (value) => typeof value === 'function');
 export const checkArray = rule('an array', Array.isArray);
-export const checkObject = rule('an object', (value) => typeOf(value) === 'Object');
+export const checkObject = rule(
+  'an object',
+  (value) => Object.prototype.toString.call(value) === '[object Object]',
+);
 export const checkInteger = rule('an integer within ±(2^53-1)', Number.isSafeInteger);
 export const checkCount = rule(
   'an integer from 0 to 2^53-1',
@@ -89,8 +92,9 @@ export function checkOptions(options: unknown, rules: Rules): void {
 /** As `checkOptions`, where a misspelled member would change which keys are affected. */
 export function checkMembers(value: unknown, name: string, rules: Rules): void {
   checkObject(value, name);
-  for (const [member, each] of Object.entries(value as object)) {
-    if (each === undefined || Object.hasOwn(rules, member)) continue;
+  const members = value as Readonly<Record<string, unknown>>;
+  for (const member of Object.keys(members)) {
+    if (Object.hasOwn(rules, member) || members[member] === undefined) continue;
     throw invalid(`${name} has no member ${member}: it has ${Object.keys(rules).join(', ')}`);
   }
   checkOptions(value, rules);

@@ -8,12 +8,31 @@ import { KvError } from './errors.ts';
 /** Undefined for `undefined`. */
 export function toJson(value: unknown): string | undefined {
   try {
-    return JSON.stringify(value, refuseLoss);
+    // A replacer makes JSON.stringify several times slower.
+    return isPlainData(value, 0) ? JSON.stringify(value) : JSON.stringify(value, refuseLoss);
   } catch (thrown) {
     if (KvError.is(thrown)) throw thrown;
     const reason = (thrown as Partial<Error> | undefined)?.message ?? shown(thrown);
     throw invalid(`the value cannot be written as JSON: ${reason}`, thrown);
   }
+}
+
+/** It also ends the walk through a cycle. */
+const PLAIN_DEPTH_MAX = 32;
+
+/** Only what `JSON.parse` could have returned, and `undefined`. */
+function isPlainData(value: unknown, depth: number): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (value === null || value === undefined) return true;
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean';
+  if (depth === PLAIN_DEPTH_MAX || 'toJSON' in value) return false;
+  if (Array.isArray(value)) return value.every((item) => isPlainData(item, depth + 1));
+  if (Object.getPrototypeOf(value) !== Object.prototype || Symbol.toStringTag in value)
+    return false;
+  for (const member in value) {
+    if (!isPlainData((value as Record<string, unknown>)[member], depth + 1)) return false;
+  }
+  return true;
 }
 
 function refuseLoss(this: Record<string, unknown>, member: string, value: unknown): unknown {

@@ -92,6 +92,7 @@ test.each<[string, () => Promise<unknown>]>([
   ['JSON cannot hold a Uint8Array', () => kv.put('k', { bytes: Uint8Array.of(1) })],
   ['JSON cannot hold a function', () => kv.put('k', { run: () => 1 })],
   ['JSON cannot hold an invalid Date', () => kv.put('k', new Date(NaN))],
+  ['JSON cannot hold NaN', () => kv.put('k', Object.assign([], { toJSON: () => NaN }))],
   ['circular', () => kv.put('k', circular)],
   ['the value has half of a surrogate pair', () => kv.put('k', '😀'.slice(0, 1))],
   ['undefined is not a value', () => kv.put('k', undefined)],
