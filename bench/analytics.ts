@@ -1,5 +1,6 @@
 /** Time and memory of `du` and of an aggregate: see `scans.ts`. */
-import { benchScans, fill, type Workload } from './scans.ts';
+import { putEntries } from './load/put-entries.ts';
+import { benchScans, type Workload } from './scans.ts';
 
 const scans: Workload['scans'] = {
   du: async (kv) => (await kv.usage('order/')).keys,
@@ -16,6 +17,6 @@ const entry = (n: number) => ({
 export function benchAnalytics(args: readonly string[]): Promise<unknown> {
   return benchScans('analytics', args, {
     scans,
-    prepare: (kv, keys, before) => fill(kv, before, keys, entry),
+    prepare: (url, keys, before) => putEntries(url, before, keys, entry),
   });
 }

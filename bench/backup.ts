@@ -10,12 +10,12 @@ import { promisify } from 'node:util';
 import { restCaller } from './load/calls.ts';
 import { fill } from './load/fill.ts';
 import { filesBelow } from './measure/disk-use.ts';
-import { useOver } from './measure/measurement.ts';
+import { settle } from './measure/settle.ts';
 import { SMALL_KEY, type SmallRequests, smallRequests } from './measure/small-requests.ts';
 import { round, sum } from './measure/statistics.ts';
 import { parseOptions, positiveInteger } from './options.ts';
 import { machine } from './report/machine.ts';
-import { cell, printTable, progress, warn } from './report/table.ts';
+import { cell, printTable, progress } from './report/table.ts';
 import { type EtcdBinary, findEtcd, singleEtcdSystem } from './systems/etcd.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
 import type { System } from './systems/system.ts';
@@ -24,8 +24,6 @@ import { Teardown } from './teardown.ts';
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
 /** Of one core. */
-const IDLE_PERCENT = 10;
-const SETTLE_SECONDS_MAX = 300;
 /** The default quota of its database is 2 GiB. */
 const ETCD_MIB_MAX = 1_500;
 const COMMAND = join(import.meta.dirname, '../dist/cli/main.js');
@@ -152,14 +150,6 @@ async function measured(system: System, { mib, aloneMs }: Size, make: () => Prom
   } finally {
     caller.close();
   }
-}
-
-/** What the fill has left to do would count as the usual latency, which is several times shorter. */
-async function settle(system: System): Promise<void> {
-  for (let second = 0; second < SETTLE_SECONDS_MAX; second++) {
-    if ((await useOver(system, 1_000)).percent < IDLE_PERCENT) return;
-  }
-  warn(`${system.name} is still busy: the latency alone is too high`);
 }
 
 async function expectSmallKey(system: System): Promise<void> {

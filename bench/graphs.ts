@@ -1,6 +1,7 @@
 /** Time and memory of a traversal that reads every edge of a graph with cycles: see `scans.ts`. */
-import type { KvClient } from '@kvstore/client';
-import { benchScans, fill } from './scans.ts';
+import { KvClient } from '@kvstore/client';
+import { putEntries } from './load/put-entries.ts';
+import { benchScans } from './scans.ts';
 
 /** So a million edges have 10,000 nodes, the most in an answer. */
 const EDGES_PER_NODE = 100;
@@ -10,10 +11,11 @@ export function benchGraphs(args: readonly string[]): Promise<unknown> {
 }
 
 /** Each size has a graph and an index of its own. */
-async function prepare(kv: KvClient, edges: number): Promise<void> {
+async function prepare(url: string, edges: number): Promise<void> {
   const nodes = Math.ceil(edges / EDGES_PER_NODE);
+  await using kv = new KvClient(url);
   await kv.call('IndexAdd', { name: `of-${edges}`, prefix: `${edges}/`, fields: ['/from'] });
-  await fill(kv, 0, edges, (n) => ({
+  await putEntries(url, 0, edges, (n) => ({
     key: `${edges}/${n}`,
     value: JSON.stringify({
       from: `n${Math.floor(n / EDGES_PER_NODE)}`,

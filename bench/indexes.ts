@@ -6,9 +6,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import type { LoadResult } from './load/load.ts';
+import { putEntries } from './load/put-entries.ts';
 import { requireTools } from './load/tool.ts';
 import { REST_CONNECTIONS } from './load/works.ts';
 import { runWrk, WRK_REPORT } from './load/wrk.ts';
+import { settle } from './measure/settle.ts';
 import { median, round } from './measure/statistics.ts';
 import { layoutOption, parseOptions, positiveInteger, profileDirectory } from './options.ts';
 import { machine } from './report/machine.ts';
@@ -16,8 +18,6 @@ import { cell, printTable, progress } from './report/table.ts';
 import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
 import { Teardown } from './teardown.ts';
 
-const BATCH_KEYS = 1_000;
-const FILLERS = 4;
 /** Of the clients whose latency is measured during the build. */
 const OTHERS_CONNECTIONS = 8;
 const PADDING = 'x'.repeat(60);
@@ -41,7 +41,7 @@ export async function benchIndexes(args: readonly string[]): Promise<unknown> {
     layout: { type: 'string', default: 'nodes' },
     keys: { type: 'string', default: '1000000' },
     seconds: { type: 'string', default: '2' },
-    rounds: { type: 'string', default: '3' },
+    rounds: { type: 'string', default: '6' },
     unique: { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
   });
@@ -66,16 +66,23 @@ export async function benchIndexes(args: readonly string[]): Promise<unknown> {
       return result;
     };
     progress(`putting ${keys} keys`);
-    await fill(kv, keys);
+    await putEntries(url, 1, keys + 1, (n) => ({
+      key: `u/${n}`,
+      value: JSON.stringify({ mail: `m${n}`, pad: PADDING }),
+    }));
+    await settle(cluster);
     progress('writing without the index');
     // It writes the addresses that the keys have, so that lookups find them.
     const plain = await putRate(run, putTo('u/', '', '"m" .. n'), rounds);
+    await settle(cluster);
     progress('building the index');
     const { buildSeconds, others } = await build(kv, run, given.unique, rounds);
     const found = await kv.findOne('mail', `m${keys}`);
     if (found?.key !== `u/${keys}`) throw new Error('the index does not find the last key');
     progress(`ready after ${buildSeconds} s; reading and writing with the index`);
+    await settle(cluster);
     const figures = [others, ...(await afterBuild(run, rounds))];
+    await settle(cluster);
     const indexed = await putRate(run, putTo('u/'), rounds);
     figures.push(figure('PUT/s: a new address under the index, before it', indexed, plain));
     await cluster.stop();
@@ -114,22 +121,6 @@ end
 ${WRK_REPORT}`;
 }
 
-async function fill(kv: KvClient, keys: number): Promise<void> {
-  let next = 1;
-  const filler = async (): Promise<void> => {
-    while (next <= keys) {
-      const entries = Array.from({ length: Math.min(BATCH_KEYS, keys - next + 1) }, () => {
-        const n = next++;
-        return { key: `u/${n}`, value: JSON.stringify({ mail: `m${n}`, pad: PADDING }) };
-      });
-      const { results = [] } = await kv.call('BatchPut', { entries });
-      const failed = results.find(({ status }) => status !== 'ok');
-      if (failed !== undefined) throw new Error(`${failed.key}: ${failed.detail}`);
-    }
-  };
-  await Promise.all(Array.from({ length: FILLERS }, filler));
-}
-
 /** Others read the indexed keys and write elsewhere, half and half. Each figure is the median of its runs. */
 async function build(kv: KvClient, run: Run, unique: boolean, rounds: number) {
   const mixed = `count % 2 == 0 and ${lookUp('keys/u/')} or ${putTo('o/')}`;
@@ -157,8 +148,10 @@ async function afterBuild(run: Run, rounds: number): Promise<Figure[]> {
   const compare = async (what: string, one: () => Promise<number>, other: typeof one) => {
     const [ones, others]: [number[], number[]] = [[], []];
     for (let n = 0; n < rounds; n++) {
-      ones.push(await one());
+      // The second of a pair meets the flushes of the first.
+      if (n % 2 === 0) ones.push(await one());
       others.push(await other());
+      if (n % 2 === 1) ones.push(await one());
     }
     return figure(what, median(ones), median(others));
   };

@@ -4,23 +4,21 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
-import { untilRest } from './measure/measurement.ts';
 import { memory } from './measure/process-usage.ts';
+import { settle } from './measure/settle.ts';
 import { median, round } from './measure/statistics.ts';
-import { parseOptions, positiveInteger } from './options.ts';
+import { parseOptions, positiveInteger, profileDirectory } from './options.ts';
 import { machine } from './report/machine.ts';
 import { cell, printTable, progress } from './report/table.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
 import { Teardown } from './teardown.ts';
 
-const BATCH = 1_000;
-const IN_FLIGHT = 4;
 const PROBE_EVERY_MS = 5;
 const PROBED_KEY = 'probe';
 
 export interface Workload {
   /** Makes the store ready for scans of `keys` keys. It was ready for `before`. */
-  prepare(kv: KvClient, keys: number, before: number): Promise<void>;
+  prepare(url: string, keys: number, before: number): Promise<void>;
   /** Each returns the number of keys that it has counted. */
   readonly scans: Readonly<Record<string, (kv: KvClient, keys: number) => Promise<number>>>;
 }
@@ -33,27 +31,30 @@ export async function benchScans(
   const given = parseOptions(args, {
     keys: { type: 'string', default: '1000000' },
     rounds: { type: 'string', default: '3' },
+    'cpu-prof': { type: 'string' },
   });
   const most = positiveInteger('keys', given.keys, 8);
   const rounds = positiveInteger('rounds', given.rounds);
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
-    const node = await startKvstoreNode(directory, undefined, teardown);
-    const kv = new KvClient((await node.endpoints()).http, { timeout: '60s' });
+    const node = await startKvstoreNode(directory, profileDirectory(given['cpu-prof']), teardown);
+    const { http: url } = await node.endpoints();
+    const kv = new KvClient(url, { timeout: '60s' });
     const pid = node.processes()[0]?.pid as number;
     await kv.put(PROBED_KEY, 'value');
     const results = [];
     let filled = 0;
     for (const keys of [Math.ceil(most / 10), most]) {
       progress(`putting ${keys} keys`);
-      await workload.prepare(kv, keys, filled);
+      await workload.prepare(url, keys, filled);
       filled = keys;
-      await untilRest(node, 0);
+      await settle(node);
       for (const [name, scan] of Object.entries(workload.scans)) {
         results.push({ name, keys, ...(await measure(kv, pid, scan, keys, rounds)) });
       }
     }
+    await node.stop();
     printTable(
       ['scan', 'keys', 'median ms', 'µs a key', 'MB before', 'MB at most', 'slowest GET ms'],
       results.map(({ name, ...figures }) => [
@@ -65,22 +66,6 @@ export async function benchScans(
   } finally {
     await teardown.run();
   }
-}
-
-export async function fill(
-  kv: KvClient,
-  from: number,
-  to: number,
-  entry: (n: number) => { readonly key: string; readonly value: string },
-): Promise<void> {
-  let next = from;
-  const worker = async (): Promise<void> => {
-    while (next < to) {
-      const entries = Array.from({ length: Math.min(BATCH, to - next) }, () => entry(next++));
-      await kv.call('BatchPut', { entries });
-    }
-  };
-  await Promise.all(Array.from({ length: IN_FLIGHT }, worker));
 }
 
 /** Memory is the resident size of the node, with its caches. Throws unless every key was counted. */

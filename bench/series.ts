@@ -8,7 +8,7 @@ import { KvClient } from '@kvstore/client';
 import { filesBelow } from './measure/disk-use.ts';
 import { untilRest } from './measure/measurement.ts';
 import { round, sum } from './measure/statistics.ts';
-import { parseOptions, positiveInteger } from './options.ts';
+import { parseOptions, positiveInteger, profileDirectory } from './options.ts';
 import { machine } from './report/machine.ts';
 import { cell, printTable, progress } from './report/table.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
@@ -33,7 +33,9 @@ export async function benchSeries(args: readonly string[]): Promise<unknown> {
   const given = parseOptions(args, {
     samples: { type: 'string', default: '8000000' },
     batch: { type: 'string', default: '1000' },
+    'cpu-prof': { type: 'string' },
   });
+  const cpuProfiles = profileDirectory(given['cpu-prof']);
   const batch = positiveInteger('batch', given.batch);
   const batches = Math.ceil(positiveInteger('samples', given.samples, 9) / SERIES / batch);
   const teardown = new Teardown();
@@ -41,7 +43,8 @@ export async function benchSeries(args: readonly string[]): Promise<unknown> {
     const results = [];
     for (const [values, valueAt] of Object.entries(VALUES)) {
       progress(`appending ${values}`);
-      results.push({ values, ...(await measure(teardown, { batch, batches }, valueAt)) });
+      const measured = await measure(teardown, { batch, batches }, valueAt, cpuProfiles);
+      results.push({ values, ...measured });
     }
     printTable(
       [
@@ -75,9 +78,10 @@ async function measure(
   teardown: Teardown,
   { batch, batches }: Size,
   valueAt: (n: number) => number,
+  cpuProfiles: string | undefined,
 ) {
   const directory = teardown.temporaryDirectory();
-  const node = await startKvstoreNode(directory, undefined, teardown);
+  const node = await startKvstoreNode(directory, cpuProfiles, teardown);
   const kv = new KvClient((await node.endpoints()).http, { timeout: '60s' });
   const all = Array.from({ length: SERIES }, (_, i) => kv.series(`host/${i}/load`));
   const total = SERIES * batch * batches;
