@@ -11,14 +11,19 @@ export function manyKey(prefix: string, i: number): string {
 }
 
 /** Resolves when all of them are acknowledged. */
-export async function putMany(gateway: string, prefix: string, count: number): Promise<void> {
+export async function putMany(
+  gateway: string,
+  prefix: string,
+  count: number,
+  valueOf = (i: number): string => `value ${i}`,
+): Promise<void> {
   let next = 0;
   const work = async (): Promise<void> => {
     while (next < count) {
       const from = next;
       next += BATCH;
       const entries = Array.from({ length: Math.min(BATCH, count - from) }, (_, i) => {
-        return { key: manyKey(prefix, from + i), value: `value ${from + i}` };
+        return { key: manyKey(prefix, from + i), value: valueOf(from + i) };
       });
       await putBatch(gateway, JSON.stringify({ entries }));
     }
