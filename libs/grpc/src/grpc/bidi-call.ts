@@ -1,13 +1,12 @@
 /**
- * A call with a stream of messages in both directions. The handler is called for each message of
- * the caller, which has at most 64 KiB. After the last one the call ends with OK, unless the
- * handler has ended it before.
+ * A call with a stream of messages in both directions. A message of the caller has at most 64 KiB.
+ * The call stays open after the last one, until it is ended.
  */
 import type { Http2Stream } from '../http2/stream.ts';
 import { type CallDetails, type CallLimits, CARDINALITY } from './call.ts';
 import { MessageReader, type MessageSink } from './message-reader.ts';
 import type { Status } from './status.ts';
-import { StreamCall, type StreamHandler } from './stream-call.ts';
+import { StreamCall } from './stream-call.ts';
 import { decompressNow } from './decompress.ts';
 
 /**
@@ -16,23 +15,28 @@ import { decompressNow } from './decompress.ts';
  */
 const MESSAGE_BYTES_MAX = 64 * 1024;
 
+export interface BidiReceiver {
+  /** The receiver owns `bytes`. */
+  message(bytes: Buffer): void;
+  /** The caller sends no more. */
+  halfClosed(): void;
+}
+
+/** Called when the call begins, before its first message. */
+export type BidiHandler = (call: StreamCall) => BidiReceiver;
+
 export class BidiCall extends StreamCall implements MessageSink {
   /** A message is used when it arrives. */
   readonly holds = false;
-  readonly #handler: StreamHandler;
+  #receiver: BidiReceiver | undefined;
   readonly #reader: MessageReader;
   readonly #bytesMax: number;
 
-  constructor(
-    stream: Http2Stream,
-    details: CallDetails,
-    handler: StreamHandler,
-    limits: CallLimits,
-  ) {
+  constructor(stream: Http2Stream, details: CallDetails, handler: BidiHandler, limits: CallLimits) {
     super(stream, details, limits);
-    this.#handler = handler;
     this.#bytesMax = Math.min(limits.messageBytesMax, MESSAGE_BYTES_MAX);
     this.#reader = new MessageReader(this, this.#bytesMax, limits.budget);
+    this.run(() => (this.#receiver = handler(this)));
   }
 
   override data(bytes: Buffer, start: number, end: number): void {
@@ -40,7 +44,8 @@ export class BidiCall extends StreamCall implements MessageSink {
   }
 
   override requestEnded(): void {
-    this.end(this.#reader.partial ? CARDINALITY : undefined);
+    if (this.#reader.partial) this.cut(CARDINALITY);
+    else if (!this.isEnded) this.run(() => this.#receiver?.halfClosed());
   }
 
   message(received: Buffer): void {
@@ -48,7 +53,7 @@ export class BidiCall extends StreamCall implements MessageSink {
       ? decompressNow(received, this.metadata.get('grpc-encoding'), this.#bytesMax)
       : received;
     if (!Buffer.isBuffer(bytes)) return this.refused(bytes);
-    this.run(() => this.#handler(bytes, this));
+    this.run(() => this.#receiver?.message(bytes));
     if (!this.isEnded) this.#reader.release();
   }
 

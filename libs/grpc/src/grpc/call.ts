@@ -12,6 +12,7 @@ export interface CallDetails {
 
 export interface CallLimits {
   readonly messageBytesMax: number;
+  readonly responseBytesMax: number;
   readonly decompressor: Decompressor;
   readonly budget: BufferBudget;
   /** Called when a handler throws. */

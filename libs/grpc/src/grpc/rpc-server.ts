@@ -13,7 +13,7 @@ import type { RequestHandler } from '../http2/connection.ts';
 import { Http2Server } from '../http2/http2-server.ts';
 import type { Http2Limits } from '../http2/limits.ts';
 import type { Http2Stream, StreamReceiver } from '../http2/stream.ts';
-import { BidiCall } from './bidi-call.ts';
+import { BidiCall, type BidiHandler } from './bidi-call.ts';
 import { type CallLimits, CLOSING } from './call.ts';
 import { interpretHead, type CallHead } from './call-head.ts';
 import { BufferBudget } from './message-reader.ts';
@@ -29,6 +29,8 @@ export interface RpcServerOptions {
   readonly refusalOf?: (metadata: Metadata, socket: Duplex) => Status | undefined;
   /** Size limit of one message, in both directions. */
   readonly messageBytesMax: number;
+  /** Replaces that limit for responses. */
+  readonly responseBytesMax?: number;
   /**
    * Size limit of all messages together that arrive in parts, from their first byte until their call
    * is answered.
@@ -45,7 +47,7 @@ export interface RpcServerOptions {
 
 type Method =
   | { readonly kind: 'unary'; readonly handler: UnaryHandler }
-  | { readonly kind: 'bidi'; readonly handler: StreamHandler };
+  | { readonly kind: 'bidi'; readonly handler: BidiHandler };
 
 export class RpcServer implements RequestHandler<CallHead<Method>> {
   readonly #methods = new Map<string, Method>();
@@ -56,11 +58,16 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   #closing = false;
 
   constructor(options: RpcServerOptions) {
-    const { messageBytesMax, bufferedBytesMax, onError } = options;
+    const {
+      messageBytesMax,
+      responseBytesMax = messageBytesMax,
+      bufferedBytesMax,
+      onError,
+    } = options;
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
     const decompressor = new Decompressor(messageBytesMax);
-    this.#limits = { messageBytesMax, decompressor, budget, onError };
+    this.#limits = { messageBytesMax, responseBytesMax, decompressor, budget, onError };
     this.#http2 = new Http2Server(this, options.limits, options.onTick, options.onDrop);
   }
 
@@ -77,8 +84,16 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     });
   }
 
-  /** The handler is called for each message. */
+  /** The handler is called for each message. After the last one the call ends with OK. */
   bidiStream(path: string, handler: StreamHandler): void {
+    this.duplexStream(path, (call) => ({
+      message: (bytes) => handler(bytes, call),
+      halfClosed: () => call.end(),
+    }));
+  }
+
+  /** As `bidiStream`, for a handler that has a state, or goes on after the last message. */
+  duplexStream(path: string, handler: BidiHandler): void {
     this.#register(path, { kind: 'bidi', handler });
   }
 

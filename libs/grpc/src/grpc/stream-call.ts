@@ -128,9 +128,9 @@ export class StreamCall implements StreamReceiver {
   write(message: Uint8Array): boolean {
     if (this.#isEnded) return false;
     const stream = this.#stream;
-    const { messageBytesMax } = this.#limits;
-    if (message.length > messageBytesMax) {
-      this.cut(tooLarge('response', message.length, messageBytesMax));
+    const { responseBytesMax } = this.#limits;
+    if (message.length > responseBytesMax) {
+      this.cut(tooLarge('response', message.length, responseBytesMax));
       return false;
     }
     if (stream.queuedBytes > FULL_BYTES && this.#isTooSlow()) {
@@ -147,7 +147,7 @@ export class StreamCall implements StreamReceiver {
    * ended with its status.
    */
   async writeInParts(length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
-    assert(length <= this.#limits.messageBytesMax, 'the message is too large');
+    assert(length <= this.#limits.responseBytesMax, 'the message is too large');
     let goOn = (): void => undefined;
     this.onDrain = () => goOn();
     this.onEnd = () => goOn();

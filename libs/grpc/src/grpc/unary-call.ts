@@ -87,9 +87,9 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   /** `message` belongs to the call afterwards. */
   respond(message: Uint8Array): void {
-    const { messageBytesMax } = this.#limits;
-    if (message.length > messageBytesMax) {
-      return this.fail(tooLarge('response', message.length, messageBytesMax));
+    const { responseBytesMax } = this.#limits;
+    if (message.length > responseBytesMax) {
+      return this.fail(tooLarge('response', message.length, responseBytesMax));
     }
     this.#answer();
     const prefix = messagePrefix(message.length);
