@@ -94,7 +94,8 @@ async function bundle(root, out, options) {
 /** For each file of the services: the packages that have code in it, and our own folders, such as `libs/raft`. */
 function packagesByChunk({ outputs }) {
   const nameOf = (path) =>
-    PACKAGE.exec(path)?.[0].replace(/^.*node_modules\//, '') ?? path.split('/', 2).join('/');
+    PACKAGE.exec(path)?.[0].replace(/^.*node_modules\//, '') ??
+    (path.includes('/src/etcd/') ? 'etcd port' : path.split('/', 2).join('/'));
   return Object.fromEntries(
     Object.entries(outputs).map(([file, { inputs }]) => [
       basename(file),

@@ -32,6 +32,7 @@ const LARGE = [
     'libs/sinks',
     'libs/mirrors',
     'libs/failover',
+    'etcd port',
   ],
 ];
 
@@ -63,6 +64,7 @@ test.each([
   const packagesByChunk = JSON.parse(
     readFileSync(join(root, 'dist/chunks.json'), 'utf8'),
   ) as Record<string, readonly string[]>;
+  expect(Object.values(packagesByChunk).flat()).toEqual(expect.arrayContaining(['etcd port']));
   for (const [thread, packages] of Object.entries(expected)) {
     const files = lines.filter((line) => line.startsWith(thread)).map((line) => basename(line));
     const loaded = files.flatMap((file) => packagesByChunk[file] ?? []);

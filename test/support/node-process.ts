@@ -71,6 +71,11 @@ export class NodeProcess {
     return this.#output.text;
   }
 
+  /** The URL of its etcd port, if it was started with one. */
+  get etcd(): string {
+    return address(this.#output.text, /^ +etcd +(https?:\/\/\S+)/m);
+  }
+
   get pid(): number {
     return this.#child.pid as number;
   }

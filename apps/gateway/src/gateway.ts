@@ -1,4 +1,4 @@
-/** The protocols of one `Service` on their two ports. `open-gateway.ts` makes one from the configuration. */
+/** The protocols of one `Service` on their ports. `open-gateway.ts` makes one from the configuration. */
 import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
 import { failure, faultsOf } from '@kvstore/contract';
@@ -14,6 +14,7 @@ import {
   type Stores,
 } from '@kvstore/service';
 import { refusalBeforeRoute } from './http/authentication.ts';
+import type { EtcdOptions, EtcdServer } from './etcd/etcd-server.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
 import { originOfSocket } from './http/websocket/socket-credentials.ts';
 import { refuseSocket } from './http/watch/refused-socket.ts';
@@ -34,6 +35,8 @@ export interface GatewayOptions
   readonly httpPort: number;
   /** 0 chooses a free port. */
   readonly grpcPort: number;
+  /** Undefined: there is no etcd port. */
+  readonly etcd?: EtcdOptions | undefined;
   readonly log: KvLogger;
   /** Serves the control plane of the gateway and of the imported modules. */
   readonly control: ControlTransport;
@@ -69,6 +72,7 @@ export class Gateway {
   /** Known after `listen`. */
   httpPort = 0;
   grpcPort = 0;
+  etcdPort: number | undefined;
   readonly service: Service;
   /** Has the providers of the imported modules. */
   readonly http: HttpApp;
@@ -76,6 +80,7 @@ export class Gateway {
   readonly #grpc: GrpcServer;
   readonly #sockets: WebSockets;
   readonly #openGateways: OpenGateways | undefined;
+  #etcd: EtcdServer | undefined;
   #delivery: ReturnType<SinkDelivery['start']> | undefined;
 
   private constructor(
@@ -115,7 +120,12 @@ export class Gateway {
       refusalOf: (request, route, id) =>
         authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id),
     });
-    return new Gateway(options, service, http, open);
+    const gateway = new Gateway(options, service, http, open);
+    if (options.etcd !== undefined) {
+      const { EtcdServer } = await import('./etcd/etcd-server.ts');
+      gateway.#etcd = new EtcdServer(service, options, options.etcd);
+    }
+    return gateway;
   }
 
   /** Resolves when the gateway serves. Throws `StartError` if a port is not available. */
@@ -133,8 +143,9 @@ export class Gateway {
     try {
       this.httpPort = await this.http.listen(host, httpPort);
       this.grpcPort = await this.#grpc.listen(host, grpcPort, tls);
+      this.etcdPort = await this.#etcd?.listen(host);
     } catch (error) {
-      await this.http.close(0);
+      await Promise.all([this.http.close(0), this.#grpc.close(0)]);
       throw error;
     }
     this.#openGateways?.start();
@@ -161,6 +172,7 @@ export class Gateway {
     await Promise.all([
       this.http.close(graceMs),
       this.#grpc.close(graceMs),
+      this.#etcd?.close(graceMs),
       this.#delivery?.stop(),
       this.#options.identity.failover?.stop(),
       this.#options.identity.mirror?.follower.stop(),

@@ -4,7 +4,7 @@
  */
 import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { type Config, failoverFault, hasEncryption, mirrorFault } from '@kvstore/config';
+import { type Config, etcdFault, failoverFault, hasEncryption, mirrorFault } from '@kvstore/config';
 import { type Bus, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -58,7 +58,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const { config, memory, log, shutdown } = start;
   const { metrics, imports = [] } = host;
   const { cluster, group, gateway: name, incarnation, secret, lanes, clock, timers } = host.cluster;
-  const fault = mirrorFault(config) ?? failoverFault(config);
+  const fault = mirrorFault(config) ?? failoverFault(config) ?? etcdFault(config);
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   const isAlone = host.cluster.isAlone === true;
   const role = SenderRole.gateway;
@@ -128,6 +128,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     host: config.host,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,
+    etcd: etcdOptions(config, client),
     proxies: await openProxies(config),
     corsOrigins: config.corsOrigins,
     bodiesBytesMax: memory.bodyBytes,
@@ -167,6 +168,12 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     shutdown.add('name monitor', async () => stopMonitor());
   };
   return { gateway, client, health, hasTls: tls !== undefined, claim };
+}
+
+function etcdOptions(config: Config, { leadership }: ClusterClient): GatewayOptions['etcd'] {
+  const { etcdPort: port, etcdClientUrls: clientUrls } = config;
+  const namespace = config.etcdNamespace ?? 'etcd';
+  return port === undefined ? undefined : { port, namespace, clientUrls, leadership };
 }
 
 async function openProxies(config: Config): Promise<GatewayOptions['proxies']> {

@@ -18,7 +18,7 @@ import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { ControlTransport, Self, type HttpLimits, type Problem } from '@kvstore/nest-kit';
 import { HealthRegistry } from '@kvstore/process';
-import { Gateway, type SinkDelivery } from '../src/gateway.ts';
+import { Gateway, type GatewayOptions, type SinkDelivery } from '../src/gateway.ts';
 import type { TrustedProxies } from '../src/proxy/trusted-proxies.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
 import { MemoryKvClient } from './memory-kv-client.ts';
@@ -49,6 +49,8 @@ export class GatewayHarness {
   sinks: SinkDelivery | undefined;
   /** Set it before `start`. */
   mirror: GatewayIdentity['mirror'];
+  /** Set it before `start`. */
+  etcd: GatewayOptions['etcd'];
   #gateway: Gateway | undefined;
 
   async start(
@@ -61,6 +63,7 @@ export class GatewayHarness {
       host: '127.0.0.1',
       httpPort: 0,
       grpcPort: 0,
+      etcd: this.etcd,
       client: this.client,
       identity: {
         cluster: 'dev',

@@ -61,6 +61,7 @@ export const canGrow = process.execve !== undefined;
 export interface Ports {
   readonly http: number;
   readonly grpc: number;
+  readonly etcd: number | undefined;
   readonly metrics: number;
 }
 
@@ -68,12 +69,17 @@ export interface Ports {
  * On exit, re-executes this process as the first member of a cluster, on its current ports, which
  * its clients know. A stop signal in the meantime cancels that.
  */
-export function growAtExit({ http, grpc, metrics }: Ports): void {
+export function growAtExit({ http, grpc, etcd, metrics }: Ports): void {
   let isToEnd = false;
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
     process.once(signal, () => (isToEnd = true));
   }
-  const ports = { 'http-port': http, 'grpc-port': grpc, 'metrics-port': metrics };
+  const ports = {
+    'http-port': http,
+    'grpc-port': grpc,
+    'metrics-port': metrics,
+    ...(etcd && { 'etcd-port': etcd }),
+  };
   const options = Object.entries(ports).map(([name, port]) => [name, String(port)]);
   process.once('exit', () => {
     if (isToEnd) return;

@@ -111,7 +111,12 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     families: async () => joinMetrics(metrics.families(), (await backups?.families()) ?? []),
   };
   const metricsPort = await serveMetrics(source, config, shutdown, health);
-  ports = { http: gateway.httpPort, grpc: gateway.grpcPort, metrics: metricsPort };
+  ports = {
+    http: gateway.httpPort,
+    grpc: gateway.grpcPort,
+    etcd: gateway.etcdPort,
+    metrics: metricsPort,
+  };
   await Promise.race([untilReady(client), lateNotice(client, log)]);
   // Why only for new data: older data keeps its feature level until a request needs the next one.
   // Until then the earlier version can still open it. Encryption needs the new level at once.

@@ -222,6 +222,11 @@ export class ClusterClient implements KvClient, FeedSource {
     return this.#routing.members;
   }
 
+  /** As last heard. */
+  get leadership(): { readonly term: number; readonly leader: NodeId | undefined } {
+    return this.#routing;
+  }
+
   get clusterTag(): number | undefined {
     return this.#routing.clusterTag;
   }

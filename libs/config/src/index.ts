@@ -18,6 +18,7 @@ export { hasEncryption } from './encryption-options.ts';
 export { Fields, TLS_FIELDS } from './fields.ts';
 export type { TlsFiles } from './fields.ts';
 export { keptByNpm } from './kept-by-npm.ts';
+export { etcdFault } from './etcd-options.ts';
 export { failoverFault } from './failover-options.ts';
 export { mirrorFault } from './mirror-options.ts';
 export { oddFolderNotice } from './path-value.ts';

@@ -18,7 +18,11 @@ export class OperationMetrics {
   readonly #create: (code: RequestCode) => Histogram;
   readonly #byCode = new Map<RequestCode, Histogram>();
 
-  constructor(registry: MetricRegistry, protocol: 'rest' | 'grpc' | 'graphql', op: string) {
+  constructor(
+    registry: MetricRegistry,
+    protocol: 'rest' | 'grpc' | 'graphql' | 'etcd',
+    op: string,
+  ) {
     this.#create = (code) => registry.histogram(NAME, HELP, BOUNDS_SECONDS, { protocol, op, code });
   }
 

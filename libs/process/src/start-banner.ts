@@ -16,12 +16,20 @@ export interface Addresses {
   /** The address from this machine, if the node listens on all addresses. */
   readonly nearRest: string;
   readonly grpc: string;
+  /** Undefined: there is no etcd port. */
+  readonly etcd?: string | undefined;
   readonly metrics: string;
+}
+
+interface Ports {
+  readonly httpPort: number;
+  readonly grpcPort: number;
+  readonly etcdPort?: number | undefined;
 }
 
 export function addressesOf(
   { host }: Pick<Config, 'host'>,
-  { httpPort, grpcPort }: { readonly httpPort: number; readonly grpcPort: number },
+  { httpPort, grpcPort, etcdPort }: Ports,
   metricsPort: number,
   isSecure: boolean,
 ): Addresses {
@@ -29,6 +37,7 @@ export function addressesOf(
     rest: httpOrigin(host, httpPort, isSecure),
     nearRest: httpOrigin(reachableHost(host), httpPort, isSecure),
     grpc: hostPort(host, grpcPort),
+    etcd: etcdPort === undefined ? undefined : httpOrigin(host, etcdPort, isSecure),
     metrics: `${httpOrigin(host, metricsPort)}/metrics`,
   };
 }
@@ -41,6 +50,7 @@ export function startBanner(addresses: Addresses, config: Config): string {
     `  REST     ${addresses.rest}`,
     `  console  ${addresses.nearRest}/`,
     `  gRPC     ${addresses.grpc}`,
+    ...(addresses.etcd === undefined ? [] : [`  etcd     ${addresses.etcd}`]),
     `  metrics  ${addresses.metrics}`,
     `  try      curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(certFile && resolve(certFile))}${tokenOption(authTokenFile && resolve(authTokenFile))}${shellWord(`${addresses.nearRest}/api/v1/keys/greeting`)}`,
     '',

@@ -18,6 +18,7 @@ import type { Trace, TraceFields } from '@kvstore/tracing';
 import type { RestoreAccess } from './access/restore-access.ts';
 import type { Store, Stores } from './access/stores.ts';
 import type { OperationAudit, RequestAudit } from './audit/request-audit.ts';
+import type { Subject } from './audit/subject.ts';
 import {
   ANONYMOUS,
   type Caller,
@@ -77,10 +78,18 @@ export interface CallsParts {
   readonly log: EventLog;
 }
 
-interface Route<C extends Call, Name extends HandlerName, Input, Answer> {
-  readonly name: Name;
-  readonly handler: Handler<Name>;
-  readonly codec: Codec<C, Input, OutputOf<Name>, Answer>;
+/** An operation on data that another product's API declares, and ours does not. */
+export interface ForeignOperation<Input, Output> {
+  readonly name: string;
+  readonly handler: (input: Input, context: OperationContext) => Promise<Output | Failure>;
+  /** What the audit log says about its input. */
+  readonly subjectOf: (input: object) => Subject;
+}
+
+interface Route<C extends Call, Input, Output, Answer> {
+  readonly name: string;
+  readonly handler: ForeignOperation<Input, Output>['handler'];
+  readonly codec: Codec<C, Input, Output, Answer>;
   readonly monitor: OperationMonitor;
   readonly audit: OperationAudit | undefined;
 }
@@ -104,7 +113,30 @@ export class Calls {
     const plain = handlers[name] as Handler<Name>;
     const handler = mirror === undefined ? plain : checkingRetries(name, plain);
     const audit = this.#parts.audit?.operation(protocol, name === 'ListAll' ? 'List' : name);
-    const route = { name, handler, codec, monitor: monitor.operation(protocol, label), audit };
+    return this.#endpointOf({
+      name,
+      handler,
+      codec,
+      monitor: monitor.operation(protocol, label),
+      audit,
+    });
+  }
+
+  foreignEndpoint<C extends Call, Input extends object, Output extends object, Answer>(
+    protocol: Protocol,
+    { name, handler, subjectOf }: ForeignOperation<Input, Output>,
+    codec: Codec<C, Input, Output, Answer>,
+  ): Endpoint<C, Answer> {
+    const monitor = this.#parts.monitor.operation(protocol, name.toLowerCase());
+    const audit = this.#parts.audit?.operation(protocol, name, subjectOf);
+    return this.#endpointOf({ name, handler, codec, monitor, audit });
+  }
+
+  #endpointOf<C extends Call, Input extends object, Output extends object, Answer>(
+    route: Route<C, Input, Output, Answer>,
+  ): Endpoint<C, Answer> {
+    const { monitor } = this.#parts;
+    const { mirror } = this.#parts.identity;
     const run: Endpoint<C, Answer> =
       monitor.tracer === undefined
         ? (call) => this.#run(route, call, undefined)
@@ -166,8 +198,8 @@ export class Calls {
     return tracer.within(trace, () => work(trace));
   }
 
-  async #run<C extends Call, Name extends HandlerName, Input extends InputOf<Name>, Answer>(
-    { name, handler, codec, monitor, audit }: Route<C, Name, Input, Answer>,
+  async #run<C extends Call, Input extends object, Output extends object, Answer>(
+    { name, handler, codec, monitor, audit }: Route<C, Input, Output, Answer>,
     call: C,
     trace: Trace | undefined,
   ): Promise<Answer> {

@@ -25,7 +25,7 @@ export { openVerifiers } from './auth/open-verifiers.ts';
 export { TokenAuthenticator } from './auth/token-authenticator.ts';
 export { readTokens } from './auth/token-file.ts';
 export type { Verifiers } from './auth/verifiers.ts';
-export { Calls, type Endpoint, isFailure, type TraceableCall } from './call.ts';
+export { Calls, type Codec, type Endpoint, isFailure, type TraceableCall } from './call.ts';
 export { type Found, KvApi } from './kv/kv-api.ts';
 export {
   checkContentType,

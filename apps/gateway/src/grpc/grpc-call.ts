@@ -66,13 +66,7 @@ export class GrpcCall implements TraceableCall {
     if (this.timeoutMs < 1) {
       throw new FailureException(failure('DEADLINE_EXCEEDED', 'The deadline has passed.'));
     }
-    try {
-      return decode(this.#message);
-    } catch (error) {
-      if (error instanceof FieldError) refuse(error.message);
-      if (error instanceof DecodeError) refuse('The message is not what this method takes.');
-      throw error;
-    }
+    return readMessage(this.#message, decode);
   }
 
   respond(message: Uint8Array): void {
@@ -93,6 +87,17 @@ export class GrpcCall implements TraceableCall {
   }
 }
 
+/** Throws `FailureException` if the message is invalid. */
+export function readMessage<Message>(bytes: Buffer, decode: (bytes: Buffer) => Message): Message {
+  try {
+    return decode(bytes);
+  } catch (error) {
+    if (error instanceof FieldError) refuse(error.message);
+    if (error instanceof DecodeError) refuse('The message is not what this method takes.');
+    throw error;
+  }
+}
+
 async function* joined(
   before: Uint8Array,
   parts: AsyncIterable<Uint8Array>,
@@ -109,7 +114,7 @@ async function* joined(
  * at the deadline arrives too late, and the caller would not learn that the outcome of its write is
  * unknown.
  */
-function timeoutOf({ timeoutMs, arrivedMs }: UnaryCall): number {
+export function timeoutOf({ timeoutMs, arrivedMs }: UnaryCall): number {
   if (timeoutMs === undefined) return Limits.timeoutMsDefault;
   const leftMs = Math.floor(timeoutMs - (performance.now() - arrivedMs));
   return Math.min(leftMs - Math.min(ANSWER_MS_MAX, Math.floor(leftMs / 10)), Limits.timeoutMsMax);

@@ -96,6 +96,17 @@ export class ProtoReader {
     return -1 - distance;
   }
 
+  /** In two's complement, and exact. */
+  bigInt64(): bigint {
+    const start = this.#at;
+    const rounded = this.uint64();
+    if (rounded <= Number.MAX_SAFE_INTEGER) return BigInt(rounded);
+    let value = 0n;
+    for (let at = this.#at - 1; at >= start; at--)
+      value = (value << 7n) | BigInt((this.#bytes[at] as number) & 0x7f);
+    return BigInt.asIntN(64, value);
+  }
+
   double(): number {
     this.#skipBytes(8);
     return this.#bytes.readDoubleLE(this.#at - 8);

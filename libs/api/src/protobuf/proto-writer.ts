@@ -59,6 +59,17 @@ export class ProtoWriter {
     return this;
   }
 
+  /** Any 64-bit integer. */
+  bigInt(field: number, value: bigint): this {
+    if (value === 0n) return this;
+    this.#reserve(VARINT_BYTES_MAX * 2);
+    this.#varint((field << 3) | VARINT);
+    let rest = BigInt.asUintN(64, value);
+    for (; rest >= 0x80n; rest >>= 7n) this.#bytes[this.#at++] = Number(rest & 0x7fn) | 0x80;
+    this.#bytes[this.#at++] = Number(rest);
+    return this;
+  }
+
   /** A packed list of integers of 0..2^53-1. */
   packed(field: number, values: readonly number[]): this {
     if (values.length === 0) return this;

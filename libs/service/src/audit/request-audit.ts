@@ -32,6 +32,15 @@ interface Operation {
   readonly event: AuditEvent | undefined;
   readonly isAdministrative: boolean;
   readonly isChange: boolean;
+  /** Set for an operation that our API does not declare. */
+  readonly subjectOf?: ((input: object) => Subject) | undefined;
+}
+
+interface Output {
+  readonly revision?: number;
+  readonly succeeded?: boolean;
+  /** etcd's API has the revision here. */
+  readonly header?: { readonly revision?: number };
 }
 
 const NOT_RECORDED = failure(
@@ -49,8 +58,8 @@ export class RequestAudit {
     this.#access = access;
   }
 
-  operation(protocol: string, name: string): OperationAudit {
-    const declared = operationNames.find((each) => each === name);
+  operation(protocol: string, name: string, ownSubjectOf?: Operation['subjectOf']): OperationAudit {
+    const declared = ownSubjectOf ? undefined : operationNames.find((each) => each === name);
     const route = declared && operationOf(declared).routes[0];
     const isAdministrative = route?.path.startsWith('/api/v1/admin/') === true || name === 'WhoAmI';
     const kind = isAdministrative ? 'admin_operations' : 'data_access';
@@ -58,7 +67,14 @@ export class RequestAudit {
     const event = this.log.events.has(kind) && name !== 'FailoverStatus' ? kind : undefined;
     const isRead = route?.method === 'GET' || name === 'SchemaCheck';
     const isChange = event === 'admin_operations' && !isRead;
-    const operation = { protocol, name, event, isAdministrative, isChange } as const;
+    const operation = {
+      protocol,
+      name,
+      event,
+      isAdministrative,
+      isChange,
+      subjectOf: ownSubjectOf,
+    } as const;
     return { begin: (sender) => new AuditedRequest(this.log, this.#access, operation, sender) };
   }
 
@@ -102,7 +118,7 @@ class AuditedRequest {
   #isAuthenticationRefused = false;
   #caller: { readonly principal: string } | undefined;
   #input: object | undefined;
-  #output: { readonly revision?: number; readonly succeeded?: boolean } | undefined;
+  #output: Output | undefined;
 
   constructor(log: AuditLog, access: Access, operation: Operation, sender: Sender) {
     this.#log = log;
@@ -185,7 +201,11 @@ class AuditedRequest {
     const { protocol, name, isAdministrative } = this.#operation;
     const input = this.#input;
     const { namespace, keys, count, parameters }: Subject =
-      input === undefined ? {} : isAdministrative ? parametersOf(input) : subjectOf(name, input);
+      input === undefined
+        ? {}
+        : isAdministrative
+          ? parametersOf(input)
+          : (this.#operation.subjectOf?.(input) ?? subjectOf(name, input));
     const output = this.#output;
     return {
       event,
@@ -201,7 +221,7 @@ class AuditedRequest {
       key_count: count,
       parameters,
       succeeded: output?.succeeded,
-      revision: output?.revision,
+      revision: output?.revision ?? output?.header?.revision,
     };
   }
 

@@ -8,6 +8,8 @@ export const WAIT = 'wait';
 export const WAITING: ReadonlySet<string> = new Set([
   WAIT,
   'lockacquire',
+  'lock',
+  'campaign',
   'changes',
   'usage',
   'aggregate',

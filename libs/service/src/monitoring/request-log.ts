@@ -9,7 +9,7 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
 import { WAITING } from './operation-kinds.ts';
 
-export type Protocol = 'rest' | 'grpc' | 'graphql';
+export type Protocol = 'rest' | 'grpc' | 'graphql' | 'etcd';
 
 /** They are read only when a request is logged or traced. */
 export interface RequestFacts {

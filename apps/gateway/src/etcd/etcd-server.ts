@@ -1,0 +1,141 @@
+/**
+ * The etcd port: gRPC and JSON on one listener, told apart by ALPN or by the preface of HTTP/2.
+ * Nothing of this folder is loaded without `etcd_port`.
+ */
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import { RpcServer } from '@kvstore/grpc';
+import { listenError } from '@kvstore/lifecycle';
+import { rarely } from '@kvstore/lifecycle/logs';
+import type { Service } from '@kvstore/service';
+import { EtcdKeyspace, type Leadership, serveEtcd } from '@kvstore/service/etcd';
+import type { Protocol } from '@kvstore/tls';
+import type { GatewayOptions } from '../gateway.ts';
+import { serveGrpc } from './grpc/grpc-edge.ts';
+import { JsonEdge } from './json/json-edge.ts';
+import { OpenStreams } from './open-streams.ts';
+import { EtcdRoutes } from './routes.ts';
+
+export interface EtcdOptions {
+  /** 0 chooses a free port. */
+  readonly port: number;
+  readonly namespace: string;
+  /** Undefined: the address that a client has reached. */
+  readonly clientUrls: readonly string[] | undefined;
+  readonly leadership: Leadership;
+}
+
+const MiB = 1024 * 1024;
+/** As etcd's default: its largest request, and some room. */
+const MESSAGE_BYTES_MAX = 2 * MiB;
+const RESPONSE_BYTES_MAX = 2 ** 31 - 1;
+const BUFFERED_BYTES_MAX = 256 * MiB;
+const CONNECTIONS_MAX = 10_000;
+const FIRST_BYTES_MS_MAX = 10_000;
+const KEEP_ALIVE_MS = 72_000;
+const PREFACE = 'PRI ';
+
+export class EtcdServer {
+  readonly #options: GatewayOptions;
+  readonly #port: number;
+  readonly #streams: OpenStreams;
+  readonly #grpc: RpcServer;
+  /** It also listens, because only then does it enforce its time limits. */
+  readonly #http: Server;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(service: Service, options: GatewayOptions, etcd: EtcdOptions) {
+    const { log, metrics, authenticator, grpcLimits = {} } = options;
+    const bufferedBytesMax = Math.min(BUFFERED_BYTES_MAX, options.bodiesBytesMax ?? Infinity);
+    const keyspace = new EtcdKeyspace(etcd.namespace, service.identity, etcd.leadership);
+    this.#options = options;
+    this.#port = etcd.port;
+    this.#streams = new OpenStreams(authenticator, keyspace);
+    const routes = new EtcdRoutes(service, keyspace, this.#streams, metrics);
+    serveEtcd(routes);
+    this.#grpc = new RpcServer({
+      limits: grpcLimits,
+      messageBytesMax: MESSAGE_BYTES_MAX,
+      responseBytesMax: RESPONSE_BYTES_MAX,
+      bufferedBytesMax,
+      onError: (error) => log.event('error', 'call failed', { err: error }),
+    });
+    serveGrpc(this.#grpc, routes);
+    const json = new JsonEdge(routes, () => service.kv.notReady, bufferedBytesMax);
+    const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
+    // Why no `requestTimeout`: the request of a stream has no end.
+    const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };
+    const probes = { keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
+    this.#http = createServer({ ...limits, ...probes }, (request, response) =>
+      json.serve(request, response),
+    );
+    this.#http.maxConnections = grpcLimits.connectionsMax ?? CONNECTIONS_MAX;
+    const remedy = 'let clients share connections, raise max_connections, or add a gateway';
+    const tell = (): void =>
+      log.event('error', 'too many etcd connections: further ones are closed', { remedy });
+    this.#http.on('drop', rarely(tell));
+    this.#dispatchConnections();
+  }
+
+  /** Resolves with the port. Throws `StartError`. */
+  async listen(host: string): Promise<number> {
+    try {
+      await once(this.#http.listen(this.#port, host), 'listening');
+    } catch (error) {
+      throw listenError(error, 'etcd_port', host, this.#port);
+    }
+    return (this.#http.address() as AddressInfo).port;
+  }
+
+  /** Ends the streams, stops accepting, and waits up to `graceMs` for calls under way. */
+  async close(graceMs: number): Promise<void> {
+    this.#streams.stop();
+    const cut = setTimeout(() => {
+      for (const socket of this.#sockets) socket.destroy();
+    }, graceMs);
+    // Why repeated: a connection is idle again when its last answer is sent.
+    const sweep = setInterval(() => this.#http.closeIdleConnections(), 50);
+    await Promise.all([
+      new Promise((resolve) => this.#http.close(resolve)),
+      this.#grpc.close(graceMs),
+    ]);
+    clearInterval(sweep);
+    clearTimeout(cut);
+  }
+
+  #dispatchConnections(): void {
+    const { tls, proxies } = this.#options;
+    const http = this.#http;
+    const ofHttp = http.listeners('connection');
+    const serve = (socket: Socket, protocol: Protocol): void => {
+      proxies?.inspect(socket);
+      if (protocol === 'h2') this.#grpc.accept(socket);
+      else for (const listener of ofHttp) Reflect.apply(listener, http, [socket]);
+    };
+    // Why h2 last: a client that offers both, such as curl, wants JSON.
+    const secure = tls?.listener(['http/1.1', 'h2'], serve);
+    http.removeAllListeners('connection').on('connection', (socket: Socket) => {
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
+      if (secure === undefined) detectProtocol(socket, serve);
+      else secure.accept(socket);
+    });
+  }
+}
+
+/** What it has read is read again by the server that gets the socket. */
+function detectProtocol(socket: Socket, serve: (socket: Socket, protocol: Protocol) => void): void {
+  let head = Buffer.alloc(0);
+  const drop = (): void => void socket.destroy();
+  const timer = setTimeout(drop, FIRST_BYTES_MS_MAX).unref();
+  const look = (chunk: Buffer): void => {
+    head = Buffer.concat([head, chunk]);
+    if (head.length < PREFACE.length) return;
+    clearTimeout(timer);
+    socket.off('data', look).off('end', drop).pause().unshift(head);
+    serve(socket, head.toString('latin1', 0, PREFACE.length) === PREFACE ? 'h2' : 'http/1.1');
+    socket.resume();
+  };
+  socket.on('data', look).on('end', drop).on('error', drop);
+}

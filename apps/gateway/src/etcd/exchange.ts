@@ -1,0 +1,32 @@
+/** One call on the etcd port, as gRPC and JSON each present it to `EtcdRoutes`. */
+import type { Failure } from '@kvstore/contract';
+import type { Credentials, TraceableCall } from '@kvstore/service';
+import type { Layout, Message } from './layout.ts';
+
+export interface Exchange extends TraceableCall {
+  /** `Authenticate` has them in its request. */
+  credentials: Credentials;
+  /** Whether the client wants a refusal when there is no leader. */
+  readonly requiresLeader: boolean;
+  /** Its only request. Throws `FailureException`. */
+  request(layout: Layout): Message;
+  /** Its only response, or `fail`, ends it. */
+  answer(layout: Layout, response: object): void;
+  fail(why: Failure): void;
+}
+
+export interface StreamExchange extends Exchange {
+  onDrain: (() => void) | undefined;
+  /** Called when it is over, but not by `answer`, `fail` or `end`. */
+  onEnd: (() => void) | undefined;
+  /** False: wait for `onDrain`. */
+  send(layout: Layout, response: object): boolean;
+  end(): void;
+}
+
+/** Takes the requests of a bidirectional stream. */
+export interface Inbox {
+  /** `decode` throws `FailureException`. */
+  message(decode: (layout: Layout) => Message, bytes: number): void;
+  halfClosed(): void;
+}

@@ -1,0 +1,137 @@
+/** etcd's API over gRPC. */
+import type { Duplex } from 'node:stream';
+import { type Failure, Limits } from '@kvstore/contract';
+import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
+import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
+import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
+import { etcdStatusOf, methods } from '@kvstore/service/etcd';
+import { readMessage, timeoutOf } from '../../grpc/grpc-call.ts';
+import { originOfCall } from '../../tls/client-certificate.ts';
+import type { Exchange, StreamExchange } from '../exchange.ts';
+import type { Layout, Message } from '../layout.ts';
+import type { EtcdRoutes } from '../routes.ts';
+import { decodeProtobuf, encodeProtobuf } from './protobuf.ts';
+
+const NO_MESSAGE = Buffer.alloc(0);
+
+export function serveGrpc(server: RpcServer, routes: EtcdRoutes): void {
+  for (const [name, route] of routes.all) {
+    const path = `/${methods[name].service}/${name}`;
+    if (route.kind === 'unary') {
+      server.unary(path, (message, call) => route.serve(new GrpcUnary(message, call)));
+    } else if (route.kind === 'bidi-stream') {
+      server.duplexStream(path, (call) => {
+        const inbox = route.serve(new GrpcStream(NO_MESSAGE, call));
+        return {
+          message: (bytes) =>
+            inbox.message((layout) => decode(layout, Buffer.from(bytes)), bytes.length),
+          halfClosed: () => inbox.halfClosed(),
+        };
+      });
+    } else server.serverStream(path, (message, call) => route.serve(new GrpcStream(message, call)));
+  }
+}
+
+abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
+  readonly arrivedMs: number;
+  readonly socket: Duplex;
+  readonly forwardedFor: string | undefined;
+  credentials: Credentials;
+  protected readonly call: Call;
+  readonly #message: Buffer;
+  #requestId: string | undefined;
+
+  constructor(message: Buffer, call: Call) {
+    this.#message = message;
+    this.call = call;
+    this.arrivedMs = call.arrivedMs;
+    this.socket = call.socket;
+    const origin = originOfCall(call);
+    this.credentials = origin.credentials;
+    this.forwardedFor = origin.forwardedFor;
+  }
+
+  get requestId(): string {
+    return (this.#requestId ??= requestIdOf(this.field(REQUEST_ID_HEADER)));
+  }
+
+  get requiresLeader(): boolean {
+    return this.field('hasleader') === 'true';
+  }
+
+  field(name: string): string | undefined {
+    return this.call.metadata.get(name);
+  }
+
+  request(layout: Layout): Message {
+    return decode(layout, this.#message);
+  }
+
+  /** etcd's words replace ours, which are kept in a trailer. */
+  protected statusOf(why: Failure): Status {
+    const metadata = { [REQUEST_ID_HEADER]: this.requestId, 'kv-detail': why.detail };
+    return { ...etcdStatusOf(why), metadata };
+  }
+}
+
+class GrpcUnary extends GrpcExchange<UnaryCall> implements Exchange {
+  readonly timeoutMs = Math.max(timeoutOf(this.call), 1);
+
+  hasLeft(): boolean {
+    return this.call.cancelled;
+  }
+
+  setTraceResponse(value: string): void {
+    this.call.trailing = { [TRACE_RESPONSE]: value };
+  }
+
+  answer(layout: Layout, response: object): void {
+    this.call.respond(encodeProtobuf(layout, response));
+  }
+
+  fail(why: Failure): void {
+    this.call.fail(this.statusOf(why));
+  }
+}
+
+class GrpcStream extends GrpcExchange<StreamCall> implements StreamExchange {
+  /** Of each of its steps. The deadline of the client ends the stream. */
+  readonly timeoutMs = Limits.timeoutMsDefault;
+  onDrain: (() => void) | undefined;
+  onEnd: (() => void) | undefined;
+
+  constructor(message: Buffer, call: StreamCall) {
+    super(message, call);
+    call.onDrain = () => this.onDrain?.();
+    call.onEnd = () => this.onEnd?.();
+  }
+
+  hasLeft(): boolean {
+    return this.call.isEnded;
+  }
+
+  setTraceResponse(): void {
+    // Nothing to do: the trailers of a stream come too late to be of use.
+  }
+
+  send(layout: Layout, response: object): boolean {
+    return this.call.write(encodeProtobuf(layout, response));
+  }
+
+  answer(layout: Layout, response: object): void {
+    this.send(layout, response);
+    this.end();
+  }
+
+  end(): void {
+    this.call.end();
+  }
+
+  fail(why: Failure): void {
+    this.call.end(this.statusOf(why));
+  }
+}
+
+function decode(layout: Layout, bytes: Buffer): Message {
+  return readMessage(bytes, (message) => decodeProtobuf(layout, message));
+}

@@ -1,0 +1,83 @@
+/** etcd's messages as protobuf. Bytes of a request are views of it. */
+import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
+import { KeyValue, ResponseHeader } from '@kvstore/service/etcd';
+import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
+
+/** Throws `DecodeError` or `FailureException`. */
+export function decodeProtobuf(layout: Layout, bytes: Buffer): Message {
+  return read(layout, new ProtoReader(bytes), new NestingLimit(), 0);
+}
+
+/** Shared, because a message is written without interruption. */
+const shared = new ProtoWriter();
+
+export function encodeProtobuf(layout: Layout, message: object): Buffer {
+  write(shared.clear(), layout, message as Message);
+  return shared.finish();
+}
+
+function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: number): Message {
+  limit.count(depth);
+  const message = { ...layout.blank };
+  for (let number = reader.next(); number !== 0; number = reader.next()) {
+    const slot = layout.byNumber[number];
+    if (slot === undefined) reader.skip();
+    else if (slot.of !== undefined) {
+      if (!reader.is(WireType.bytes)) continue;
+      assign(message, layout, slot, read(slot.of, reader.message(), limit, depth + 1));
+    } else if (slot.kind === 'enum' && slot.isList && reader.wireType === WireType.bytes) {
+      for (const packed = reader.message(); !packed.done;)
+        assign(message, layout, slot, packed.int64());
+    } else {
+      const value = readScalar(slot, reader);
+      if (value !== undefined) assign(message, layout, slot, value);
+    }
+  }
+  return message;
+}
+
+/** Undefined: it has another wire type, and was skipped. */
+function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
+  if (kind === 'bytes') return reader.is(WireType.bytes) ? reader.bytes() : undefined;
+  if (kind === 'text') return reader.is(WireType.bytes) ? reader.text() : undefined;
+  if (!reader.is(WireType.varint)) return undefined;
+  if (kind === 'bool') return reader.bool();
+  return kind === 'id' ? reader.bigInt64() : reader.int64();
+}
+
+function write(writer: ProtoWriter, { slots }: Layout, message: Message): void {
+  for (const slot of slots) {
+    const value = message[slot.name];
+    if (!value) continue;
+    if (slot.isList) for (const item of value as unknown[]) writeValue(writer, slot, item);
+    else if (slot.kind !== 'bytes' || (value as Uint8Array).length > 0)
+      writeValue(writer, slot, value);
+  }
+}
+
+function writeValue(writer: ProtoWriter, { number, kind, of }: Slot, value: unknown): unknown {
+  if (of === undefined) {
+    if (kind === 'bytes') return writer.entryBytes(number, value as Uint8Array);
+    if (kind === 'text') return writer.entryText(number, value as string);
+    return kind === 'id'
+      ? writer.bigInt(number, value as bigint)
+      : writer.entryInt(number, Number(value));
+  }
+  if (of.schema === KeyValue) return writer.entryMessage(number, writeKeyValue, value as KeyValue);
+  const start = writer.open(number);
+  if (of.schema === ResponseHeader) writeHeader(writer, value as ResponseHeader);
+  else write(writer, of, value as Message);
+  return writer.close(start);
+}
+
+// Why by hand: most of what is sent is one of these two.
+
+function writeKeyValue(writer: ProtoWriter, kv: KeyValue): void {
+  writer.bytes(1, kv.key).uint(2, kv.create_revision).uint(3, kv.mod_revision);
+  writer.uint(4, kv.version).bytes(5, kv.value).bigInt(6, kv.lease);
+}
+
+function writeHeader(writer: ProtoWriter, header: ResponseHeader): void {
+  writer.uint(1, header.cluster_id ?? 0).uint(2, header.member_id ?? 0);
+  writer.uint(3, header.revision ?? 0).uint(4, header.raft_term ?? 0);
+}

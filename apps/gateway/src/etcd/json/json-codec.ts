@@ -1,0 +1,97 @@
+/**
+ * etcd's messages as its JSON gateway has them: bytes in base64, 64-bit numbers as strings, enums by
+ * name, defaults left out. A request may also have numbers, lowerCamelCase and unknown fields.
+ */
+import { refuse } from '@kvstore/contract';
+import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
+
+const BASE64 = /^[\w+/-]*={0,2}$/;
+const INTEGER = /^-?\d{1,19}$/;
+const LONG_NUMBER = /[:[,]\s*-?\d{16}/;
+const EXPECTED = {
+  int: 'a 64-bit integer',
+  id: 'a 64-bit integer',
+  bool: 'true or false',
+  bytes: 'base64',
+  text: 'a string',
+};
+
+/** Throws `FailureException`. No text is the empty message. */
+export function decodeJson(layout: Layout, text: string): Message {
+  return read(layout, text.trim() === '' ? {} : parse(text), new NestingLimit(), 0);
+}
+
+export function encodeJson(layout: Layout, message: object): string {
+  return JSON.stringify(shown(layout, message as Message));
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text, LONG_NUMBER.test(text) ? keepDigits : undefined);
+  } catch {
+    return refuse('The request is not JSON.');
+  }
+}
+
+/** A number would round the id of a lease. */
+function keepDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
+  return typeof value === 'number' && !Number.isSafeInteger(value) ? context?.source : value;
+}
+
+function read(layout: Layout, given: unknown, limit: NestingLimit, depth: number): Message {
+  limit.count(depth);
+  if (typeof given !== 'object' || given === null || Array.isArray(given))
+    refuse('A message is not a JSON object.');
+  const message = { ...layout.blank };
+  for (const [name, value] of Object.entries(given)) {
+    const slot = layout.byName.get(name);
+    if (slot === undefined || value === null) continue;
+    if (slot.isList !== Array.isArray(value))
+      refuse(`${name} must ${slot.isList ? '' : 'not '}be a list.`);
+    for (const item of slot.isList ? (value as unknown[]) : [value]) {
+      const decoded = slot.of ? read(slot.of, item, limit, depth + 1) : scalarOf(slot, item);
+      assign(message, layout, slot, decoded ?? refuse(`${name} must be ${expectedOf(slot)}.`));
+    }
+  }
+  return message;
+}
+
+/** Undefined: it is not of this kind. */
+function scalarOf({ kind, names }: Slot, value: unknown): unknown {
+  if (kind === 'bool') return typeof value === 'boolean' ? value : undefined;
+  if (kind === 'text') return typeof value === 'string' ? value : undefined;
+  if (kind === 'bytes') {
+    const isBase64 = typeof value === 'string' && value.length % 4 !== 1 && BASE64.test(value);
+    return isBase64 ? Buffer.from(value, 'base64') : undefined;
+  }
+  if (names.includes(value as string)) return names.indexOf(value as string);
+  const digits = typeof value === 'number' ? String(value) : value;
+  if (typeof digits !== 'string' || !INTEGER.test(digits)) return undefined;
+  const exact = BigInt(digits);
+  if (BigInt.asIntN(64, exact) !== exact) return undefined;
+  return kind === 'id' ? exact : Number(exact);
+}
+
+function expectedOf({ kind, names }: Slot): string {
+  return kind === 'enum' || kind === 'message' ? `one of ${names.join(', ')}` : EXPECTED[kind];
+}
+
+function shown({ slots }: Layout, message: Message): Message {
+  const json: Message = {};
+  for (const slot of slots) {
+    const value = message[slot.name];
+    if (!value || (value as { length?: number }).length === 0) continue;
+    json[slot.name] = slot.isList
+      ? (value as unknown[]).map((item) => shownValue(slot, item))
+      : shownValue(slot, value);
+  }
+  return json;
+}
+
+function shownValue({ kind, names, of }: Slot, value: unknown): unknown {
+  if (of !== undefined) return shown(of, value as Message);
+  if (kind === 'enum') return names[value as number] ?? value;
+  if (kind !== 'bytes') return kind === 'bool' ? value : String(value);
+  const { buffer, byteOffset, length } = value as Uint8Array;
+  return Buffer.from(buffer, byteOffset, length).toString('base64');
+}

@@ -1,0 +1,105 @@
+/** A call of etcd's JSON gateway. A stream is a chunked response with one line for each message. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { type Failure, Limits } from '@kvstore/contract';
+import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
+import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
+import { type EtcdStatus, etcdStatusOf } from '@kvstore/service/etcd';
+import { originOfRequest } from '../../tls/client-certificate.ts';
+import type { StreamExchange } from '../exchange.ts';
+import type { Layout, Message } from '../layout.ts';
+import { decodeJson, encodeJson } from './json-codec.ts';
+
+/** By gRPC status (google/rpc/code.proto). */
+const HTTP_STATUSES = [
+  200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
+];
+const JSON_TYPE = { 'content-type': 'application/json' };
+const UNSENT_BYTES_MAX = 1024 * 1024;
+
+export class JsonExchange implements StreamExchange {
+  readonly arrivedMs = performance.now();
+  readonly timeoutMs = Limits.timeoutMsDefault;
+  readonly requestId: string;
+  readonly socket: Duplex;
+  readonly target: string | undefined;
+  readonly forwardedFor: string | undefined;
+  credentials: Credentials;
+  /** The only request. */
+  body = '';
+  onDrain: (() => void) | undefined;
+  onEnd: (() => void) | undefined;
+  readonly #request: IncomingMessage;
+  readonly #response: ServerResponse;
+
+  constructor(request: IncomingMessage, response: ServerResponse) {
+    this.#request = request;
+    this.#response = response;
+    this.requestId = requestIdOf(this.field(REQUEST_ID_HEADER));
+    this.socket = request.socket;
+    this.target = request.url;
+    const origin = originOfRequest(request);
+    this.credentials = origin.credentials;
+    this.forwardedFor = origin.forwardedFor;
+    response.setHeader(REQUEST_ID_HEADER, this.requestId);
+    response.on('drain', () => this.onDrain?.()).on('close', () => this.onEnd?.());
+  }
+
+  get requiresLeader(): boolean {
+    return this.field('grpc-metadata-hasleader') === 'true';
+  }
+
+  field(name: string): string | undefined {
+    return this.#request.headers[name]?.toString();
+  }
+
+  hasLeft(): boolean {
+    return this.socket.destroyed;
+  }
+
+  setTraceResponse(value: string): void {
+    this.#response.setHeader(TRACE_RESPONSE, value);
+  }
+
+  request(layout: Layout): Message {
+    return decodeJson(layout, this.body);
+  }
+
+  answer(layout: Layout, response: object): void {
+    answerJson(this.#response, 200, encodeJson(layout, response));
+  }
+
+  send(layout: Layout, message: object): boolean {
+    const response = this.#response;
+    if (!response.headersSent) response.writeHead(200, JSON_TYPE);
+    if (response.writableLength > UNSENT_BYTES_MAX) response.destroy();
+    // Why one write: some clients take each chunk for a message.
+    return response.write(`{"result":${encodeJson(layout, message)}}\n`);
+  }
+
+  end(): void {
+    this.#response.end();
+  }
+
+  fail(why: Failure): void {
+    const status = etcdStatusOf(why);
+    if (!this.#response.headersSent) return answerError(this.#response, status, why.detail);
+    // Why both: clients read one or the other, by the version of etcd that they were written for.
+    const error = { ...status, grpc_code: status.code, http_code: HTTP_STATUSES[status.code] };
+    this.#response.end(`${JSON.stringify({ error })}\n`);
+  }
+}
+
+/** `detail`: our words, if etcd's have replaced them. Patroni 3.0 reads `error`. */
+export function answerError(
+  response: ServerResponse,
+  { code, message }: EtcdStatus,
+  detail = message,
+): void {
+  const body = { error: message, code, message, ...(detail !== message && { detail }) };
+  answerJson(response, HTTP_STATUSES[code] ?? 500, JSON.stringify(body));
+}
+
+export function answerJson(response: ServerResponse, status: number, json: string): void {
+  response.writeHead(status, { ...JSON_TYPE, 'content-length': Buffer.byteLength(json) }).end(json);
+}

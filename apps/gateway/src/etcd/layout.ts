@@ -1,0 +1,86 @@
+/** The declaration of a message, prepared for the codecs. */
+import { blank, EtcdErrors, type Field, raise, type Schema } from '@kvstore/service/etcd';
+
+export type Message = Record<string, unknown>;
+
+export interface Slot extends Pick<Field, 'number' | 'kind'> {
+  readonly name: string;
+  readonly isList: boolean;
+  readonly names: readonly string[];
+  /** Of a message. */
+  of: Layout | undefined;
+}
+
+export interface Layout {
+  readonly schema: Schema;
+  readonly slots: readonly Slot[];
+  readonly byNumber: readonly (Slot | undefined)[];
+  /** Also by the names in lowerCamelCase. */
+  readonly byName: ReadonlyMap<string, Slot>;
+  /** Every field with its default. */
+  readonly blank: Readonly<Message>;
+}
+
+const DEPTH_MAX = 64;
+/** Far more than a transaction may have. */
+const MESSAGES_MAX = 16_384;
+
+const layouts = new Map<Schema, Layout>();
+
+export function layoutOf(schema: Schema): Layout {
+  const known = layouts.get(schema);
+  if (known !== undefined) return known;
+  const slots = Object.entries(schema.fields).map(
+    ([name, { number, kind, isList = false, names = [] }]): Slot => ({
+      name,
+      number,
+      kind,
+      isList,
+      names,
+      of: undefined,
+    }),
+  );
+  const byNumber: Slot[] = [];
+  for (const slot of slots) byNumber[slot.number] = slot;
+  const layout = {
+    schema,
+    slots,
+    byNumber,
+    byName: new Map(
+      slots.flatMap((slot) =>
+        [slot.name, camelCase(slot.name)].map((name) => [name, slot] as const),
+      ),
+    ),
+    blank: blank(schema) as Message,
+  };
+  // Why before its fields: they may lead back to it.
+  layouts.set(schema, layout);
+  for (const slot of slots) {
+    const nested = schema.fields[slot.name]?.of?.();
+    slot.of = nested && layoutOf(nested);
+  }
+  return layout;
+}
+
+/** Sets a field, or adds to its list. */
+export function assign(message: Message, layout: Layout, slot: Slot, value: unknown): void {
+  const { name } = slot;
+  if (layout.schema.isOneOf) Object.assign(message, layout.blank);
+  if (!slot.isList) message[name] = value;
+  else if (message[name] === layout.blank[name]) message[name] = [value];
+  else (message[name] as unknown[]).push(value);
+}
+
+/** Bounds the stack and the memory that one request takes. */
+export class NestingLimit {
+  #count = 0;
+
+  /** For each nested message. Throws `FailureException`. */
+  count(depth: number): void {
+    if (depth > DEPTH_MAX || ++this.#count > MESSAGES_MAX) raise(EtcdErrors.tooManyOperations);
+  }
+}
+
+function camelCase(name: string): string {
+  return name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase());
+}

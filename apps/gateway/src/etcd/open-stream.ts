@@ -1,0 +1,124 @@
+/**
+ * A stream of the etcd port, for its handler.
+ *
+ * Invariants
+ *   1. Its receiver gets the requests in order, one at a time, and none after the end.
+ *   2. Requests that wait for their turn are bounded. A client that sends more is cut off.
+ */
+import { type Failure, FailureException } from '@kvstore/contract';
+import type { OperationContext } from '@kvstore/service';
+import { EtcdErrors, type EtcdStream, type StreamReceiver } from '@kvstore/service/etcd';
+import { assert } from '@kvstore/std';
+import type { Inbox, StreamExchange } from './exchange.ts';
+import type { Layout, Message } from './layout.ts';
+
+const WAITING_BYTES_MAX = 16 * 1024 * 1024;
+/** What a waiting request takes besides its bytes. */
+const OVERHEAD_BYTES = 256;
+
+export interface StreamParts {
+  readonly request: Layout;
+  readonly response: Layout;
+  /** What a client is told about an exception. */
+  failureOf(error: unknown, requestId: string): Failure;
+}
+
+interface Waiting {
+  /** Undefined: the client has half-closed. */
+  readonly request: Message | undefined;
+  readonly bytes: number;
+}
+
+export class OpenStream implements EtcdStream<object>, Inbox {
+  readonly exchange: StreamExchange;
+  onDrain: (() => void) | undefined;
+  readonly #parts: StreamParts;
+  readonly #over = new AbortController();
+  #context: OperationContext | undefined;
+  /** Undefined while it is busy, too. */
+  #receiver: StreamReceiver<object> | undefined;
+  readonly #waiting: Waiting[] = [];
+  #waitingBytes = 0;
+
+  constructor(exchange: StreamExchange, parts: StreamParts) {
+    this.exchange = exchange;
+    this.#parts = parts;
+    exchange.onDrain = () => this.onDrain?.();
+    exchange.onEnd = () => this.#over.abort();
+  }
+
+  get context(): OperationContext {
+    assert(this.#context !== undefined, 'a stream is used before its caller is known');
+    return this.#context;
+  }
+
+  get signal(): AbortSignal {
+    return this.#over.signal;
+  }
+
+  admit(context: OperationContext): void {
+    this.#context = context;
+  }
+
+  deliverTo(receiver: StreamReceiver<object>): void {
+    this.#receiver = receiver;
+    void this.#deliver();
+  }
+
+  send(response: object): boolean {
+    return !this.signal.aborted && this.exchange.send(this.#parts.response, response);
+  }
+
+  /** Ends it with its only response. */
+  answer(response: object): void {
+    if (this.signal.aborted) return;
+    this.exchange.answer(this.#parts.response, response);
+    this.#over.abort();
+  }
+
+  end(why?: Failure): void {
+    if (this.signal.aborted) return;
+    if (why === undefined) this.exchange.end();
+    else this.exchange.fail(why);
+    this.#over.abort();
+  }
+
+  message(decode: (layout: Layout) => Message, bytes: number): void {
+    try {
+      this.#add({ request: decode(this.#parts.request), bytes: bytes + OVERHEAD_BYTES });
+    } catch (error) {
+      if (!(error instanceof FailureException)) throw error;
+      this.end(error.failure);
+    }
+  }
+
+  halfClosed(): void {
+    this.#add({ request: undefined, bytes: 0 });
+  }
+
+  #add(waiting: Waiting): void {
+    if (this.signal.aborted) return;
+    this.#waitingBytes += waiting.bytes;
+    if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(EtcdErrors.tooManyRequests);
+    this.#waiting.push(waiting);
+    void this.#deliver();
+  }
+
+  async #deliver(): Promise<void> {
+    const receiver = this.#receiver;
+    if (receiver === undefined) return;
+    this.#receiver = undefined;
+    try {
+      while (this.#waiting.length > 0) {
+        for (const { request, bytes } of this.#waiting.splice(0)) {
+          if (this.signal.aborted) return;
+          await (request === undefined ? receiver.halfClosed() : receiver.message(request));
+          this.#waitingBytes -= bytes;
+        }
+      }
+      this.#receiver = receiver;
+    } catch (error) {
+      this.end(this.#parts.failureOf(error, this.exchange.requestId));
+    }
+  }
+}

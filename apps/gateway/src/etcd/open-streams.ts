@@ -1,0 +1,71 @@
+/**
+ * Ends the streams of the etcd port that must not go on.
+ *
+ * Invariant: a stream ends at most a minute after its credentials are not valid any more.
+ */
+import { type Failure, failure } from '@kvstore/contract';
+import type { Authenticator } from '@kvstore/service';
+import { EtcdErrors, type EtcdKeyspace } from '@kvstore/service/etcd';
+import type { OpenStream } from './open-stream.ts';
+
+const TICK_MS = 1_000;
+/** An election does not end streams. */
+const LEADERLESS_TICKS_MAX = 3;
+const VERIFY_TICKS = 60;
+const STOPPING = failure('UNAVAILABLE', 'the gateway is stopping');
+
+export class OpenStreams {
+  readonly #authenticator: Authenticator;
+  readonly #keyspace: EtcdKeyspace;
+  readonly #open = new Set<OpenStream>();
+  /** Set only while there are streams, so that an idle gateway can sleep. */
+  #ticker: NodeJS.Timeout | undefined;
+  #ticks = 0;
+  #leaderlessTicks = 0;
+  #isStopped = false;
+
+  constructor(authenticator: Authenticator, keyspace: EtcdKeyspace) {
+    this.#authenticator = authenticator;
+    this.#keyspace = keyspace;
+    authenticator.onRevoked(() => this.#end((stream) => stream.context.client.caller.revoked));
+  }
+
+  add(stream: OpenStream): void {
+    if (this.#isStopped) stream.end(STOPPING);
+    if (stream.signal.aborted) return;
+    this.#open.add(stream);
+    this.#ticker ??= setInterval(() => this.#tick(), TICK_MS).unref();
+    stream.signal.addEventListener('abort', () => {
+      this.#open.delete(stream);
+      if (this.#open.size > 0) return;
+      clearInterval(this.#ticker);
+      this.#ticker = undefined;
+    });
+  }
+
+  /** Clients continue at another gateway, or at this one when it is back. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#end(() => STOPPING);
+  }
+
+  #tick(): void {
+    this.#leaderlessTicks = this.#keyspace.hasLeader ? 0 : this.#leaderlessTicks + 1;
+    if (this.#leaderlessTicks >= LEADERLESS_TICKS_MAX)
+      this.#end(({ exchange }) => (exchange.requiresLeader ? EtcdErrors.noLeader : undefined));
+    if (++this.#ticks % VERIFY_TICKS === 0) void this.#verifyAgain();
+  }
+
+  /** One after another: there may be thousands. The authenticator revokes callers that are refused. */
+  async #verifyAgain(): Promise<void> {
+    const all = new Set([...this.#open].map(({ exchange }) => exchange.credentials));
+    for (const credentials of all) await this.#authenticator.verify(credentials);
+  }
+
+  #end(whyOf: (stream: OpenStream) => Failure | undefined): void {
+    for (const stream of this.#open) {
+      const why = whyOf(stream);
+      if (why !== undefined) stream.end(why);
+    }
+  }
+}

@@ -1,0 +1,190 @@
+/** Puts each handler of etcd's API behind the pipeline of calls, for gRPC and JSON alike. */
+import { type Failure, Limits } from '@kvstore/contract';
+import type { MetricRegistry } from '@kvstore/metrics';
+import {
+  type Call,
+  type Calls,
+  type Codec,
+  type Endpoint,
+  isFailure,
+  type OperationContext,
+  type Service,
+} from '@kvstore/service';
+import {
+  EtcdErrors,
+  type EtcdHandler,
+  type EtcdKeyspace,
+  type EtcdRegistry,
+  type EtcdStream,
+  etcdSubjectOf,
+  type MethodName,
+  methods,
+  raise,
+  type RequestOf,
+  type ResponseOf,
+  type StreamReceiver,
+} from '@kvstore/service/etcd';
+import type { Exchange, Inbox, StreamExchange } from './exchange.ts';
+import { type Layout, layoutOf } from './layout.ts';
+import { OpenStream } from './open-stream.ts';
+import type { OpenStreams } from './open-streams.ts';
+
+export type Route =
+  | { readonly kind: 'unary'; serve(exchange: Exchange): void }
+  /** One request. `waiting` has one response, too. */
+  | { readonly kind: 'waiting' | 'server-stream'; serve(exchange: StreamExchange): void }
+  | { readonly kind: 'bidi-stream'; serve(exchange: StreamExchange): Inbox };
+
+interface StepCall<Request> extends Call {
+  readonly request: Request;
+}
+
+const NOTHING = {};
+
+export class EtcdRoutes implements EtcdRegistry {
+  readonly keyspace: EtcdKeyspace;
+  readonly metrics: MetricRegistry;
+  readonly watches: Service['watches'];
+  readonly all = new Map<MethodName, Route>();
+  readonly #calls: Calls;
+  readonly #streams: OpenStreams;
+
+  constructor(
+    { calls, watches }: Service,
+    keyspace: EtcdKeyspace,
+    streams: OpenStreams,
+    metrics: MetricRegistry,
+  ) {
+    this.#calls = calls;
+    this.keyspace = keyspace;
+    this.#streams = streams;
+    this.metrics = metrics;
+    this.watches = watches;
+  }
+
+  unary<Name extends MethodName>(
+    name: Name,
+    handler: EtcdHandler<RequestOf<Name>, ResponseOf<Name>>,
+  ): void {
+    const { request, response } = layoutsOf(name);
+    const serve = this.#endpoint(name, handler as unknown as EtcdHandler<object, object>, {
+      decode: (exchange: Exchange) => this.#requestOf(exchange, request),
+      encode: (exchange, output) => exchange.answer(response, output),
+      fail: (exchange, why) => exchange.fail(why),
+    });
+    this.all.set(name, { kind: 'unary', serve });
+  }
+
+  waiting<Name extends MethodName>(
+    name: Name,
+    handler: (
+      request: RequestOf<Name>,
+      context: OperationContext,
+      signal: AbortSignal,
+    ) => Promise<ResponseOf<Name> | Failure>,
+  ): void {
+    const serve = this.#streaming(name, true, async (request, stream) => {
+      const output = (await handler(
+        request as RequestOf<Name>,
+        stream.context,
+        stream.signal,
+      )) as object;
+      if (!isFailure(output)) stream.answer(output);
+      return output;
+    });
+    this.all.set(name, { kind: 'waiting', serve });
+  }
+
+  serverStream<Name extends MethodName>(
+    name: Name,
+    open: (request: RequestOf<Name>, stream: EtcdStream<ResponseOf<Name>>) => Promise<void> | void,
+  ): void {
+    const serve = this.#streaming(name, true, async (request, stream) => {
+      await open(request as RequestOf<Name>, stream);
+      return NOTHING;
+    });
+    this.all.set(name, { kind: 'server-stream', serve });
+  }
+
+  bidiStream<Name extends MethodName>(
+    name: Name,
+    open: (stream: EtcdStream<ResponseOf<Name>>) => StreamReceiver<RequestOf<Name>>,
+  ): void {
+    const serve = this.#streaming(name, false, async (_, stream) => {
+      stream.deliverTo(open(stream));
+      return NOTHING;
+    });
+    this.all.set(name, { kind: 'bidi-stream', serve });
+  }
+
+  step<Request extends object, Response extends object>(
+    name: string,
+    handler: EtcdHandler<Request, Response>,
+  ): (request: Request, stream: EtcdStream<never>) => Promise<Response | Failure> {
+    const run = this.#endpoint<StepCall<Request>, Request, Response, Response | Failure>(
+      name,
+      handler,
+      {
+        decode: (call) => call.request,
+        encode: (_, output) => output,
+        fail: (_, why) => why,
+      },
+    );
+    return (request, { context, signal }) => {
+      const { credentials, requestId, socket, forwardedFor } = context.call;
+      return run({
+        ...{ request, credentials, requestId, socket, forwardedFor },
+        arrivedMs: performance.now(),
+        timeoutMs: Limits.timeoutMsDefault,
+        hasLeft: () => signal.aborted,
+      });
+    };
+  }
+
+  /** The call of the pipeline lasts until `open` resolves. */
+  #streaming(
+    name: MethodName,
+    hasRequest: boolean,
+    open: (request: object, stream: OpenStream) => Promise<object>,
+  ): (exchange: StreamExchange) => OpenStream {
+    const parts = { ...layoutsOf(name), failureOf: this.#calls.failureOf.bind(this.#calls) };
+    const opened = new WeakMap<Call, OpenStream>();
+    const handler: EtcdHandler<object, object> = async (request, context) => {
+      const stream = opened.get(context.call) as OpenStream;
+      stream.admit(context);
+      this.#streams.add(stream);
+      return stream.signal.aborted ? NOTHING : open(request, stream);
+    };
+    const run = this.#endpoint(name, handler, {
+      decode: (exchange: Exchange) =>
+        this.#requestOf(exchange, hasRequest ? parts.request : undefined),
+      encode: () => undefined,
+      fail: (exchange, why) => opened.get(exchange)?.end(why),
+    });
+    return (exchange) => {
+      const stream = new OpenStream(exchange, parts);
+      opened.set(exchange, stream);
+      void run(exchange);
+      return stream;
+    };
+  }
+
+  #endpoint<C extends Call, Input extends object, Output extends object, Answer>(
+    name: string,
+    handler: EtcdHandler<Input, Output>,
+    codec: Codec<C, Input, Output, Answer>,
+  ): Endpoint<C, Answer> {
+    const subjectOf = (request: object) => etcdSubjectOf(this.keyspace.namespace, request);
+    return this.#calls.foreignEndpoint('etcd', { name, handler, subjectOf }, codec);
+  }
+
+  #requestOf(exchange: Exchange, layout: Layout | undefined): object {
+    if (!this.keyspace.hasLeader && exchange.requiresLeader) raise(EtcdErrors.noLeader);
+    return layout === undefined ? NOTHING : exchange.request(layout);
+  }
+}
+
+function layoutsOf(name: MethodName): { request: Layout; response: Layout } {
+  const { request, response } = methods[name];
+  return { request: layoutOf(request), response: layoutOf(response) };
+}

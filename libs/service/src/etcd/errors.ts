@@ -1,0 +1,91 @@
+/**
+ * etcd's errors. Its clients recognise them by their exact text, so that text is the detail of the
+ * `Failure`. The code of the `Failure` is ours, for metrics and the audit log.
+ */
+import {
+  type ErrorCode,
+  errorRow,
+  type Failure,
+  failure,
+  FailureException,
+  GrpcStatus,
+} from '@kvstore/contract';
+
+export interface EtcdStatus {
+  /** Of gRPC. */
+  readonly code: number;
+  readonly message: string;
+}
+
+/** By text, where etcd's status is not that of our code. */
+const statuses = new Map<string, number>();
+
+/** For module level only: it registers the text. */
+export function etcdError(code: ErrorCode, text: string, status?: number): Failure {
+  statuses.set(text, status ?? errorRow(code).grpc);
+  return failure(code, text);
+}
+
+const { failedPrecondition, invalidArgument, outOfRange, unavailable } = GrpcStatus;
+const of = (code: ErrorCode, text: string, status?: number): Failure =>
+  etcdError(code, `etcdserver: ${text}`, status);
+
+export const EtcdErrors = {
+  emptyKey: of('INVALID_ARGUMENT', 'key is not provided'),
+  keyNotFound: of('KEY_NOT_FOUND', 'key not found', invalidArgument),
+  valueProvided: of('INVALID_ARGUMENT', 'value is provided'),
+  leaseProvided: of('INVALID_ARGUMENT', 'lease is provided'),
+  tooManyOperations: of('INVALID_ARGUMENT', 'too many operations in txn request'),
+  duplicateKey: of('INVALID_ARGUMENT', 'duplicate key given in txn request'),
+  invalidSort: of('INVALID_ARGUMENT', 'invalid sort option'),
+  tooLarge: of('VALUE_TOO_LARGE', 'request is too large'),
+  compacted: of('REVISION_COMPACTED', 'mvcc: required revision has been compacted'),
+  futureRevision: of(
+    'INVALID_ARGUMENT',
+    'mvcc: required revision is a future revision',
+    outOfRange,
+  ),
+  noSpace: of('QUOTA_EXCEEDED', 'mvcc: database space exceeded'),
+  leaseNotFound: of('LEASE_NOT_FOUND', 'requested lease not found'),
+  leaseExists: of('CONDITION_FAILED', 'lease already exists'),
+  leaseTtlTooLarge: of('INVALID_ARGUMENT', 'too large lease TTL', outOfRange),
+  tooManyRequests: of('OVERLOADED', 'too many requests'),
+  noLeader: of('NO_LEADER', 'no leader'),
+  timedOut: of('COMMIT_UNKNOWN', 'request timed out', unavailable),
+  permissionDenied: of('PERMISSION_DENIED', 'permission denied'),
+  invalidToken: of('UNAUTHENTICATED', 'invalid auth token'),
+  noUser: of('UNAUTHENTICATED', 'user name is empty', invalidArgument),
+  loginFailed: of(
+    'UNAUTHENTICATED',
+    'authentication failed, invalid user ID or password',
+    invalidArgument,
+  ),
+  authNotEnabled: of('INVALID_ARGUMENT', 'authentication is not enabled', failedPrecondition),
+} as const;
+
+const EQUIVALENTS: Partial<Record<ErrorCode, Failure>> = {
+  LEASE_NOT_FOUND: EtcdErrors.leaseNotFound,
+  REVISION_COMPACTED: EtcdErrors.compacted,
+  QUOTA_EXCEEDED: EtcdErrors.noSpace,
+  RATE_LIMITED: EtcdErrors.tooManyRequests,
+  OVERLOADED: EtcdErrors.tooManyRequests,
+  NO_LEADER: EtcdErrors.noLeader,
+  COMMIT_UNKNOWN: EtcdErrors.timedOut,
+  DEADLINE_EXCEEDED: EtcdErrors.timedOut,
+  PERMISSION_DENIED: EtcdErrors.permissionDenied,
+  UNAUTHENTICATED: EtcdErrors.invalidToken,
+};
+
+/** What a client of etcd is told. A failure that etcd does not have keeps its own words. */
+export function etcdStatusOf(why: Failure): EtcdStatus {
+  const { code, detail } = statuses.has(why.detail) ? why : (EQUIVALENTS[why.code] ?? why);
+  const known = statuses.get(detail);
+  if (known !== undefined) return { code: known, message: detail };
+  const isOverLimit = code === 'KEY_TOO_LONG' || code === 'VALUE_TOO_LARGE';
+  const message = isOverLimit ? `${EtcdErrors.tooLarge.detail}: ${detail}` : detail;
+  return { code: errorRow(code).grpc, message };
+}
+
+export function raise(why: Failure): never {
+  throw new FailureException(why);
+}

@@ -1,0 +1,19 @@
+/**
+ * etcd's API v3 on one namespace: its messages, errors and handlers. It is an entry of its own, so
+ * that nothing of it is loaded without `etcd_port`.
+ */
+export { EtcdErrors, type EtcdStatus, etcdStatusOf, raise } from './errors.ts';
+export { EtcdKeyspace, type Leadership } from './keyspace.ts';
+export { KeyValue, ResponseHeader } from './messages.ts';
+export {
+  type Method,
+  type MethodName,
+  methods,
+  type RequestOf,
+  type ResponseOf,
+} from './methods.ts';
+export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './registry.ts';
+export { blank, type Field, type Schema } from './schema.ts';
+export { serveEtcd } from './services.ts';
+export { etcdSubjectOf } from './subject.ts';
+export { ETCD_CLUSTER_VERSION, ETCD_VERSION } from './version.ts';

@@ -1,0 +1,75 @@
+/**
+ * How a method is served. Its handler is registered once, and knows neither gRPC nor JSON. Every
+ * call goes through the pipeline of `call.ts`. A handler returns a `Failure`, or throws it by `raise`.
+ */
+import type { Failure } from '@kvstore/contract';
+import type { MetricRegistry } from '@kvstore/metrics';
+import type { OperationContext } from '../operations/operation.ts';
+import type { Watches } from '../watch/watches.ts';
+import type { EtcdKeyspace } from './keyspace.ts';
+import type { MethodName, RequestOf, ResponseOf } from './methods.ts';
+
+export type EtcdHandler<Request, Response> = (
+  request: Request,
+  context: OperationContext,
+) => Promise<Response | Failure>;
+
+/**
+ * It also ends when its caller is revoked, when the gateway stops, and, if the client has asked for
+ * that, when there is no leader.
+ */
+export interface EtcdStream<Response> {
+  /** Of the call that has opened it. */
+  readonly context: OperationContext;
+  /** Aborts when the stream is over, whoever has ended it. */
+  readonly signal: AbortSignal;
+  /** Called after `send` has returned false, when there is room again. */
+  onDrain: (() => void) | undefined;
+  /** False: wait for `onDrain`. A sender that does not wait is cut off when 1 MiB is unsent. */
+  send(response: Response): boolean;
+  /** After what was sent. Without `why`, the status is OK. */
+  end(why?: Failure): void;
+}
+
+/** Its methods are called one after another: the next call waits for the promise of the last. */
+export interface StreamReceiver<Request> {
+  message(request: Request): Promise<void> | void;
+  /** The client sends no more, and still listens. */
+  halfClosed(): Promise<void> | void;
+}
+
+export interface EtcdRegistry {
+  readonly keyspace: EtcdKeyspace;
+  readonly metrics: MetricRegistry;
+  readonly watches: Watches;
+  unary<Name extends MethodName>(
+    name: Name,
+    handler: EtcdHandler<RequestOf<Name>, ResponseOf<Name>>,
+  ): void;
+  /** A unary method that may wait without a limit. `signal` aborts when nobody awaits its answer any more. */
+  waiting<Name extends MethodName>(
+    name: Name,
+    handler: (
+      request: RequestOf<Name>,
+      context: OperationContext,
+      signal: AbortSignal,
+    ) => Promise<ResponseOf<Name> | Failure>,
+  ): void;
+  /** The stream stays open after `open` has resolved, until it is ended. */
+  serverStream<Name extends MethodName>(
+    name: Name,
+    open: (request: RequestOf<Name>, stream: EtcdStream<ResponseOf<Name>>) => Promise<void> | void,
+  ): void;
+  bidiStream<Name extends MethodName>(
+    name: Name,
+    open: (stream: EtcdStream<ResponseOf<Name>>) => StreamReceiver<RequestOf<Name>>,
+  ): void;
+  /**
+   * Makes a message of a stream a call of its own, with limits, metrics and an audit record under
+   * `name`. What it returns never rejects.
+   */
+  step<Request extends object, Response extends object>(
+    name: string,
+    handler: EtcdHandler<Request, Response>,
+  ): (request: Request, stream: EtcdStream<never>) => Promise<Response | Failure>;
+}

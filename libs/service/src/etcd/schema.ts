@@ -1,0 +1,92 @@
+/**
+ * How etcd's messages are declared: by field number and kind. The type of a message follows from
+ * its declaration, and the codecs for protobuf and JSON read the same one.
+ */
+
+export type FieldKind = 'int' | 'id' | 'bool' | 'bytes' | 'text' | 'enum' | 'message';
+
+/** `Value` exists for the compiler only. */
+export interface Field<Value = unknown> {
+  readonly number: number;
+  readonly kind: FieldKind;
+  readonly isList?: boolean;
+  /** Of an enum, by their numbers. */
+  readonly names?: readonly string[];
+  /** Of a message. A function, because a transaction contains transactions. */
+  readonly of?: () => Schema;
+  readonly value?: Value;
+}
+
+/** `Message` exists for the compiler only. */
+export interface Schema<Message = unknown> {
+  readonly fields: Readonly<Record<string, Field>>;
+  /** At most one of its fields is set. */
+  readonly isOneOf: boolean;
+  readonly message?: Message;
+}
+
+export type MessageOf<Declared> = Declared extends Schema<infer Message> ? Message : never;
+
+type Fields = Schema['fields'];
+type Values<Of extends Fields> = {
+  readonly [Name in keyof Of]: Of[Name] extends Field<infer Value> ? Value : never;
+};
+type Optional<Of> = { readonly [Name in keyof Of]?: Of[Name] | undefined };
+
+/** A 64-bit integer that is exact up to 2^53: a revision, a count, a time. */
+export const int = (number: number): Field<number> => ({ number, kind: 'int' });
+/** A 64-bit integer that is always exact: clients choose ids at random. */
+export const id = (number: number): Field<bigint> => ({ number, kind: 'id' });
+export const bool = (number: number): Field<boolean> => ({ number, kind: 'bool' });
+export const bytes = (number: number): Field<Uint8Array> => ({ number, kind: 'bytes' });
+export const text = (number: number): Field<string> => ({ number, kind: 'text' });
+
+/** Its value is the number, which a client may also choose beyond `values`. */
+export function choice(number: number, values: Readonly<Record<string, number>>): Field<number> {
+  return { number, kind: 'enum', names: Object.keys(values) };
+}
+
+export function nested<Message>(
+  number: number,
+  of: () => Schema<Message>,
+): Field<Message | undefined> {
+  return { number, kind: 'message', of };
+}
+
+export function list<Value>(field: Field<Value>): Field<readonly NonNullable<Value>[]> {
+  return { ...(field as Field<never>), isList: true };
+}
+
+/** Every field is there, with its default if it was not sent. */
+export function message<Of extends Fields>(fields: Of): Schema<Values<Of>> {
+  return { fields, isOneOf: false };
+}
+
+/** Fields may be left out. */
+export function reply<Of extends Fields>(fields: Of): Schema<Optional<Values<Of>>> {
+  return { fields, isOneOf: false };
+}
+
+export function union<Of extends Fields>(fields: Of): Schema<Optional<Values<Of>>> {
+  return { fields, isOneOf: true };
+}
+
+const DEFAULTS = {
+  int: 0,
+  enum: 0,
+  id: 0n,
+  bool: false,
+  text: '',
+  bytes: Buffer.alloc(0),
+  message: undefined,
+};
+const NO_ITEMS: readonly unknown[] = Object.freeze([]);
+
+/** The message with the default of every field. */
+export function blank<Message>({ fields }: Schema<Message>): Message {
+  const defaults = Object.entries(fields).map(([name, { kind, isList }]) => [
+    name,
+    isList ? NO_ITEMS : DEFAULTS[kind],
+  ]);
+  return Object.fromEntries(defaults) as Message;
+}
