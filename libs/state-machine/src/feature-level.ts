@@ -20,7 +20,7 @@
  * 15: active-active namespaces.
  * 16: stamped puts in transactions; the query for usage.
  * 17: what etcd's API needs: nested transactions, wide leases, marks of compaction, ranges without values.
- * Transactions name uploads, and history always has the revision before the present one.
+ * Transactions name uploads, and the age of history spares one more revision.
  */
 export const FEATURE_LEVEL = 17;
 

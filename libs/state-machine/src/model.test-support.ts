@@ -245,7 +245,7 @@ export class Model {
 
   applyRule(): void {
     const { ageMs, revisions } = this.rule;
-    if (ageMs > 0) this.compact(this.presentAt(this.logTime - ageMs));
+    if (ageMs > 0) this.compact(this.presentAt(this.logTime - ageMs) - (this.level < 17 ? 0 : 1));
     if (revisions > 0) this.compact(this.revision - revisions);
   }
 

@@ -94,13 +94,24 @@ describe('by itself', () => {
     writeUntil(10);
     expect(oldest()).toBe(0);
     writeUntil(30);
-    // Revision 20 was current ten minutes ago.
-    expect(oldest()).toBe(20);
+    // Revision 20 was current ten minutes ago, and the change that made it can be watched.
+    expect(oldest()).toBe(19);
     machine.clock(35 * MINUTE);
-    expect(oldest()).toBe(25);
+    expect(oldest()).toBe(24);
     machine.clock(300 * MINUTE);
-    expect(oldest()).toBe(30);
+    expect(oldest()).toBe(29);
     expect(machine.text('k')).toBe('v30');
+  });
+
+  test.each([
+    [16, 3],
+    [17, 2],
+  ])('at feature level %i, an idle store keeps revision %i of 3', (level, kept) => {
+    machine = new TestMachine();
+    machine.raise(level);
+    writeUntil(3);
+    machine.clock(2 * DAY);
+    expect(oldest()).toBe(kept);
   });
 
   test('no more revisions are kept than the rule says, but for the last two minutes', () => {
@@ -116,9 +127,9 @@ describe('by itself', () => {
     writeUntil(30);
     expect(oldest()).toBe(0);
     machine.run([rule(5 * MINUTE, 0)]);
-    expect(oldest()).toBe(25);
+    expect(oldest()).toBe(24);
     machine.run([rule(DAY, 0)]);
-    expect(oldest()).toBe(25);
+    expect(oldest()).toBe(24);
   });
 
   test('all of it can be kept', () => {
@@ -136,7 +147,7 @@ describe('by itself', () => {
   test('without a rule, a day is kept', () => {
     writeUntil(30);
     machine.clock(DAY + 10 * MINUTE);
-    expect(oldest()).toBe(10);
+    expect(oldest()).toBe(9);
   });
 
   test('nothing goes below feature level 3', () => {

@@ -15,11 +15,14 @@
  *   5. The watermark does not pass the cursor of a sink that is within `HOLD_MAX`, except by `beginAt`,
  *      which pauses every sink. The hold of a standby has no limit of age: a primary that was down for
  *      days must still have the writes that were not copied.
+ *   6. From feature level 17 on, the rule for the age keeps one revision more. So the change that made the
+ *      oldest state can be watched, also in a store that nobody writes: clients of etcd's API do that.
  *
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { DefinitionTable } from './definition-table.ts';
+import { ETCD_LEVEL } from './feature-level.ts';
 import { after } from './log-time.ts';
 import { isHoldName } from './mirror/local-definitions.ts';
 import { MIRRORS_LEVEL } from './mirror/mirror-table.ts';
@@ -138,14 +141,16 @@ export class Retention {
   }
 
   /**
-   * When the rule for the age of history allows the watermark to pass a revision of log time `at`.
-   * Undefined: never. An entry must have at least this time, because the rule is applied only once in
+   * When the rule for the age of history allows the watermark to reach a revision of log time `writtenAt`.
+   * Undefined: never, or not before another write. An entry must have at least this time, because the rule is applied only once in
    * each period.
    */
-  passes(at: LogTimeMs): LogTimeMs | undefined {
+  reaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
-    if (ageMs === 0) return undefined;
-    const { logTime } = this.#state;
+    const { logTime, revision: present } = this.#state;
+    const decisive = (revision + this.#spared) as Revision;
+    if (ageMs === 0 || decisive > present) return undefined;
+    const at = decisive === revision ? writtenAt : this.#timeOf(decisive);
     const period = Math.max(Math.ceil((at + ageMs) / LOOK_EVERY_MS), periodOf(logTime) + 1);
     return after(0 as LogTimeMs, period * LOOK_EVERY_MS);
   }
@@ -207,10 +212,14 @@ export class Retention {
     });
   }
 
+  get #spared(): number {
+    return this.#state.featureLevel < ETCD_LEVEL ? 0 : 1;
+  }
+
   #applyRule(): void {
     const { ageMs, revisions } = this.#rule;
     const { revision, logTime } = this.#state;
-    const byAge = ageMs === 0 ? 0 : this.#presentAt(logTime - ageMs);
+    const byAge = ageMs === 0 ? 0 : this.#presentAt(logTime - ageMs) - this.#spared;
     const byCount = revisions === 0 ? 0 : revision - revisions;
     this.compact(Math.max(byAge, byCount) as Revision);
   }

@@ -214,7 +214,7 @@ export class StateMachine {
     const { uploads, retention } = this.#keyspace;
     const { first, isDue } = uploads.ended;
     if (isDue) return this.#state.logTime;
-    return first && retention.passes(first.at);
+    return first && retention.reaches(first.revision, first.at);
   }
 
   /**

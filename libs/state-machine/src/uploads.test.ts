@@ -188,16 +188,26 @@ describe('the chunks of a value that is replaced', () => {
     const upload = machine.putChunks('k', ['a', 'b'], { stamp: 1_000 });
     machine.clock(HOUR);
     ends[name]?.();
-    machine.clock(HOUR + DAY - 1);
+    machine.run([put('other', 'later')], { stamp: 2 * HOUR });
+    machine.clock(2 * HOUR + DAY - 1);
     settle();
     expect(machine.text('k', 1)).toBe('ab');
     const due = machine.machine.nextDue ?? 0;
-    expect(due).toBeGreaterThanOrEqual(HOUR + DAY);
+    expect(due).toBeGreaterThanOrEqual(2 * HOUR + DAY);
     machine.clock(due);
     expect(machine.machine.isBehind).toBe(true);
     settle();
     expect(machine.text('k', 1)).toBe('compacted');
     expect(machine.chunk(upload, 0)).toBeUndefined();
+  });
+
+  test('stay until there is a later revision, and nothing wakes the leader', () => {
+    machine.putChunks('k', ['a', 'b']);
+    machine.run([del('k')]);
+    machine.clock(1_000 * DAY);
+    settle();
+    expect(machine.machine.nextDue).toBeUndefined();
+    expect(machine.text('k', 1)).toBe('ab');
   });
 
   test('go when a command drops the history', () => {
@@ -228,7 +238,7 @@ test('a change of the time to live leaves the chunks to both versions', () => {
   const upload = machine.putChunks('k', ['a', 'b'], { stamp: 1_000 });
   const { key, conditions } = put('k', '');
   const keep = { kind: 'set-ttl', ...write, key, conditions, ttlMs: 10 * DAY } as const;
-  machine.run([keep], { stamp: HOUR });
+  machine.run([keep, put('other', 'later')], { stamp: HOUR });
   machine.clock(5 * DAY);
   settle();
   expect(machine.text('k', 1)).toBe('compacted');
@@ -237,6 +247,7 @@ test('a change of the time to live leaves the chunks to both versions', () => {
   machine.clock(HOUR + 10 * DAY);
   expect(machine.text('k')).toBe('not-found');
   expect(machine.text('k', 2)).toBe('ab');
+  machine.run([put('other', 'later')]);
   machine.clock(12 * DAY);
   settle();
   expect(machine.chunk(upload, 0)).toBeUndefined();
@@ -252,6 +263,7 @@ test('the chunks of a key with a lease go with its history', () => {
   expect(machine.text('k')).toBe('ab');
   machine.clock(MINUTE);
   expect(machine.text('k')).toBe('not-found');
+  machine.run([put('other', 'later')]);
   machine.clock(2 * DAY);
   settle();
   expect(machine.chunk(upload, 0)).toBeUndefined();

@@ -172,13 +172,13 @@ test('history goes on from there, by age and by number', () => {
   expect(oldest()).toBe(0);
   const rule = { kind: 'set-retention', ...write, ageMs: 10 * MINUTE, revisions: 0 } as const;
   machine.run([rule]);
-  expect(oldest()).toBe(10);
+  expect(oldest()).toBe(9);
   machine.run([{ ...rule, revisions: 5 }]);
   expect(oldest()).toBe(15);
   machine.run([{ kind: 'compact', ...write, revision: revision(FAR + 17) }]);
   expect(oldest()).toBe(17);
   machine.clock(2 * DAY);
-  expect(oldest()).toBe(20);
+  expect(oldest()).toBe(19);
   expect(machine.text('k', FAR + 20)).toBe('v20');
 });
 

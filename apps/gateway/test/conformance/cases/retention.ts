@@ -12,7 +12,7 @@ export const retention: OperationCases = {
       { put: 'a' },
       { ask: {}, reply: { ...DAY, revision: 2 } },
       { passMs: 1_441 * MINUTE_MS },
-      { ask: {}, reply: { ...DAY, revision: 2, oldest: 2, oldest_at: '2026-01-02T03:04:05.678Z' } },
+      { ask: {}, reply: { ...DAY, revision: 2, oldest: 1, oldest_at: '2026-01-02T03:04:05.678Z' } },
     ],
   },
 };
@@ -29,11 +29,11 @@ export const setRetention: OperationCases = {
       { ask: { age_seconds: 600, revisions: 0 }, reply: { age_seconds: 600, revision: 3 } },
       {
         ask: { age_seconds: 120, revisions: 9 },
-        reply: { age_seconds: 120, revisions: 9, oldest: 2, revision: 3 },
+        reply: { age_seconds: 120, revisions: 9, oldest: 1, revision: 3 },
       },
       {
         ask: { age_seconds: 86_400, revisions: 9 },
-        reply: { age_seconds: 86_400, revisions: 9, oldest: 2 },
+        reply: { age_seconds: 86_400, revisions: 9, oldest: 1 },
       },
     ],
     'all of it can be kept': [
