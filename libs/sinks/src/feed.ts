@@ -12,7 +12,7 @@
  */
 import type { Change as ShownChange, Draft } from '@kvstore/api';
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import type { Change, ChangesResult, Query, ResultOf } from '@kvstore/state-machine';
 import { type Clock, encodeUtf8, type Revision, sharesPrefix, type Timers } from '@kvstore/std';
 import { type Cursor, cursorAfter, END, isInSnapshot } from './cursor.ts';
@@ -54,8 +54,8 @@ const PAUSE_MS = 100;
 const TIMEOUT_MS = 5_000;
 const SNAPSHOT_PAGE = { keys: 1_000, bytes: 384 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
-/** No byte of UTF-8. */
-const AFTER_ALL_KEYS = Uint8Array.of(0xff);
+/** Longer than any key. Those of etcd's API may have any byte. */
+const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 /** The first 13 digits of the cluster's id. Throws `FailureException`. */
 export function clusterOf({ clusterTag }: FeedSource): string {
@@ -154,7 +154,7 @@ export class Feed {
     const at = { revision: from.revision, logTime: undefined };
     let { namespace, key } = readPlace(place);
     if (only !== '') namespace = only;
-    else if (namespace === '' || key[0] === AFTER_ALL_KEYS[0]) {
+    else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await this.#ask({ kind: 'namespaces', at, resumeAt });
       const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;

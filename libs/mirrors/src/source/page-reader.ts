@@ -5,7 +5,7 @@
  * Invariant: successive pages have every change of the range once, in order. If history lacks one, the
  * read fails with REVISION_COMPACTED. Keys of leases are left out, or come as deletions.
  */
-import { failure, FailureException } from '@kvstore/contract';
+import { failure, FailureException, Limits } from '@kvstore/contract';
 import type { Change, ChangesResult, StoredRecord } from '@kvstore/state-machine';
 import { encodeUtf8, type Revision, sharesPrefix } from '@kvstore/std';
 import { Parts } from '../parts.ts';
@@ -24,8 +24,8 @@ const PAGE_MS = 1_000;
 /** For a change, if there is none. The mirror's age depends on it. */
 const WAIT_MS = 500;
 const KEYS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
-/** No byte of UTF-8. */
-const AFTER_ALL_KEYS = Uint8Array.of(0xff);
+/** Longer than any key. Those of etcd's API may have any byte. */
+const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class PageReader {
   readonly parts = new Parts();
@@ -117,7 +117,7 @@ export class PageReader {
     };
     let { namespace, key } = readPlace(from.place);
     if (this.#namespace !== '') namespace = this.#namespace;
-    else if (namespace === '' || key[0] === AFTER_ALL_KEYS[0]) {
+    else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await ask(this.#client, { kind: 'namespaces', at, resumeAt });
       const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
