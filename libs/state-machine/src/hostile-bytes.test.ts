@@ -136,6 +136,7 @@ const content = {
 const items: readonly MirrorItem[] = [
   { kind: 'put', ...at, content },
   { kind: 'put-chunks', ...at, content, bytes: 9, checksum: 7 },
+  { kind: 'put-upload', ...at, content, bytes: 9, checksum: 7, upload: 5 },
   { kind: 'delete', ...at, hasExpired: true },
   { kind: 'chunk', namespace: 'shop', bytes: at.key },
   { kind: 'commit', revision },

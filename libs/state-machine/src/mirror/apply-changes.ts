@@ -6,7 +6,7 @@ import { compareBytes } from '@kvstore/std';
 import { invalidContent, isNamespace } from '../command-validity.ts';
 import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
 import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
-import type { MirroredChange, MirroredContent } from './items.ts';
+import { decodeMirrorItems, type MirroredChange, type MirroredContent } from './items.ts';
 import type { MirrorState } from './mirror-table.ts';
 
 /** Remembers the upload that takes the chunks of the next large value. */
@@ -49,9 +49,22 @@ export function addChunk(
   return undefined;
 }
 
+/** The change with the chunks that have come. The next chunk begins another value. */
+export function withItsChunks(
+  { mirror }: Keyspace,
+  change: Extract<MirroredChange, { kind: 'put-chunks' }>,
+): MirroredChange {
+  const upload = mirror.state.upload?.id ?? 0;
+  mirror.update({ upload: undefined });
+  return { ...change, kind: 'put-upload', upload };
+}
+
 /** Drops what has come of a revision without its end. */
 export function discardIncomplete(keyspace: Keyspace): void {
-  keyspace.mirror.takeStaged();
+  for (const item of keyspace.mirror.takeStaged().flatMap(decodeMirrorItems)) {
+    const upload = item.kind === 'put-upload' && chunksOf(keyspace, item, keyspace.mirror);
+    if (upload) keyspace.uploads.discard(upload);
+  }
   discardUpload(keyspace, keyspace.mirror);
 }
 
@@ -66,6 +79,15 @@ function uploadOf({ uploads }: Keyspace, slot: UploadSlot): Upload | undefined {
   return upload && uploads.find(upload.namespace, upload.id);
 }
 
+function chunksOf(
+  keyspace: Keyspace,
+  change: MirroredChange,
+  slot: UploadSlot,
+): Upload | undefined {
+  if (change.kind === 'put-upload') return keyspace.uploads.find(change.namespace, change.upload);
+  return change.kind === 'put-chunks' ? uploadOf(keyspace, slot) : undefined;
+}
+
 function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: UploadSlot): void {
   if (change.kind === 'delete') {
     return void keyspace.delete(at, change.hasExpired ? 'expire' : 'delete');
@@ -74,10 +96,12 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: 
   const ttlMs = expiresAt === undefined ? undefined : expiresAt - keyspace.logTime;
   if (ttlMs !== undefined && ttlMs <= 0) {
     keyspace.delete(at, 'expire');
+    if (change.kind === 'put-upload')
+      keyspace.uploads.discard(chunksOf(keyspace, change, slot) as Upload);
   } else if (change.kind === 'put') {
     keyspace.put(at, valueOf(change.content, ttlMs));
   } else {
-    const chunks = keyspace.uploads.take(uploadOf(keyspace, slot) as Upload);
+    const chunks = keyspace.uploads.take(chunksOf(keyspace, change, slot) as Upload);
     keyspace.put(at, { ...valueOf(change.content, ttlMs), chunks, checksum: change.checksum });
   }
   if (change.kind === 'put-chunks') discardUpload(keyspace, slot);
@@ -100,9 +124,13 @@ function invalidChanges(
     const invalid = invalidContent(valueOf(change.content, undefined));
     if (invalid !== undefined) return invalid;
     if (change.kind === 'put') continue;
-    const upload = uploadOf(keyspace, slot);
+    const upload = chunksOf(keyspace, change, slot);
     const isWhole = upload?.namespace === change.namespace && upload.bytes === change.bytes;
-    if (!isWhole || change.content.value.length > 0 || ++large > 1) {
+    if (
+      !isWhole ||
+      change.content.value.length > 0 ||
+      (change.kind === 'put-chunks' && ++large > 1)
+    ) {
       return 'a large value without its chunks';
     }
   }

@@ -5,6 +5,7 @@
  *   item: u8 kind
  *     put         u8+namespace · u16+key · content · more; in place of the ttl: log time of the expiry
  *     put-chunks  the same, with an empty value · u64 bytes · u32 CRC-32C
+ *     put-upload  the same · u64 upload. Only among the staged items of a mirror
  *     delete      u8+namespace · u16+key · u8 has expired
  *     chunk       u8+namespace · u32+bytes
  *     commit      u64 revision of the source
@@ -52,6 +53,14 @@ export type MirroredChange = UserKey &
         readonly bytes: number;
         readonly checksum: number;
       }
+    /** A `put-chunks` whose chunks are set aside, so that those of another value can follow. */
+    | {
+        readonly kind: 'put-upload';
+        readonly content: MirroredContent;
+        readonly bytes: number;
+        readonly checksum: number;
+        readonly upload: number;
+      }
     | { readonly kind: 'delete'; readonly hasExpired: boolean }
   );
 
@@ -97,18 +106,21 @@ const KINDS = [
   'access',
   'retention',
   'definition',
+  'put-upload',
 ] as const;
 
 export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
   writer.u8(KINDS.indexOf(item.kind));
   switch (item.kind) {
     case 'put':
-    case 'put-chunks': {
+    case 'put-chunks':
+    case 'put-upload': {
       const { value, contentType, tags, contentEncoding, expiresAt } = item.content;
       const content = { value, contentType, tags, contentEncoding, ttlMs: expiresAt };
       writeContent(writer.bytes8(text(item.namespace)).bytes16(item.key), content);
       writeMore(writer, content);
-      if (item.kind === 'put-chunks') writer.u64(item.bytes).u32(item.checksum);
+      if (item.kind !== 'put') writer.u64(item.bytes).u32(item.checksum);
+      if (item.kind === 'put-upload') writer.u64(item.upload);
       return;
     }
     case 'delete':
@@ -151,10 +163,12 @@ function readItem(reader: ByteReader): MirrorItem {
   const kind = KINDS[reader.u8()];
   switch (kind) {
     case 'put':
-    case 'put-chunks': {
+    case 'put-chunks':
+    case 'put-upload': {
       const [namespace, key, content] = [reader.name8(), readKey(reader), readMirrored(reader)];
       if (kind === 'put') return { kind, namespace, key, content };
-      return { kind, namespace, key, content, bytes: reader.u64(), checksum: reader.u32() };
+      const large = { namespace, key, content, bytes: reader.u64(), checksum: reader.u32() };
+      return kind === 'put-chunks' ? { kind, ...large } : { kind, ...large, upload: reader.u64() };
     }
     case 'delete':
       return { kind, namespace: reader.name8(), key: readKey(reader), hasExpired: reader.flag() };

@@ -7,7 +7,8 @@
  *   1. Exactly once: a command is refused unless it is the next step of the present turn, and the cursor
  *      moves in the same entry as the keys. A refused item ends the turn, because no later step fits.
  *   2. A revision of the source is written as one revision. If it is larger than a command, its first
- *      parts are staged until its end comes.
+ *      parts are staged until its end comes. Only one of more than 50 MiB, a delete of many long keys, is
+ *      written as several.
  */
 import { assertNever, ByteWriter, compareBytes, DecodeError } from '@kvstore/std';
 import { isNamespace } from '../command-validity.ts';
@@ -22,10 +23,11 @@ import { setRetention } from '../commands/set-retention.ts';
 import { onKeyBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
+import { ETCD_LEVEL } from '../feature-level.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { after } from '../log-time.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
-import { addChunk, applyChanges, discardIncomplete } from './apply-changes.ts';
+import { addChunk, applyChanges, discardIncomplete, withItsChunks } from './apply-changes.ts';
 import {
   decodeMirrorItems,
   type MirroredChange,
@@ -43,8 +45,8 @@ export interface MirrorApplyCommand extends Write {
   readonly items: Uint8Array;
 }
 
-/** The largest revision has 512 values with 16 tags each, which is less than 20 parts. */
-const STAGED_PARTS_MAX = 64;
+/** Up to level 16, the largest revision has 512 values with 16 tags each, which is less than 20 parts. */
+const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
 /** Room for the key in the outcome of a sweep. */
 const LONGEST_KEY = new Uint8Array(1_024);
 const ORIGIN = {
@@ -111,9 +113,15 @@ class Step {
     const { copy } = mirror.state;
     switch (item.kind) {
       case 'put':
-      case 'put-chunks':
       case 'delete':
         return void this.#pending.push(item);
+      // From that level on, a revision may have several large values.
+      case 'put-chunks':
+        return void this.#pending.push(
+          keyspace.featureLevel < ETCD_LEVEL ? item : withItsChunks(keyspace, item),
+        );
+      case 'put-upload':
+        return 'items that cannot be decoded';
       case 'chunk':
         return addChunk(keyspace, item.namespace, item.bytes);
       case 'commit': {
@@ -189,9 +197,13 @@ class Step {
   }
 
   #stage(): string | undefined {
-    const { mirror } = this.#keyspace;
+    const { mirror, featureLevel } = this.#keyspace;
+    const { stagedParts } = mirror.state;
     if (this.#pending.length === 0) return undefined;
-    if (mirror.state.stagedParts === STAGED_PARTS_MAX) return 'a revision that is too large';
+    if (featureLevel < ETCD_LEVEL && stagedParts === StagedPartsMax.upToLevel16)
+      return 'a revision that is too large';
+    // Why not refused: the mirror would never get past it. Repeating its deletes is harmless.
+    if (stagedParts === StagedPartsMax.later) return this.#flush();
     const writer = new ByteWriter();
     for (const change of this.#pending) writeMirrorItem(writer, change);
     mirror.stage(writer.finish());

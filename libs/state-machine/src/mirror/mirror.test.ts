@@ -71,6 +71,38 @@ function standby(): Store {
   return store;
 }
 
+const large = (key: string, value: string, expiresAt?: number): MirrorItem[] => [
+  { kind: 'chunk', namespace: 'default', bytes: encodeUtf8(value) },
+  {
+    kind: 'put-chunks',
+    ...at(key),
+    content: contentOf('', expiresAt),
+    bytes: value.length,
+    checksum: 7,
+  },
+];
+
+test('a revision has several large values, and no upload outlives it', () => {
+  const store = standby();
+  store.clock(10);
+  store.step(...large('a', 'one'), ...large('expired', 'x', 5));
+  expect(store.step(...large('b', 'two'), commit(1))).toMatchObject({ kind: 'mirrored' });
+  expect(['a', 'b', 'expired'].map((key) => store.text(key))).toEqual(['one', 'two', 'not-found']);
+  expect(store.machine.revision).toBe(BASE + 1);
+  store.step(...large('c', 'never'), ...large('d', 'committed'));
+  store.do(FORCE);
+  expect([store.text('c'), store.machine.staged.uploads]).toEqual(['not-found', 0]);
+});
+
+test('a revision with more parts than can be staged is written as several', () => {
+  const store = standby();
+  for (let n = 0; n < 255; n++) store.step(set(`k${n}`, 'v'));
+  expect(store.machine.statistics.keys).toBe(0);
+  store.step(set('more', 'v'));
+  expect(store.step(set('last', 'v'), commit(1))).toMatchObject({ kind: 'mirrored' });
+  expect([store.machine.statistics.keys, store.machine.revision]).toEqual([257, BASE + 2]);
+});
+
 test('a step is applied once, in its order, and only within its turn', () => {
   const store = standby();
   const first = store.next(set('a', '1'), commit(1));
