@@ -485,6 +485,20 @@ const commands: readonly Encodable[] = [
   })),
   { kind: 'upload-discard', ...write, idempotencyKey: undefined, upload: 9 },
   { kind: 'lease-grant', ...write, ttlMs: 9e12, wide: { id: -5n } },
+  {
+    ...{ kind: 'transaction', ...write, compares: [], failure: [] },
+    success: [
+      {
+        kind: 'put',
+        key: keys.key,
+        value: bytes(''),
+        contentType: 'a/b',
+        tags: [],
+        ttlMs: 5,
+        uploaded,
+      },
+    ],
+  },
   { kind: 'lease-revoke', ...write, lease: -5n },
   { kind: 'lease-keep-alive', ...write, idempotencyKey: undefined, lease: 5n },
   { kind: 'mark-compacted', ...write, idempotencyKey: undefined, revision: revision(9) },

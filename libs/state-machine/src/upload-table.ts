@@ -1,6 +1,6 @@
 /**
  * Values that are too large for one command arrive as chunks. The chunks of an upload are staged
- * here, until a last command makes them the value of a key. Apply never joins them.
+ * here, until a last command makes them the value of a key. Apply joins only small ones (`uploaded-values.ts`).
  *
  *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at · [u64 bytes that it replaces]
  *   totals  u64 last id · u32 uploads · u64 bytes that are staged · u64 stored chunks

@@ -16,7 +16,7 @@ import type { Chunks } from './stored-record.ts';
 import { chargeOf, type Upload } from './upload-table.ts';
 import { uploadNotFound } from './uploads.ts';
 
-export const INLINE_BYTES_MAX = 320 * 1024;
+const INLINE_BYTES_MAX = 320 * 1024;
 /** Of all values of a command that apply joins. */
 export const JOINED_BYTES_MAX = 4 * 1024 * 1024;
 /** What an uploaded value adds to a command. */

@@ -102,9 +102,20 @@ export function testLargeValues(store: Store): void {
     await expect(kv.put('a', value)).rejects.toMatchObject(refused);
     await expect(kv.putStream('a', Readable.from([value]))).rejects.toMatchObject(refused);
     await expect(kv.put('a', Readable.from([value]))).rejects.toThrow('putStream');
-    const change = kv.atomic().set('a', largeValue(MIB)).set('b', '');
+    const change = kv
+      .atomic()
+      .set('a', largeValue(5 * MIB))
+      .set('b', '');
     await expect(change.commit()).rejects.toMatchObject({ code: 'VALUE_TOO_LARGE' });
     expect(await kv.count()).toBe(0);
+  });
+
+  test('a transaction writes large values in one revision', async () => {
+    const value = largeValue(MIB);
+    await kv.atomic().set('a', value).set('b', value).commit();
+    const [a, b] = [await kv.get('a'), await kv.get('b')];
+    expect([a, b].map((entry) => value.equals(entry!.bytes()))).toEqual([true, true]);
+    expect(a?.revision).toBe(b?.revision);
   });
 
   test('writes of one key keep their order, whatever their size', async () => {

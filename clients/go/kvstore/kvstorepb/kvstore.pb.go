@@ -5774,7 +5774,7 @@ func (x *BatchDeleteResult) GetExisted() bool {
 	return false
 }
 
-// At most 512 operations, and 352 KiB. A list of operations writes a key once at most.
+// At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most.
 type TransactionRequest struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache

@@ -761,7 +761,7 @@ export interface Compare {
   readonly encoding?: 'utf8' | 'base64';
 }
 
-/** At most 512 operations, and 352 KiB. A list of operations writes a key once at most. */
+/** At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most. */
 export interface TransactionRequest {
   readonly namespace?: string;
   readonly operations?: readonly TransactionOperation[];

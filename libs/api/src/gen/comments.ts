@@ -270,7 +270,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "BatchDeleteResult.status": "\"ok\" or \"error\".",
     "OperationType.GET": "Sees what the operations before it have done.",
     "OperationType.ADD": "Adds `by` to a decimal integer; a missing key counts as 0.",
-    "TransactionRequest": "At most 512 operations, and 352 KiB. A list of operations writes a key once at most.",
+    "TransactionRequest": "At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most.",
     "TransactionOperation.ttl_seconds": "0: the key does not expire.",
     "TransactionOperation.conditions": "Of `operations` only.",
     "TransactionOperation.lease": "Of a PUT: the key expires with it. 0: it has none.",

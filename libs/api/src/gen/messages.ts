@@ -769,7 +769,7 @@ export interface Compare {
   readonly number: number | undefined;
 }
 
-/** At most 512 operations, and 352 KiB. A list of operations writes a key once at most. */
+/** At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most. */
 export interface TransactionRequest {
   readonly namespace: string;
   readonly operations: readonly TransactionOperation[];

@@ -34,7 +34,12 @@ import type {
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
 import type { PutAttributes, Steps } from '../values/upload.ts';
-import type { IncomingValue, OutgoingValue, WholeResult } from '../values/value-parts.ts';
+import {
+  type IncomingValue,
+  inOnePart,
+  type OutgoingValue,
+  type WholeResult,
+} from '../values/value-parts.ts';
 import { Values } from '../values/values.ts';
 import { checkWrite, type ClientWrite, type TransactionRequest } from './check-write.ts';
 import { keyChange } from './key-change.ts';
@@ -90,7 +95,8 @@ export class KvApi {
   readonly values: Values;
   readonly #client: KvClient;
   readonly #steps: Steps = {
-    stage: (command, timeoutMs) => this.write(command, timeoutMs),
+    // The request that needs the upload was checked.
+    stage: (command, timeoutMs) => this.#send(command, timeoutMs),
     put: (command, timeoutMs) => this.write(command, timeoutMs),
   };
   #leaves = false;
@@ -102,12 +108,18 @@ export class KvApi {
   }
 
   /** Checks the request and carries out its write. */
-  async write<Request extends ClientWrite>(
+  write<Request extends ClientWrite>(
     request: Request,
     timeoutMs: number,
   ): Promise<Done[Request['kind']] | Failure> {
     const refusal = checkWrite(request) ?? checkTimeout(timeoutMs);
-    if (refusal !== undefined) return refusal;
+    return refusal === undefined ? this.#send(request, timeoutMs) : Promise.resolve(refusal);
+  }
+
+  async #send<Request extends ClientWrite>(
+    request: Request,
+    timeoutMs: number,
+  ): Promise<Done[Request['kind']] | Failure> {
     const result = await this.#client.write(request, timeoutMs);
     if (result.kind === 'failure') return result;
     const { outcome } = result;
@@ -116,12 +128,19 @@ export class KvApi {
     return outcome as Done[Request['kind']];
   }
 
-  /** As `write`, but each value may have up to 16 MiB. The largest ones are uploaded until the command fits. */
+  /**
+   * As `write`, but each value may have up to 16 MiB. The largest ones are uploaded until the command
+   * fits, and the time limit is then for each step.
+   */
   transact<Request extends TransactionRequest>(
     request: Request,
     timeoutMs: number,
   ): Promise<Done[Request['kind']] | Failure> {
-    return this.write(request, timeoutMs);
+    const refusal = checkTimeout(timeoutMs) ?? checkWrite(request);
+    if (refusal === undefined) return this.#send(request, timeoutMs);
+    if (refusal.code !== 'VALUE_TOO_LARGE') return Promise.resolve(refusal);
+    const send = (small: Request) => this.#send(small, timeoutMs);
+    return this.values.transact(request, refusal, this.#steps, send, timeoutMs);
   }
 
   /** The value may have up to 16 MiB. A large one is written in chunks. */
@@ -130,7 +149,7 @@ export class KvApi {
     const { value, ...attributes } = request;
     const refusal = checkWrite({ ...request, value: value.subarray(0, 0) });
     if (refusal !== undefined) return Promise.resolve(refusal);
-    const whole = { bytes: value.length, parts: only(value) };
+    const whole = { bytes: value.length, parts: inOnePart(value) };
     return this.values.put(attributes, whole, this.#steps, timeoutMs);
   }
 
@@ -207,8 +226,4 @@ export class KvApi {
   get upgradePending(): readonly string[] {
     return this.#client.upgradePending;
   }
-}
-
-async function* only(value: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield value;
 }

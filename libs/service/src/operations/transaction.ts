@@ -35,7 +35,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     success: onSuccess.map(operationOf),
     failure: request.failure.map(operationOf),
   };
-  const outcome = await kv.write(command, timeoutMs);
+  const outcome = await kv.transact(command, timeoutMs);
   if (outcome.kind === 'failure') {
     return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: CONFLICT } : outcome;
   }

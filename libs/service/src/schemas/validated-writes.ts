@@ -8,7 +8,7 @@
  * Invariant: a write names a digest only if all its values match all the schemas with that digest.
  */
 import { Definitions, type KvClient, type WriteResult } from '@kvstore/cluster-client';
-import type { Failure } from '@kvstore/contract';
+import { type Failure, Limits } from '@kvstore/contract';
 import {
   type Content,
   type FoundDefinition,
@@ -17,6 +17,7 @@ import {
   partsOf,
   SCHEMA_KIND,
   schemaDigest,
+  type Uploaded,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { hasStaleSchemas, type StaleSchemas } from './stale-schemas.ts';
@@ -214,15 +215,29 @@ function flowOf({ namespace, principal }: WriteRequest): string {
 function storingOf(request: WriteRequest): readonly Storing[] {
   if (request.kind === 'transaction') {
     const operations = [...request.success, ...request.failure];
-    return operations.filter((each) => each.kind === 'put' || each.kind === 'add');
+    return operations.flatMap((each) =>
+      each.kind === 'put' ? putOf(each) : each.kind === 'add' ? each : [],
+    );
   }
   if (request.kind === 'nested-transaction') {
     return partsOf(request).leaves.flatMap((each) =>
-      each.kind === 'put' && !each.keepsValue ? each : [],
+      each.kind === 'put' && !each.keepsValue ? putOf(each) : [],
     );
   }
   const { kind } = request;
+  // A small value is uploaded only for a transaction, and validated with that.
+  if (kind === 'upload-begin' && request.bytes > 0 && isSmall(request.bytes)) return [];
   return kind === 'put' || kind === 'put-upload' || kind === 'upload-begin' ? [request] : [];
+}
+
+function putOf(put: Extract<Storing, { kind: 'put' }> & { readonly uploaded?: Uploaded }): Storing {
+  if (put.uploaded === undefined) return put;
+  const { whole: value } = put.uploaded;
+  return value && isSmall(value.length) ? { ...put, value } : { kind: 'put-upload', key: put.key };
+}
+
+function isSmall(bytes: number): boolean {
+  return bytes <= Limits.inlineBytesMax;
 }
 
 function coveredBy(

@@ -9,7 +9,9 @@ import { type Failure, failure, FailureException, Limits } from '@kvstore/contra
 import type { PutRequest } from '@kvstore/cluster-client';
 import {
   CHUNK_BYTES_MAX,
+  type Outcome,
   type PutOutcome,
+  type Uploaded,
   type UploadOutcome,
   type WriteRequest,
 } from '@kvstore/state-machine';
@@ -53,17 +55,50 @@ export interface Uploading {
   readonly timeoutMs: number;
 }
 
+/** A value whose chunks are stored. */
+export interface Staged extends Uploaded {
+  readonly kind: 'staged';
+  readonly discard: () => void;
+}
+
 /** `parts` may have any size. `announced` is the size of the value, if it is known. */
 export async function upload(
-  { steps, slots, window, timeoutMs }: Uploading,
+  uploading: Uploading,
   put: PutAttributes,
   parts: AsyncIterable<Uint8Array>,
   announced: number | undefined,
 ): Promise<PutOutcome | Failure> {
-  const { namespace, principal, key, idempotencyKey } = put;
-  const write = { namespace, principal, idempotencyKey: undefined };
+  const { idempotencyKey } = put;
   // Why none with an idempotency key: the request may be applied already, and then succeeds again.
   const conditions = idempotencyKey === undefined ? put.conditions : [];
+  const staged = await stage(uploading, { ...put, conditions }, parts, announced);
+  if (staged.kind === 'failure') return staged;
+  const { chunks, checksum, discard } = staged;
+  const last = { ...put, kind: 'put-upload', value: NOTHING, chunks, checksum } as const;
+  const done = await uploading.steps.put(last, uploading.timeoutMs);
+  if (mayBeUnused(done, idempotencyKey)) discard();
+  return done;
+}
+
+/** Whether the uploads of a command that has ended so are to be discarded. */
+export function mayBeUnused(done: Outcome | Failure, idempotencyKey: string | undefined): boolean {
+  // Why also after a success with an idempotency key: it can be that of an earlier upload.
+  return done.kind === 'failure' ? done.code !== 'COMMIT_UNKNOWN' : idempotencyKey !== undefined;
+}
+
+/** Stores the chunks of a value. Throws `FailureException` if that fails after it has begun. */
+export async function stage(
+  { steps, slots, window, timeoutMs }: Uploading,
+  {
+    namespace,
+    principal,
+    key,
+    conditions,
+  }: Pick<PutAttributes, 'namespace' | 'principal' | 'key' | 'conditions'>,
+  parts: AsyncIterable<Uint8Array>,
+  announced: number | undefined,
+): Promise<Staged | Failure> {
+  const write = { namespace, principal, idempotencyKey: undefined };
   const begin = { kind: 'upload-begin', ...write, key, conditions, bytes: announced ?? 0 } as const;
   const begun = await steps.stage(begin, timeoutMs);
   if (begun.kind === 'failure') return begun;
@@ -111,14 +146,7 @@ export async function upload(
     discard();
     throw error;
   }
-  const chunks = { upload: id, count, bytes };
-  const last = { ...put, kind: 'put-upload', value: NOTHING, chunks, checksum } as const;
-  const done = await steps.put(last, timeoutMs);
-  // Why also after a success with an idempotency key: it can be that of an earlier upload.
-  const isOver =
-    done.kind === 'failure' ? done.code !== 'COMMIT_UNKNOWN' : idempotencyKey !== undefined;
-  if (isOver) discard();
-  return done;
+  return { kind: 'staged', chunks: { upload: id, count, bytes }, checksum, discard };
 }
 
 /** Repeats a chunk until it is there, or the time is over. */

@@ -48,4 +48,8 @@ export function lengthOf(entry: KvEntry): OutgoingValue {
   return { kind: 'value', bytes: sizeOf(entry), parts: none() };
 }
 
+export async function* inOnePart(value: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield value;
+}
+
 async function* none(): AsyncGenerator<never> {}

@@ -8,12 +8,14 @@
  */
 import type { KvClient, KvEntry } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
-import type { PutOutcome } from '@kvstore/state-machine';
+import { ETCD_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
 import { crc32c } from '@kvstore/std';
+import type { TransactionRequest } from '../kv/check-write.ts';
 import { valueTooLarge } from '../kv/kv-input.ts';
 import { shareBeside } from './chunk-share.ts';
+import { putsToUpload, transactWith } from './large-transaction.ts';
 import { Slots } from './slots.ts';
-import { type PutAttributes, type Steps, upload } from './upload.ts';
+import { type PutAttributes, type Steps, upload, type Uploading } from './upload.ts';
 import {
   type IncomingValue,
   isApart,
@@ -84,25 +86,49 @@ export class Values {
     steps: Steps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
+    const done = await this.#counted(steps, timeoutMs, (uploading) =>
+      upload(uploading, put, parts, bytes),
+    );
+    if (done.kind !== 'failure' || done.code !== 'UNAVAILABLE') return done;
+    return this.#heldBack(valueTooLarge(bytes, Limits.inlineBytesMax), CHUNKS_LEVEL) ?? done;
+  }
+
+  /** For a transaction that is `tooLarge` for one command. `send` gets the one that names its uploads. */
+  async transact<Request extends TransactionRequest, Done extends Outcome>(
+    request: Request,
+    tooLarge: Failure,
+    steps: Steps,
+    send: (request: Request) => Promise<Done | Failure>,
+    timeoutMs: number,
+  ): Promise<Done | Failure> {
+    const puts = putsToUpload(request);
+    if ('code' in puts) return puts;
+    return (
+      this.#heldBack(tooLarge, ETCD_LEVEL) ??
+      this.#counted(steps, timeoutMs, (uploading) => transactWith(uploading, request, puts, send))
+    );
+  }
+
+  async #counted<Done>(
+    steps: Steps,
+    timeoutMs: number,
+    work: (uploading: Uploading) => Promise<Done>,
+  ): Promise<Done | Failure> {
     if (this.#uploads >= UPLOADS_MAX) return tooMany('large values are being written');
     this.#uploads += 1;
     try {
       // Why by their number: more on their way would only hold more memory.
       const window = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.#uploads));
-      const uploading = { steps, slots: this.#slots, window, timeoutMs };
-      const done = await upload(uploading, put, parts, bytes);
-      return done.kind === 'failure' ? this.#explained(done, bytes) : done;
+      return await work({ steps, slots: this.#slots, window, timeoutMs });
     } finally {
       this.#uploads -= 1;
     }
   }
 
-  /** While the cluster has old processes, a value is only too large. */
-  #explained(why: Failure, bytes: number | undefined): Failure {
+  /** While the cluster has processes below `level`, a request is only too large. */
+  #heldBack({ detail }: Failure, level: number): Failure | undefined {
     const { upgradePending: pending, featureLevel } = this.#client;
-    const isHeld = featureLevel < CHUNKS_LEVEL && pending.length > 0;
-    if (why.code !== 'UNAVAILABLE' || !isHeld) return why;
-    const { detail } = valueTooLarge(bytes, Limits.inlineBytesMax);
+    if (featureLevel >= level || pending.length === 0) return undefined;
     const until = `Larger ones need the whole cluster upgraded, and some of it is not: ${pending.join(', ')}.`;
     return failure('VALUE_TOO_LARGE', `${detail} ${until}`);
   }

@@ -2,9 +2,10 @@
  * Evaluates comparisons, then carries out one of two lists of operations. All of it happens in one
  * revision.
  *
- *   once · u16 compares × compare · u16 operations × operation, twice: then, else
+ *   once · (from level 17 on) uploads · u16 compares × compare · u16 operations × operation, twice: then, else
  *   compare:   u16+key · u8 target · u8 relation · value: u32+bytes, others: u64
  *   operation: u8 kind · u16+key · put, stamped put: content · more · add: integer
+ *              · uploaded put: content · more · uploaded (`uploaded-values.ts`)
  */
 import {
   type ByteReader,
@@ -15,8 +16,9 @@ import {
 } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';
 import { type Compare, compareLevel, holds, readCompare, writeCompare } from '../compare.ts';
+import { ETCD_LEVEL } from '../feature-level.ts';
 import { refusedByIndex } from '../indexes/index-refusals.ts';
-import type { KeyAtHand, Keyspace } from '../keyspace.ts';
+import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
 import {
   type FailedCompare,
   type OperationResult,
@@ -29,6 +31,16 @@ import { refusedByLease } from '../leased-keys.ts';
 import { type Growth, growthOf, refusedByQuota } from '../quotas.ts';
 import { STAMPS_LEVEL, stampTags } from '../stamps.ts';
 import type { ValueRecord } from '../stored-record.ts';
+import {
+  invalidUploads,
+  isRejected,
+  type Uploaded,
+  UPLOADED_BYTES,
+  UploadedValues,
+  UploadReader,
+  writeUploaded,
+  writeUploadIds,
+} from '../uploaded-values.ts';
 import type { Write } from './write.ts';
 import type { Content } from './content.ts';
 import { earlierWrites } from './earlier-writes.ts';
@@ -64,11 +76,16 @@ const RECORDS_BYTES_MAX = 16 * 1024;
  */
 const RECORD_BYTES_MAX = 1024;
 const NO_KEY = new Uint8Array(0);
-const OperationKind = { put: 1, delete: 2, get: 3, add: 4, stampedPut: 5 } as const;
+const OperationKind = { put: 1, delete: 2, get: 3, add: 4, stampedPut: 5, uploadedPut: 6 } as const;
 
 export type Operation =
-  /** `isStamped`: apply sets its tags (`stamps.ts`). */
-  | ({ readonly kind: 'put'; readonly key: Uint8Array; readonly isStamped?: true } & Content)
+  /** `isStamped`: apply sets its tags (`stamps.ts`). Such a put is not `uploaded`. */
+  | ({
+      readonly kind: 'put';
+      readonly key: Uint8Array;
+      readonly isStamped?: true;
+      readonly uploaded?: Uploaded;
+    } & Content)
   | { readonly kind: 'delete'; readonly key: Uint8Array }
   /** Sees the effects of the operations before it. */
   | { readonly kind: 'get'; readonly key: Uint8Array }
@@ -110,12 +127,14 @@ export const transaction: WriteType<TransactionCommand> = {
     for (const operation of failure.length === 0 ? success : [...success, ...failure]) {
       const contentBytes = operation.kind === 'put' ? contentBytesMax(operation) : 0;
       bytes += Math.max(12 + operation.key.length + contentBytes, RESULT_BYTES);
+      if (isUploaded(operation)) bytes += UPLOADED_BYTES;
       if (operation.kind === 'get') recordsBytes += RECORD_BYTES_MAX;
     }
     return bytes + Math.min(recordsBytes, RECORDS_BYTES_MAX);
   },
-  encode(writer, { idempotencyKey, compares, success, failure }) {
+  encode(writer, { idempotencyKey, compares, success, failure }, level) {
     writeOnce(writer, idempotencyKey);
+    if (level >= ETCD_LEVEL) writeUploadIds(writer, uploadsOf(success, failure) ?? []);
     writer.u16(compares.length);
     for (const each of compares) writeCompare(writer, each);
     writeOperations(writer, success);
@@ -123,11 +142,13 @@ export const transaction: WriteType<TransactionCommand> = {
   },
   decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readOnce(reader);
+    const uploads = level >= ETCD_LEVEL ? new UploadReader(reader) : undefined;
     const start = reader.offset;
     const compares = reader.list(reader.u16(), () => readCompare(reader, level));
-    const read = (): Operation => readOperation(reader, level);
+    const read = (): Operation => readOperation(reader, level, uploads);
     const success = reader.list(reader.u16(), read);
     const failure = reader.list(reader.u16(), read);
+    uploads?.end();
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
     const kind = 'transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
@@ -137,7 +158,12 @@ export const transaction: WriteType<TransactionCommand> = {
     if (Math.max(operations, compares.length) > OPERATIONS_MAX) {
       return `a transaction has at most ${OPERATIONS_MAX} operations and as many compares`;
     }
-    return invalidOperations(success) ?? invalidOperations(failure);
+    const uploads = uploadsOf(success, failure);
+    return (
+      invalidOperations(success) ??
+      invalidOperations(failure) ??
+      (uploads && invalidUploads(uploads))
+    );
   },
   apply(keyspace, { namespace, compares, success, failure }) {
     const failed: FailedCompare[] = [];
@@ -148,9 +174,26 @@ export const transaction: WriteType<TransactionCommand> = {
       failed.push({ place, modRevision, version });
     }
     const succeeded = failed.length === 0;
-    return carryOut(keyspace, namespace, succeeded ? success : failure, failed);
+    const named = uploadsOf(success, failure);
+    const uploads = named && new UploadedValues(keyspace, namespace, named);
+    return carryOut(keyspace, namespace, succeeded ? success : failure, failed, uploads);
   },
 };
+
+function isUploaded(
+  operation: Operation,
+): operation is Operation & { readonly uploaded: Uploaded } {
+  return operation.kind === 'put' && operation.uploaded !== undefined;
+}
+
+/** Undefined: there are none. */
+function uploadsOf(
+  success: readonly Operation[],
+  failure: readonly Operation[],
+): readonly Uploaded[] | undefined {
+  if (!success.some(isUploaded) && !failure.some(isUploaded)) return undefined;
+  return [...success, ...failure].filter(isUploaded).map(({ uploaded }) => uploaded);
+}
 
 /**
  * Checks all operations before the first write. So if one of them is impossible, none has an
@@ -161,6 +204,7 @@ function carryOut(
   namespace: string,
   operations: readonly Operation[],
   failed: readonly FailedCompare[],
+  uploads: UploadedValues | undefined,
 ): Outcome {
   // Why first: an expired key is removed here, with its own revision before that of the
   // transaction.
@@ -168,11 +212,13 @@ function carryOut(
   const refusal =
     refusedByLease(keyspace, namespace, steps) ??
     addUp(keyspace, steps) ??
+    (uploads && fillIn(uploads, steps)) ??
     (steps.some(isIndexed) ? refusedByIndex(keyspace, steps.map(writeOf)) : undefined) ??
     (keyspace.quotas.has(namespace)
-      ? refusedByQuota(keyspace, namespace, netGrowth(steps))
+      ? refusedByQuota(keyspace, namespace, netGrowth(steps), uploads?.charged)
       : undefined);
   if (refusal !== undefined) return refusal;
+  uploads?.end();
   const results = keyspace.atOnce(() => runSteps(keyspace, steps, earlierWrites(operations)));
   const succeeded = failed.length === 0;
   return { kind: 'transaction', revision: keyspace.revision, succeeded, failed, results };
@@ -186,7 +232,7 @@ interface Step {
   /** Of a get: the small record that the key had before the transaction. */
   readonly record: Uint8Array | undefined;
   /** What a put or an addition stores. */
-  content: Content | undefined;
+  content: NewValue | undefined;
   /** Of an addition. */
   sum: number;
 }
@@ -227,11 +273,22 @@ function addUp(keyspace: Keyspace, steps: readonly Step[]): Rejected | undefined
   return undefined;
 }
 
+/** Gives the puts their uploaded values. Returns the rejection if one of them is missing. */
+function fillIn(uploads: UploadedValues, steps: readonly Step[]): Rejected | undefined {
+  for (const step of steps) {
+    if (!isUploaded(step.operation)) continue;
+    const content = uploads.valueOf(step.content as NewValue, step.operation.uploaded);
+    if (isRejected(content)) return content;
+    step.content = content;
+  }
+  return undefined;
+}
+
 function netGrowth(steps: readonly Step[]): Growth {
   let [keys, bytes] = [0, 0];
   for (const { operation, at, content } of steps) {
     if (operation.kind === 'get') continue;
-    const growth = growthOf(at, content?.value.length);
+    const growth = growthOf(at, content?.chunks?.bytes ?? content?.value.length);
     keys += growth.keys;
     bytes += growth.bytes;
   }
@@ -281,6 +338,13 @@ function invalidOperations(operations: readonly Operation[]): string | undefined
     const reason = operation.kind === 'put' ? invalidContent(operation) : undefined;
     const invalid = reason ?? invalidKey(operation.key);
     if (invalid !== undefined) return `operation ${place}: ${invalid}`;
+    if (
+      operation.kind === 'put' &&
+      operation.uploaded !== undefined &&
+      operation.value.length > 0
+    ) {
+      return `operation ${place} has a value and names an upload`;
+    }
     if (operation.kind !== 'get' && earlier[place] !== -1) {
       return `operation ${place} writes a key that another one writes`;
     }
@@ -292,6 +356,7 @@ function levelOfOperations(operations: readonly Operation[]): number {
   let level = 2;
   for (const each of operations) {
     if (each.kind !== 'put') continue;
+    if (each.uploaded !== undefined) return ETCD_LEVEL;
     level = Math.max(level, each.isStamped ? STAMPS_LEVEL : contentLevel(each));
   }
   return level;
@@ -303,21 +368,35 @@ function writeOperations(writer: ByteWriter, operations: readonly Operation[]): 
 }
 
 function writeOperation(writer: ByteWriter, operation: Operation): void {
-  const kind = operation.kind === 'put' && operation.isStamped ? 'stampedPut' : operation.kind;
-  writer.u8(OperationKind[kind]).bytes16(operation.key);
+  writer.u8(numberOf(operation)).bytes16(operation.key);
   if (operation.kind === 'put') {
     writeContent(writer, operation);
     writeMore(writer, operation);
+    if (operation.uploaded !== undefined) writeUploaded(writer, operation.uploaded);
   } else if (operation.kind === 'add') {
     writeInteger(writer, operation.by);
   }
 }
 
-function readOperation(reader: ByteReader, level: number): Operation {
+function numberOf(operation: Operation): number {
+  if (operation.kind !== 'put') return OperationKind[operation.kind];
+  if (operation.uploaded !== undefined) return OperationKind.uploadedPut;
+  return operation.isStamped ? OperationKind.stampedPut : OperationKind.put;
+}
+
+function readOperation(
+  reader: ByteReader,
+  level: number,
+  uploads: UploadReader | undefined,
+): Operation {
   const kind = reader.u8();
   const key = readKey(reader);
   if (kind === OperationKind.stampedPut && level >= STAMPS_LEVEL) {
     return { kind: 'put', key, ...readMore(reader, readContent(reader), level), isStamped: true };
+  }
+  if (kind === OperationKind.uploadedPut && uploads !== undefined) {
+    const content = readMore(reader, readContent(reader), level);
+    return { kind: 'put', key, ...content, uploaded: uploads.next() };
   }
   switch (kind) {
     case OperationKind.put:

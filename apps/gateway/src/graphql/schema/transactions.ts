@@ -6,7 +6,7 @@ extend type Mutation {
   error CONDITION_FAILED; or compare, and then success or failure.
   """
   transaction(
-    "At most 512 operations and 352 KiB."
+    "At most 512 operations, and 352 KiB besides their values."
     input: TransactionInput!
   ): TransactionPayload
 }

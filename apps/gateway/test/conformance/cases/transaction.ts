@@ -12,16 +12,27 @@ const guarded = (revision: number): Fields => ({
 });
 
 const LIMIT = 352 * 1_024;
-/** Two values with `bytes` in all. Each of them is small enough. */
+/** Compares with two values that have `bytes` in all. Unlike those of puts, they have to be in the command. */
 const large = (bytes: number): Fields => ({
-  operations: [put('a', 'x'.repeat(300 * 1_024)), put('b', 'x'.repeat(bytes - 300 * 1_024))],
+  compare: [300 * 1_024, bytes - 300 * 1_024].map((length) => ({
+    key: 'a',
+    target: 'VALUE',
+    value: 'x'.repeat(length),
+  })),
+  failure: [put('a')],
 });
 /**
- * For a transaction whose values have `LIMIT` bytes: how many bytes would have fitted, according to
+ * For a transaction that compares `LIMIT` bytes: how many bytes would have fitted, according to
  * the error.
  */
 const fitting = (detail: unknown): number =>
   LIMIT - (Number(/has (\d+) bytes/.exec(String(detail))?.[1]) - LIMIT);
+
+const MEDIUM = 'm'.repeat(200 * 1_024);
+const withLargeValues = (last: string): Fields => ({
+  operations: [put('a', LARGE), put('b', `${LARGE}${last}`), put('c', MEDIUM), put('d', MEDIUM)],
+  idempotency_key: 'x',
+});
 
 export const transaction: OperationCases = {
   method: 'Transaction',
@@ -131,7 +142,6 @@ export const transaction: OperationCases = {
       { ask: { operations: [put('a'), { type: 'DELETE', key: 'a' }] }, reply: 'INVALID_ARGUMENT' },
       { ask: { operations: [put('a')], success: [put('b')] }, reply: 'INVALID_ARGUMENT' },
       { ask: { operations: [put('')] }, reply: 'INVALID_ARGUMENT' },
-      { ask: { operations: [put('a', 'x'.repeat(320 * 1_024 + 1))] }, reply: 'VALUE_TOO_LARGE' },
     ],
     'what an operation would not use is refused, and nothing is written': [
       ...(
@@ -171,7 +181,7 @@ export const transaction: OperationCases = {
       },
       { ask: { operations: many(512) }, reply: { succeeded: true, revision: 1 } },
     ],
-    'at most 352 KiB, to the byte': [
+    'at most 352 KiB besides the values of puts, to the byte': [
       { ask: large(LIMIT), reply: 'VALUE_TOO_LARGE', says: /has \d+ bytes.*limit is 360448/ },
       {
         ask: ({ detail }) => large(fitting(detail) + 1),
@@ -185,8 +195,33 @@ export const transaction: OperationCases = {
       { ask: large(LIMIT), reply: 'VALUE_TOO_LARGE' },
       {
         ask: ({ detail }) => large(fitting(detail)),
-        reply: { succeeded: true, revision: 1 },
+        reply: { revision: 1, results: [{ type: 'put' }] },
       },
+    ],
+    'large values are written in one revision, and once': [
+      { ask: withLargeValues('!'), reply: { succeeded: true, revision: 1 } },
+      { ask: withLargeValues('!'), reply: { succeeded: true, revision: 1 } },
+      { ask: withLargeValues('?'), reply: 'IDEMPOTENCY_CONFLICT' },
+      {
+        ask: { operations: ['b', 'c', 'd'].map((key) => ({ type: 'GET', key })) },
+        reply: {
+          revision: 1,
+          results: [
+            { entry: { omitted_bytes: LARGE.length + 1 } },
+            { entry: { value: MEDIUM } },
+            { entry: { value: MEDIUM } },
+          ],
+        },
+      },
+    ],
+    'a large value is not written if a condition fails': [
+      {
+        ask: {
+          operations: [put('a', LARGE), put('b', 'v', { conditions: [{ if_exists: true }] })],
+        },
+        reply: 'CONDITION_FAILED',
+      },
+      { ask: { operations: [put('b')] }, reply: { revision: 1 } },
     ],
     'what it reads is at most 3.5 MiB, and what it wrote is told': [
       ...many(12).map(({ key }) => ({ put: String(key), value: 'x'.repeat(320 * 1_024) })),

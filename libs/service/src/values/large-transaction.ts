@@ -1,0 +1,124 @@
+/**
+ * A transaction whose values do not fit one command. The largest ones are uploaded first, and its puts name
+ * the uploads. Nothing of them is visible before the transaction is applied.
+ */
+import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
+import {
+  JOINED_BYTES_MAX,
+  type NestedOperation,
+  type NestedPut,
+  type Operation,
+  type Outcome,
+  partsOf,
+  type Uploaded,
+  UPLOADED_BYTES,
+} from '@kvstore/state-machine';
+import { checkWrite, storedBytesOf, type TransactionRequest } from '../kv/check-write.ts';
+import { valueTooLarge } from '../kv/kv-input.ts';
+import { mayBeUnused, stage, type Staged, type Uploading } from './upload.ts';
+import { inOnePart } from './value-parts.ts';
+
+type Put = NestedPut | Extract<Operation, { readonly kind: 'put' }>;
+
+const UPLOADS_MAX = 512;
+/** Values that are uploaded at a time. */
+const LANES = 4;
+/** The number of uploads, which a transaction without any lacks. */
+const HEADER_BYTES = 2;
+const NOTHING = new Uint8Array(0);
+
+/** The puts whose values are to be uploaded, or why the transaction is invalid all the same. */
+export function putsToUpload(request: TransactionRequest): readonly Put[] | Failure {
+  const puts = putsOf(request).toSorted((a, b) => b.value.length - a.value.length);
+  const largest = puts[0]?.value.length ?? 0;
+  if (largest > Limits.valueBytesMax) return valueTooLarge(largest);
+  const chosen = puts.filter(({ value }) => value.length > Limits.inlineBytesMax);
+  // Why before the size: it may have a field that cannot be encoded.
+  const invalid = checkWrite(draftOf(request, chosen));
+  if (invalid?.code !== 'VALUE_TOO_LARGE') return invalid ?? chosen;
+  let excess = storedBytesOf(draftOf(request, chosen)) + HEADER_BYTES - Limits.transactionBytesMax;
+  let joined = 0;
+  for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
+    if (excess <= 0 || put.value.length <= UPLOADED_BYTES) break;
+    chosen.push(put);
+    excess -= put.value.length - UPLOADED_BYTES;
+    joined += put.value.length;
+  }
+  if (joined > JOINED_BYTES_MAX) {
+    const detail = `The values of up to 320 KiB in the transaction have more than ${JOINED_BYTES_MAX} bytes, which is the limit.`;
+    return failure('VALUE_TOO_LARGE', detail);
+  }
+  return checkWrite(draftOf(request, chosen)) ?? chosen;
+}
+
+/** Uploads the values of `puts`, and passes the transaction that names them to `send`. */
+export async function transactWith<Request extends TransactionRequest, Done extends Outcome>(
+  uploading: Uploading,
+  request: Request,
+  puts: readonly Put[],
+  send: (request: Request) => Promise<Done | Failure>,
+): Promise<Done | Failure> {
+  const { namespace, principal, idempotencyKey } = request;
+  const staged = new Map<Put, Staged>();
+  const left = [...puts];
+  let refusal: Failure | undefined;
+  const lane = async (): Promise<void> => {
+    for (let put = left.shift(); put !== undefined && refusal === undefined; put = left.shift()) {
+      const { key, value } = put;
+      const at = { namespace, principal, key, conditions: [] };
+      const result = await stage(uploading, at, inOnePart(value), value.length).catch(failureOf);
+      if (result.kind === 'failure') refusal ??= result;
+      else staged.set(put, result);
+    }
+  };
+  await Promise.all(Array.from({ length: LANES }, lane));
+  const done =
+    refusal === undefined ? await send(withUploads(request, staged)) : unwritten(refusal);
+  if (mayBeUnused(done, idempotencyKey)) for (const { discard } of staged.values()) discard();
+  return done;
+}
+
+function failureOf(error: unknown): Failure {
+  if (error instanceof FailureException) return error.failure;
+  throw error;
+}
+
+/** An upload may have begun, but the transaction was not sent. */
+function unwritten(refusal: Failure): Failure {
+  if (refusal.code !== 'COMMIT_UNKNOWN') return refusal;
+  return failure('DEADLINE_EXCEEDED', 'A value was not stored in time. Nothing was changed.');
+}
+
+function putsOf(request: TransactionRequest): readonly Put[] {
+  if (request.kind === 'nested-transaction')
+    return partsOf(request).leaves.filter((each) => each.kind === 'put');
+  return [...request.success, ...request.failure].filter((each) => each.kind === 'put');
+}
+
+/** As large and as valid as the transaction will be once these values are uploaded. */
+function draftOf(request: TransactionRequest, puts: readonly Put[]): TransactionRequest {
+  const uploads = puts.map(
+    (put, upload) =>
+      [put, { chunks: { upload, count: 1, bytes: put.value.length }, checksum: 0 }] as const,
+  );
+  return withUploads(request, new Map(uploads));
+}
+
+function withUploads<Request extends TransactionRequest>(
+  request: Request,
+  uploads: ReadonlyMap<Put, Uploaded>,
+): Request {
+  type Each = Operation | NestedOperation;
+  const replaced = (each: Each): object => {
+    if (each.kind === 'branch') return { ...each, ...listsOf(each) };
+    const upload = each.kind === 'put' ? uploads.get(each) : undefined;
+    if (each.kind !== 'put' || upload === undefined) return each;
+    const { chunks, checksum } = upload;
+    return { ...each, value: NOTHING, uploaded: { chunks, checksum, whole: each.value } };
+  };
+  const listsOf = (branch: Record<'success' | 'failure', readonly Each[]>) => ({
+    success: branch.success.map(replaced),
+    failure: branch.failure.map(replaced),
+  });
+  return { ...request, ...listsOf(request) };
+}
