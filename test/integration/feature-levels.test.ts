@@ -38,6 +38,7 @@ import {
   encodeIndexSpec,
   encodeQuotaLimits,
   encodeSinkBody,
+  ETCD_LEVEL,
   EXEMPT,
   INDEXES_LEVEL,
   indexId,
@@ -46,11 +47,13 @@ import {
   type MirrorItem,
   type MirrorState,
   MIRRORS_LEVEL,
+  type NestedOperation,
   quotaId,
   SCHEMA_KIND,
   schemaDigest,
   SCHEMAS_LEVEL,
   SINK_KIND,
+  type SpanCompare,
   STAMPS_LEVEL,
   StateMachine,
   writeMirrorItem,
@@ -62,7 +65,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17;
   readonly hasLives: boolean;
 }
 
@@ -85,7 +88,11 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-14': { level: 14, hasLives: true },
   'level-15': { level: 15, hasLives: true },
   'level-16': { level: 16, hasLives: true },
+  'level-17': { level: 17, hasLives: true },
 };
+
+/** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
+const MIRRORS_FROM: Readonly<Record<number, number>> = { [MIRRORS_LEVEL]: 150, [ETCD_LEVEL]: 240 };
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
   const { stamp, batches } = decodeEntryBody(body);
@@ -339,7 +346,115 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       },
     ],
   });
+  /** With one chunk of three bytes, in `default`. */
+  let lastUpload = 0;
+  const ofEtcd = (): Encodable => {
+    const write = {
+      principal: 'alice',
+      namespace: pick('default', 'default', 'indexed'),
+      ...NOT_ONCE,
+    };
+    const someKey = () => encodeUtf8(`${pick('k', 'k', 'j')}${random.below(30)}`);
+    const span = () => ({ key: someKey(), end: pick(undefined, undefined, undefined, someKey()) });
+    const lease = pick(7n, -7n, BigInt(pick(...leases.slice(-2))));
+    const recent = revision(Math.max(0, machine.revision + 2 - random.below(30)));
+    const relation = pick('equal', 'not-equal', 'less', 'greater');
+    const compares = (): SpanCompare[] => [
+      pick<SpanCompare>(
+        {
+          ...span(),
+          relation,
+          target: pick('version', 'create-revision', 'mod-revision'),
+          operand: pick<number>(-1, 0, 1, recent),
+        },
+        { ...span(), relation, target: 'lease', operand: lease },
+        { ...span(), end: new Uint8Array(0), relation, target: 'value', operand: encodeUtf8('{}') },
+      ),
+    ];
+    const put = () =>
+      ({
+        kind: 'put',
+        key: someKey(),
+        value: encodeUtf8('{}'),
+        lease: 0n,
+        keepsValue: false,
+        keepsLease: false,
+        withPrevious: false,
+      }) as const;
+    const list = (depth: number): NestedOperation[] =>
+      Array.from({ length: random.below(3) }, () => {
+        if (depth < 3 && random.below(4) === 0) return { kind: 'branch', ...branch(depth + 1) };
+        return pick<NestedOperation>(
+          put(),
+          { ...put(), lease },
+          { ...put(), keepsLease: true },
+          { ...put(), value: new Uint8Array(0), keepsValue: true, lease: pick(0n, lease) },
+          { kind: 'delete', ...span(), withPrevious: true },
+          { kind: 'range', ...span(), revision: recent, withValues: true },
+        );
+      });
+    const branch = (depth: number) => ({
+      compares: compares(),
+      success: list(depth),
+      failure: list(depth),
+    });
+    if (random.below(12) === 0) {
+      const of = { ...write, namespace: 'default' };
+      const upload = (lastUpload = Math.max(lastUpload + 1, index * 1024));
+      const [count, bytes] = pick([1, 3], [1, 3], [2, 200_000]) as [number, number];
+      const value = {
+        value: new Uint8Array(0),
+        uploaded: { chunks: { upload, count, bytes: count * bytes }, checksum: 7 },
+      };
+      const flat = {
+        kind: 'put',
+        key: someKey(),
+        contentType: '',
+        tags: [],
+        ttlMs: HOUR_MS,
+        ...value,
+      } as const;
+      due.push(
+        { kind: 'upload-begin', ...of, key: someKey(), conditions: [], bytes: 0 },
+        ...Array.from({ length: count }, (_, n): Encodable => ({
+          kind: 'upload-chunk',
+          ...of,
+          upload,
+          n,
+          bytes: new Uint8Array(bytes),
+        })),
+        pick<Encodable>(
+          { kind: 'transaction', ...of, compares: [], success: [flat], failure: [] },
+          {
+            kind: 'nested-transaction',
+            ...of,
+            compares: compares(),
+            success: [{ ...put(), ...value }],
+            failure: [],
+          },
+        ),
+      );
+    }
+    const nested = { kind: 'nested-transaction', ...write, ...branch(1) } as const;
+    return pick<Encodable>(
+      nested,
+      nested,
+      nested,
+      { ...nested, idempotencyKey: `once-${random.below(20)}` },
+      {
+        kind: 'lease-grant',
+        ...write,
+        ttlMs: pick(HOUR_MS, 30 * HOUR_MS),
+        wide: { id: pick(0n, lease, lease) },
+      },
+      { kind: pick('lease-keep-alive', 'lease-revoke'), ...write, lease },
+      { kind: 'mark-compacted', ...write, revision: recent },
+    );
+  };
   const command = (writer: ByteWriter): void => {
+    if (level >= ETCD_LEVEL && due.length > 0)
+      return encodeCommand(writer, due.shift() as Encodable);
+    if (level >= ETCD_LEVEL && random.below(2) === 0) return encodeCommand(writer, ofEtcd());
     if (level >= STAMPS_LEVEL && random.below(15) === 0) return encodeCommand(writer, putStamped());
     if (level >= ACTIVE_LEVEL && index > 150 && random.below(3) === 0) {
       return encodeCommand(writer, ofActive());
@@ -349,7 +464,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     }
     if (level >= SCHEMAS_LEVEL && random.below(15) === 0)
       return encodeCommand(writer, underSchema());
-    if (level === MIRRORS_LEVEL && index > 150 && random.below(3) === 0)
+    if (index > (MIRRORS_FROM[level] ?? Infinity) && random.below(3) === 0)
       return encodeCommand(writer, ofMirror());
     if (level >= 11 && random.below(60) === 0) return encodeCommand(writer, setSink());
     if (level >= 9 && random.below(12) === 0) return encodeCommand(writer, changeDefinition());
