@@ -18,6 +18,11 @@ export interface LsmConfig {
   readonly blockBytes: number;
   /** `block_cache_size`. 0: no cache. */
   readonly blockCacheBytes: number;
+  /**
+   * `tuning: auto`: memory that memtables and the block cache share. The cache has what writes do
+   * not use, and at least `blockCacheBytes`. 0: its size is fixed.
+   */
+  readonly poolBytes: number;
   /** `index_cache_size`: cache for block indexes and filters. */
   readonly indexCacheBytes: number;
   /** `num_level_zero_tables`: with so many segments, level 0 is merged into the next level. */
@@ -49,6 +54,7 @@ export const DEFAULT_LSM_CONFIG: LsmConfig = {
   numMemtables: 5,
   blockBytes: 16 * KIB,
   blockCacheBytes: 64 * MIB,
+  poolBytes: 0,
   indexCacheBytes: 128 * MIB,
   levelZeroSegments: 5,
   levelSizeMultiplier: 10,
@@ -70,6 +76,7 @@ export function lsmConfig(overrides: Partial<LsmConfig> = {}): LsmConfig {
   assert(integer(config.numMemtables, 1, 64), 'num_memtables out of range');
   assert(integer(config.blockBytes, 1, 16 * MIB), 'block_size out of range');
   assert(integer(config.blockCacheBytes, 0, Number.MAX_SAFE_INTEGER), 'block_cache_size');
+  assert(integer(config.poolBytes, 0, Number.MAX_SAFE_INTEGER), 'pool size out of range');
   assert(integer(config.indexCacheBytes, 0, Number.MAX_SAFE_INTEGER), 'index_cache_size');
   assert(integer(config.levelZeroSegments, 1, 64), 'num_level_zero_tables out of range');
   assert(integer(config.levelSizeMultiplier, 2, 100), 'level_size_multiplier out of range');

@@ -21,6 +21,7 @@ import type { LsmConfig } from './lsm-config.ts';
 import { levelSizes, type LsmStatistics, valueFileStatistics } from './lsm-statistics.ts';
 import { withoutLargeBlocks } from './one-pass.ts';
 import { ownerState, type OwnerState } from './owner-state.ts';
+import { cacheLimit } from './memory-pool.ts';
 import { Memtable } from './memtable/memtable.ts';
 import { type KeyBounds, type KeyValue, PairCursor, pairsOf, type ScanBounds } from './scan.ts';
 import { hashPrefix } from './segment/bloom-filter.ts';
@@ -104,7 +105,9 @@ export class LsmEngine {
     this.#heed(this.#ownerState());
     live.onRemoved = () => this.#settle();
     live.onCompacted = () => this.#compacted();
+    live.onIdle = () => this.#resizeCache();
     live.start();
+    this.#resizeCache();
   }
 
   /** Rejects with `SegmentError` or `ManifestError` if the files cannot be trusted. */
@@ -134,17 +137,17 @@ export class LsmEngine {
   }
 
   get statistics(): LsmStatistics {
-    const { active, sealed } = this.#version;
     const { segments } = this.#live.state;
     return {
       segments: segments.length,
       segmentBytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
-      memtableBytes: sealed.reduce((sum, memtable) => sum + memtable.bytes, active.bytes),
-      sealedMemtables: sealed.length,
+      memtableBytes: this.#memtableBytes(),
+      sealedMemtables: this.#version.sealed.length,
       levels: levelSizes(segments),
       valueFiles: valueFileStatistics(segments),
       writeLimit: this.#live.writeLimit,
       blockCache: this.#caches.blocks.statistics,
+      blockCacheLimit: this.#caches.blocks.bytesMax,
       indexCache: this.#caches.indexes.statistics,
       flushError: this.#flusher.error?.message,
       compactionError: this.#live.compactionError?.message,
@@ -272,6 +275,7 @@ export class LsmEngine {
     const { memtableBytes, memtableLogBytes } = this.#options.config;
     const full = this.#version.active.bytes >= memtableBytes || this.#logBytes >= memtableLogBytes;
     if (full || this.#sealWanted) this.#sealWhenPossible();
+    this.#resizeCache();
   }
 
   /** Resolves when `stalled` is false. Rejects if flushing has ended for good. */
@@ -380,6 +384,20 @@ export class LsmEngine {
     this.#version = this.#version.seal(this.#freshMemtable());
     this.#flusher.enqueue({ memtable, position: this.#applied, owner });
     if (this.stalled) this.#flusher.hurry();
+    this.#resizeCache();
+  }
+
+  #memtableBytes(): number {
+    const { active, sealed } = this.#version;
+    return sealed.reduce((sum, memtable) => sum + memtable.bytes, active.bytes);
+  }
+
+  #resizeCache(): void {
+    const { config } = this.#options;
+    if (config.poolBytes === 0) return;
+    const isWorking = this.#version.sealed.length > 0 || this.#live.compactionWork.isRunning;
+    const memtableBytes = this.#memtableBytes();
+    this.#caches.blocks.resize(cacheLimit(config, { memtableBytes, isWorking }));
   }
 
   #goLive(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
@@ -388,6 +406,7 @@ export class LsmEngine {
     this.#live.flushed(segments, edit);
     this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);
     if (this.#sealWanted) this.#sealWhenPossible();
+    this.#resizeCache();
     this.#settle();
     this.onDurable();
   }

@@ -32,6 +32,8 @@ export interface LsmStatistics {
   /** Whether writers wait for compactions. */
   readonly writeLimit: WriteLimit;
   readonly blockCache: CacheStatistics;
+  /** Bytes that it may hold now. */
+  readonly blockCacheLimit: number;
   readonly indexCache: CacheStatistics;
   /** The failure because of which flushing is retried or has ended. */
   readonly flushError: string | undefined;

@@ -18,6 +18,8 @@ export interface ReplicaStoreStatistics {
   readonly memtableBytes: number;
   /** Of decoded blocks. */
   readonly blockCache: CacheStatistics;
+  /** Bytes that it may hold now. */
+  readonly blockCacheLimit: number;
   /** Of block indexes and filters. */
   readonly indexCache: CacheStatistics;
   /** The segments of each level, from level 0 on. */

@@ -64,6 +64,7 @@ export class MemoryReplicaStore implements ReplicaStore {
       segmentBytes: 0,
       memtableBytes: 0,
       blockCache: NO_CACHE,
+      blockCacheLimit: 0,
       indexCache: NO_CACHE,
       levels: [],
       valueFiles: { segments: 0, bytes: 0, valueBytes: 0, neededBytes: 0 },

@@ -58,6 +58,8 @@ export interface CompactorOptions {
     added: readonly SegmentReader[],
     edit: ManifestEdit,
   ) => void;
+  /** Called when nothing is left to do. */
+  readonly onIdle: () => void;
   readonly onFatal: (error: Error) => void;
 }
 
@@ -149,6 +151,7 @@ export class Compactor {
       }
     }
     this.#running = undefined;
+    this.#options.onIdle();
   }
 
   async #failed(error: Error): Promise<void> {

@@ -24,7 +24,7 @@ export interface CacheStatistics {
 export class ByteBoundedCache<Value> {
   /** Larger values are not added. */
   valueBytesMax = Infinity;
-  readonly #bytesMax: number;
+  #bytesMax: number;
   /** In the order in which entries are considered for eviction. */
   readonly #entries = new Map<number, Entry<Value>>();
   #bytes = 0;
@@ -37,6 +37,16 @@ export class ByteBoundedCache<Value> {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get bytesMax(): number {
+    return this.#bytesMax;
+  }
+
+  /** Evicts what is above the new limit. */
+  resize(bytesMax: number): void {
+    this.#bytesMax = bytesMax;
+    if (this.#bytes > bytesMax) this.#makeRoom(0);
   }
 
   get statistics(): CacheStatistics {

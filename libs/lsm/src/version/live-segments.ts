@@ -38,6 +38,8 @@ export interface LiveSegmentsOptions {
 export class LiveSegments {
   /** Called when a compaction has changed `levels`. */
   onCompacted: () => void = () => undefined;
+  /** Called when no compaction runs any more. */
+  onIdle: () => void = () => undefined;
   /** The oldest revision that can be read in the durable state. The owner of the store sets it. */
   watermark = 0;
   /** Whether that state allows encrypted segments. Set with `watermark`. */
@@ -81,6 +83,7 @@ export class LiveSegments {
       watermark: () => this.watermark,
       mayEncrypt: () => this.mayEncrypt,
       onCompacted: (removed, added, edit) => this.#compacted(removed, added, edit),
+      onIdle: () => this.onIdle(),
     });
   }
 
