@@ -4,3 +4,5 @@
 export const REPLICA = Symbol('Replica');
 /** The identity of this process: its `Self`. */
 export const STORAGE_SELF = Symbol('StorageSelf');
+/** A function that answers the `StorageMemory` of this moment. */
+export const MEMORY_STATUS = Symbol('MemoryStatus');

@@ -1,13 +1,19 @@
 /** The control plane of a storage process: its identity and its state. */
 import { Controller, Inject } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
-import type { Hello, HelloRequest, StatusRequest, StorageStatus } from '@kvstore/contract';
+import type {
+  Hello,
+  HelloRequest,
+  StatusRequest,
+  StorageMemory,
+  StorageStatus,
+} from '@kvstore/contract';
 import { controlPattern, type Self } from '@kvstore/nest-kit';
 import { DataEncryption } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import { usedPercent } from '@kvstore/state-machine';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
-import { REPLICA, STORAGE_SELF } from './storage-tokens.ts';
+import { MEMORY_STATUS, REPLICA, STORAGE_SELF } from './storage-tokens.ts';
 
 /** A status has the fullest ones, so that it stays small. */
 const QUOTAS_MAX = 20;
@@ -18,17 +24,20 @@ export class StorageController {
   readonly #self: Self;
   readonly #monitor: UsageMonitor;
   readonly #encryption: DataEncryption;
+  readonly #memory: () => StorageMemory;
 
   constructor(
     @Inject(REPLICA) replica: Replica,
     @Inject(STORAGE_SELF) self: Self,
     @Inject(UsageMonitor) monitor: UsageMonitor,
     @Inject(DataEncryption) encryption: DataEncryption,
+    @Inject(MEMORY_STATUS) memory: () => StorageMemory,
   ) {
     this.#replica = replica;
     this.#self = self;
     this.#monitor = monitor;
     this.#encryption = encryption;
+    this.#memory = memory;
   }
 
   @MessagePattern(controlPattern('storage', 'hello'))
@@ -47,6 +56,7 @@ export class StorageController {
     return {
       ...replica.statusWithSessions(),
       usage: monitor.usage(),
+      memory: this.#memory(),
       capacity: monitor.capacity(),
       quotas: replica.quotas
         .toSorted((a, b) => usedPercent(b) - usedPercent(a) || (a.namespace < b.namespace ? -1 : 1))

@@ -28,9 +28,10 @@ import { FeatureLevelError, KEY_RULES, RELEASED_LEVEL } from '@kvstore/state-mac
 import { observeCapacity } from './capacity/capacity-metrics.ts';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { leftoversOf } from './leftovers.ts';
+import { memoryStatus, observeMemory } from './memory-status.ts';
 import { sealShare } from './seal-share.ts';
 import { StorageController } from './storage.controller.ts';
-import { REPLICA, STORAGE_SELF } from './storage-tokens.ts';
+import { MEMORY_STATUS, REPLICA, STORAGE_SELF } from './storage-tokens.ts';
 
 const OPENED = Symbol('OpenedReplica');
 const REMEDY_OF_NEWER = 'Start that version, or this one on a copy from before the upgrade.';
@@ -77,6 +78,15 @@ export class StorageModule {
             return monitor;
           },
         },
+        {
+          provide: MEMORY_STATUS,
+          inject: [REPLICA],
+          useFactory(replica: Replica) {
+            const read = () => memoryStatus(options.memory, replica.storeStatistics);
+            observeMemory(options.metrics, read, { group: context.group });
+            return read;
+          },
+        },
         { provide: STORAGE_SELF, useValue: new Self('storage', context.node) },
       ],
       exports: [REPLICA, STORAGE_SELF],
@@ -91,6 +101,11 @@ async function openReplica(
 ): Promise<OpenedReplica> {
   const { disk, dataPath, cluster, group, timers, clock, node, nodes, keyring } = context;
   requireCodec(config.compression);
+  if (config.tuning === 'auto' && memory.poolBytes === 0) {
+    log.event('warn', 'tuning is auto, but block_cache_size is set: no memory is moved', {
+      remedy: 'remove block_cache_size, or set tuning to off',
+    });
+  }
   const share = sealShare(node, nodes);
   let replica: Replica | undefined;
   const onStoreFailure = (error: Error): void => {
@@ -115,6 +130,7 @@ async function openReplica(
         memtableLogBytes: Math.ceil(memory.memtableLogBytes * share),
         numMemtables: memory.numMemtables,
         blockCacheBytes: memory.blockCacheBytes,
+        poolBytes: memory.poolBytes,
         indexCacheBytes: memory.indexCacheBytes,
         levelZeroSegments: config.numLevelZeroTables,
         levelSizeMultiplier: config.levelSizeMultiplier,

@@ -113,6 +113,7 @@ test('defaults apply when nothing is given', async () => {
     logLagLimit: 1024 ** 3,
     logLimit: 8 * 1024 ** 3,
     eventLogSize: 512 * 1024 ** 2,
+    tuning: 'off',
     memtableSize: 64 * 1024 ** 2,
     numMemtables: 5,
     blockCacheSize: 256 * 1024 ** 2,

@@ -634,6 +634,12 @@ export const configTable = {
     byteSize(64 * MiB, 1024 * GiB),
     'Memory that this process may use, by which memtables, caches and requests in flight are sized; unset: the limit of its container, else all memory of the machine.',
   ),
+  tuning: row(
+    'tuning',
+    oneOf(['off', 'auto']),
+    'off',
+    'With `auto`, memtables and the block cache share their memory, which moves to where the load needs it. Sizes that are set stay.',
+  ),
   memtableSize: badgerRow(
     'memtable_size',
     byteSize(MiB, 1024 * MiB),

@@ -192,6 +192,7 @@ export type {
   CommitTimes,
   ConsensusUsage,
   ProcessUsage,
+  StorageMemory,
   StorageUsage,
 } from './usage.ts';
 export type { EncryptionRequest, EncryptionState } from './encryption.ts';

@@ -5,7 +5,14 @@
 
 import type { EncryptionRequest, EncryptionState } from './encryption.ts';
 import type { Quota } from '@kvstore/state-machine';
-import type { ApplyTimes, Capacity, CommitTimes, ConsensusUsage, StorageUsage } from './usage.ts';
+import type {
+  ApplyTimes,
+  Capacity,
+  CommitTimes,
+  ConsensusUsage,
+  StorageMemory,
+  StorageUsage,
+} from './usage.ts';
 
 /** What a process of this build says that it knows. */
 export { FEATURE_LEVEL } from '@kvstore/state-machine';
@@ -123,6 +130,7 @@ export interface StorageStatus {
   /** Set while flushing fails and is retried. */
   readonly flushError: string | undefined;
   readonly usage?: StorageUsage;
+  readonly memory?: StorageMemory;
   readonly capacity?: readonly Capacity[];
   readonly encryption?: EncryptionState;
   /** The fullest ones, the fullest first. */

@@ -45,8 +45,23 @@ export interface StorageUsage {
   readonly reads: number;
   /** Absent: no block was looked for. */
   readonly cacheHitPercent: number | undefined;
+  /** Of the block cache. Absent in older versions. */
+  readonly cacheMisses?: number;
   readonly compactions: number;
   readonly minutes?: Minutes<Pick<StorageUsage, 'reads' | 'writes'>>;
+}
+
+/** The memory of a storage's process, and the part of its block cache. */
+export interface StorageMemory {
+  readonly limitBytes: number;
+  /** The least limit for the process and the sizes that the operator has set. */
+  readonly neededBytes: number;
+  /** What memtables and the cache share under `tuning: auto`. 0: their sizes are fixed. */
+  readonly poolBytes: number;
+  /** `default`: a higher limit would not enlarge the cache. */
+  readonly cacheSizedBy: 'option' | 'limit' | 'default';
+  readonly cacheLimitBytes: number;
+  readonly cacheBytes: number;
 }
 
 /** The same for each minute of the last hour. `atMs` is its beginning, by the wall clock. */

@@ -104,6 +104,7 @@ function memoryOf(
     limitBytes: memoryLimit ?? memoryLimitBytes(),
     cores: availableParallelism(),
     parts,
+    tuning: config.tuning,
     set: {
       ...(set.has('memtableSize') && { memtableBytes: memtableSize }),
       ...(set.has('numMemtables') && { numMemtables }),

@@ -67,7 +67,15 @@ export class UsageMonitor {
     const { writes, reads, hits, misses, compactions } = of;
     const cacheHitPercent =
       hits + misses === 0 ? undefined : Math.round((100 * hits) / (hits + misses));
-    return { process, writes, reads, cacheHitPercent, compactions, minutes: this.#hour.minutes };
+    return {
+      process,
+      writes,
+      reads,
+      cacheHitPercent,
+      cacheMisses: misses,
+      compactions,
+      minutes: this.#hour.minutes,
+    };
   }
 
   capacity(): readonly Capacity[] {

@@ -66,7 +66,14 @@ test('no size falls when there is more memory', () => {
   // One memtable may become smaller where there is room for more of them.
   const sizes = ({ numMemtables, memtableBytes, ...rest }: MemoryBudget): readonly number[] => [
     numMemtables * memtableBytes,
-    ...Object.values({ ...rest, memtableLogBytes: 0, garbageBytes: 0, isShort: 0, warning: 0 }),
+    ...Object.values({
+      ...rest,
+      memtableLogBytes: 0,
+      garbageBytes: 0,
+      isShort: 0,
+      warning: 0,
+      cacheSizedBy: 0,
+    }),
   ];
   let before = sizes(budget(64));
   for (let mib = 96; mib <= 8192; mib += 32) {
@@ -98,4 +105,36 @@ test('warns of a limit that the process cannot keep, and of settings that do not
   expect(budget(256).warning).toBeUndefined();
   const set = budget(256, NODE, { memtableBytes: 64 * MIB });
   expect(set.warning).toContain('what is set for memtables and caches 192 MiB');
+});
+
+describe('tuning: auto', () => {
+  const auto = (mib: number, set = {}): MemoryBudget =>
+    budgetMemory({ limitBytes: mib * MIB, cores: 8, parts: NODE, set, tuning: 'auto' });
+
+  test.each([64, 256, 512, 1024, 65_536])('pools what %d MiB give memtables and cache', (mib) => {
+    const [fixed, pooled] = [budget(mib), auto(mib)];
+    const worst = (of: MemoryBudget): number =>
+      of.memtableBytes * (of.numMemtables + 2) + of.blockCacheBytes;
+    expect([fixed.poolBytes, pooled.poolBytes]).toEqual([0, worst(fixed)]);
+    expect(worst(pooled)).toBeLessThanOrEqual(pooled.poolBytes);
+    expect(pooled.memtableBytes).toBeGreaterThan(fixed.memtableBytes);
+  });
+
+  test('changes nothing if the size of the cache is set', () => {
+    const set = { blockCacheBytes: 20 * MIB };
+    expect(auto(512, set)).toEqual(budget(512, NODE, set));
+  });
+
+  test('keeps a memtable size that is set, and lends only what was kept free for it', () => {
+    const set = { memtableBytes: 8 * MIB };
+    const fixed = budget(512, NODE, set);
+    expect(auto(512, set)).toEqual({ ...fixed, poolBytes: fixed.blockCacheBytes + 24 * MIB });
+  });
+});
+
+test('the needed bytes are the least limit without a warning', () => {
+  const set = { blockCacheBytes: 600 * MIB };
+  const neededMib = budget(600, NODE, set).neededBytes / MIB;
+  expect(budget(neededMib - 1, NODE, set).warning).toBeDefined();
+  expect(budget(neededMib + 1, NODE, set).warning).toBeUndefined();
 });

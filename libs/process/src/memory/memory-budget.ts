@@ -21,6 +21,16 @@ export interface MemorySettings {
 }
 
 export interface MemoryBudget extends MemorySettings {
+  readonly limitBytes: number;
+  /** The least limit for this process and the sizes that the operator has set. */
+  readonly neededBytes: number;
+  /**
+   * What memtables and the block cache share under `tuning: auto`. `blockCacheBytes` is then the
+   * least that the cache has. 0: each has its fixed size.
+   */
+  readonly poolBytes: number;
+  /** What decides the size of the block cache. `default`: a higher limit would not enlarge it. */
+  readonly cacheSizedBy: 'option' | 'limit' | 'default';
   /** Maximum bytes of log that one memtable covers. */
   readonly memtableLogBytes: number;
   /** Segment files that are open at a time; any number of them may exist. */
@@ -52,6 +62,7 @@ export interface MemoryBudgetOptions {
   readonly parts: readonly ServicePart[];
   /** What the operator has set. */
   readonly set: Partial<MemorySettings>;
+  readonly tuning?: 'off' | 'auto';
 }
 
 const MIB = 1024 ** 2;
@@ -87,6 +98,8 @@ const FLUSH_COPIES = 2;
 /** Few large memtables make few segments; more of them only when they stay as large as this. */
 const MEMTABLE_BYTES_GOOD = 16 * MIB;
 const MEMTABLE_BYTES_MIN = 2 * MIB;
+/** The part of a pool that the block cache keeps when flushes are as far behind as they can be. */
+const POOL_CACHE_SHARE_MIN = 1 / 32;
 /** Copies of an in-flight write: request, batch, frames on the bus, log entry. */
 const SENT_COPIES = 6;
 /** The largest value must fit. */
@@ -111,6 +124,34 @@ const WEIGHTS = {
 type Share = keyof typeof WEIGHTS;
 
 export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
+  const { tuning, set } = options;
+  const fixed = fixedBudget(options);
+  return tuning === 'auto' && set.blockCacheBytes === undefined ? pooled(fixed, set) : fixed;
+}
+
+/**
+ * The same total, as one pool (ADR 29). Memtables get as large as the pool allows, because the
+ * cache has their memory whenever they do not use it.
+ */
+function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
+  const { blockCacheBytes, memtableBytes, numMemtables } = fixed;
+  if (set.memtableBytes !== undefined) {
+    // Why of `set`: only so much was kept free for these memtables.
+    return { ...fixed, poolBytes: bytesOf({ ...set, blockCacheBytes, indexCacheBytes: 0 }) };
+  }
+  const poolBytes = bytesOf({ blockCacheBytes, memtableBytes, numMemtables });
+  const cacheBytes = Math.min(blockCacheBytes, Math.floor(poolBytes * POOL_CACHE_SHARE_MIN));
+  const larger = Math.floor((poolBytes - cacheBytes) / (numMemtables + FLUSH_COPIES));
+  return {
+    ...fixed,
+    poolBytes,
+    blockCacheBytes: cacheBytes,
+    memtableBytes: larger,
+    memtableLogBytes: Math.floor((fixed.memtableLogBytes * larger) / memtableBytes),
+  };
+}
+
+function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const { limitBytes, set } = options;
   const garbageBytes = within(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
   const needBytes = needOf(options) + garbageBytes;
@@ -119,8 +160,13 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
   const shares = shareOut(spareBytes - setBytes, openShares(options));
   const memtables = memtablesWithin(shares.memtables, set);
   const { requests, proposals } = shares;
+  const cacheSizedBy = shares.blockCache < DEFAULTS.blockCacheBytes ? 'limit' : 'default';
   return {
     ...memtables,
+    limitBytes,
+    neededBytes: Math.ceil((needBytes + setBytes) / (1 - KERNEL_SHARE)),
+    poolBytes: 0,
+    cacheSizedBy: set.blockCacheBytes === undefined ? cacheSizedBy : 'option',
     memtableLogBytes: Math.min(DEFAULTS.memtableLogBytes, memtables.memtableBytes),
     blockCacheBytes:
       set.blockCacheBytes ?? within(MIB, shares.blockCache, DEFAULTS.blockCacheBytes),
