@@ -21,6 +21,7 @@ import { benchSoak } from './soak.ts';
 import { benchSpec } from './spec.ts';
 import { benchStart } from './start.ts';
 import { benchTraces } from './traces.ts';
+import { benchTuning } from './tuning.ts';
 import { benchUploads } from './uploads.ts';
 import { benchWatch } from './watch.ts';
 
@@ -48,6 +49,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   uploads: benchUploads,
   backup: benchBackup,
   traces: benchTraces,
+  tuning: benchTuning,
 };
 
 const [name, ...args] = process.argv.slice(2);
