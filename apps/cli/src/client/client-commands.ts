@@ -1,5 +1,6 @@
 /** All commands that talk to a store, and how a command line selects one. */
 import { type ClientCommand, DECLARED } from './client-command.ts';
+import { advise } from './commands/advise.ts';
 import { analyticsCommands } from './commands/analytics.ts';
 import { activeCommands } from './commands/active.ts';
 import { auditVerify } from './commands/audit.ts';
@@ -33,6 +34,7 @@ const written: readonly ClientCommand[] = [
   ...programCommands,
   ...transferCommands,
   ...overviewCommands,
+  advise,
   ...backupCommands,
   restore,
   ...encryptionCommands,

@@ -63,6 +63,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   LockGet: { request: { name: key }, needs: ['kvstore:read'] },
   LockRelease: { request: { name: key, lease: 9 }, needs: ['kvstore:read', 'kvstore:write'] },
   Status: { request: {}, needs: ['cluster:read'] },
+  Advice: { request: {}, needs: ['cluster:read'] },
   Metrics: { request: {}, needs: ['cluster:read'] },
   Retention: { request: {}, needs: ['cluster:read'] },
   SetRetention: { request: { age_seconds: 600, revisions: 0 }, needs: ['cluster:write'] },

@@ -38,6 +38,7 @@ type Elsewhere =
   | 'Delete'
   | 'Status'
   | 'Metrics'
+  | 'Advice'
   | 'HotKeys'
   | 'LeaderTransfer'
   | 'AuditAnchors'

@@ -148,6 +148,9 @@ type KVStoreClient interface {
 	// Shows the last minute: the requests of the gateway that answers, and what each node has done.
 	// Example: {}
 	Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsResponse, error)
+	// Recommends changes of the configuration, each with its evidence. Most rules look at the last minute.
+	// Example: {}
+	Advice(ctx context.Context, in *AdviceRequest, opts ...grpc.CallOption) (*AdviceResponse, error)
 	// Shows how much history is kept, and from when on there is some.
 	// Example: {}
 	Retention(ctx context.Context, in *RetentionRequest, opts ...grpc.CallOption) (*RetentionResponse, error)
@@ -652,6 +655,15 @@ func (c *kVStoreClient) Status(ctx context.Context, in *StatusRequest, opts ...g
 func (c *kVStoreClient) Metrics(ctx context.Context, in *MetricsRequest, opts ...grpc.CallOption) (*MetricsResponse, error) {
 	out := new(MetricsResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Metrics", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) Advice(ctx context.Context, in *AdviceRequest, opts ...grpc.CallOption) (*AdviceResponse, error) {
+	out := new(AdviceResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Advice", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1261,6 +1273,9 @@ type KVStoreServer interface {
 	// Shows the last minute: the requests of the gateway that answers, and what each node has done.
 	// Example: {}
 	Metrics(context.Context, *MetricsRequest) (*MetricsResponse, error)
+	// Recommends changes of the configuration, each with its evidence. Most rules look at the last minute.
+	// Example: {}
+	Advice(context.Context, *AdviceRequest) (*AdviceResponse, error)
 	// Shows how much history is kept, and from when on there is some.
 	// Example: {}
 	Retention(context.Context, *RetentionRequest) (*RetentionResponse, error)
@@ -1540,6 +1555,9 @@ func (UnimplementedKVStoreServer) Status(context.Context, *StatusRequest) (*Stat
 }
 func (UnimplementedKVStoreServer) Metrics(context.Context, *MetricsRequest) (*MetricsResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Metrics not implemented")
+}
+func (UnimplementedKVStoreServer) Advice(context.Context, *AdviceRequest) (*AdviceResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Advice not implemented")
 }
 func (UnimplementedKVStoreServer) Retention(context.Context, *RetentionRequest) (*RetentionResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Retention not implemented")
@@ -2321,6 +2339,24 @@ func _KVStore_Metrics_Handler(srv interface{}, ctx context.Context, dec func(int
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).Metrics(ctx, req.(*MetricsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_Advice_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AdviceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Advice(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Advice",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Advice(ctx, req.(*AdviceRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3396,6 +3432,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Metrics",
 			Handler:    _KVStore_Metrics_Handler,
+		},
+		{
+			MethodName: "Advice",
+			Handler:    _KVStore_Advice_Handler,
 		},
 		{
 			MethodName: "Retention",

@@ -1061,6 +1061,17 @@ export interface ActiveNamespace {
   readonly gateway?: string;
 }
 
+/** How a storage divides its memory at present. */
+export interface Tuning {
+  readonly node?: string;
+  /** What memtables and the block cache share. */
+  readonly pool_bytes?: number;
+  /** What the block cache may hold. */
+  readonly block_cache_bytes?: number;
+  /** The rest: memtables, and the buffers of a flush or a merge. */
+  readonly write_bytes?: number;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id?: string;
@@ -1097,6 +1108,32 @@ export interface StatusResponse {
   readonly failover?: string;
   /** Empty unless the gateway has `mirror.peer`. */
   readonly active?: readonly ActiveNamespace[];
+  /** Of each node that answers and has `tuning: auto`. */
+  readonly tuning?: readonly Tuning[];
+}
+
+export interface AdviceRequest {}
+
+export interface Finding {
+  /** "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
+  readonly rule?: string;
+  /** Unset if it is about the whole cluster. */
+  readonly node?: string;
+  /** What was measured. */
+  readonly evidence?: string;
+  /** What to change: mostly an option of the configuration. */
+  readonly option?: string;
+  /** What to change it to. */
+  readonly value?: string;
+  /** How to do that. */
+  readonly remedy?: string;
+}
+
+export interface AdviceResponse {
+  /** The most urgent first. */
+  readonly findings?: readonly Finding[];
+  /** Services that did not answer or are too old for some rules, one sentence each. */
+  readonly unchecked?: readonly string[];
 }
 
 /** The limits of a namespace, and its usage. History does not count. */
@@ -2180,6 +2217,8 @@ export interface Operations {
   readonly Status: { readonly request: StatusRequest; readonly reply: StatusResponse };
   /** Shows the last minute: the requests of the gateway that answers, and what each node has done. */
   readonly Metrics: { readonly request: MetricsRequest; readonly reply: MetricsResponse };
+  /** Recommends changes of the configuration, each with its evidence. Most rules look at the last minute. */
+  readonly Advice: { readonly request: AdviceRequest; readonly reply: AdviceResponse };
   /** Shows how much history is kept, and from when on there is some. */
   readonly Retention: { readonly request: RetentionRequest; readonly reply: RetentionResponse };
   /** Sets how much history is kept. The cluster drops by itself what the rule does not keep. */
@@ -2361,6 +2400,7 @@ export const routes = {
   LeaseRevoke: {"method":"DELETE","path":"/api/v1/leases/{lease}","body":"","answer":"","once":true,"namespaced":true},
   Status: {"method":"GET","path":"/api/v1/admin/status","body":"","answer":"","once":false,"namespaced":false},
   Metrics: {"method":"GET","path":"/api/v1/admin/metrics","body":"","answer":"","once":false,"namespaced":false},
+  Advice: {"method":"GET","path":"/api/v1/admin/advice","body":"","answer":"","once":false,"namespaced":false},
   Retention: {"method":"GET","path":"/api/v1/admin/retention","body":"","answer":"","once":false,"namespaced":false},
   SetRetention: {"method":"PUT","path":"/api/v1/admin/retention","body":"*","answer":"","once":false,"namespaced":false},
   Compact: {"method":"POST","path":"/api/v1/admin/compact","body":"*","answer":"","once":false,"namespaced":false},

@@ -37,6 +37,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "LeaseRevoke": "Revokes a lease. Its keys are deleted in one revision, its locks are free.",
     "Status": "Shows the state of the cluster: members, leader, revision and sizes.",
     "Metrics": "Shows the last minute: the requests of the gateway that answers, and what each node has done.",
+    "Advice": "Recommends changes of the configuration, each with its evidence. Most rules look at the last minute.",
     "Retention": "Shows how much history is kept, and from when on there is some.",
     "SetRetention": "Sets how much history is kept. The cluster drops by itself what the rule does not keep.",
     "Compact": "Drops the history before a revision now. It is dropped for all namespaces, except the last two minutes: `oldest` says what can still be read.",
@@ -315,6 +316,19 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StatusResponse.mirror": "Unset unless the gateway has `mirror.peer` or `follow`.",
     "StatusResponse.failover": "Whether this gateway serves, and what it knows of the other region and the witness. Unset without `failover.witness`.",
     "StatusResponse.active": "Empty unless the gateway has `mirror.peer`.",
+    "StatusResponse.tuning": "Of each node that answers and has `tuning: auto`.",
+    "Tuning": "How a storage divides its memory at present.",
+    "Tuning.pool_bytes": "What memtables and the block cache share.",
+    "Tuning.block_cache_bytes": "What the block cache may hold.",
+    "Tuning.write_bytes": "The rest: memtables, and the buffers of a flush or a merge.",
+    "AdviceResponse.findings": "The most urgent first.",
+    "AdviceResponse.unchecked": "Services that did not answer or are too old for some rules, one sentence each.",
+    "Finding.rule": "\"memory-limit\", \"slow-fsync\", \"cache-misses\", \"history-size\" or \"hot-key\".",
+    "Finding.node": "Unset if it is about the whole cluster.",
+    "Finding.evidence": "What was measured.",
+    "Finding.option": "What to change: mostly an option of the configuration.",
+    "Finding.value": "What to change it to.",
+    "Finding.remedy": "How to do that.",
     "Schema": "The limits of a namespace, and its usage. History does not count.",
     "Schema.version": "1, 2, 3…",
     "Schema.oldest_version": "The oldest version that is kept.",
@@ -834,6 +848,9 @@ export const declarationTexts = (): DeclarationTexts => ({
       {}
     ],
     "Metrics": [
+      {}
+    ],
+    "Advice": [
       {}
     ],
     "Retention": [

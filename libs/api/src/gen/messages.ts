@@ -1065,6 +1065,17 @@ export interface ActiveNamespace {
   readonly gateway: string | undefined;
 }
 
+/** How a storage divides its memory at present. */
+export interface Tuning {
+  readonly node: string;
+  /** What memtables and the block cache share. */
+  readonly pool_bytes: number;
+  /** What the block cache may hold. */
+  readonly block_cache_bytes: number;
+  /** The rest: memtables, and the buffers of a flush or a merge. */
+  readonly write_bytes: number;
+}
+
 /** What a node did not report is unset. */
 export interface StatusResponse {
   readonly cluster_id: string;
@@ -1101,6 +1112,32 @@ export interface StatusResponse {
   readonly failover: string | undefined;
   /** Empty unless the gateway has `mirror.peer`. */
   readonly active: readonly ActiveNamespace[];
+  /** Of each node that answers and has `tuning: auto`. */
+  readonly tuning: readonly Tuning[];
+}
+
+export type AdviceRequest = Readonly<Record<never, never>>;
+
+export interface Finding {
+  /** "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
+  readonly rule: string;
+  /** Unset if it is about the whole cluster. */
+  readonly node: string | undefined;
+  /** What was measured. */
+  readonly evidence: string;
+  /** What to change: mostly an option of the configuration. */
+  readonly option: string;
+  /** What to change it to. */
+  readonly value: string;
+  /** How to do that. */
+  readonly remedy: string;
+}
+
+export interface AdviceResponse {
+  /** The most urgent first. */
+  readonly findings: readonly Finding[];
+  /** Services that did not answer or are too old for some rules, one sentence each. */
+  readonly unchecked: readonly string[];
 }
 
 /** The limits of a namespace, and its usage. History does not count. */

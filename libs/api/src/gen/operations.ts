@@ -703,6 +703,12 @@ const ActiveNamespace = message('ActiveNamespace', [
   ['peer', 7, 'text', 'one'],
   ['gateway', 8, 'text', 'optional'],
 ]);
+const Tuning = message('Tuning', [
+  ['node', 1, 'text', 'one'],
+  ['pool_bytes', 2, 'uint64', 'one'],
+  ['block_cache_bytes', 3, 'uint64', 'one'],
+  ['write_bytes', 4, 'uint64', 'one'],
+]);
 const StatusResponse = message('StatusResponse', [
   ['cluster_id', 1, 'text', 'one'],
   ['cluster', 2, 'text', 'one'],
@@ -723,6 +729,20 @@ const StatusResponse = message('StatusResponse', [
   ['mirror', 20, Mirror, 'optional'],
   ['failover', 21, 'text', 'optional'],
   ['active', 22, ActiveNamespace, 'list'],
+  ['tuning', 23, Tuning, 'list'],
+]);
+const AdviceRequest = message('AdviceRequest', []);
+const Finding = message('Finding', [
+  ['rule', 1, 'text', 'one'],
+  ['node', 2, 'text', 'optional'],
+  ['evidence', 3, 'text', 'one'],
+  ['option', 4, 'text', 'one'],
+  ['value', 5, 'text', 'one'],
+  ['remedy', 6, 'text', 'one'],
+]);
+const AdviceResponse = message('AdviceResponse', [
+  ['findings', 1, Finding, 'list'],
+  ['unchecked', 2, 'text', 'list'],
 ]);
 const Schema = message('Schema', [
   ['namespace', 1, 'text', 'one'],
@@ -1638,6 +1658,14 @@ export const operations = {
     request: MetricsRequest,
     reply: MetricsResponse,
   } as Operation<messages.MetricsRequest, messages.MetricsResponse>,
+  /** Recommends changes of the configuration, each with its evidence. Most rules look at the last minute. */
+  Advice: {
+    name: 'Advice',
+    path: '/kvstore.v1.KVStore/Advice',
+    routes: [{"method":"GET","path":"/api/v1/admin/advice","body":"","answer":""}],
+    request: AdviceRequest,
+    reply: AdviceResponse,
+  } as Operation<messages.AdviceRequest, messages.AdviceResponse>,
   /** Shows how much history is kept, and from when on there is some. */
   Retention: {
     name: 'Retention',

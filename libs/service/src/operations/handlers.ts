@@ -43,6 +43,7 @@ export const handlers: Handlers = {
   ...seriesHandlers,
   Status: status,
   Metrics: metrics,
+  Advice: async (...call) => (await import('../advice/advice.ts')).advice(...call),
   SetTtl: setTtl,
   DeleteRange: deleteRange,
   BatchPut: batchPut,

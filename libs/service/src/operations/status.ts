@@ -1,5 +1,6 @@
 import { clusterStatus } from '../status/cluster-status.ts';
 import { quotaStatus } from '../status/quota-status.ts';
+import { tuningStatus } from '../status/tuning-status.ts';
 import type { Handler } from './operation.ts';
 
 export const status: Handler<'Status'> = async (_request, { kv, identity, timeoutMs }) => {
@@ -29,5 +30,6 @@ export const status: Handler<'Status'> = async (_request, { kv, identity, timeou
       ),
     ],
     quotas: quotaStatus(nodes),
+    tuning: tuningStatus(nodes),
   };
 };

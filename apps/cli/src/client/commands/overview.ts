@@ -68,6 +68,12 @@ export function statusRow(reply: Status): Row {
         ...{ used_percent, warning_in_days },
       };
     }),
+    ...(reply.tuning?.length && {
+      tuning: byNode(reply.tuning).map((each) => ({
+        ...{ node: each.node, pool: size(each.pool_bytes) },
+        ...{ block_cache: size(each.block_cache_bytes), writes: size(each.write_bytes) },
+      })),
+    }),
     ...(reply.active?.length && { active_active: reply.active.map(activeRow) }),
     ...(reply.quotas?.length && { quotas: reply.quotas.map(quotaRow) }),
   };

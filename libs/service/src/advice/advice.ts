@@ -1,0 +1,11 @@
+/** `Advice`: applies the rules to what the nodes report now. */
+import type { Handler } from '../operations/operation.ts';
+import { findings, unchecked } from './rules.ts';
+
+export const advice: Handler<'Advice'> = async (_request, { kv, client, timeoutMs }) => {
+  const nodes = await kv.status(timeoutMs);
+  if ('code' in nodes) return nodes;
+  const hotKeys = await client.sampledKeys();
+  if ('code' in hotKeys) return hotKeys;
+  return { findings: findings({ nodes, hotKeys }), unchecked: unchecked(nodes) };
+};

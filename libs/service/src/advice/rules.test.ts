@@ -1,0 +1,106 @@
+import type { NodeStatus } from '@kvstore/cluster-client';
+import type { StorageMemory, StorageStatus, StorageUsage } from '@kvstore/contract';
+import type { KeyAccesses } from '../analytics/key-sampler.ts';
+import { findings, unchecked } from './rules.ts';
+
+const MIB = 1024 ** 2;
+const GIB = 1024 * MIB;
+
+interface Changes {
+  readonly memory?: Partial<StorageMemory>;
+  readonly usage?: Partial<StorageUsage>;
+  readonly storage?: Partial<StorageStatus>;
+  readonly syncP99Us?: number;
+  readonly key?: Pick<KeyAccesses, 'reads' | 'writes'>;
+}
+
+/** A busy node that needs no advice, but for `changes`. It has only the fields that rules read. */
+function node({ memory, usage, storage, syncP99Us = 2_000 }: Changes = {}): NodeStatus {
+  return {
+    node: 'node-1',
+    consensus: { usage: { syncP99Us } },
+    storage: {
+      ...{ keys: 1_000, bytes: 100 * MIB, segmentBytes: 150 * MIB, revision: 2_000_000 },
+      history: { oldest: 1_000_000, ageMs: 86_400_000, revisions: 1_000_000 },
+      capacity: [{ resource: 'storage', limit: 10 * GIB }],
+      usage: { writes: 6_000, cacheMisses: 10_000, cacheHitPercent: 99, ...usage },
+      memory: {
+        ...{ limitBytes: 512 * MIB, neededBytes: 180 * MIB, poolBytes: 0, cacheSizedBy: 'limit' },
+        ...{ cacheLimitBytes: 40 * MIB, cacheBytes: 40 * MIB, ...memory },
+      },
+      ...storage,
+    },
+  } as unknown as NodeStatus;
+}
+
+function found(nodes: readonly NodeStatus[], key?: Changes['key']) {
+  const keys = key === undefined ? [] : [{ namespace: 'default', key: 'flags', ...key }];
+  return findings({ nodes, hotKeys: { seconds: 60, keys } });
+}
+
+const missing = { usage: { cacheHitPercent: 50 } };
+const history = { storage: { segmentBytes: 2 * GIB } };
+const pooled = { poolBytes: 150 * MIB };
+
+test.each<[string, Changes, string | undefined]>([
+  ['a healthy node', {}, undefined],
+  ['a limit below the need', { memory: { limitBytes: 128 * MIB } }, 'memory_limit 270MB'],
+  ['slow fsyncs', { syncP99Us: 150_000 }, 'data_dir a directory on a local SSD'],
+  ['one slow fsync of an idle node', { syncP99Us: 150_000, usage: { writes: 3 } }, undefined],
+  ['misses without tuning', missing, 'tuning auto'],
+  ['misses with tuning', { ...missing, memory: pooled }, 'memory_limit 1024MB'],
+  [
+    'misses of a pool that no limit enlarges',
+    { ...missing, memory: { ...pooled, cacheSizedBy: 'default' } },
+    'block_cache_size 300MB',
+  ],
+  [
+    'misses of a cache whose size is set',
+    { ...missing, memory: { cacheSizedBy: 'option' } },
+    'block_cache_size 80MB',
+  ],
+  [
+    'misses without a cache',
+    { ...missing, memory: { cacheSizedBy: 'option', cacheLimitBytes: 0, cacheBytes: 0 } },
+    'block_cache_size 8MB',
+  ],
+  ['misses of a cache that still fills', { ...missing, memory: { cacheBytes: MIB } }, undefined],
+  ['few misses', { usage: { cacheHitPercent: 0, cacheMisses: 100 } }, undefined],
+  ['large history', history, 'retention.revisions 250000'],
+  ['history that the disk has room for', { storage: { segmentBytes: 900 * MIB } }, undefined],
+  ['much live data', { storage: { segmentBytes: 2 * GIB, bytes: GIB } }, undefined],
+  ['the history of two minutes', { ...history, usage: { writes: 400_000 } }, undefined],
+  ['history that a sink holds', { storage: { ...history.storage, revision: 9e6 } }, undefined],
+  ['a key that is read often', { key: { reads: 60_000, writes: 2 } }, 'watch "flags"'],
+  ['a key that also changes often', { key: { reads: 60_000, writes: 9_000 } }, undefined],
+  ['a key that is read now and then', { key: { reads: 600, writes: 0 } }, undefined],
+])('advice for %s', (_, changes, expected) => {
+  const advice = found([node(changes)], changes.key).map((each) => `${each.option} ${each.value}`);
+  expect(advice).toEqual(expected === undefined ? [] : [expected]);
+});
+
+test('history is reported once for the cluster, with a command that keeps the age', () => {
+  const [finding, ...others] = found([node(history), node(history)]);
+  expect([finding?.node, others]).toEqual([undefined, []]);
+  expect(finding?.remedy).toContain('kvstore retention set 86400s 250000');
+});
+
+test('a larger cache that would not fit names the limit that it needs', () => {
+  const memory = { cacheSizedBy: 'option', limitBytes: 256 * MIB } as const;
+  expect(found([node({ ...missing, memory })])[0]?.remedy).toContain('memory_limit to 330MB');
+});
+
+test('nodes that are too old or silent have no findings, and are named as unchecked', () => {
+  const nodes = [
+    { node: 'old', consensus: {}, storage: { keys: 1, bytes: 1, segmentBytes: GIB } },
+    { node: 'down' },
+    node(),
+  ] as unknown as NodeStatus[];
+  expect(found(nodes)).toEqual([]);
+  expect(unchecked(nodes)).toEqual([
+    'old: its consensus is too old to report fsyncs',
+    'old: its storage is too old to report its memory',
+    'down: its consensus does not answer',
+    'down: its storage does not answer',
+  ]);
+});

@@ -1,0 +1,194 @@
+/**
+ * The rules of `kvstore advise`: what only an operator can change. Pure: figures in, findings out.
+ *
+ * Invariants
+ *   1. A rule whose figures a node did not report finds nothing about that node.
+ *   2. `value` is written as its option takes it, and differs from the present one.
+ */
+import type { NodeStatus } from '@kvstore/cluster-client';
+import type { StorageMemory } from '@kvstore/contract';
+import { MINUTE_SECONDS } from '@kvstore/metrics';
+import { sizeText } from '@kvstore/std';
+import type { SampledKeys } from '../analytics/key-sampler.ts';
+
+export interface Observed {
+  readonly nodes: readonly NodeStatus[];
+  /** Only those that the caller may list. */
+  readonly hotKeys: SampledKeys;
+}
+
+interface Advice {
+  /** Absent: it is about the whole cluster. */
+  readonly node?: string;
+  readonly evidence: string;
+  readonly option: string;
+  readonly value: string;
+  readonly remedy: string;
+}
+
+export type Finding = Advice & { readonly rule: string };
+
+const MIB = 1024 ** 2;
+/** In a minute. Fewer cost little, whatever their share. */
+const MISSES_MIN = 6_000;
+const HIT_PERCENT_GOOD = 90;
+/** An emptier cache is still filling. Not 1: a merge takes the blocks of its inputs out. */
+const CACHE_FULL = 0.75;
+/** The largest `block_cache_size`. */
+const CACHE_BYTES_MAX = 64 * 1024 * MIB;
+/** Enough room for data above what a process needs to start. */
+const HEADROOM = 1.5;
+const SLOW_SYNC_US = 100_000;
+/** In a minute. With fewer, the 99th percentile is one outlier. */
+const WRITES_MIN = 100;
+/** On disk, beside its key and value. */
+const REVISION_BYTES = 150;
+/** History is large from this multiple of the live data on, if it also takes this part of the disk. */
+const HISTORY_LARGE = { ofLive: 3, ofDisk: 0.1 };
+const HOT_READS_PER_SECOND = 500;
+/** A copy of a key is worth keeping if it is read so many times before it changes. */
+const READS_PER_WRITE = 100;
+const HOT_KEYS_MAX = 3;
+
+/** The most urgent first. */
+const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>> = {
+  'memory-limit': ofEachNode(lowMemoryLimit),
+  'slow-fsync': ofEachNode(slowFsync),
+  'cache-misses': ofEachNode(cacheMisses),
+  'history-size': largeHistory,
+  'hot-key': hotKeys,
+};
+
+export function findings(observed: Observed): readonly Finding[] {
+  return Object.entries(RULES).flatMap(([rule, find]) =>
+    find(observed).map((advice) => ({ rule, ...advice })),
+  );
+}
+
+/** What the rules could not look at, so that no findings are not mistaken for good health. */
+export function unchecked(nodes: readonly NodeStatus[]): readonly string[] {
+  return nodes.flatMap(({ node, consensus, storage }) => {
+    const gaps: string[] = [];
+    if (consensus === undefined) gaps.push('its consensus does not answer');
+    else if (consensus.usage === undefined) gaps.push('its consensus is too old to report fsyncs');
+    if (storage === undefined) gaps.push('its storage does not answer');
+    else if (storage.memory === undefined) gaps.push('its storage is too old to report its memory');
+    return gaps.map((gap) => `${node}: ${gap}`);
+  });
+}
+
+function ofEachNode(rule: (status: NodeStatus) => Advice | undefined) {
+  return ({ nodes }: Observed): readonly Advice[] =>
+    nodes.flatMap((status) => {
+      const advice = rule(status);
+      return advice === undefined ? [] : { node: status.node, ...advice };
+    });
+}
+
+function lowMemoryLimit({ storage }: NodeStatus): Advice | undefined {
+  if (storage?.memory === undefined) return undefined;
+  const { limitBytes, neededBytes } = storage.memory;
+  if (limitBytes >= neededBytes) return undefined;
+  return {
+    evidence: `the limit is ${sizeText(limitBytes)}, but the process and the sizes that are set need ${sizeText(neededBytes)}: it may be killed`,
+    ...moreMemory(HEADROOM * neededBytes),
+  };
+}
+
+function slowFsync({ consensus, storage }: NodeStatus): Advice | undefined {
+  const syncUs = consensus?.usage?.syncP99Us ?? 0;
+  if (syncUs < SLOW_SYNC_US || (storage?.usage?.writes ?? 0) < WRITES_MIN) return undefined;
+  return {
+    evidence: `an fsync of the log took ${Math.round(syncUs / 1_000)} ms at p99 in the last minute`,
+    option: 'data_dir',
+    value: 'a directory on a local SSD',
+    remedy: 'Stop the node, move its data to a faster disk that nothing else uses, and start it.',
+  };
+}
+
+function cacheMisses({ storage }: NodeStatus): Advice | undefined {
+  if (storage?.memory === undefined) return undefined;
+  const { memory, usage } = storage;
+  const { cacheMisses: misses = 0, cacheHitPercent = 100 } = usage ?? {};
+  if (misses < MISSES_MIN || cacheHitPercent >= HIT_PERCENT_GOOD) return undefined;
+  if (memory.cacheBytes < CACHE_FULL * memory.cacheLimitBytes) return undefined;
+  if (memory.cacheLimitBytes >= CACHE_BYTES_MAX) return undefined;
+  return {
+    evidence: `${misses} lookups (${100 - cacheHitPercent} %) missed the full block cache of ${sizeText(memory.cacheLimitBytes)} in the last minute`,
+    ...largerCache(memory),
+  };
+}
+
+/** What costs no memory comes first. */
+function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
+  const { cacheSizedBy, poolBytes, cacheLimitBytes, limitBytes, neededBytes } = memory;
+  if (cacheSizedBy !== 'option' && poolBytes === 0) {
+    const remedy = 'Set it and restart the node: the cache then gets what memtables do not use.';
+    return { option: 'tuning', value: 'auto', remedy };
+  }
+  if (cacheSizedBy === 'limit') return moreMemory(2 * limitBytes);
+  const doubled = Math.max(2 * Math.max(cacheLimitBytes, poolBytes), 8 * MIB);
+  const wanted = Math.min(doubled, CACHE_BYTES_MAX);
+  const added = cacheSizedBy === 'option' ? wanted - cacheLimitBytes : wanted;
+  const needed = HEADROOM * (neededBytes + added);
+  const first = needed > limitBytes ? `Raise memory_limit to ${sizeValue(needed)} too. ` : '';
+  return {
+    option: 'block_cache_size',
+    value: sizeValue(wanted),
+    remedy: `${first}Set it and restart the node.`,
+  };
+}
+
+function moreMemory(bytes: number): Omit<Advice, 'evidence'> {
+  return {
+    option: 'memory_limit',
+    value: sizeValue(bytes),
+    remedy: 'Give its container or machine that much memory, set it and restart the node.',
+  };
+}
+
+/** Every storage has the same history, so it is reported once. */
+function largeHistory({ nodes }: Observed): readonly Advice[] {
+  const writes = Math.max(0, ...nodes.map(({ storage }) => storage?.usage?.writes ?? 0));
+  for (const { node, storage } of nodes) {
+    const disk = storage?.capacity?.find(({ resource }) => resource === 'storage');
+    if (storage?.history === undefined || disk === undefined) continue;
+    const { history, revision, segmentBytes } = storage;
+    const liveBytes = storage.bytes + REVISION_BYTES * storage.keys;
+    const bytes = segmentBytes - liveBytes;
+    if (bytes < HISTORY_LARGE.ofLive * liveBytes) continue;
+    if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
+    const kept = revision - history.oldest;
+    const wanted = Math.ceil(kept / 4);
+    // Why: two minutes are always kept, and what a sink holds beyond the rule. A lower rule frees neither.
+    const isHeld = history.revisions !== 0 && kept > 1.5 * history.revisions;
+    if (isHeld || wanted <= 2 * writes) continue;
+    const age = history.ageMs === 0 ? 'none' : `${history.ageMs / 1_000}s`;
+    const advice = {
+      evidence: `${kept} revisions of history take about ${sizeText(bytes)} of the ${sizeText(disk.limit)} disk of ${node}, and live keys ${sizeText(liveBytes)}`,
+      option: 'retention.revisions',
+      value: String(wanted),
+      remedy: `If no client reads further back, run: kvstore retention set ${age} ${wanted}`,
+    };
+    return [advice];
+  }
+  return [];
+}
+
+function hotKeys({ hotKeys: { keys, seconds } }: Observed): readonly Advice[] {
+  // Why a whole minute: a burst just after the start is no rate.
+  const readsMin = HOT_READS_PER_SECOND * MINUTE_SECONDS;
+  return keys
+    .filter(({ reads, writes }) => reads >= readsMin && reads >= READS_PER_WRITE * writes)
+    .slice(0, HOT_KEYS_MAX)
+    .map(({ namespace, key, reads, writes }) => ({
+      evidence: `${JSON.stringify(key)} in the namespace ${namespace} had ${reads} reads and ${writes} writes in ${seconds} s at this gateway`,
+      option: 'watch',
+      value: JSON.stringify(key),
+      remedy: 'Let its readers keep a copy and watch the key, if that copy may lag briefly.',
+    }));
+}
+
+function sizeValue(bytes: number): string {
+  return `${Math.ceil(bytes / MIB)}MB`;
+}

@@ -1,0 +1,15 @@
+/** What `tuning: auto` has chosen on each node that has it. */
+import type { NodeStatus } from '@kvstore/cluster-client';
+
+export function tuningStatus(nodes: readonly NodeStatus[]) {
+  return nodes.flatMap(({ node, storage }) => {
+    if (storage?.memory === undefined || storage.memory.poolBytes === 0) return [];
+    const { poolBytes, cacheLimitBytes } = storage.memory;
+    return {
+      node,
+      pool_bytes: poolBytes,
+      block_cache_bytes: cacheLimitBytes,
+      write_bytes: Math.max(0, poolBytes - cacheLimitBytes),
+    };
+  });
+}

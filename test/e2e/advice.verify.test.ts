@@ -1,0 +1,81 @@
+/** `kvstore advise` against real processes: its advice is followed, and clusters are seen whole. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { KvClient } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
+import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { manyKey, putMany } from '../support/many-keys.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
+import { MixedCluster } from '../support/released-processes.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+
+const KEYS = 10_000;
+const directory = directoryForEachTest();
+
+function kvstore(endpoint: string, ...words: readonly string[]) {
+  const env = { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: endpoint };
+  const line = [join(root, 'dist/cli/main.js'), ...words];
+  return promisify(execFile)(process.execPath, line, { env, cwd: directory.path });
+}
+
+/** Reads all keys out of order, and answers the share of the lookups that hit the cache. */
+async function readAll(node: NodeProcess): Promise<number> {
+  const kv = new KvClient(node.rest, { timeout: '60s' });
+  for (let from = 0; from < KEYS; from += 500) {
+    const keys = Array.from({ length: 500 }, (_, i) => manyKey('k', ((from + i) * 7_919) % KEYS));
+    await kv.call('BatchGet', { keys });
+  }
+  return (await kv.call('Metrics', {})).nodes?.[0]?.cache_hit_percent ?? 0;
+}
+
+test('the advised size of the cache ends the misses, and the finding', async () => {
+  const start = (size: string): Promise<NodeProcess> =>
+    NodeProcess.start({
+      dataDir: directory.path,
+      env: { KVSTORE_BLOCK_CACHE_SIZE: size, KVSTORE_TUNING: 'auto' },
+    });
+  let node = await start('0');
+  expect(node.output).toContain('block_cache_size is set: no memory is moved');
+  await putMany(node.rest, 'k', KEYS);
+  // A stop flushes the memtable, so that reads go to segments.
+  await node.stop();
+  node = await start('0');
+  expect(await readAll(node)).toBe(0);
+  const { stdout } = await kvstore(node.rest, 'advise');
+  expect(stdout).toMatch(/^cache-misses on node-1: \d+ lookups/m);
+  await node.stop();
+  node = await start(String(/^ {2}block_cache_size: (\S+)$/m.exec(stdout)?.[1]));
+  expect(await readAll(node)).toBeGreaterThan(90);
+  expect((await kvstore(node.rest, 'advise')).stdout).not.toContain('cache-misses');
+  for (const age of ['86400s', 'none']) await kvstore(node.rest, 'retention', 'set', age, '250000');
+  await node.stop();
+});
+
+test.each(EACH_LAYOUT)('in the layout %s, each node is tuned and advised', async (_, args) => {
+  const env = { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '100MB' };
+  const cluster = await ClusterProcess.start({ dataDir: directory.path, args, env });
+  const endpoint = cluster.http[0] as string;
+  const kv = new KvClient(endpoint);
+  const nodes = ['node-1', 'node-2', 'node-3'];
+  await eventually('all nodes answer', async () => {
+    const { findings = [], unchecked = [] } = await kv.call('Advice', {});
+    const low = findings.filter(({ rule }) => rule === 'memory-limit').map(({ node }) => node);
+    return unchecked.length === 0 && nodes.every((node) => low.includes(node));
+  });
+  await eventually('the status shows the pools', async () => {
+    const { stdout } = await kvstore(endpoint, 'status');
+    return stdout.match(/^\s*node-\d +[\d.]+ MB +[\d.]+ [KM]?B +[\d.]+ [KM]?B$/gm)?.length === 3;
+  });
+  await cluster.stop();
+});
+
+test('a storage of the release is named as unchecked', async () => {
+  const current = ['gateway-1', 'consensus-1'];
+  const { cluster } = await MixedCluster.start(directory.path, { nodes: 1, gateways: 1, current });
+  await eventually('it is named', async () => {
+    const { stdout, stderr } = await kvstore(cluster.http[0] as string, 'advise');
+    return stdout === 'no findings\n' && stderr.includes('node-1: its storage is too old');
+  });
+  await cluster.stop();
+});
