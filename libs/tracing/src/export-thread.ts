@@ -11,12 +11,16 @@ import {
   trace,
   TraceFlags,
 } from '@opentelemetry/api';
-import { ExportResultCode } from '@opentelemetry/core';
+import { ExportResultCode, getBooleanFromEnv } from '@opentelemetry/core';
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc';
 import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto';
-import { envDetector, resourceFromAttributes } from '@opentelemetry/resources';
-import { NodeSDK } from '@opentelemetry/sdk-node';
-import { AlwaysOnSampler, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace';
+import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
+import {
+  AlwaysOnSampler,
+  BatchSpanProcessor,
+  type SpanExporter,
+  TracerProvider,
+} from '@opentelemetry/sdk-trace';
 import { assert } from '@kvstore/std';
 import type { ExportSettings, FromExport, Span, ToExport } from './span.ts';
 
@@ -31,14 +35,13 @@ let making: Span | undefined;
 /** Given to the SDK, and neither sent nor lost yet. */
 let queued = 0;
 
-const sdk = new NodeSDK({
+const sdk = new TracerProvider({
   resource: resourceFromAttributes({
     'service.name': 'kvstore',
     'service.version': settings.version,
     'service.namespace': settings.cluster,
     'service.instance.id': settings.gateway,
-  }),
-  resourceDetectors: [envDetector],
+  }).merge(detectResources({ detectors: [envDetector] })),
   sampler: new AlwaysOnSampler(),
   idGenerator: {
     generateTraceId: () => (making as Span).traceId,
@@ -51,13 +54,9 @@ const sdk = new NodeSDK({
       scheduledDelayMillis: EXPORT_EVERY_MS,
     }),
   ],
-  // Why empty lists: without them the SDK sends metrics and logs to a port of this machine.
-  metricReaders: [],
-  logRecordProcessors: [],
-  instrumentations: [],
 });
-sdk.start();
-const tracer = trace.getTracer('kvstore', settings.version);
+const tracer = sdk.getTracer('kvstore', settings.version);
+const isDisabled = getBooleanFromEnv('OTEL_SDK_DISABLED');
 
 main.on('message', (message: ToExport) => {
   if (message.kind === 'stop') {
@@ -65,6 +64,7 @@ main.on('message', (message: ToExport) => {
     sdk.shutdown().then(end, end);
     return;
   }
+  if (isDisabled) return;
   const taken = message.spans.slice(0, QUEUED_SPANS_MAX - queued);
   queued += taken.length;
   taken.forEach(record);
