@@ -44,6 +44,7 @@ const OTHER_INPUTS = [
 ];
 /** The folder of the package that a module belongs to. */
 const PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
+const COPYRIGHT = /^ *Copyright (\([cC]\)|©|\d{4}).*\n/gm;
 
 /**
  * Returns the files that the build depends on, relative to `root`.
@@ -119,7 +120,7 @@ function filesAt(root, path) {
   return readdirSync(join(root, path)).flatMap((name) => filesAt(root, `${path}/${name}`));
 }
 
-/** Every licence asks for its text beside what it covers. Packages with the same text share one copy. */
+/** Every licence asks for its text beside what it covers. Packages whose texts differ only in copyright lines and layout share one copy. */
 function licences(root, metafiles, prebuilt) {
   const read = (path) => readFileSync(join(root, path), 'utf8');
   const outputs = metafiles.flatMap((metafile) => Object.values(metafile.outputs));
@@ -128,7 +129,7 @@ function licences(root, metafiles, prebuilt) {
     ...modules.flatMap((path) => PACKAGE.exec(path)?.[0] ?? []),
     ...prebuilt,
   ]);
-  const titlesByText = new Map();
+  const sections = new Map();
   for (const folder of [...folders].sort()) {
     const { name, version, license } = JSON.parse(read(`${folder}/package.json`));
     const text = readdirSync(join(root, folder))
@@ -136,8 +137,14 @@ function licences(root, metafiles, prebuilt) {
       .flatMap((file) => filesAt(root, `${folder}/${file}`))
       .map((file) => read(file).trim())
       .join('\n\n');
-    titlesByText.set(text, `${titlesByText.get(text) ?? ''}${name} ${version} (${license})\n`);
+    const terms = text.replaceAll(COPYRIGHT, '').trim();
+    const key = terms.replaceAll(/\s+/g, ' ');
+    const section = sections.get(key) ?? { titles: [], terms };
+    section.titles.push(`${name} ${version} (${license})`);
+    section.titles.push(...(text.match(COPYRIGHT) ?? []).map((line) => `  ${line.trim()}`));
+    sections.set(key, section);
   }
-  const sections = [...titlesByText].map(([text, titles]) => `${titles}\n${text}`);
-  return sections.join(`\n\n${'-'.repeat(80)}\n\n`);
+  return [...sections.values()]
+    .map(({ titles, terms }) => `${titles.join('\n')}\n\n${terms}`)
+    .join(`\n\n${'-'.repeat(80)}\n\n`);
 }

@@ -8,6 +8,7 @@
  *   2. A module keeps its path (`import.meta.url`, `__dirname`), so it finds its files in the package as it does in the sources.
  *   3. `import()` of a CommonJS module has its named exports, as it has in Node.js.
  *   4. Classes and functions may be renamed (`Foo2`, `_Foo`), except in the modules that match `NEEDS_NAMES`.
+ *   5. Only local names of packages are shortened, and none of ours.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
@@ -61,7 +62,7 @@ export const bundleOptions = (root) => [
       adaptModules(root),
       lazyBuiltins(/^(node:)?https?$/),
       TELEMETRY_AS_COMMON_JS,
-      ONLY_SQLITE_DRIVER,
+      WITHOUT_UNUSED,
       namedExports(root),
     ],
   },
@@ -72,7 +73,7 @@ export const bundleOptions = (root) => [
       'dist/cli/main': 'apps/cli/src/main.ts',
       'dist/cli/serve': 'apps/cli/src/serve.ts',
     },
-    plugins: [adaptModules(root), lazyBuiltins(/^node:/), ONLY_SQLITE_DRIVER, SERVE_AS_FILE],
+    plugins: [adaptModules(root), lazyBuiltins(/^node:/), WITHOUT_UNUSED, SERVE_AS_FILE],
   },
   {
     entryPoints: {
@@ -135,8 +136,10 @@ const adaptModules = (root) => ({
         contents = `${isEsModule ? `import ${name}` : `require(${name})`};${contents}`;
       }
       if (HOT_LIBRARIES.test(place)) contents = withoutPrivateNames(contents);
-      if (path.includes('node_modules') && NEEDS_NAMES.test(source)) {
-        contents = (await transform(contents, { keepNames: true })).code;
+      if (path.includes('node_modules')) {
+        const keepNames = NEEDS_NAMES.test(source);
+        // Without a format, esbuild keeps the names at the top level: stack traces still name classes, functions and methods.
+        contents = (await transform(contents, { keepNames, minifyIdentifiers: true })).code;
       }
       if (contents === source) return undefined;
       // A directive counts only at the beginning.
@@ -192,19 +195,45 @@ const TELEMETRY_AS_COMMON_JS = {
     ),
 };
 
-/**
- * Why: TypeORM loads its drivers for 17 databases at every start, which are half of its code.
- * @type {import('esbuild').Plugin}
- */
-const ONLY_SQLITE_DRIVER = {
-  name: 'only-sqlite-driver',
+/** Imports by packages for features that we do not use: what is imported, and by which module. */
+const UNUSED = [
+  // The drivers for 17 databases are half of TypeORM.
+  [/^\.\/(?!better-sqlite3)[\w-]+\/\w+Driver$/, 'typeorm/driver/DriverFactory.js'],
+  // Formatted SQL in logs.
+  [/^@sqltools\/formatter$/, 'typeorm/platform/PlatformTools.js'],
+  // Static files: the gateway serves its pages itself.
+  [/^@fastify\/static$/, 'mercurius/lib/routes.js'],
+  [/^@fastify\/static$/, 'platform-fastify/adapters/fastify-adapter.js'],
+  // Validation of uploads.
+  [/^file-type$/, 'pipes/file/file-type.validator.js'],
+  // Kafka's schema registry.
+  [/^avsc$/, 'registries/confluent-schema-registry.js'],
+  // The user agent in a browser.
+  [/^bowser$/, 'submodules/client/index.js'],
+  // OpenTelemetry's deprecated attribute names, and its metrics.
+  [/^\.\/(trace|resource)\/Semantic\w+\.cjs$/, 'semantic-conventions/dist/index.cjs'],
+  [/^@opentelemetry\/sdk-metrics$/, 'otlp-transformer/dist/metrics/'],
+  // The services of a gRPC server that describe it.
+  [/^@grpc\/proto-loader$/, 'grpc-js/build/src/channelz.js'],
+  [/^@grpc\/proto-loader$/, 'grpc-js/build/src/orca.js'],
+];
+
+/** @type {import('esbuild').Plugin} */
+const WITHOUT_UNUSED = {
+  name: 'without-unused',
   setup(bundler) {
-    bundler.onResolve({ filter: /^\.\/[\w-]+\/\w+Driver$/ }, ({ path, importer }) =>
-      importer.endsWith('typeorm/driver/DriverFactory.js') && !path.includes('better-sqlite3')
-        ? { path: 'driver', namespace: 'empty' }
+    // Go's patterns have no lookahead.
+    const filter = new RegExp(
+      UNUSED.map(([name]) => name.source.replace(/\(\?!.*?\)/, '')).join('|'),
+    );
+    bundler.onResolve({ filter }, ({ path, importer }) =>
+      UNUSED.some(([name, by]) => importer.includes(by) && name.test(path))
+        ? { path: 'unused', namespace: 'empty' }
         : undefined,
     );
-    bundler.onLoad({ filter: /./, namespace: 'empty' }, () => ({ contents: '' }));
+    bundler.onLoad({ filter: /./, namespace: 'empty' }, () => ({
+      contents: 'module.exports = {};',
+    }));
   },
 };
 
