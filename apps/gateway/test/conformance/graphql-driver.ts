@@ -39,14 +39,14 @@ const NOT_FOUND = {
 /** Undefined: the schema cannot express the request. */
 const questions: Readonly<Record<string, (request: Fields) => Question | undefined>> = {
   List: ({ keys_only: keysOnly, count_only: countOnly, limit, cursor, ...rest }) => {
-    if (keysOnly === true && countOnly === true) return undefined;
+    if (countOnly === true && (keysOnly === true || 'every' in rest)) return undefined;
     return {
       document: `query (
-      $prefix: String, $start: String, $end: String, $delimiter: String, $first: Int, $after: String, $reverse: Boolean,
+      $prefix: String, $start: String, $end: String, $delimiter: String, $every: Int, $first: Int, $after: String, $reverse: Boolean,
       $namespace: String, $revision: BigInt, $consistency: Consistency, $minRevision: BigInt
     ) {
       keys(
-        prefix: $prefix, start: $start, end: $end, delimiter: $delimiter, first: $first, after: $after, reverse: $reverse,
+        prefix: $prefix, start: $start, end: $end, delimiter: $delimiter, every: $every, first: $first, after: $after, reverse: $reverse,
         namespace: $namespace, revision: $revision, consistency: $consistency, minRevision: $minRevision
       ) {
         revision

@@ -80,3 +80,30 @@ test('a cursor whose revision was compacted is refused, with one that goes on at
     entries: [{ key: 'k15', version: 2 }, {}, {}, {}, {}],
   });
 });
+
+test.each([1, 2, 7, 20, 21])(
+  'every=%i gives the same keys wherever the time limit ends a page',
+  async (every) => {
+    const { client, list } = await start();
+    const served = client.query.bind(client);
+    let nowMs = 0;
+    const clock = jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    client.query = (query, options, timeoutMs) => {
+      nowMs += 20_000;
+      const range = query as RangeQuery;
+      const short = { ...range, limit: Math.min(range.limit, 2) };
+      return served(short as typeof query, options, timeoutMs);
+    };
+    const keys: unknown[] = [];
+    let pages = 0;
+    for (let cursor: string | undefined = ''; cursor !== undefined; pages++) {
+      const page = (await list({ keys_only: true, every, cursor })) as ReplyOf<'List'>;
+      keys.push(...(page.entries ?? []).map(({ key }) => key));
+      cursor = page.next_cursor ?? undefined;
+    }
+    clock.mockRestore();
+    const all = Array.from({ length: 20 }, (_, i) => `k${10 + i}`);
+    expect(keys).toEqual(all.filter((_, i) => i % every === 0));
+    expect(pages).toBeGreaterThan(1);
+  },
+);

@@ -124,6 +124,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "ListRequest.revision": "Read the past; 0: the present.",
     "ListRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
     "ListRequest.delimiter": "Keys that share what comes before the next delimiter after `prefix` are answered once, in `prefixes`.",
+    "ListRequest.every": "With keys_only: only the first key and each Nth after it, which split the range into parts of N keys. 0: all keys.",
     "ListResponse.next_cursor": "Unset: this was the last page.",
     "ListResponse.revision": "What was read.",
     "ListResponse.prefixes": "Common prefixes, each up to and with its delimiter.",

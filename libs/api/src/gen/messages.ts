@@ -151,6 +151,8 @@ export interface ListRequest {
   readonly min_revision: number;
   /** Keys that share what comes before the next delimiter after `prefix` are answered once, in `prefixes`. */
   readonly delimiter: string;
+  /** With keys_only: only the first key and each Nth after it, which split the range into parts of N keys. 0: all keys. */
+  readonly every: number;
 }
 
 export interface ListResponse {

@@ -103,6 +103,7 @@ const ListRequest = message('ListRequest', [
   ['consistency', 11, Consistency, 'one'],
   ['min_revision', 12, 'uint64', 'one'],
   ['delimiter', 13, 'text', 'one'],
+  ['every', 14, 'uint32', 'one'],
 ]);
 const ListResponse = message('ListResponse', [
   ['entries', 1, Entry, 'list'],

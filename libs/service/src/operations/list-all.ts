@@ -15,7 +15,7 @@ export async function listAll(
   request: ListRequest,
   { client, timeoutMs }: Pick<OperationContext, 'client' | 'timeoutMs'>,
 ): Promise<WholeListing> {
-  for (const name of ['cursor', 'count_only', 'delimiter'] as const) {
+  for (const name of ['cursor', 'count_only', 'delimiter', 'every'] as const) {
     if (request[name]) refuseField(`${name} is for pages: a stream has the whole listing`);
   }
   const query = rangeOf(request);

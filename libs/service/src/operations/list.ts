@@ -17,6 +17,7 @@ import { ListPage } from './list-page.ts';
 import type { Handler } from './operation.ts';
 import { PageRoom } from './page-room.ts';
 import { QueryRun, rangePages } from './query-run.ts';
+import { cursorAfterPoint, splitPoints } from './split-points.ts';
 
 /** Limits for one answer of a storage, which may end earlier. */
 const PART_MAX = 1_000;
@@ -27,8 +28,9 @@ const COUNTED_MAX = 1_000_000;
 export const list: Handler<'List'> = async (request, { client, timeoutMs }) => {
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  if (request.count_only) return countOf(run, query);
   const listing = listingOf(request);
+  if (request.every > 0) return splitPoints(run, query, request, listing);
+  if (request.count_only) return countOf(run, query);
   const { cursor } = request;
   const room = new PageRoom(request.limit);
   if (cursor === '') return pageOf(run, query, room, listing);
@@ -89,13 +91,15 @@ async function pageOf(
 
 /** The cursor of a page that begins after `key`, an entry of `reply`. */
 export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: string): string {
-  const { reverse } = request;
+  const { reverse, every } = request;
   const listing = listingOf(request);
+  // A descending page begins before a key.
+  const resumeAt = bytesOf(reverse ? key : `${key}\0`);
+  if (every > 0) return cursorAfterPoint(listing, every, reply, resumeAt);
   const { next_cursor: next, revision } = reply;
   const point = next ? decodeCursor(next, listing, readPosition).at : undefined;
   const at = point ?? { revision: revision as Revision, logTime: undefined };
-  // A descending page begins before a key.
-  return encodeCursor(listing, writePosition(at, bytesOf(reverse ? key : `${key}\0`)));
+  return encodeCursor(listing, writePosition(at, resumeAt));
 }
 
 /** The requested range, without the position of the page. Throws `FailureException`. */

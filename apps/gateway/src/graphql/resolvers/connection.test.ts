@@ -24,8 +24,8 @@ interface Page {
 async function page(variables: object): Promise<Page> {
   const { data, errors } = await ask(
     gateway,
-    `query ($first: Int, $after: String, $reverse: Boolean, $end: String) {
-      keys(first: $first, after: $after, reverse: $reverse, end: $end) {
+    `query ($first: Int, $after: String, $reverse: Boolean, $end: String, $every: Int) {
+      keys(first: $first, after: $after, reverse: $reverse, end: $end, every: $every) {
         totalCount edges { cursor node { key } } pageInfo { hasNextPage hasPreviousPage startCursor endCursor }
       }
     }`,
@@ -104,4 +104,16 @@ test('an answer has a bound, also where aliases ask for a value often', async ()
   expect(errors[0]?.message).toMatch(/at most 16777216 bytes/);
   expect(errors).toHaveLength(21);
   expect(answer.body.length).toBeLessThan(20_000_000);
+});
+
+test('with every, the cursor of an entry and the count keep to each Nth key', async () => {
+  for (const [reverse, all] of [
+    [false, 'ace'],
+    [true, 'eca'],
+  ] as const) {
+    const whole = await page({ every: 2, reverse });
+    expect([keysOf(whole), whole.totalCount]).toEqual([all, 3]);
+    const after = whole.edges[0]?.cursor;
+    expect(keysOf(await page({ every: 2, reverse, after }))).toBe(all.slice(1));
+  }
 });

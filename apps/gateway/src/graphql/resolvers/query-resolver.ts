@@ -40,8 +40,11 @@ export class QueryResolver {
   ): Promise<object> {
     const { ofPage, ofEntries } = askedFields(info);
     const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
-    const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> =>
-      context.run('List', { ...args, revision, countOnly: true });
+    const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
+      const { every } = requestOf('List', args);
+      const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
+      return { ...all, count: Math.ceil((all.count ?? 0) / (every || 1)) };
+    };
     if (ofPage.every((name) => COUNTED.has(name))) {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };

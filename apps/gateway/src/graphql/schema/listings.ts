@@ -11,6 +11,8 @@ extend type Query {
     end: String
     "Keys that share what comes before the next delimiter behind the prefix are answered once, in prefixes."
     delimiter: String
+    "Only the first key and each Nth after it, which split the range. Ask only for keys, versions and revisions then."
+    every: Int
     "1 to 1000 entries in a page; a page ends at 3.5 MiB, too."
     first: Int = 100
     "The endCursor of the page before, or the cursor of an entry; all other arguments stay as they were."

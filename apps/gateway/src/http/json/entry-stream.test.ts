@@ -44,7 +44,13 @@ test('every entry of one revision is a line, without a limit of a page', async (
 });
 
 test('what is refused is a problem, before anything is sent', async () => {
-  for (const query of ['cursor=x', 'count_only=true', 'delimiter=/', 'namespace=No']) {
+  for (const query of [
+    'cursor=x',
+    'count_only=true',
+    'delimiter=/',
+    'keys_only=true&every=2',
+    'namespace=No',
+  ]) {
     const answer = await gateway.request(`/api/v1/keys?${query}`, { headers: STREAM });
     expect(problemOf(answer).code).toBe('INVALID_ARGUMENT');
   }

@@ -124,6 +124,27 @@ export const list: OperationCases = {
       { ask: { count_only: true, prefix: 'b' }, reply: { count: 1 } },
       { ask: { count_only: true, keys_only: true }, reply: 'INVALID_ARGUMENT' },
     ],
+    'every Nth key splits a range, at one revision': [
+      ...puts('a', 'b', 'c', 'd', 'e', 'f', 'g'),
+      { ask: { keys_only: true, every: 3 }, reply: { entries: keys('a', 'd', 'g'), revision: 7 } },
+      { ask: { keys_only: true, every: 4, start: 'b' }, reply: { entries: keys('b', 'f') } },
+      { ask: { keys_only: true, every: 5, reverse: true }, reply: { entries: keys('g', 'b') } },
+      { ask: { keys_only: true, every: 2, prefix: 'x' }, reply: { revision: 7 } },
+      { ask: { keys_only: true, every: 2, limit: 2 }, reply: { entries: keys('a', 'c') } },
+      { delete: 'd' },
+      {
+        ask: (before) => ({ keys_only: true, every: 2, cursor: CURSOR(before) }),
+        reply: { entries: keys('e', 'g'), revision: 7 },
+      },
+      { ask: { keys_only: true, every: 2, limit: 1 }, reply: { entries: keys('a') } },
+      {
+        ask: (before) => ({ keys_only: true, every: 3, cursor: CURSOR(before) }),
+        reply: 'CURSOR_INVALID',
+      },
+      { ask: { every: 2 }, reply: 'INVALID_ARGUMENT', says: /keys_only/ },
+      { ask: { every: 2, count_only: true }, reply: 'INVALID_ARGUMENT' },
+      { ask: { keys_only: true, every: 2, delimiter: '/' }, reply: 'INVALID_ARGUMENT' },
+    ],
     'a delimiter folds what is below it': [
       ...puts('a', 'd/1', 'd/2/3', 'd/4', 'e/1'),
       { ask: { delimiter: '/' }, reply: { entries: keys('a'), prefixes: ['d/', 'e/'] } },
