@@ -31,6 +31,7 @@ class Operations(unittest.TestCase):
         self.assertTrue([(entry.value, entry.revision) for entry in entries] == list(zip(values.values(), revisions)))
         self.assertTrue(all(entry.expires_at and entry.tags == {'of': 'test'} for entry in entries))
         self.assertEqual(list(self.kv.keys('k/', limit=1100)), list(values)[4:1104])
+        self.assertEqual(list(self.kv.keys('k/', every=500)), ['k/0000', 'k/0500', 'k/1000'])
         self.assertEqual(self.kv.delete_many([*values, 'none']), [True] * len(values) + [False])
         self.assertEqual((self.kv.count(), self.kv.put_many({}), self.kv.delete_many([])), (0, [], []))
         with self.assertFails('') as raised:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import http.client
 import json
 import math
@@ -35,7 +36,7 @@ class Api:
         headers: Optional[Mapping[str, str]] = None,
         data: Optional[bytes] = None,
     ) -> Any:
-        """A request with its parameters in the URL. Those that are None are left out."""
+        """A request with its parameters in the URL. Those that are None are left out, also `namespace`."""
         once = {} if method in ('GET', 'POST') else self._idempotency_key()
         return json.loads(self._ask(method, path, query or {}, {**(headers or {}), **once}, data)[1] or b'{}')
 
@@ -59,8 +60,13 @@ class Api:
 
     def complete(self, stored: dict[str, Any]) -> Entry:
         """The entry with its value. A large one, which the answer left out, is read in exactly this version."""
+        return parse_entry(stored, self.value_bytes(stored) if 'omitted_bytes' in stored else None)
+
+    def value_bytes(self, stored: dict[str, Any]) -> bytes:
+        """The value of an entry or a change as it is stored, whatever its size and content type."""
         if 'omitted_bytes' not in stored:
-            return parse_entry(stored)
+            text: str = stored.get('value', '')
+            return base64.b64decode(text) if stored.get('encoding') == 'base64' else text.encode()
         wanted = stored['mod_revision']
         coding = {'accept-encoding': stored.get('content_encoding') or 'identity'}
         # Why the present first: history may begin after a version that is still the newest one.
@@ -72,7 +78,7 @@ class Api:
                     continue
                 raise
             if response.getheader('etag') == f'"{wanted}"':
-                return parse_entry(stored, data)
+                return data
         raise KvError('REVISION_COMPACTED', f"the value of {stored['key']!r} is no longer kept")
 
     def _post(
@@ -84,14 +90,14 @@ class Api:
         waits: float,
         unknown_since: Optional[float] = None,
     ) -> Any:
-        body = json.dumps({'namespace': self.namespace, **_given(fields)}).encode()
+        body = json.dumps(_given({'namespace': self.namespace, **fields})).encode()
         headers = {'content-type': 'application/json', **headers}
         return json.loads(self.gateways.ask('POST', path, headers, body, timeout, waits, unknown_since)[1])
 
     def _ask(
         self, method: str, path: str, query: Mapping[str, Any], headers: dict[str, str], data: Optional[bytes]
     ) -> tuple[http.client.HTTPResponse, bytes]:
-        parameters = urlencode({'namespace': self.namespace, **_given(query)}, doseq=True)
+        parameters = urlencode(_given({'namespace': self.namespace, **query}), doseq=True)
         return self.gateways.ask(method, f'{path}?{parameters}', headers, data, self.timeout)
 
     def _idempotency_key(self) -> dict[str, str]:

@@ -245,10 +245,13 @@ class KvClient:
         revision: Optional[int] = None,
         consistency: Optional[Consistency] = None,
         min_revision: Optional[int] = None,
+        every: Optional[int] = None,
     ) -> Listing[str]:
-        """As `list`, without reading the values."""
+        """As `list`, without reading the values. `every=N`: only the first key and each Nth after it, to split the range."""
+        if check_count('every', every) == 0:
+            raise invalid('every must be 1 or more: leave it out for all keys')
         query = {**check_range(prefix, start, end), **_read_fields(revision, consistency, min_revision)}
-        query.update(_direction(reverse), keys_only='true')
+        query.update(_direction(reverse), keys_only='true', every=check_count('every', every))
         return Listing(self._api, '/keys', query, limit, lambda stored: str(stored['key']))
 
     def count(
