@@ -1,0 +1,25 @@
+/** What a watch stream needs of the store. */
+import type { GetResult, KvEntry, Watch, WatchRange } from '@kvstore/cluster-client';
+import type { Failure } from '@kvstore/contract';
+import type { Change } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import type { WatchOutput } from '../../watch/watch-output.ts';
+
+export interface History {
+  readonly kind: 'history';
+  /** As of a linearizable read. */
+  readonly present: Revision;
+  /** The oldest revision from which a watch can start. */
+  readonly oldest: Revision;
+}
+
+export interface WatchSource {
+  readonly namespace: string;
+  history(): Promise<History | Failure>;
+  /** `output` is not called before this returns. */
+  watch(range: WatchRange, after: Revision, output: WatchOutput): Watch | Failure;
+  /** The key as it was before a change. */
+  previous(change: Change): Promise<GetResult>;
+  /** Of an entry that consists of chunks. */
+  value(entry: KvEntry): Promise<Uint8Array | Failure>;
+}

@@ -1,0 +1,354 @@
+/**
+ * One of etcd's watch streams: any number of watches, each a watch of the store, which share an `Outbox`. Creations and
+ * cancellations are answered in the order of their requests, because clients match them by that.
+ *
+ * Invariants
+ *   1. A watch gets `created`, then every event of its range from its start on, once and in order, until `canceled`.
+ *   2. Progress to revision R means that every event up to R was sent before it, and none above R. With the id
+ *      `NO_WATCH` this holds for all watches of the stream. R is never 0.
+ *   3. A failure that may pass ends the stream, which clients resume. Any other cancels only its watch.
+ */
+import { setTimeout as passed } from 'node:timers/promises';
+import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
+import { errorRow, type Failure, failure, Limits } from '@kvstore/contract';
+import { compareBytes, prefixEnd, type Revision } from '@kvstore/std';
+import type { WatchOutput } from '../../watch/watch-output.ts';
+import { Outbox, type OutboxLimits, type Recipient } from './outbox.ts';
+import {
+  type CreateRequest,
+  NO_WATCH,
+  type StreamOutput,
+  type StreamRequest,
+  type StreamResponse,
+} from './watch-messages.ts';
+import type { History, WatchSource } from './watch-source.ts';
+
+interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'> {
+  readonly isAssigned: boolean;
+  /** The client would resume it after this revision. */
+  told: number;
+  hasFailed: boolean;
+  /** Undefined once it has ended. */
+  open: Watch | undefined;
+}
+
+const MIB = 1024 * 1024;
+/** Fragments are as large as etcd's requests. */
+const LIMITS: OutboxLimits = {
+  batchEvents: 64,
+  waitingBytes: 2 * MIB,
+  fragmentBytes: 1.5 * MIB,
+  responseBytes: 128 * MIB,
+};
+/** Of requests that wait for their turn, counted with `REQUEST_BYTES` besides their keys. */
+const WAITING_BYTES_MAX = 4 * MIB;
+const REQUEST_BYTES = 256;
+/** Watches that the server has canceled keep their ids until the client cancels them too, as in etcd. */
+const ENDED_MAX = 1_000;
+/** A request for progress is dropped if watches are behind for longer. Clients ask again, as they must with etcd. */
+const PROGRESS_WAIT_MS = 2_000;
+const POLL_MS_MAX = 50;
+
+export class WatchStream {
+  readonly #source: WatchSource;
+  readonly #output: StreamOutput;
+  readonly #outbox: Outbox<StreamWatch>;
+  readonly #failureOf: (error: unknown) => Failure;
+  readonly #watches = new Map<bigint, StreamWatch>();
+  readonly #ended = new Set<bigint>();
+  readonly #paused = new Set<StreamWatch>();
+  #nextId = 0n;
+  /** The highest revision that a response has named. */
+  #revision = 0;
+  #lastRequest: Promise<void> = Promise.resolve();
+  #waitingBytes = 0;
+  #progress: 'idle' | 'answering' | 'asked-again' = 'idle';
+  /** Set while a request waits for room in the outbox. */
+  #room: PromiseWithResolvers<void> | undefined;
+  #isClosed = false;
+
+  /** `failureOf` is given the exception of a bug, which ends the stream. */
+  constructor(
+    source: WatchSource,
+    output: StreamOutput,
+    failureOf: (error: unknown) => Failure,
+    limits = LIMITS,
+  ) {
+    this.#source = source;
+    this.#output = output;
+    this.#failureOf = failureOf;
+    this.#outbox = new Outbox(
+      source,
+      output,
+      {
+        hasRoom: () => this.#resumeWatches(),
+        failed: (watch, why, revision) => this.#failed(watch, why, revision),
+        threw: (error) => this.end(failureOf(error)),
+      },
+      limits,
+    );
+  }
+
+  receive(request: StreamRequest): void {
+    const keyBytes = request.kind === 'create' ? request.key.length + request.rangeEnd.length : 0;
+    this.#waitingBytes += REQUEST_BYTES + keyBytes;
+    if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(tooManyRequests());
+    this.#lastRequest = this.#guarded(
+      this.#lastRequest.then(async () => {
+        if (this.#outbox.isFull && !this.#isClosed) {
+          await (this.#room = Promise.withResolvers()).promise;
+        }
+        this.#waitingBytes -= REQUEST_BYTES + keyBytes;
+        if (this.#isClosed) return;
+        if (request.kind === 'create') await this.#create(request);
+        else if (request.kind === 'cancel') this.#cancel(request.id);
+        else void this.#guarded(this.#answerProgress());
+      }),
+    );
+  }
+
+  /** The output has room again. */
+  resume(): void {
+    this.#outbox.resume();
+  }
+
+  /** The client has gone. */
+  close(): void {
+    this.#isClosed = true;
+    this.#outbox.close();
+    this.#room?.resolve();
+    for (const watch of this.#watches.values()) this.#stop(watch);
+  }
+
+  end(why: Failure): void {
+    if (this.#isClosed) return;
+    this.close();
+    this.#output.end(why);
+  }
+
+  #guarded(work: Promise<void>): Promise<void> {
+    return work.catch((error: unknown) => this.end(this.#failureOf(error)));
+  }
+
+  async #create({ key, rangeEnd, ...request }: CreateRequest): Promise<void> {
+    const history = await this.#history();
+    if (this.#isClosed) return;
+    if (history.kind === 'failure') return this.#refuse(history);
+    const { present, oldest } = history;
+    const range = rangeOf(this.#source.namespace, key, rangeEnd);
+    if (request.startRevision < 0) {
+      return this.#refuse('etcdserver: mvcc: required revision has been compacted');
+    }
+    if (range === undefined) return this.#refuse('mvcc: watcher range is empty');
+    if (request.id !== 0n && this.#isTaken(request.id)) {
+      return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
+    }
+    const startRevision = request.startRevision || present + 1;
+    const id = request.id || this.#freeId();
+    const watch: StreamWatch = {
+      ...{ ...request, id, startRevision, isAssigned: request.id === 0n },
+      ...{ told: startRevision - 1, hasFailed: false, open: undefined },
+    };
+    const isCompacted = startRevision < oldest;
+    // A watch of the future starts now, and skips what comes before its start.
+    const after = Math.min(startRevision - 1, present) as Revision;
+    const why = isCompacted ? undefined : await this.#open(watch, range, after, present);
+    if (why !== undefined && why.code !== 'REVISION_COMPACTED') return this.#refuse(why);
+    if (!isCompacted && why === undefined) return;
+    this.#announce(watch, present);
+    const compactRevision = why === undefined ? oldest : oldestOf(why, startRevision);
+    this.#retire(watch);
+    this.#outbox.add({ id, revision: present, isCanceled: true, compactRevision });
+  }
+
+  /** Resolves when it is open and announced, or with the reason why not. */
+  #open(
+    watch: StreamWatch,
+    range: WatchRange,
+    after: Revision,
+    present: Revision,
+  ): Promise<Failure | undefined> {
+    const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
+    let isOpen = false;
+    const output: WatchOutput = {
+      open: () => {
+        isOpen = true;
+        if (this.#isClosed) this.#stop(watch);
+        else this.#announce(watch, present);
+        resolve(undefined);
+      },
+      changes: (revision) => this.#deliver(watch, revision),
+      progress: (revision) => this.#notify(watch, revision),
+      end: (why, delivered = after) => {
+        if (!isOpen) return resolve(why);
+        const response = this.#canceledBy(watch, why, delivered + 1);
+        if (response !== undefined) this.#outbox.add(response, watch);
+      },
+    };
+    const open = this.#source.watch(range, after, output);
+    if ('code' in open) resolve(open);
+    else watch.open = open;
+    return promise;
+  }
+
+  #announce(watch: StreamWatch, present: Revision): void {
+    this.#watches.set(watch.id, watch);
+    if (watch.isAssigned) this.#nextId = watch.id + 1n;
+    this.#outbox.add({ id: watch.id, revision: present, isCreated: true });
+  }
+
+  #refuse(why: string | Failure): void {
+    if (typeof why !== 'string' && errorRow(why.code).retryable) return this.end(why);
+    const refusal = { isCreated: true, isCanceled: true, cancelReason: why } as const;
+    this.#outbox.add({ id: NO_WATCH, revision: this.#revision, ...refusal });
+  }
+
+  /** etcd does not answer for an id that it does not know. */
+  #cancel(id: bigint): void {
+    const watch = this.#watches.get(id);
+    if (watch !== undefined) this.#stop(watch);
+    if (!this.#watches.delete(id) && !this.#ended.delete(id)) return;
+    this.#outbox.add({ id, revision: this.#revision, isCanceled: true });
+  }
+
+  #deliver(watch: StreamWatch, { revision, changes }: WatchedRevision): boolean {
+    if (revision < watch.startRevision) return true;
+    const wanted = changes.filter(({ record }) =>
+      record.kind === 'value' ? watch.withPuts : watch.withDeletes,
+    );
+    if (wanted.length === 0) return true;
+    watch.told = revision;
+    this.#revision = Math.max(this.#revision, revision);
+    if (this.#outbox.addEvents(watch, revision, wanted)) return true;
+    this.#paused.add(watch);
+    return false;
+  }
+
+  #resumeWatches(): void {
+    this.#room?.resolve();
+    const paused = [...this.#paused];
+    this.#paused.clear();
+    for (const { open } of paused) open?.resume();
+  }
+
+  #notify(watch: StreamWatch, revision: Revision): void {
+    if (!watch.withProgress || this.#outbox.isFull) return;
+    if (revision < Math.max(1, watch.told)) return;
+    watch.told = revision;
+    this.#outbox.add({ id: watch.id, revision }, watch);
+  }
+
+  /** Requests that arrive meanwhile share the next answer. */
+  async #answerProgress(): Promise<void> {
+    const isAnswering = this.#progress !== 'idle';
+    this.#progress = 'asked-again';
+    if (isAnswering) return;
+    while (this.#progress === 'asked-again' && !this.#isClosed) {
+      this.#progress = 'answering';
+      if ((await this.#history()).kind === 'history') await this.#sendProgress(this.#revision);
+    }
+    this.#progress = 'idle';
+  }
+
+  async #sendProgress(present: number): Promise<void> {
+    const endMs = performance.now() + PROGRESS_WAIT_MS;
+    for (let pauseMs = 1; !this.#isClosed && performance.now() < endMs; pauseMs *= 2) {
+      // As in etcd, a stream without watches has no progress.
+      if (this.#watches.size === 0) return;
+      let revision = Infinity;
+      let needed = Math.max(1, present);
+      for (const { open, told } of this.#watches.values()) {
+        revision = Math.min(revision, open?.delivered ?? 0);
+        // Clients resume every watch from the progress: it must not take one back.
+        needed = Math.max(needed, told);
+      }
+      if (revision >= needed && !this.#outbox.isFull) {
+        this.#revision = Math.max(this.#revision, revision);
+        return this.#outbox.add({ id: NO_WATCH, revision });
+      }
+      await passed(Math.min(pauseMs, POLL_MS_MAX));
+    }
+  }
+
+  async #history(): Promise<History | Failure> {
+    const history = await this.#source.history();
+    if (history.kind === 'history') this.#revision = Math.max(this.#revision, history.present);
+    return history;
+  }
+
+  /** An event could not be completed. What waits behind it is dropped, also a cancellation by the store. */
+  #failed(watch: StreamWatch, why: Failure, revision: number): StreamResponse | undefined {
+    watch.hasFailed = true;
+    return this.#canceledBy(watch, why, revision);
+  }
+
+  /** `next`: the first revision that the watch has not got. Undefined: the stream has ended instead. */
+  #canceledBy(watch: StreamWatch, why: Failure, next: number): StreamResponse | undefined {
+    // Clients authenticate again for a new stream, but give up a watch that is canceled.
+    const isExpired = why.code === 'UNAUTHENTICATED';
+    if (isExpired || errorRow(why.code).retryable) {
+      this.end(isExpired ? failure('UNAVAILABLE', why.detail) : why);
+      return undefined;
+    }
+    this.#retire(watch);
+    const canceled = { id: watch.id, revision: this.#revision, isCanceled: true } as const;
+    if (why.code !== 'REVISION_COMPACTED') return { ...canceled, cancelReason: why };
+    return { ...canceled, compactRevision: oldestOf(why, next) };
+  }
+
+  #retire(watch: StreamWatch): void {
+    this.#stop(watch);
+    if (this.#watches.get(watch.id) !== watch) return;
+    this.#watches.delete(watch.id);
+    this.#ended.add(watch.id);
+    const [first] = this.#ended;
+    if (this.#ended.size > ENDED_MAX && first !== undefined) this.#ended.delete(first);
+  }
+
+  #stop(watch: StreamWatch): void {
+    watch.open?.close();
+    watch.open = undefined;
+    this.#paused.delete(watch);
+  }
+
+  #isTaken(id: bigint): boolean {
+    return id === NO_WATCH || this.#watches.has(id) || this.#ended.has(id);
+  }
+
+  #freeId(): bigint {
+    while (this.#isTaken(this.#nextId)) this.#nextId += 1n;
+    return this.#nextId;
+  }
+}
+
+/** Undefined: it is empty. Bounds are cut to one byte more than a key may have, which keeps their order among keys. */
+export function rangeOf(
+  namespace: string,
+  given: Uint8Array,
+  end: Uint8Array,
+): WatchRange | undefined {
+  const cut = (bound: Uint8Array) => Uint8Array.from(bound.subarray(0, Limits.keyBytesMax + 1));
+  const key = given.length === 0 ? Uint8Array.of(0) : given;
+  const from = cut(key);
+  if (end.length === 0) return { namespace, kind: 'key', key: from };
+  if (end.length === 1 && end[0] === 0) {
+    // No key is empty, so this is the whole namespace, and needs the permissions for that.
+    const isAll = compareBytes(key, end) === 0;
+    return { namespace, kind: 'range', from: isAll ? new Uint8Array(0) : from, to: undefined };
+  }
+  if (compareBytes(key, end) >= 0) return undefined;
+  const afterPrefix = prefixEnd(from, from.length);
+  const isPrefix = afterPrefix !== undefined && compareBytes(afterPrefix, end) === 0;
+  if (isPrefix && from.length === key.length) return { namespace, kind: 'prefix', prefix: from };
+  return { namespace, kind: 'range', from, to: cut(end) };
+}
+
+/** Where a watch can start after `REVISION_COMPACTED` at revision `next`. */
+function oldestOf({ extra }: Failure, next: number): number {
+  return Math.max(next, Number(extra?.['oldest'] ?? 0)) + 1;
+}
+
+function tooManyRequests(): Failure {
+  const detail = `More than ${WAITING_BYTES_MAX} bytes of requests wait on this watch stream. Read its responses before sending more.`;
+  return failure('OVERLOADED', detail);
+}
