@@ -115,8 +115,8 @@ module.exports = {
         pathNot: [
           '^$1/$2/',
           '^(libs|apps)/[^/]+/src/index[.]ts$',
-          // Separate entry points, so that only their users load pino and the ASN.1 schemas.
-          '^libs/(lifecycle/src/logs|tls/src/authority)/index[.]ts$',
+          // Separate entry points, so that only their users load pino, the ASN.1 schemas and etcd's API.
+          '^libs/(lifecycle/src/logs|tls/src/authority|service/src/etcd)/index[.]ts$',
         ],
       },
     },

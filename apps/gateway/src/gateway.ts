@@ -3,66 +3,22 @@ import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
 import { failure, faultsOf } from '@kvstore/contract';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { type ControlTransport, HttpApp, type HttpLimits, lastAnswer } from '@kvstore/nest-kit';
-import {
-  clusterStatus,
-  type ExchangeProtection,
-  noticeIfOpen,
-  OpenGateways,
-  Service,
-  type ServiceParts,
-  type Stores,
-} from '@kvstore/service';
+import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
+import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
 import { refusalBeforeRoute } from './http/authentication.ts';
-import type { EtcdOptions, EtcdServer } from './etcd/etcd-server.ts';
+import type { EtcdServer } from './etcd/etcd-server.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
 import { originOfSocket } from './http/websocket/socket-credentials.ts';
 import { refuseSocket } from './http/watch/refused-socket.ts';
 import { WatchSocket } from './http/watch/watch-socket.ts';
 import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
-import { type GrpcLimits, GrpcServer } from './grpc/grpc-server.ts';
-import { GatewayModule, type GatewayModuleOptions } from './gateway.module.ts';
+import { GrpcServer } from './grpc/grpc-server.ts';
+import { GatewayModule } from './gateway.module.ts';
+import type { GatewayOptions, SinkDelivery } from './gateway-options.ts';
 import { withJsonRoutes } from './http/json/hot-json-routes.ts';
 import { hotKeyRoutes } from './http/keys/hot-key-routes.ts';
 import { KeyRoutes } from './http/keys/key-routes.ts';
-import type { TrustedProxies } from './proxy/trusted-proxies.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
-
-export interface GatewayOptions
-  extends GatewayModuleOptions, Omit<ServiceParts, 'requiresClientCertificate'> {
-  readonly host: string;
-  /** 0 chooses a free port. */
-  readonly httpPort: number;
-  /** 0 chooses a free port. */
-  readonly grpcPort: number;
-  /** Undefined: there is no etcd port. */
-  readonly etcd?: EtcdOptions | undefined;
-  readonly log: KvLogger;
-  /** Serves the control plane of the gateway and of the imported modules. */
-  readonly control: ControlTransport;
-  /** Absent: the store has no other gateways. */
-  readonly exchangeProtection?: ExchangeProtection;
-  readonly httpLimits?: Partial<HttpLimits>;
-  readonly grpcLimits?: GrpcLimits;
-  /** Undefined: both ports speak without TLS. */
-  readonly tls?: GatewayTls | undefined;
-  /** Undefined: no peer may name the address or the identity of a client. */
-  readonly proxies?: TrustedProxies | undefined;
-  /** Origins of pages that may use the REST API. `*`: all. */
-  readonly corsOrigins?: readonly string[] | undefined;
-  /**
-   * Size limit for the bodies of unanswered requests, for each protocol. Further requests are
-   * refused unread.
-   */
-  readonly bodiesBytesMax?: number;
-  /** Undefined: it delivers no sinks. */
-  readonly sinks?: SinkDelivery | undefined;
-}
-
-export interface SinkDelivery {
-  readonly destinations: readonly string[];
-  start(stores: Stores): { stop(): Promise<void> };
-}
 
 /** Time limit for the answers of all members to `/readyz?verbose`. */
 const INQUIRY_MS = 1_000;

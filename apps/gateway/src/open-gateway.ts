@@ -27,7 +27,8 @@ import {
   observeClient,
   openRequestMonitor,
 } from '@kvstore/service';
-import { Gateway, type GatewayOptions } from './gateway.ts';
+import type { GatewayOptions } from './gateway-options.ts';
+import { Gateway } from './gateway.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
 
 type ControlServices = ConstructorParameters<typeof ControlTransport>[0]['services'];

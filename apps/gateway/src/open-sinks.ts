@@ -4,7 +4,7 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import type { ServiceStart } from '@kvstore/process';
 import { eventOf, refusalOfOwner } from '@kvstore/service';
 import { configuredDestinations, Dispatcher } from '@kvstore/sinks';
-import type { SinkDelivery } from './gateway.ts';
+import type { SinkDelivery } from './gateway-options.ts';
 
 /** Throws `StartError`. Receivers are not contacted before a sink has an event for them. */
 export async function openSinks(

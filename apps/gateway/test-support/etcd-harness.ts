@@ -7,8 +7,6 @@ import { GatewayHarness } from './gateway-harness.ts';
 // oxlint-disable-next-line no-explicit-any
 export type JsonAnswer = { readonly status: number } & Record<string, any>;
 
-export const base64 = (text: string | Uint8Array): string => Buffer.from(text).toString('base64');
-
 export class EtcdHarness {
   readonly harness: GatewayHarness;
   /** The test changes it. */

@@ -9,22 +9,13 @@ import { RpcServer } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { rarely } from '@kvstore/lifecycle/logs';
 import type { Service } from '@kvstore/service';
-import { EtcdKeyspace, type Leadership, serveEtcd } from '@kvstore/service/etcd';
+import { EtcdKeyspace, serveEtcd } from '@kvstore/service/etcd';
 import type { Protocol } from '@kvstore/tls';
-import type { GatewayOptions } from '../gateway.ts';
+import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { serveGrpc } from './grpc/grpc-edge.ts';
 import { JsonEdge } from './json/json-edge.ts';
 import { OpenStreams } from './open-streams.ts';
 import { EtcdRoutes } from './routes.ts';
-
-export interface EtcdOptions {
-  /** 0 chooses a free port. */
-  readonly port: number;
-  readonly namespace: string;
-  /** Undefined: the address that a client has reached. */
-  readonly clientUrls: readonly string[] | undefined;
-  readonly leadership: Leadership;
-}
 
 const MiB = 1024 * 1024;
 /** As etcd's default: its largest request, and some room. */
