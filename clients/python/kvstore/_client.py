@@ -251,8 +251,8 @@ class KvClient:
         if check_count('every', every) == 0:
             raise invalid('every must be 1 or more: leave it out for all keys')
         query = {**check_range(prefix, start, end), **_read_fields(revision, consistency, min_revision)}
-        query.update(_direction(reverse), keys_only='true', every=check_count('every', every))
-        return Listing(self._api, '/keys', query, limit, lambda stored: str(stored['key']))
+        query.update(_direction(reverse), keys_only='true')
+        return Listing(self._api, '/keys', {**query, 'every': check_count('every', every)}, limit, lambda stored: str(stored['key']))
 
     def count(
         self,
