@@ -25,7 +25,7 @@ const EXPECTED = new Set([
 
 const directory = directoryForEachTest();
 
-test('on every replica an index equals a scan at every revision, after kills during its build and after it', async () => {
+test('on every replica an index equals a scan at every revision, after the leader and each storage were killed', async () => {
   const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31));
   const env = { KVSTORE_MEMTABLE_SIZE: '1MB' };
   const args = ['--no-restart', ...LAYOUTS.services];
