@@ -16,7 +16,7 @@
  *      which pauses every sink. The hold of a standby has no limit of age: a primary that was down for
  *      days must still have the writes that were not copied.
  *   6. From feature level 17 on, the rule for the age keeps one revision more. So the change that made the
- *      oldest state can be watched, also in a store that nobody writes: clients of etcd's API do that.
+ *      oldest state can be watched, also in an idle store: clients of etcd's API do that.
  *
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */

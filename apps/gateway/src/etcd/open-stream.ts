@@ -19,7 +19,7 @@ const OVERHEAD_BYTES = 256;
 export interface StreamParts {
   readonly request: Layout;
   readonly response: Layout;
-  /** What a client is told about an exception. */
+  /** Maps an exception to the error for the client. */
   failureOf(error: unknown, requestId: string): Failure;
 }
 

@@ -76,7 +76,7 @@ const EQUIVALENTS: Partial<Record<ErrorCode, Failure>> = {
   UNAUTHENTICATED: EtcdErrors.invalidToken,
 };
 
-/** What a client of etcd is told. A failure that etcd does not have keeps its own words. */
+/** The error for a client of etcd. A failure that etcd does not have keeps its own message. */
 export function etcdStatusOf(why: Failure): EtcdStatus {
   const { code, detail } = statuses.has(why.detail) ? why : (EQUIVALENTS[why.code] ?? why);
   const known = statuses.get(detail);

@@ -21,7 +21,7 @@ export type EtcdHandler<Request, Response> = (
 export interface EtcdStream<Response> {
   /** Of the call that has opened it. */
   readonly context: OperationContext;
-  /** Aborts when the stream is over, whoever has ended it. */
+  /** Aborts when either side ends the stream. */
   readonly signal: AbortSignal;
   /** Called after `send` has returned false, when there is room again. */
   onDrain: (() => void) | undefined;
@@ -46,7 +46,7 @@ export interface EtcdRegistry {
     name: Name,
     handler: EtcdHandler<RequestOf<Name>, ResponseOf<Name>>,
   ): void;
-  /** A unary method that may wait without a limit. `signal` aborts when nobody awaits its answer any more. */
+  /** A unary method that may wait without a limit. `signal` aborts when the call is cancelled. */
   waiting<Name extends MethodName>(
     name: Name,
     handler: (

@@ -18,7 +18,7 @@ export interface CreateRequest {
   readonly withPuts: boolean;
   readonly withDeletes: boolean;
   readonly withPrevious: boolean;
-  /** A quiet watch is told its progress from time to time. */
+  /** An idle watch gets periodic progress notifications. */
   readonly withProgress: boolean;
   /** The events of a large revision may come in several responses. */
   readonly allowsFragments: boolean;
