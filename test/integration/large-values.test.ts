@@ -96,6 +96,8 @@ test('the chunks of a value that was replaced or deleted go with its history', a
   }
   await write(put('replaced', 'small'));
   await write(del('deleted'));
+  // History keeps the newest change, with what it has replaced.
+  await write(put('later', 'v'));
   await untilAll({ uploads: 0, chunks: 6 });
   // Nothing is written: the leader wakes for it.
   aheadMs = 25 * HOUR;
