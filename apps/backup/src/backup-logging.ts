@@ -101,7 +101,7 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
         consequence:
           notice.error instanceof BackupError
             ? 'what is written meanwhile can be restored when the archive has caught up'
-            : 'a new backup is made, and points between the archived log and it cannot be restored',
+            : 'points between the archived log and the next backup cannot be restored; one is made if there is none',
         again_in_ms: notice.againInMs,
       });
   }

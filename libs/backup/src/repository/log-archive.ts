@@ -69,6 +69,13 @@ export class LogArchive {
     }
   }
 
+  /** The last entry of any piece; 0 without pieces. */
+  async end(): Promise<LogIndex> {
+    let end = logIndex(0);
+    for await (const { last } of this.pieces()) if (last > end) end = last;
+    return end;
+  }
+
   /** `pieces`, all at once. */
   async list(from: number): Promise<LogPiece[]> {
     const pieces: LogPiece[] = [];

@@ -6,11 +6,11 @@
  * again.
  */
 import type { LogEntry } from '@kvstore/contract';
-import { logIndex, type LogIndex } from '@kvstore/std';
+import { logIndex } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { damaged } from '../objects/damage.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
-import { type LogArchive, pieceName } from '../repository/log-archive.ts';
+import { pieceName } from '../repository/log-archive.ts';
 import { decodeEntries } from '../repository/log-entries.ts';
 import type { Repository } from '../repository/repository.ts';
 
@@ -25,7 +25,7 @@ export async function* entriesSince(
   { log }: Repository,
   { position, keyId }: Pick<BackupRecord, 'position' | 'keyId'>,
 ): AsyncGenerator<LogEntry, void, undefined> {
-  const end = await endOf(log);
+  const end = await log.end();
   let next = logIndex(position.index + 1);
   for (let tries = 1; next <= end; tries++) {
     try {
@@ -43,12 +43,6 @@ export async function* entriesSince(
       if (tries >= TRIES || !mayBeJoined(error)) throw error;
     }
   }
-}
-
-async function endOf(log: LogArchive): Promise<LogIndex> {
-  let end = logIndex(0);
-  for await (const { last } of log.pieces()) if (last > end) end = last;
-  return end;
 }
 
 function mayBeJoined(error: unknown): boolean {

@@ -12,8 +12,28 @@ import type { Repository } from '../repository/repository.ts';
 
 type Base = Pick<BackupRecord, 'position'>;
 
-/** Removes damaged pieces at the end: what they had is archived again. Throws `BackupError`. */
-export async function archiveEnd(repository: Repository, backup: Base): Promise<LogPosition> {
+/**
+ * The last entry that need not be archived. It is before the newest backup if the archive has not
+ * reached that yet. `older`: the newest first. Throws `BackupError`.
+ */
+export async function resumePoint(
+  repository: Repository,
+  newest: Base,
+  older: readonly Base[],
+): Promise<LogPosition> {
+  const reached = await repository.log.end();
+  const base = [newest, ...older].find(({ position }) => position.index <= reached);
+  try {
+    return await archiveEnd(repository, base ?? older.at(-1) ?? newest);
+  } catch (error) {
+    const code = error instanceof BackupError ? error.code : undefined;
+    if (code !== 'WRONG_KEY' && code !== 'NEWER_FORMAT') throw error;
+    return archiveEnd(repository, newest);
+  }
+}
+
+/** Removes damaged pieces at the end: what they had is archived again. */
+async function archiveEnd(repository: Repository, backup: Base): Promise<LogPosition> {
   for (;;) {
     const last = await lastStep(repository, backup);
     if (last === undefined) return backup.position;

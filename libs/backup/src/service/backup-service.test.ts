@@ -202,6 +202,52 @@ test('where the log was cut before it was archived, a new backup is continued', 
   expect(service.state.error).toBeUndefined();
 });
 
+describe('a backup that is ahead of the archive', () => {
+  async function backUp(): Promise<void> {
+    const { index, term: at, chain } = entries.at(-1)!;
+    const position = { index, term: at, chain };
+    await store(repository, { ...recordOf(new Date().toISOString(), index), position });
+  }
+
+  async function archivedEntries(): Promise<number[]> {
+    await eventually('the log is archived', () => service.state.archived === entries.length);
+    const pieces = await repository.log.list(0);
+    const indexes = entries.map(({ index }) => index);
+    return indexes.filter((n) => pieces.some(({ first, last }) => first <= n && n <= last));
+  }
+
+  test.each(['a failure', 'a restart'])('leaves no gap in the log after %s', async (cause) => {
+    begin();
+    append();
+    await archivedEntries();
+    const { put } = target;
+    target.put = (path, ...rest) =>
+      path.includes('/log/') ? Promise.reject(DENIED) : put.call(target, path, ...rest);
+    append();
+    await backUp();
+    append();
+    await backUp();
+    append();
+    const failures = notices.length;
+    await eventually('a round has seen the backups', () => notices.length > failures + 1);
+    if (cause === 'a restart') await service.stop();
+    target.put = put;
+    if (cause === 'a restart') begin();
+    expect(await archivedEntries()).toEqual([1, 2, 3, 4]);
+  });
+
+  test('is continued if the log before it is gone, and the gap is reported', async () => {
+    for (let n = 1; n <= 7; n++) {
+      append();
+      if (n % 2 === 0) await backUp();
+    }
+    firstIndex = 4;
+    begin();
+    expect(await archivedEntries()).toEqual([5, 6, 7]);
+    expect(notices).toMatchObject([{ error: { from: 1 } }, { error: { from: 3 } }]);
+  });
+});
+
 test('a target that does not answer holds up no stop', async () => {
   begin();
   await eventually('the backups are known', () => service.state.archived === 0);

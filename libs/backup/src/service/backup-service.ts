@@ -114,7 +114,7 @@ export class BackupService {
     this.#archive = new ContinuousArchive({
       ...options,
       histories: this.#histories,
-      newest: () => this.#newest(),
+      backups: () => this.#backups(),
       makeBackup: () => this.make(),
       onArchived: (last, history) => {
         if (history === this.#history) this.#onArchived(last);
@@ -292,11 +292,11 @@ export class BackupService {
     }
   }
 
-  async #newest(): Promise<BackupRecord | undefined> {
+  async #backups(): Promise<readonly BackupRecord[]> {
     const { backups } = await this.#list.whole();
     this.#last ??= backups[0];
     this.#good ??= backups[0];
-    return backups[0];
+    return backups;
   }
 
   async #make(): Promise<BackupRecord> {

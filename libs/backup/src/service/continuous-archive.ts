@@ -1,8 +1,8 @@
 /**
- * Keeps the archive of the log up to date, from the newest backup on. It resumes after every
- * failure: where the log has a gap, it has a new backup made and continues that. What is not
- * archived yet is held in the cluster. Each round continues the history that `Histories` has
- * chosen.
+ * Keeps the archive of the log up to date. After every failure it resumes where the archive ends,
+ * also if a backup was made meanwhile. Only entries that the cluster no longer has are skipped: it
+ * then continues the next backup, or has one made. What is not archived yet is held in the cluster.
+ * Each round continues the history that `Histories` has chosen.
  */
 import { type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -10,15 +10,15 @@ import { LogArchiver } from '../capture/log-archiver.ts';
 import { LogHold } from '../capture/log-hold.ts';
 import { LogChainError, LogGapError, LogTail, type LogTailOptions } from '../capture/log-tail.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
-import { archiveEnd } from './archive-end.ts';
+import { resumePoint } from './archive-end.ts';
 import type { Histories, History } from './histories.ts';
 import { backoffMs } from './backoff.ts';
 
 export interface ContinuousArchiveOptions extends LogTailOptions {
   readonly histories: Histories;
   readonly timers: Timers;
-  /** The newest backup. */
-  readonly newest: () => Promise<BackupRecord | undefined>;
+  /** The newest first. */
+  readonly backups: () => Promise<readonly BackupRecord[]>;
   readonly makeBackup: () => Promise<BackupRecord>;
   readonly onArchived: (last: LogIndex, history: History) => void;
   /** Called for each failure, with the time until the next attempt. */
@@ -36,6 +36,8 @@ export class ContinuousArchive {
   readonly #hold: LogHold;
   #tail: LogTail | undefined;
   #checks: Timer | undefined;
+  /** The last entry that could not be read from the cluster, and whether a backup has it. */
+  #lost: { history: string; index: number; isBackedUp: boolean } | undefined;
   #isStopped = false;
   #failures = 0;
   #endPause: () => void = () => undefined;
@@ -59,7 +61,7 @@ export class ContinuousArchive {
         const againInMs = backoffMs(this.#failures++);
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);
-        if (!(error instanceof BackupError)) await this.#renew();
+        if (!(error instanceof BackupError) && !this.#lost?.isBackedUp) await this.#renew();
       }
     }
   }
@@ -78,12 +80,14 @@ export class ContinuousArchive {
   }
 
   async #archive(): Promise<void> {
-    const { histories, timers, newest } = this.#options;
+    const { histories, timers } = this.#options;
     const history = await histories.checked();
     const { repository } = history;
-    const base = (await newest()) ?? (await this.#makeBase());
+    const [newest = await this.#makeBase(), ...older] = await this.#options.backups();
     if ((await histories.current()) !== history) return;
-    const end = await archiveEnd(repository, base);
+    const lost = this.#lost?.history === history.id ? this.#lost.index : 0;
+    const usable = older.filter(({ position }) => position.index >= lost);
+    const end = await resumePoint(repository, newest, usable);
     if (this.#isStopped) return;
     this.#archivedTo(end.index, history);
     const tail = new LogTail(end, this.#options);
@@ -97,6 +101,10 @@ export class ContinuousArchive {
       await new LogArchiver({ repository, tail, timers, onArchived }).run();
     } catch (error) {
       if (error instanceof LogChainError) histories.forget(history);
+      if (!(error instanceof BackupError)) {
+        const index = tail.position.index + 1;
+        this.#lost = { history: history.id, index, isBackedUp: newest.position.index >= index };
+      }
       throw error;
     } finally {
       this.#checks?.cancel();
