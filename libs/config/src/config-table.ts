@@ -338,7 +338,7 @@ export const configTable = {
   etcdPort: optionalRow(
     'etcd_port',
     port,
-    "Port of etcd's API v3, over gRPC and JSON. It is unfinished: keys, leases and watches are not served yet. 0 takes a free one. Unset: it is not served.",
+    "Port of etcd's API v3, over gRPC and JSON. 0 takes a free one. Unset: it is not served.",
   ),
   etcdNamespace: optionalRow(
     'etcd_namespace',

@@ -9,7 +9,7 @@ import { RpcServer } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { rarely } from '@kvstore/lifecycle/logs';
 import type { Service } from '@kvstore/service';
-import { EtcdKeyspace, serveEtcd } from '@kvstore/service/etcd';
+import { EtcdKeyspace, FirstRevision, serveEtcd } from '@kvstore/service/etcd';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { serveGrpc } from './grpc/grpc-edge.ts';
@@ -43,8 +43,9 @@ export class EtcdServer {
     this.#options = options;
     this.#port = etcd.port;
     this.#streams = new OpenStreams(authenticator, keyspace);
-    const routes = new EtcdRoutes(service, keyspace, this.#streams, metrics);
-    serveEtcd(routes);
+    const first = new FirstRevision(service.identity.failover?.client ?? options.client, keyspace);
+    const routes = new EtcdRoutes(service, keyspace, first, this.#streams, metrics);
+    serveEtcd(routes, etcd.clientUrls);
     this.#grpc = new RpcServer({
       limits: grpcLimits,
       messageBytesMax: MESSAGE_BYTES_MAX,

@@ -17,6 +17,7 @@ import {
   type EtcdRegistry,
   type EtcdStream,
   etcdSubjectOf,
+  type FirstRevision,
   type MethodName,
   methods,
   raise,
@@ -47,16 +48,19 @@ export class EtcdRoutes implements EtcdRegistry {
   readonly watches: Service['watches'];
   readonly all = new Map<MethodName, Route>();
   readonly #calls: Calls;
+  readonly #first: FirstRevision;
   readonly #streams: OpenStreams;
 
   constructor(
     { calls, watches }: Service,
     keyspace: EtcdKeyspace,
+    first: FirstRevision,
     streams: OpenStreams,
     metrics: MetricRegistry,
   ) {
     this.#calls = calls;
     this.keyspace = keyspace;
+    this.#first = first;
     this.#streams = streams;
     this.metrics = metrics;
     this.watches = watches;
@@ -178,9 +182,10 @@ export class EtcdRoutes implements EtcdRegistry {
     return this.#calls.foreignEndpoint('etcd', { name, handler, subjectOf }, codec);
   }
 
-  #requestOf(exchange: Exchange, layout: Layout | undefined): object {
+  #requestOf(exchange: Exchange, layout: Layout | undefined): object | Promise<object> {
     if (!this.keyspace.hasLeader && exchange.requiresLeader) raise(EtcdErrors.noLeader);
-    return layout === undefined ? NOTHING : exchange.request(layout);
+    const request = layout === undefined ? NOTHING : exchange.request(layout);
+    return this.#first.isReached ? request : this.#first.reach().then(() => request);
   }
 }
 

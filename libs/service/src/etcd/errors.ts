@@ -64,6 +64,7 @@ export const EtcdErrors = {
 } as const;
 
 const EQUIVALENTS: Partial<Record<ErrorCode, Failure>> = {
+  KEY_NOT_FOUND: EtcdErrors.keyNotFound,
   LEASE_NOT_FOUND: EtcdErrors.leaseNotFound,
   REVISION_COMPACTED: EtcdErrors.compacted,
   QUOTA_EXCEEDED: EtcdErrors.noSpace,
@@ -76,16 +77,29 @@ const EQUIVALENTS: Partial<Record<ErrorCode, Failure>> = {
   UNAUTHENTICATED: EtcdErrors.invalidToken,
 };
 
+/** By the `reason` of a rejection. */
+const REASONS = new Map<unknown, Failure>([
+  ['lease-exists', EtcdErrors.leaseExists],
+  ['future-revision', EtcdErrors.futureRevision],
+  ['duplicate-key', EtcdErrors.duplicateKey],
+]);
+
 /** The error for a client of etcd. A failure that etcd does not have keeps its own message. */
 export function etcdStatusOf(why: Failure): EtcdStatus {
-  const { code, detail } = statuses.has(why.detail) ? why : (EQUIVALENTS[why.code] ?? why);
+  const reason = why.extra?.['reason'];
+  const equivalent = REASONS.get(reason) ?? EQUIVALENTS[why.code] ?? why;
+  const { code, detail } = statuses.has(why.detail) ? why : equivalent;
   const known = statuses.get(detail);
   if (known !== undefined) return { code: known, message: detail };
-  const isOverLimit = code === 'KEY_TOO_LONG' || code === 'VALUE_TOO_LARGE';
+  const isOverLimit = code === 'KEY_TOO_LONG' || code === 'VALUE_TOO_LARGE' || reason === 'too-many-keys';
   const message = isOverLimit ? `${EtcdErrors.tooLarge.detail}: ${detail}` : detail;
   return { code: errorRow(code).grpc, message };
 }
 
 export function raise(why: Failure): never {
   throw new FailureException(why);
+}
+
+export function orRaise<Result extends { readonly kind: string }>(result: Result | Failure): Result {
+  return result.kind === 'failure' ? raise(result as Failure) : (result as Result);
 }

@@ -3,6 +3,7 @@
  * that nothing of it is loaded without `etcd_port`.
  */
 export { EtcdErrors, type EtcdStatus, etcdStatusOf, raise } from './errors.ts';
+export { FirstRevision } from './first-revision.ts';
 export { EtcdKeyspace, type Leadership } from './keyspace.ts';
 export { KeyValue, ResponseHeader } from './messages.ts';
 export {

@@ -39,6 +39,11 @@ export class EtcdKeyspace {
     return { consistency: { kind: 'session', minRevision: this.told }, minRevision: undefined };
   }
 
+  /** The fields that every command has. */
+  writeBy({ principal }: { readonly principal: string }) {
+    return { namespace: this.namespace, principal, idempotencyKey: undefined };
+  }
+
   /** `revision` is one that the store has reached. */
   header(revision: number): ResponseHeader {
     if (revision > this.#told) this.#told = revision;

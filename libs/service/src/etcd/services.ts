@@ -1,7 +1,16 @@
 /** Registers the handlers of etcd's API. Any other method answers UNIMPLEMENTED. */
+import { serveCluster } from './cluster.ts';
+import { KvService } from './kv/kv-service.ts';
+import { serveLeases } from './leases.ts';
 import type { EtcdRegistry } from './registry.ts';
 
-export function serveEtcd(registry: EtcdRegistry): void {
-  const { keyspace } = registry;
-  registry.unary('Alarm', async () => ({ header: keyspace.header(keyspace.told) }));
+export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] | undefined): void {
+  const kv = new KvService(registry.keyspace);
+  registry.unary('Range', kv.range.bind(kv));
+  registry.unary('Put', kv.put.bind(kv));
+  registry.unary('DeleteRange', kv.deleteRange.bind(kv));
+  registry.unary('Txn', kv.txn.bind(kv));
+  registry.unary('Compact', kv.compact.bind(kv));
+  serveLeases(registry);
+  serveCluster(registry, clientUrls);
 }

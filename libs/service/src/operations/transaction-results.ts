@@ -68,7 +68,7 @@ export async function readLargeValues(
 }
 
 /** Why not the original failure: it would say that nothing was written. */
-function appliedUnread(revision: number, { detail: why }: Failure): Failure {
+export function appliedUnread(revision: number, { detail: why }: Failure): Failure {
   const detail = `The transaction is applied at revision ${revision}, but not everything that it read can be told. ${why}`;
   return failure('COMMIT_UNKNOWN', detail, { extra: { revision } });
 }

@@ -1,0 +1,51 @@
+/**
+ * Kubernetes refuses revision 0, and Patroni watches from the present revision, whose change a new or
+ * restored store does not have. So before the first call, such a store gets a put and a delete in
+ * another namespace.
+ */
+import type { KvClient } from '@kvstore/cluster-client';
+import { failure, Limits } from '@kvstore/contract';
+import { KvApi } from '../kv/kv-api.ts';
+import { orRaise, raise } from './errors.ts';
+import type { EtcdKeyspace } from './keyspace.ts';
+import { plainPut } from './kv/kv-service.ts';
+
+const NAME = 'etcd-port';
+const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
+
+export class FirstRevision {
+  isReached = false;
+  readonly #client: KvClient;
+  readonly #keyspace: EtcdKeyspace;
+  #reaching: Promise<void> | undefined;
+
+  /** `client` has no access checks. */
+  constructor(client: KvClient, keyspace: EtcdKeyspace) {
+    this.#client = client;
+    this.#keyspace = keyspace;
+  }
+
+  /** Throws `FailureException`. Then the next call tries again. */
+  reach(): Promise<void> {
+    return (this.#reaching ??= this.#reach().finally(() => (this.#reaching = undefined)));
+  }
+
+  async #reach(): Promise<void> {
+    const { timeoutMsDefault: timeoutMs } = Limits;
+    const { result } = orRaise(await this.#client.query({ kind: 'retention' }, EVENTUAL, timeoutMs));
+    let { revision } = result;
+    if (revision === result.oldest) {
+      const kv = new KvApi(this.#client);
+      const put = plainPut(NAME, NAME, Buffer.from(crypto.randomUUID()), Buffer.alloc(0));
+      // Why a time to live: the delete may fail.
+      const written = await kv.write({ ...put, ttlMs: Limits.timeoutMsMax }, timeoutMs);
+      const done = written.kind === 'failure' ? written : await kv.write({ ...put, kind: 'delete' }, timeoutMs);
+      if (done.kind !== 'failure') ({ revision } = done);
+      // A standby serves reads as it is.
+      else if (done.code === 'NOT_PRIMARY') return;
+      else raise(failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`));
+    }
+    this.#keyspace.header(revision);
+    this.isReached = true;
+  }
+}

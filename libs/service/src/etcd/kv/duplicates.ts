@@ -1,0 +1,60 @@
+/**
+ * etcd refuses a Txn in which a put and another write of its key could both run, even in a branch that is
+ * not taken. Deletes may overlap. A set of keys is a bit mask here, over the sorted keys of all puts.
+ */
+import type { Branch, Leaf, NestedOperation } from '@kvstore/state-machine';
+import { compareBytes } from '@kvstore/std';
+import { EtcdErrors, raise } from '../errors.ts';
+
+interface Written {
+  readonly put: bigint;
+  readonly deleted: bigint;
+}
+
+/** `writes` are all of `root`. Throws `FailureException`. */
+export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
+  const keys: Uint8Array[] = [];
+  for (const { kind, key } of writes) if (kind === 'put') keys.push(key);
+  keys.sort(compareBytes);
+  const mayCollide =
+    keys.length < writes.length || keys.some((key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0);
+  if (mayCollide) writtenBy({ kind: 'branch', ...root }, keys);
+}
+
+function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): Written {
+  if (operation.kind === 'range') return { put: 0n, deleted: 0n };
+  if (operation.kind === 'branch')
+    return union(writtenByAll(operation.success, keys), writtenByAll(operation.failure, keys));
+  const end = operation.kind === 'put' ? undefined : operation.end;
+  const before = leading(keys, (key) => compareBytes(key, operation.key) < 0);
+  const upToEnd = leading(keys, (key) =>
+    end === undefined ? compareBytes(key, operation.key) <= 0 : end.length === 0 || compareBytes(key, end) < 0,
+  );
+  const mask = upToEnd & ~before;
+  return operation.kind === 'put' ? { put: mask, deleted: 0n } : { put: 0n, deleted: mask };
+}
+
+function writtenByAll(operations: readonly NestedOperation[], keys: readonly Uint8Array[]): Written {
+  let all = { put: 0n, deleted: 0n };
+  for (const operation of operations) {
+    const next = writtenBy(operation, keys);
+    if (next.put & (all.put | all.deleted) || next.deleted & all.put) raise(EtcdErrors.duplicateKey);
+    all = union(all, next);
+  }
+  return all;
+}
+
+function union(a: Written, b: Written): Written {
+  return { put: a.put | b.put, deleted: a.deleted | b.deleted };
+}
+
+/** The first keys, for which `holds` is true. */
+function leading(keys: readonly Uint8Array[], holds: (key: Uint8Array) => boolean): bigint {
+  let [low, high] = [0, keys.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (holds(keys[middle] as Uint8Array)) low = middle + 1;
+    else high = middle;
+  }
+  return (1n << BigInt(low)) - 1n;
+}

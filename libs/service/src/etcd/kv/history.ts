@@ -1,0 +1,22 @@
+/** The revisions at which the namespace can be read. */
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import type { OperationContext } from '../../operations/operation.ts';
+import { EtcdErrors, orRaise, raise } from '../errors.ts';
+import type { EtcdKeyspace } from '../keyspace.ts';
+import type { History } from '../watch/watch-source.ts';
+
+/** Throws `FailureException`. */
+export async function historyOf(
+  { namespace }: EtcdKeyspace,
+  { client, timeoutMs }: OperationContext,
+  options = LINEARIZABLE,
+): Promise<History> {
+  const answer = orRaise(await client.query({ kind: 'compaction', namespace }, options, timeoutMs));
+  return { kind: 'history', present: answer.revision, oldest: answer.result.oldest };
+}
+
+/** A revision below 1 stands for the present. Throws `FailureException`. */
+export function checkReadable(revision: number, { present, oldest }: History): void {
+  if (revision > present) raise(EtcdErrors.futureRevision);
+  if (revision > 0 && revision < Math.min(oldest, present)) raise(EtcdErrors.compacted);
+}

@@ -1,0 +1,28 @@
+/** A stored record as etcd's `KeyValue`. */
+import type { KvEntry } from '@kvstore/cluster-client';
+import { wideLeaseId } from '@kvstore/state-machine';
+import type { OperationContext } from '../../operations/operation.ts';
+import { orRaise } from '../errors.ts';
+import type { KeyValue } from '../messages.ts';
+
+type Stored = Pick<KvEntry, 'createRevision' | 'modRevision' | 'version' | 'value'> &
+  Parameters<typeof wideLeaseId>[0];
+
+/** A value that consists of chunks is empty here: see `wholeValue`. */
+export function keyValueOf(key: Uint8Array, record: Stored): KeyValue {
+  return {
+    key,
+    create_revision: record.createRevision,
+    mod_revision: record.modRevision,
+    version: record.version,
+    value: record.value,
+    lease: wideLeaseId(record),
+  };
+}
+
+/** The caller bounds how many it holds. Throws `FailureException`. */
+export async function wholeValue(entry: KvEntry, { kv, timeoutMs }: OperationContext): Promise<Uint8Array> {
+  const { value, release } = orRaise(await kv.values.whole(entry, timeoutMs));
+  release();
+  return value;
+}

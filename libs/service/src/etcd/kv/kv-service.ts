@@ -1,0 +1,142 @@
+/** etcd's service KV. Its methods throw `FailureException`. */
+import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
+import { FailureException, Limits } from '@kvstore/contract';
+import type { Branch } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import { checkKey } from '../../kv/kv-input.ts';
+import type { OperationContext } from '../../operations/operation.ts';
+import { appliedUnread } from '../../operations/transaction-results.ts';
+import { EtcdErrors, orRaise, raise } from '../errors.ts';
+import type { EtcdKeyspace } from '../keyspace.ts';
+import type * as m from '../messages.ts';
+import { checkReadable, historyOf } from './history.ts';
+import { checkRange, rangeResponse, scanOf } from './range.ts';
+import { decide, isSerializable } from './read-only-txn.ts';
+import { Reads } from './reads.ts';
+import { spanOf } from './span.ts';
+import { TxnAnswer } from './txn-answer.ts';
+import { commandOf, safe } from './txn-command.ts';
+
+const NONE = [] as const;
+
+export class KvService {
+  readonly #keyspace: EtcdKeyspace;
+  readonly #held = { bytes: 0 };
+
+  constructor(keyspace: EtcdKeyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  async range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
+    checkRange(request);
+    const keyspace = this.#keyspace;
+    const options = request.serializable ? keyspace.serializable : LINEARIZABLE;
+    const revision = request.revision as Revision;
+    const at = revision > 0 ? { revision, logTime: undefined } : undefined;
+    const reads = this.#reads(context, options);
+    try {
+      if (at !== undefined) {
+        const history = await historyOf(keyspace, context, options);
+        checkReadable(revision, history);
+        reads.follow(history.present);
+      }
+      const scanned = await reads.scan(spanOf(request), at, scanOf(request));
+      return await rangeResponse(request, scanned, keyspace.header(reads.revision), reads);
+    } finally {
+      reads.close();
+    }
+  }
+
+  async put(request: m.PutRequest, context: OperationContext): Promise<m.PutResponse> {
+    if (!isPlain(request)) {
+      const { header, responses } = await this.txn(only({ request_put: request }), context);
+      return { ...responses?.[0]?.response_put, header };
+    }
+    const put = plainPut(this.#keyspace.namespace, context.principal, request.key, request.value);
+    const { revision } = orRaise(await context.kv.write(put, context.timeoutMs));
+    return { header: this.#keyspace.header(revision) };
+  }
+
+  async deleteRange(request: m.DeleteRangeRequest, context: OperationContext): Promise<m.DeleteRangeResponse> {
+    const { header, responses } = await this.txn(only({ request_delete_range: request }), context);
+    return { ...responses?.[0]?.response_delete_range, header };
+  }
+
+  async txn(request: m.TxnRequest, context: OperationContext): Promise<m.TxnResponse> {
+    const { root, isWrite } = commandOf(request);
+    if (!isWrite) return this.#readOnly(request, root, context);
+    const command = {
+      kind: 'nested-transaction',
+      namespace: this.#keyspace.namespace,
+      principal: context.principal,
+      idempotencyKey: undefined,
+      compares: root.compares,
+      success: root.success,
+      failure: root.failure,
+    } as const;
+    const outcome = orRaise(await context.kv.transact(command, context.timeoutMs));
+    const { before, revision } = outcome;
+    const reads = this.#reads(context, LINEARIZABLE);
+    try {
+      reads.follow(revision);
+      return await new TxnAnswer(outcome, reads).to(request, this.#keyspace.header(revision));
+    } catch (error) {
+      if (!(error instanceof FailureException) || revision === before.revision) throw error;
+      return raise(appliedUnread(revision, error.failure));
+    } finally {
+      reads.close();
+    }
+  }
+
+  /** It drops nothing: see `compaction-marks.ts` of the state machine. */
+  async compact(request: m.CompactionRequest, context: OperationContext): Promise<m.HeaderOnly> {
+    if (request.revision < 0) raise(EtcdErrors.compacted);
+    const revision = safe(request.revision) as Revision;
+    const mark = { kind: 'mark-compacted', ...this.#keyspace.writeBy(context), revision } as const;
+    const marked = orRaise(await context.kv.write(mark, context.timeoutMs));
+    return { header: this.#keyspace.header(marked.revision) };
+  }
+
+  async #readOnly(request: m.TxnRequest, root: Branch, context: OperationContext): Promise<m.TxnResponse> {
+    const keyspace = this.#keyspace;
+    const options = isSerializable(request) ? keyspace.serializable : LINEARIZABLE;
+    const reads = this.#reads(context, options);
+    try {
+      const history = await historyOf(keyspace, context, options);
+      reads.follow(history.present);
+      const decision = await decide(root, history, reads);
+      return await new TxnAnswer(decision, reads).to(request, keyspace.header(history.present));
+    } finally {
+      reads.close();
+    }
+  }
+
+  #reads(context: OperationContext, options: QueryOptions): Reads {
+    return new Reads(this.#keyspace.namespace, context, options, this.#held);
+  }
+}
+
+export function plainPut(namespace: string, principal: string, key: Uint8Array, value: Uint8Array) {
+  return {
+    kind: 'put',
+    namespace,
+    principal,
+    idempotencyKey: undefined,
+    key,
+    conditions: NONE,
+    value,
+    contentType: 'application/octet-stream',
+    tags: NONE,
+    ttlMs: undefined,
+  } as const;
+}
+
+/** Our own put can carry it out, which is cheaper than a transaction. */
+function isPlain(put: m.PutRequest): boolean {
+  const hasOptions = put.lease !== 0n || put.prev_kv || put.ignore_value || put.ignore_lease;
+  return !hasOptions && put.value.length <= Limits.inlineBytesMax && checkKey(put.key) === undefined;
+}
+
+function only(operation: m.RequestOp): m.TxnRequest {
+  return { compare: NONE, success: [operation], failure: NONE };
+}

@@ -1,0 +1,42 @@
+/** A Txn without writes bypasses the log: the gateway decides its compares at one revision. */
+import { type Branch, type SpanCompare, spanCompareHolds } from '@kvstore/state-machine';
+import type { TxnRequest } from '../messages.ts';
+import type { History } from '../watch/watch-source.ts';
+import { checkReadable } from './history.ts';
+import type { Reads } from './reads.ts';
+import { NO_BYTES } from './span.ts';
+import type { Decision } from './txn-answer.ts';
+
+/** It has only serializable ranges, and at least one. */
+export function isSerializable({ success, failure }: TxnRequest): boolean {
+  const all = [...success, ...failure];
+  return all.length > 0 && all.every((each) => each.request_range?.serializable);
+}
+
+/** Throws `FailureException`. */
+export async function decide(root: Branch, history: History, reads: Reads): Promise<Decision> {
+  const before = { revision: history.present, logTime: undefined };
+  const branches: boolean[] = [];
+  const enter = async ({ compares, success, failure }: Branch): Promise<void> => {
+    let succeeded = true;
+    for (const compare of compares) succeeded &&= await holds(compare, before, reads);
+    branches.push(succeeded);
+    for (const operation of succeeded ? success : failure) {
+      if (operation.kind === 'branch') await enter(operation);
+      else if (operation.kind === 'range') checkReadable(operation.revision, history);
+    }
+  };
+  await enter(root);
+  return { before, revision: history.present, branches, deleted: [] };
+}
+
+async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads): Promise<boolean> {
+  const give = compare.target === 'value' ? 'entries' : 'attributes';
+  const { rows } = await reads.scan(compare, at, { give, reverse: false, limit: Infinity });
+  if (rows.length === 0) return spanCompareHolds(compare, undefined, () => NO_BYTES);
+  return (give === 'entries' ? await reads.whole(rows) : rows).every((row) => {
+    const { mod_revision: modRevision, create_revision: createRevision, version, lease } = row;
+    const subject = { modRevision, createRevision, version, leaseAlias: lease };
+    return spanCompareHolds(compare, subject, () => row.value);
+  });
+}

@@ -1,0 +1,30 @@
+/** etcd's `key` and `range_end`. */
+import { NestedLimits, type Span } from '@kvstore/state-machine';
+import { compareBytes } from '@kvstore/std';
+
+export const NO_BYTES: Uint8Array = new Uint8Array(0);
+
+export function spanOf({ key, range_end: end }: Record<'key' | 'range_end', Uint8Array>): Span {
+  if (end.length === 0) return { key: cut(key), end: undefined };
+  return { key: cut(key), end: end.length === 1 && end[0] === 0 ? NO_BYTES : cut(end) };
+}
+
+export function contains({ key: from, end }: Span, key: Uint8Array): boolean {
+  const order = compareBytes(key, from);
+  if (end === undefined) return order === 0;
+  return order >= 0 && (end.length === 0 || compareBytes(key, end) < 0);
+}
+
+/** It may also be true for a range that is empty. */
+export function overlap(a: Span, b: Span): boolean {
+  return contains(a, b.key) || contains(b, a.key);
+}
+
+export function byKey(a: Pick<Span, 'key'>, b: Pick<Span, 'key'>): number {
+  return compareBytes(a.key, b.key);
+}
+
+function cut(bound: Uint8Array): Uint8Array {
+  const { boundBytesMax } = NestedLimits;
+  return bound.length > boundBytesMax ? bound.subarray(0, boundBytesMax) : bound;
+}

@@ -1,0 +1,137 @@
+/**
+ * The responses of a Txn that is decided. Its outcome has no keys, so they are read from history.
+ *
+ * A Txn changes a key at most once. So an operation sees a key as it is after the Txn if an earlier
+ * operation has written it, and otherwise as it was before.
+ */
+import type { NestedOutcome, ReadPoint, Span } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, ResponseHeader, ResponseOp, TxnRequest, TxnResponse } from '../messages.ts';
+import { rangeResponse, scanOf } from './range.ts';
+import type { Reads, Scan, Scanned } from './reads.ts';
+import { byKey, contains, overlap, spanOf } from './span.ts';
+
+export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 'deleted'> {
+  readonly before: ReadPoint;
+}
+
+type Draft<Message> = { -readonly [Field in keyof Message]: Message[Field] };
+
+const READS_AT_ONCE = 32;
+const EVERYTHING: Scan = { give: 'entries', reverse: false, limit: Infinity };
+
+export class TxnAnswer {
+  readonly #decision: Decision;
+  readonly #reads: Reads;
+  /** Of the operations that have changed something, in order. */
+  readonly #written: Span[] = [];
+  /** Each completes one response. */
+  readonly #pending: (() => Promise<void>)[] = [];
+  #branches = 0;
+  #deletes = 0;
+
+  constructor(decision: Decision, reads: Reads) {
+    this.#decision = decision;
+    this.#reads = reads;
+  }
+
+  /** Throws `FailureException`. */
+  async to(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
+    const response = this.#txn(request, header);
+    while (this.#pending.length > 0)
+      await Promise.all(this.#pending.splice(0, READS_AT_ONCE).map((read) => read()));
+    return response;
+  }
+
+  #txn({ success, failure }: TxnRequest, header: ResponseHeader): TxnResponse {
+    const succeeded = this.#decision.branches[this.#branches++];
+    const responses = (succeeded ? success : failure).map((each) => this.#operation(each));
+    return { header, succeeded, responses };
+  }
+
+  #operation(operation: RequestOp): ResponseOp {
+    if (operation.request_put) return this.#put(operation.request_put);
+    if (operation.request_range) return this.#range(operation.request_range);
+    if (operation.request_delete_range) return this.#delete(operation.request_delete_range);
+    return { response_txn: this.#txn(operation.request_txn as TxnRequest, {}) };
+  }
+
+  #put({ key, prev_kv: withPrevious }: PutRequest): ResponseOp {
+    const span = { key, end: undefined };
+    this.#written.push(span);
+    const response: Draft<ResponseOp['response_put']> = { header: this.#header };
+    if (withPrevious) {
+      this.#pending.push(async () => {
+        const { rows } = await this.#reads.scan(span, this.#decision.before, EVERYTHING);
+        [response.prev_kv] = await this.#reads.whole(rows);
+      });
+    }
+    return { response_put: response };
+  }
+
+  #delete(request: DeleteRangeRequest): ResponseOp {
+    const span = spanOf(request);
+    const writes = this.#written.length;
+    const deleted = this.#decision.deleted[this.#deletes++];
+    if (deleted !== 0) this.#written.push(span);
+    const response: Draft<ResponseOp['response_delete_range']> = { header: this.#header, deleted };
+    if (request.prev_kv && deleted !== 0) {
+      this.#pending.push(async () => {
+        const { rows } = await this.#scanAfter(writes, span, EVERYTHING);
+        response.prev_kvs = await this.#reads.whole(rows);
+      });
+    }
+    return { response_delete_range: response };
+  }
+
+  #range(request: RangeRequest): ResponseOp {
+    const header = this.#header;
+    const writes = this.#written.length;
+    const response: Draft<ResponseOp> = { response_range: undefined };
+    this.#pending.push(async () => {
+      const span = spanOf(request);
+      const revision = request.revision as Revision;
+      const scanned = await (revision > 0
+        ? this.#reads.scan(span, { revision, logTime: undefined }, scanOf(request))
+        : this.#scanAfter(writes, span, scanOf(request)));
+      response.response_range = await rangeResponse(request, scanned, header, this.#reads);
+    });
+    return response;
+  }
+
+  get #header(): ResponseHeader {
+    const { before, revision } = this.#decision;
+    return { revision: this.#written.length === 0 ? before.revision : revision };
+  }
+
+  /** The span as it was after so many of the writes. */
+  #scanAfter(writes: number, span: Span, scan: Scan): Promise<Scanned> {
+    const { before, revision } = this.#decision;
+    const earlier = this.#written.filter((each, place) => place < writes && overlap(each, span));
+    if (earlier.length === 0) return this.#reads.scan(span, before, scan);
+    const after = { revision, logTime: before.logTime };
+    const changesLater = this.#written.some((each, place) => place >= writes && overlap(each, span));
+    return changesLater ? this.#scanBetween(earlier, after, span, scan) : this.#reads.scan(span, after, scan);
+  }
+
+  async #scanBetween(earlier: readonly Span[], after: ReadPoint, span: Span, scan: Scan): Promise<Scanned> {
+    const all: Scan = scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
+    const { rows: old } = await this.#reads.scan(span, this.#decision.before, all);
+    const { rows: recent } = await this.#reads.scan(span, after, all);
+    const rows = [...select(old, earlier, false), ...select(recent, earlier, true)].sort(byKey);
+    if (scan.reverse) rows.reverse();
+    return { rows: rows.slice(0, scan.limit), count: rows.length };
+  }
+}
+
+/** Of ascending rows, those inside or those outside of the spans, in one pass. */
+function select(rows: Scanned['rows'], spans: readonly Span[], inside: boolean): Scanned['rows'] {
+  const ahead = spans.toSorted((a, b) => byKey(b, a));
+  return rows.filter((row) => {
+    for (let span = ahead.at(-1); span && byKey(span, row) <= 0; span = ahead.at(-1)) {
+      if (contains(span, row.key)) return inside;
+      ahead.pop();
+    }
+    return !inside;
+  });
+}

@@ -1,0 +1,89 @@
+/**
+ * Checks etcd's Txn, whichever branches it will take, and turns it into a nested transaction of the
+ * state machine. Refusals are thrown as `FailureException`.
+ */
+import { checkKeyLength, failure } from '@kvstore/contract';
+import { type Branch, NestedLimits, type NestedOperation, type NestedPut, partsOf, type SpanCompare } from '@kvstore/state-machine';
+import { EtcdErrors, raise } from '../errors.ts';
+import { type Compare, CompareTarget, type PutRequest, type RequestOp, type TxnRequest } from '../messages.ts';
+import { checkDuplicates } from './duplicates.ts';
+import { checkRange, scanOf } from './range.ts';
+import { spanOf } from './span.ts';
+
+/** etcd's default. */
+const WRITTEN_BYTES_MAX = 1.5 * 1024 * 1024;
+/** By `CompareResult`. */
+const RELATIONS = ['equal', 'greater', 'less', 'not-equal'] as const;
+const UNKNOWN_COMPARE = failure('INVALID_ARGUMENT', 'A compare has an unknown result or target.');
+const TOO_MANY = failure(
+  'INVALID_ARGUMENT',
+  `${EtcdErrors.tooManyOperations.detail}: the limit is ${NestedLimits.operationsMax}, and as many compares`,
+);
+
+export function commandOf(request: TxnRequest): { readonly root: Branch; readonly isWrite: boolean } {
+  const root = branchOf(request);
+  const { compares, leaves, branches } = partsOf(root);
+  if (Math.max(leaves.length + branches, compares.length) > NestedLimits.operationsMax) raise(TOO_MANY);
+  let bytes = 0;
+  for (const leaf of leaves) if (leaf.kind === 'put') bytes += leaf.key.length + leaf.value.length;
+  if (bytes > WRITTEN_BYTES_MAX) raise(EtcdErrors.tooLarge);
+  const writes = leaves.filter(({ kind }) => kind !== 'range');
+  if (writes.length > 1) checkDuplicates(root, writes);
+  return { root, isWrite: writes.length > 0 };
+}
+
+/** A number beyond 2^53 compares with every revision and version as this one does. */
+export function safe(integer: number): number {
+  return Math.max(Number.MIN_SAFE_INTEGER, Math.min(integer, Number.MAX_SAFE_INTEGER));
+}
+
+function branchOf({ compare, success, failure: otherwise }: TxnRequest): Branch {
+  return { compares: compare.map(compareOf), success: success.map(operationOf), failure: otherwise.map(operationOf) };
+}
+
+function compareOf(compare: Compare): SpanCompare {
+  if (compare.key.length === 0) raise(EtcdErrors.emptyKey);
+  const { key, end } = spanOf(compare);
+  const relation = RELATIONS[compare.result] ?? raise(UNKNOWN_COMPARE);
+  switch (compare.target) {
+    case CompareTarget.VERSION:
+      return { key, end, relation, target: 'version', operand: safe(compare.version) };
+    case CompareTarget.CREATE:
+      return { key, end, relation, target: 'create-revision', operand: safe(compare.create_revision) };
+    case CompareTarget.MOD:
+      return { key, end, relation, target: 'mod-revision', operand: safe(compare.mod_revision) };
+    case CompareTarget.VALUE:
+      return { key, end, relation, target: 'value', operand: compare.value };
+    case CompareTarget.LEASE:
+      return { key, end, relation, target: 'lease', operand: compare.lease };
+    default:
+      return raise(UNKNOWN_COMPARE);
+  }
+}
+
+function operationOf(operation: RequestOp): NestedOperation {
+  const { request_put: put, request_range: range, request_delete_range: removal, request_txn: txn } = operation;
+  if (put !== undefined) return putOf(put);
+  if (txn !== undefined) return { kind: 'branch', ...branchOf(txn) };
+  if (range !== undefined) {
+    checkRange(range);
+    const { key, end } = spanOf(range);
+    const withValues = end === undefined || scanOf(range).give === 'entries';
+    return { kind: 'range', key, end, revision: Math.max(0, safe(range.revision)), withValues };
+  }
+  // etcd's answer to an empty operation.
+  if (removal === undefined) raise(EtcdErrors.keyNotFound);
+  if (removal.key.length === 0) raise(EtcdErrors.emptyKey);
+  return { kind: 'delete', ...spanOf(removal), withPrevious: removal.prev_kv };
+}
+
+function putOf(put: PutRequest): NestedPut {
+  const { key, value, lease, ignore_value: keepsValue, ignore_lease: keepsLease } = put;
+  if (key.length === 0) raise(EtcdErrors.emptyKey);
+  if (keepsValue && value.length > 0) raise(EtcdErrors.valueProvided);
+  if (keepsLease && lease !== 0n) raise(EtcdErrors.leaseProvided);
+  const tooLong = checkKeyLength(key.length);
+  if (tooLong !== undefined) raise(tooLong);
+  return { kind: 'put', key, value, lease, keepsValue, keepsLease, withPrevious: put.prev_kv };
+}
+

@@ -1,0 +1,106 @@
+/** etcd's service Lease, on the wide leases of the state machine. */
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import type { LeaseResult, LeasesResult } from '@kvstore/state-machine';
+import { isFailure } from '../call.ts';
+import type { OperationContext } from '../operations/operation.ts';
+import { QueryRun } from '../operations/query-run.ts';
+import { EtcdErrors, orRaise } from './errors.ts';
+import type { EtcdKeyspace } from './keyspace.ts';
+import { NO_BYTES } from './kv/span.ts';
+import type { LeaseId, LeaseResponse, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from './messages.ts';
+import type { EtcdRegistry, EtcdStream } from './registry.ts';
+
+/** As in etcd, which grants the minimum for any shorter time. */
+const TTL_SECONDS_MIN = 2;
+const TTL_SECONDS_MAX = 9_000_000_000;
+/** Of one stream. A client sends those of all its leases there, and each is a write. */
+const KEEP_ALIVES_AT_ONCE = 256;
+
+export function serveLeases(registry: EtcdRegistry): void {
+  const { keyspace } = registry;
+  registry.unary('LeaseGrant', async (request, context) => {
+    if (request.TTL > TTL_SECONDS_MAX) return EtcdErrors.leaseTtlTooLarge;
+    const TTL = Math.max(request.TTL, TTL_SECONDS_MIN);
+    const lease = { ttlMs: TTL * 1_000, wide: { id: request.ID } };
+    const grant = { kind: 'lease-grant', ...keyspace.writeBy(context), ...lease } as const;
+    const { wide } = orRaise(await context.kv.write(grant, context.timeoutMs));
+    return { header: keyspace.header(wide?.revision ?? 0), ID: wide?.id, TTL };
+  });
+  registry.unary('LeaseRevoke', async ({ ID }, context) => {
+    const revoke = { kind: 'lease-revoke', ...keyspace.writeBy(context), lease: ID } as const;
+    const { revision } = orRaise(await context.kv.write(revoke, context.timeoutMs));
+    return { header: keyspace.header(revision) };
+  });
+  registry.unary('LeaseTimeToLive', (request, context) => timeToLive(keyspace, request, context));
+  registry.unary('LeaseLeases', async (_, { client, timeoutMs }) => {
+    const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
+    const leases: LeaseId[] = [];
+    for (let from: number | undefined = 0; from !== undefined; ) {
+      const page: LeasesResult = await run.ask({ kind: 'leases', namespace: keyspace.namespace, from });
+      for (const ID of page.ids) leases.push({ ID });
+      from = page.next;
+    }
+    return { header: keyspace.header(run.revision ?? 0), leases };
+  });
+  serveKeepAlive(registry);
+}
+
+async function timeToLive(
+  keyspace: EtcdKeyspace,
+  { ID, keys: withKeys }: LeaseTimeToLiveRequest,
+  { client, timeoutMs }: OperationContext,
+): Promise<LeaseTimeToLiveResponse> {
+  const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
+  const query = { kind: 'lease', namespace: keyspace.namespace, lease: ID, withoutKeys: !withKeys } as const;
+  const keys: Uint8Array[] = [];
+  for (let from = NO_BYTES; ; ) {
+    const { lease }: LeaseResult = await run.ask({ ...query, from });
+    const header = keyspace.header(run.revision ?? 0);
+    if (lease === undefined) return { header, ID, TTL: -1 };
+    keys.push(...lease.keys);
+    if (lease.next === undefined) {
+      const leftMs = Math.max(0, Math.min(lease.endsAt - Date.now(), lease.ttlMs));
+      return { header, ID, TTL: seconds(leftMs), grantedTTL: seconds(lease.ttlMs), keys };
+    }
+    from = lease.next;
+  }
+}
+
+/** Responses have the order of the requests. */
+function serveKeepAlive(registry: EtcdRegistry): void {
+  const { keyspace } = registry;
+  const renew = registry.step<LeaseId, LeaseResponse>('LeaseRenew', async ({ ID }, context) => {
+    const command = { kind: 'lease-keep-alive', ...keyspace.writeBy(context), lease: ID } as const;
+    const done = await context.kv.write(command, context.timeoutMs);
+    if (done.kind !== 'failure')
+      return { header: keyspace.header(done.wide?.revision ?? 0), ID, TTL: seconds(done.ttlMs) };
+    if (done.code !== 'LEASE_NOT_FOUND') return done;
+    return { header: keyspace.header(Number(done.extra?.['revision'])), ID, TTL: 0 };
+  });
+  registry.bidiStream('LeaseKeepAlive', (stream) => {
+    let answered = Promise.resolve();
+    let unanswered = 0;
+    return {
+      message(request) {
+        const renewing = renew(request, stream);
+        answered = answered.then(async () => {
+          const response = await renewing;
+          if (isFailure(response)) stream.end(response);
+          else if (!stream.send(response)) await drained(stream);
+          unanswered -= 1;
+        });
+        return ++unanswered < KEEP_ALIVES_AT_ONCE ? undefined : answered;
+      },
+      halfClosed: () => answered.then(() => stream.end()),
+    };
+  });
+}
+
+/** It stays pending if the stream ends first: then nothing is left to do. */
+function drained(stream: EtcdStream<never>): Promise<void> {
+  return new Promise((resolve) => (stream.onDrain = resolve));
+}
+
+function seconds(ms: number): number {
+  return Math.floor(ms / 1_000);
+}
