@@ -29,15 +29,13 @@ export class CompactionMarks {
     return Math.max(this.#markOf(namespace) ?? 0, this.#state.watermark + 1) as Revision;
   }
 
-  /** The present can always be read. */
-  isCompacted(namespace: string, at: number): boolean {
-    return at < this.#state.revision && at < this.oldest(namespace);
-  }
-
   /** Why the namespace cannot be read at this revision. Undefined if it can. */
   refusalOfRead(namespace: string, at: number): Rejected | undefined {
     if (at > this.#state.revision) return this.#future(at);
-    return this.isCompacted(namespace, at) ? this.#compacted(namespace) : undefined;
+    // The present can always be read.
+    return at < Math.min(this.#state.revision, this.oldest(namespace))
+      ? this.#compacted(namespace)
+      : undefined;
   }
 
   /** Returns why the mark does not move. */

@@ -45,6 +45,7 @@ import {
 } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { DeletedOutcome, PutOutcome } from './outcome.ts';
+import { CountCache } from './queries/count-cache.ts';
 import { KeyWalk } from './queries/key-walk.ts';
 import { Slice } from './queries/slice.ts';
 import { QuotaTable } from './quota-table.ts';
@@ -93,6 +94,7 @@ export interface NewValue extends Content {
 export class Keyspace {
   readonly access: AccessRules;
   readonly active: ActiveTable;
+  readonly counts: CountCache;
   readonly definitions: DefinitionTable;
   readonly indexes: IndexTable;
   readonly marks: CompactionMarks;
@@ -120,6 +122,7 @@ export class Keyspace {
     this.#expiry = expiry;
     this.leases = leases;
     this.access = new AccessRules(store, state);
+    this.counts = new CountCache(store);
     this.definitions = new DefinitionTable(store, state);
     this.indexes = new IndexTable(store, this.definitions);
     this.marks = new CompactionMarks(store, state);
@@ -423,6 +426,7 @@ export class Keyspace {
   #count({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
     this.#state.keys += keys;
     this.#state.bytes += bytes;
+    if (keys !== 0) this.counts.invalidate(versionKey);
     this.quotas.changed(namespace, versionKey, keys, bytes);
   }
 

@@ -244,6 +244,7 @@ export class StateMachine {
       retention,
       uploads,
       access,
+      counts: this.#keyspace.counts,
       marks: this.#keyspace.marks,
       mirror,
       quotas,

@@ -265,11 +265,8 @@ test.each(SEEDS)('nested transactions do what the model does, seed %i', (seed) =
     const outcome = machine.do({ kind: 'mark-compacted', ...write, revision: at });
     expect(outcome).toMatchObject(code ? { code } : { kind: 'marked', revision: model.revision });
     if (!code) model.mark = at;
-    const read = someRevision();
-    const result = machine.ask(
-      range({ at: { revision: revision(read), logTime: undefined }, heedsMark: true }),
-    );
-    expect('oldest' in result && result.oldest).toBe(read < model.mark && model.mark);
+    const oldest = Math.max(model.mark, 1);
+    expect(machine.ask({ kind: 'compaction', namespace: 'default' })).toEqual({ oldest });
   };
   const putWithTtl = (): void => {
     const outcome = machine.do(put('b', '', { ttlMs: 1 + random.below(2_000) }));

@@ -150,15 +150,11 @@ describe('a wide lease', () => {
   });
 });
 
-test('a mark drops nothing, and concerns only its namespace and the reads that heed it', () => {
+test('a mark drops nothing, and concerns only its namespace', () => {
   for (const value of ['1', '2', '3']) machine.do(put('k', value));
   machine.do({ kind: 'mark-compacted', ...write, revision: revision(3) });
   const at = { revision: revision(2), logTime: undefined };
-  expect(machine.ask(range({ at, heedsMark: true }))).toEqual({ kind: 'compacted', oldest: 3 });
   expect(machine.ask(range({ at }))).toMatchObject({ count: 1 });
-  expect(machine.ask(range({ at, heedsMark: true, namespace: 'other' }))).toMatchObject({
-    count: 0,
-  });
   const oldest = ['default', 'other'].map((namespace) =>
     machine.ask({ kind: 'compaction', namespace }),
   );

@@ -32,7 +32,7 @@ hostileBytes('query', {
     encodeQuery({ ...lease(9), lease: -9n, withoutKeys: true }),
     encodeQuery({ kind: 'leases', namespace: 'a', from: 9 }),
     encodeQuery({ kind: 'compaction', namespace: 'a' }),
-    encodeQuery(range({ give: 'attributes', at, heedsMark: true })),
+    encodeQuery(range({ give: 'attributes', at, countsRest: true })),
     encodeQuery({ kind: 'active', namespace: 'a', after: { stamp: 3, key } }),
     encodeQuery(indexQuery('a', { equal: ['b'], from: '', to: 'c', at, resumeAt: key })),
     encodeQuery({ ...usage, at, resumeAt: key }),

@@ -20,7 +20,7 @@ const BYTES_PER_STEP = 1024;
 /** Sorts after all versions of a key. */
 const BELOW_ALL = 0 as Revision;
 /** Sorts before all versions of a key. */
-const ABOVE_ALL = Number.MAX_SAFE_INTEGER as Revision;
+export const ABOVE_ALL = Number.MAX_SAFE_INTEGER as Revision;
 const NOTHING = new Uint8Array(0);
 
 export interface WalkBounds {

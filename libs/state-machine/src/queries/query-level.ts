@@ -26,7 +26,7 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease'>]: number } = {
 
 /** The lowest feature level at which every storage can answer the query. */
 export function levelOfQuery(query: Query): number {
-  if (query.kind === 'range' && (query.give === 'attributes' || query.heedsMark === true))
+  if (query.kind === 'range' && (query.give === 'attributes' || query.countsRest === true))
     return ETCD_LEVEL;
   return query.kind === 'lease' ? levelOfLeaseId(query.lease) : LEVELS[query.kind];
 }

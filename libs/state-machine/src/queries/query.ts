@@ -321,7 +321,7 @@ export function runQuery(
     query.kind === 'index' ||
     query.kind === 'usage'
   ) {
-    const at = belowMark(source, query) ?? readPointOf(state, query.at);
+    const at = readPointOf(state, query.at);
     if ('kind' in at) return writeUnreadable(writer, at);
     writer.u8(QueryKind[query.kind]);
     if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);
@@ -359,15 +359,6 @@ export function runQuery(
     default:
       return assertNever(query);
   }
-}
-
-function belowMark({ marks }: IndexedSource, query: Query): Unreadable | undefined {
-  if (query.kind !== 'range' || query.heedsMark !== true || query.at === undefined)
-    return undefined;
-  const { namespace, at } = query;
-  return marks.isCompacted(namespace, at.revision)
-    ? { kind: 'compacted', oldest: marks.oldest(namespace) }
-    : undefined;
 }
 
 function writeUnreadable(writer: ByteWriter, why: Unreadable): void {

@@ -23,7 +23,7 @@ export interface RangeEntry {
 export class RangeResult {
   /** The point that was read, for later pages. */
   readonly at: ReadPoint;
-  /** Number of keys and common prefixes in this page. */
+  /** Number of keys and common prefixes in this page. See also `countsRest` of the query. */
   readonly count: number;
   /** In the order of the range, like the entries. */
   readonly prefixes: readonly Uint8Array[];

@@ -3,7 +3,7 @@
  * or descending.
  *
  *   query:  u8+namespace · u16+prefix · u16+from · u16+to (empty: none) · u8 flag reverse · u8 give,
- *           plus 128 if it heeds the mark
+ *           plus 128 if it counts the rest
  *           · u16+delimiter (empty: none) · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
  *   result: `range-result.ts`
  */
@@ -74,8 +74,11 @@ export interface RangeQuery {
   readonly at: ReadPoint | undefined;
   /** Where the page before ended. Undefined for the first one. */
   readonly resumeAt: Uint8Array | undefined;
-  /** `at` counts as compacted below the namespace's mark, too (`compaction-marks.ts`). */
-  readonly heedsMark?: boolean;
+  /**
+   * Counts by `count-cache.ts`. The count of a page that has reached its limit then includes all keys after
+   * it, if there was time to count them. Not with a delimiter.
+   */
+  readonly countsRest?: boolean;
 }
 
 export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
@@ -83,7 +86,7 @@ export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
 const GIVES: readonly RangeGive[] = ['entries', 'keys', 'count', 'attributes'];
 /** What an item adds besides its key and record. */
 const ITEM_BYTES = 19;
-const HEEDS_MARK = 0x80;
+const COUNTS_REST = 0x80;
 const NONE = new Uint8Array(0);
 
 export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
@@ -93,7 +96,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
     .bytes16(query.from)
     .bytes16(query.to ?? NONE)
     .u8(query.reverse ? 1 : 0)
-    .u8(GIVES.indexOf(query.give) | (query.heedsMark === true ? HEEDS_MARK : 0))
+    .u8(GIVES.indexOf(query.give) | (query.countsRest === true ? COUNTS_REST : 0))
     .bytes16(query.delimiter ?? NONE)
     .u32(query.limit)
     .u32(query.bytesMax);
@@ -110,14 +113,14 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
     from: reader.bytes16(),
     to: optional(reader.bytes16()),
     reverse: reader.flag(),
-    give: giveOf((give = reader.u8()) & ~HEEDS_MARK),
+    give: giveOf((give = reader.u8()) & ~COUNTS_REST),
     delimiter: optional(reader.bytes16()),
     limit: reader.u32(),
     bytesMax: reader.u32(),
     at: readReadPoint(reader),
     resumeAt: optional(reader.bytes16()),
   };
-  return (give & HEEDS_MARK) === 0 ? query : { ...query, heedsMark: true };
+  return (give & COUNTS_REST) === 0 ? query : { ...query, countsRest: true };
 }
 
 function giveOf(place: number): RangeGive {
@@ -142,9 +145,10 @@ export function runRange(
   const known = isCountOfAll(query) ? knownCounts(source, isTimeUp) : undefined;
   if (known === undefined) {
     // Without a log time, this page and the later ones need not look for the expiry of any key.
-    const isTimeless = query.give === 'count' && query.at === undefined && !mayHaveExpired(source);
+    const counts = query.give === 'count' || query.countsRest === true;
+    const isTimeless = counts && query.at === undefined && !mayHaveExpired(source);
     const point = isTimeless ? { revision: at.revision, logTime: undefined } : at;
-    new RangePage(query, writer, point).fill(source.store, new Slice(isTimeUp));
+    new RangePage(query, writer, point).fill(source, new Slice(isTimeUp));
     return;
   }
   writeReadPoint(writer, at);
@@ -178,17 +182,35 @@ class RangePage {
     this.#keyAt = namespacePrefix(query.namespace).length;
   }
 
-  fill(store: OrderedStore, slice: Slice): void {
+  fill(source: Source, slice: Slice): void {
     writeReadPoint(this.#writer, this.#at);
     const countsAt = this.#writer.length;
     this.#writer.u32(0).u32(0);
-    const resumeAt = isNamespace(this.#query.namespace) ? this.#walk(store, slice) : undefined;
+    const resumeAt = isNamespace(this.#query.namespace) ? this.#read(source, slice) : undefined;
     this.#writer.patchU32(countsAt, this.#count);
     this.#writer.patchU32(countsAt + 4, this.#items);
     this.#writer.bytes16(resumeAt ?? NONE);
   }
 
   /** Returns where the next page begins. */
+  #read({ store, counts }: Source, slice: Slice): Uint8Array | undefined {
+    const query = this.#query;
+    const { revision, logTime } = this.#at;
+    if (query.countsRest !== true || logTime !== undefined) return this.#walk(store, slice);
+    if (query.give === 'count' && !query.reverse) {
+      const { from, to } = boundsOf(query);
+      const { count, ahead } = counts.count(from, to, revision, slice);
+      this.#count = count;
+      return ahead && userKeyOf(ahead, this.#keyAt);
+    }
+    const resumeAt = this.#walk(store, slice);
+    if (resumeAt === undefined || this.#items < Math.max(1, query.limit)) return resumeAt;
+    const { from, to } = boundsOf({ ...query, resumeAt });
+    const { count, ahead } = counts.count(from, to, revision, slice);
+    if (ahead === undefined) this.#count += count;
+    return resumeAt;
+  }
+
   #walk(store: OrderedStore, slice: Slice): Uint8Array | undefined {
     const { from, to } = boundsOf(this.#query);
     const bounds = { from, to, reverse: this.#query.reverse };

@@ -6,7 +6,13 @@
  */
 import type { KvEntry, QueryOptions } from '@kvstore/cluster-client';
 import { failure } from '@kvstore/contract';
-import { RangeItems, type RangeQuery, type RangeResult, type ReadPoint, type Span } from '@kvstore/state-machine';
+import {
+  RangeItems,
+  type RangeQuery,
+  type RangeResult,
+  type ReadPoint,
+  type Span,
+} from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { OperationContext } from '../../operations/operation.ts';
 import { TimeLeft } from '../../operations/time-left.ts';
@@ -54,7 +60,12 @@ export class Reads {
   #isClosed = false;
 
   /** `options` are those of the first read. `shared` counts what all requests hold. */
-  constructor(namespace: string, context: OperationContext, options: QueryOptions, shared: { bytes: number }) {
+  constructor(
+    namespace: string,
+    context: OperationContext,
+    options: QueryOptions,
+    shared: { bytes: number },
+  ) {
     this.#namespace = namespace;
     this.#context = context;
     this.#time = new TimeLeft(context.timeoutMs);
@@ -110,7 +121,13 @@ export class Reads {
 
   async #get(key: Uint8Array, at: ReadPoint | undefined): Promise<Scanned> {
     const { consistency, minRevision } = this.#options;
-    const get = { namespace: this.#namespace, key, consistency, minRevision, atRevision: at?.revision };
+    const get = {
+      namespace: this.#namespace,
+      key,
+      consistency,
+      minRevision,
+      atRevision: at?.revision,
+    };
     const found = orRaise(await this.#context.client.get(get, this.#leftMs));
     if (at === undefined) this.revision = found.revision;
     if (found.kind === 'not-found' || (found.entry.expiresAt ?? Infinity) <= (at?.logTime ?? 0))
@@ -125,35 +142,40 @@ export class Reads {
     const rows: Row[] = [];
     let at = point;
     let count = 0;
-    let resumeAt: Uint8Array | undefined;
-    do {
+    for (let from = key, to = end; ;) {
       const give = rows.length < scan.limit ? scan.give : 'count';
       const query: RangeQuery = {
         kind: 'range',
         namespace: this.#namespace,
         prefix: NO_BYTES,
-        from: key,
-        to: end,
-        reverse: scan.reverse,
+        from,
+        to,
+        reverse: scan.reverse && give !== 'count',
         give,
         delimiter: undefined,
         limit: Math.min(scan.limit - rows.length, U32_MAX),
         bytesMax: U32_MAX,
         at,
-        resumeAt,
+        resumeAt: undefined,
+        countsRest: true,
       };
-      const { result: page } = orRaise(await this.#context.client.query(query, this.#options, this.#leftMs));
+      const { result: page } = orRaise(
+        await this.#context.client.query(query, this.#options, this.#leftMs),
+      );
       if (at === undefined) this.follow(page.at.revision);
-      ({ at, resumeAt } = page);
+      ({ at } = page);
       count += page.count;
       this.#take(page, rows);
-    } while (resumeAt !== undefined);
-    return { rows, count };
+      const hasCountedRest = give !== 'count' && count > rows.length;
+      if (page.resumeAt === undefined || hasCountedRest) return { rows, count };
+      if (query.reverse) to = page.resumeAt;
+      else from = page.resumeAt;
+    }
   }
 
   #take(page: RangeResult, rows: Row[]): void {
     const { length: before } = rows;
-    for (const items = new RangeItems(page.items); items.nextEntry() && items.record; ) {
+    for (const items = new RangeItems(page.items); items.nextEntry() && items.record;) {
       const { key, record } = items;
       const row = keyValueOf(key, record);
       rows.push(record.chunks === undefined ? row : { ...row, chunked: record.toRecord() });

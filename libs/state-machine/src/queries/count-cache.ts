@@ -1,0 +1,125 @@
+/**
+ * Counts the keys of a range without visiting all of them again: etcd's API has that number in every
+ * page. Counting cuts the version keys into blocks, and remembers the count of each until one of its keys
+ * is created or removed. The cache is empty unless a query asks for it, and apply never reads it.
+ *
+ * Invariant: a block has had `count` live keys at every revision from `since` to the present.
+ */
+import { compareBytes, type Revision } from '@kvstore/std';
+import { revisionOf, setRevision } from '../ordered-keys.ts';
+import type { OrderedStore } from '../ordered-store.ts';
+import { ABOVE_ALL, KeyWalk, type WalkBounds } from './key-walk.ts';
+import type { Slice } from './slice.ts';
+
+const BLOCK_KEYS = 32;
+/** What a block takes besides its key. */
+const BLOCK_BYTES = 256;
+/** About two million short keys. Then it starts empty again. */
+const BYTES_MAX = 16 * 1024 * 1024;
+
+/** It ends where the next one begins. */
+interface Block {
+  /** Sorts before all versions of a key. */
+  readonly from: Uint8Array;
+  count: number;
+  /** Infinite: the count is not known. */
+  since: number;
+}
+
+interface Counted {
+  readonly count: number;
+  /** A version key of the first key that was not counted, if the slice was spent first. */
+  readonly ahead: Uint8Array | undefined;
+}
+
+export class CountCache {
+  readonly #store: OrderedStore;
+  #blocks = [unknownFrom(new Uint8Array(0))];
+  #bytes = 0;
+
+  constructor(store: OrderedStore) {
+    this.#store = store;
+  }
+
+  /** A key was created or removed. */
+  invalidate(versionKey: Uint8Array): void {
+    if (this.#bytes > 0) (this.#blocks[this.#placeOf(versionKey)] as Block).since = Infinity;
+  }
+
+  /** Between two version keys. A key that has expired counts until it is removed. */
+  count(from: Uint8Array, to: Uint8Array, revision: Revision, slice: Slice): Counted {
+    if (compareBytes(from, to) >= 0) return { count: 0, ahead: undefined };
+    if (this.#bytes > BYTES_MAX)
+      [this.#blocks, this.#bytes] = [[unknownFrom(new Uint8Array(0))], 0];
+    const blocks = this.#blocks;
+    let count = 0;
+    const first = this.#placeOf(from);
+    for (let place = first, last = this.#placeOf(to); place <= last; place++) {
+      const block = blocks[place] as Block;
+      const start = place === first && compareBytes(from, block.from) > 0 ? from : block.from;
+      if (place < last && start === block.from && block.since <= revision) count += block.count;
+      else if (compareBytes(start, to) < 0) {
+        const { length } = blocks;
+        const end = place < last ? (blocks[place + 1] as Block).from : to;
+        const part = this.#walk(block, { from: start, to: end, reverse: false }, revision, slice);
+        last += blocks.length - length;
+        count += part.count;
+        if (part.ahead !== undefined) return { count, ahead: part.ahead };
+      }
+    }
+    return { count, ahead: undefined };
+  }
+
+  /** Counts a part of a block. If that has too many keys, the others become the next block. */
+  #walk(block: Block, bounds: WalkBounds, revision: Revision, slice: Slice): Counted {
+    const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, slice);
+    try {
+      let [count, keys, newest] = [0, 0, 0];
+      for (; keys < BLOCK_KEYS && walk.nextStored(); keys++) {
+        if (walk.isLive) count += 1;
+        newest = Math.max(newest, revisionOf(walk.key, walk.keyLength));
+      }
+      const { ahead } = walk;
+      if (ahead !== undefined) {
+        if (keys < BLOCK_KEYS) return { count, ahead };
+        setRevision(ahead, ABOVE_ALL);
+        this.#cutAt(ahead);
+      }
+      if (bounds.from === block.from && newest <= revision) {
+        // Why: the same end is likely to be asked for again. Blocks without keys must not pile up.
+        if (ahead === undefined && keys > 0) this.#cutAt(bounds.to);
+        const next = this.#blocks[this.#placeOf(block.from) + 1];
+        const isWhole = next !== undefined && compareBytes(next.from, bounds.to) <= 0;
+        if (isWhole) [block.count, block.since] = [count, revision];
+      }
+      return { count, ahead: undefined };
+    } finally {
+      walk.close();
+    }
+  }
+
+  /** Makes a block begin there. */
+  #cutAt(versionKey: Uint8Array): void {
+    const place = this.#placeOf(versionKey);
+    const before = this.#blocks[place] as Block;
+    if (compareBytes(before.from, versionKey) === 0) return;
+    const block = unknownFrom(versionKey.slice());
+    before.since = Infinity;
+    this.#blocks.splice(place + 1, 0, block);
+    this.#bytes += BLOCK_BYTES + versionKey.length;
+  }
+
+  #placeOf(versionKey: Uint8Array): number {
+    let [low, high] = [0, this.#blocks.length];
+    while (high - low > 1) {
+      const middle = (low + high) >>> 1;
+      if (compareBytes((this.#blocks[middle] as Block).from, versionKey) <= 0) low = middle;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+function unknownFrom(from: Uint8Array): Block {
+  return { from, count: 0, since: Infinity };
+}
