@@ -1,4 +1,5 @@
 /** What a `Gateway` and its edges are made from. */
+import type { FrameSecret } from '@kvstore/contract';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { ControlTransport, HttpLimits } from '@kvstore/nest-kit';
 import type { ExchangeProtection, ServiceParts, Stores } from '@kvstore/service';
@@ -51,4 +52,6 @@ export interface EtcdOptions {
   /** Undefined: the address that a client has reached. */
   readonly clientUrls: readonly string[] | undefined;
   readonly leadership: Leadership;
+  /** Of the cluster. The key of tokens is derived from it. */
+  readonly secret: FrameSecret;
 }

@@ -5,7 +5,7 @@
 import type { DynamicModule } from '@nestjs/common';
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
 import { type Config, etcdFault, failoverFault, hasEncryption, mirrorFault } from '@kvstore/config';
-import { type Bus, FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
+import { type Bus, FrameCodec, type FrameSecret, SenderRole, Subjects } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
@@ -129,7 +129,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     host: config.host,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,
-    etcd: etcdOptions(config, client),
+    etcd: etcdOptions(config, client, secret),
     proxies: await openProxies(config),
     corsOrigins: config.corsOrigins,
     bodiesBytesMax: memory.bodyBytes,
@@ -171,10 +171,14 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   return { gateway, client, health, hasTls: tls !== undefined, claim };
 }
 
-function etcdOptions(config: Config, { leadership }: ClusterClient): GatewayOptions['etcd'] {
+function etcdOptions(
+  config: Config,
+  { leadership }: ClusterClient,
+  secret: FrameSecret,
+): GatewayOptions['etcd'] {
   const { etcdPort: port, etcdClientUrls: clientUrls } = config;
   const namespace = config.etcdNamespace ?? 'etcd';
-  return port === undefined ? undefined : { port, namespace, clientUrls, leadership };
+  return port === undefined ? undefined : { port, namespace, clientUrls, leadership, secret };
 }
 
 async function openProxies(config: Config): Promise<GatewayOptions['proxies']> {

@@ -27,6 +27,7 @@ export class EtcdHarness {
       namespace: 'etcd',
       clientUrls: undefined,
       leadership: port.leadership,
+      secret: new Uint8Array(32),
     };
     await harness.start({}, [], authenticator);
     return port;

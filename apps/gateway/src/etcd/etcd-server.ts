@@ -9,7 +9,7 @@ import { RpcServer } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { rarely } from '@kvstore/lifecycle/logs';
 import type { Service } from '@kvstore/service';
-import { EtcdKeyspace, FirstRevision, serveEtcd } from '@kvstore/service/etcd';
+import { EtcdKeyspace, EtcdTokens, FirstRevision, serveEtcd } from '@kvstore/service/etcd';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { serveGrpc } from './grpc/grpc-edge.ts';
@@ -44,7 +44,14 @@ export class EtcdServer {
     this.#port = etcd.port;
     this.#streams = new OpenStreams(authenticator, keyspace);
     const first = new FirstRevision(service.identity.failover?.client ?? options.client, keyspace);
-    const routes = new EtcdRoutes(service, keyspace, first, this.#streams, metrics);
+    const tokens = new EtcdTokens(etcd.secret);
+    const routes = new EtcdRoutes(service, {
+      keyspace,
+      tokens,
+      metrics,
+      first,
+      streams: this.#streams,
+    });
     serveEtcd(routes, etcd.clientUrls);
     this.#grpc = new RpcServer({
       limits: grpcLimits,

@@ -8,6 +8,8 @@ export interface Exchange extends TraceableCall {
   credentials: Credentials;
   /** Whether the client wants a refusal when there is no leader. */
   readonly requiresLeader: boolean;
+  /** Of the metadata, or of the header. */
+  field(name: string): string | undefined;
   /** Its only request. Throws `FailureException`. */
   request(layout: Layout): Message;
   /** Its only response, or `fail`, ends it. */

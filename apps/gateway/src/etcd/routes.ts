@@ -17,6 +17,7 @@ import {
   type EtcdRegistry,
   type EtcdStream,
   etcdSubjectOf,
+  type EtcdTokens,
   type FirstRevision,
   type MethodName,
   methods,
@@ -25,6 +26,7 @@ import {
   type ResponseOf,
   type StreamReceiver,
 } from '@kvstore/service/etcd';
+import { credentialsOf, refusalOf } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange } from './exchange.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { OpenStream } from './open-stream.ts';
@@ -40,10 +42,16 @@ interface StepCall<Request> extends Call {
   readonly request: Request;
 }
 
+interface RouteParts extends Pick<EtcdRegistry, 'keyspace' | 'tokens' | 'metrics'> {
+  readonly first: FirstRevision;
+  readonly streams: OpenStreams;
+}
+
 const NOTHING = {};
 
 export class EtcdRoutes implements EtcdRegistry {
   readonly keyspace: EtcdKeyspace;
+  readonly tokens: EtcdTokens;
   readonly metrics: MetricRegistry;
   readonly watches: Service['watches'];
   readonly all = new Map<MethodName, Route>();
@@ -53,13 +61,11 @@ export class EtcdRoutes implements EtcdRegistry {
 
   constructor(
     { calls, watches }: Service,
-    keyspace: EtcdKeyspace,
-    first: FirstRevision,
-    streams: OpenStreams,
-    metrics: MetricRegistry,
+    { keyspace, tokens, metrics, first, streams }: RouteParts,
   ) {
     this.#calls = calls;
     this.keyspace = keyspace;
+    this.tokens = tokens;
     this.#first = first;
     this.#streams = streams;
     this.metrics = metrics;
@@ -71,11 +77,15 @@ export class EtcdRoutes implements EtcdRegistry {
     handler: EtcdHandler<RequestOf<Name>, ResponseOf<Name>>,
   ): void {
     const { request, response } = layoutsOf(name);
-    const serve = this.#endpoint(name, handler as unknown as EtcdHandler<object, object>, {
+    const run = this.#endpoint(name, handler as unknown as EtcdHandler<object, object>, {
       decode: (exchange: Exchange) => this.#requestOf(exchange, request),
       encode: (exchange, output) => exchange.answer(response, output),
-      fail: (exchange, why) => exchange.fail(why),
+      fail: (exchange, why) => exchange.fail(refusalOf(name, exchange, why)),
     });
+    const serve = (exchange: Exchange): void => {
+      exchange.credentials = credentialsOf(name, exchange, this.tokens);
+      void run(exchange);
+    };
     this.all.set(name, { kind: 'unary', serve });
   }
 
@@ -163,9 +173,10 @@ export class EtcdRoutes implements EtcdRegistry {
       decode: (exchange: Exchange) =>
         this.#requestOf(exchange, hasRequest ? parts.request : undefined),
       encode: () => undefined,
-      fail: (exchange, why) => opened.get(exchange)?.end(why),
+      fail: (exchange, why) => opened.get(exchange)?.end(refusalOf(name, exchange, why)),
     });
     return (exchange) => {
+      exchange.credentials = credentialsOf(name, exchange, this.tokens);
       const stream = new OpenStream(exchange, parts);
       opened.set(exchange, stream);
       void run(exchange);

@@ -24,7 +24,7 @@ test.each<[NestedOperation, string[]]>([
   [{ kind: 'range', key: a, end: b, revision: 0, withValues: false }, ['list a..b']],
   [{ kind: 'range', key: a, end: b, revision: 0, withValues: true }, ['list a..b', 'read a..b']],
   [{ kind: 'range', key: a, end: undefined, revision: 0, withValues: true }, ['read a..a\0']],
-  [{ kind: 'branch', compares: [compare], success: [], failure: [] }, ['read a..b']],
+  [{ kind: 'branch', compares: [compare], success: [], failure: [] }, ['list a..b', 'read a..b']],
 ])(
   'operation %# needs its permissions, however deep in a list that may not run',
   (operation, expected) => {

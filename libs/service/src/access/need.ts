@@ -105,7 +105,8 @@ function ofOperation(namespace: string, { kind, key }: Operation): readonly Need
 /** Of all branches, because only apply knows which ones are taken. */
 function ofNested(namespace: string, root: Branch): readonly Need[] {
   const { compares, leaves } = partsOf(root);
-  const needs = compares.flatMap((span) => ofSpan(namespace, span, ['read']));
+  // Comparisons of ranges tell which keys there are.
+  const needs = compares.flatMap((span) => ofSpan(namespace, span, ['list', 'read']));
   for (const leaf of leaves) {
     if (leaf.kind === 'range') {
       needs.push(...ofSpan(namespace, leaf, leaf.withValues ? ['list', 'read'] : ['list']));

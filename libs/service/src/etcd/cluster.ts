@@ -13,9 +13,16 @@ import { ETCD_VERSION } from './version.ts';
 
 /** A member that is down delays the answer by this. */
 const STATUS_MS = 250;
-const NO_ALARMS = etcdError('INVALID_ARGUMENT', 'Alarms cannot be raised here.', GrpcStatus.unimplemented);
+const NO_ALARMS = etcdError(
+  'INVALID_ARGUMENT',
+  'Alarms cannot be raised here.',
+  GrpcStatus.unimplemented,
+);
 
-export function serveCluster(registry: EtcdRegistry, clientUrls: readonly string[] | undefined): void {
+export function serveCluster(
+  registry: EtcdRegistry,
+  clientUrls: readonly string[] | undefined,
+): void {
   const { keyspace } = registry;
   const headerFor = async (context: OperationContext) =>
     keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present);
@@ -33,7 +40,9 @@ export function serveCluster(registry: EtcdRegistry, clientUrls: readonly string
       header,
       version: ETCD_VERSION,
       raftTerm: header.raft_term,
-      ...(keyspace.hasLeader ? { leader: keyspace.memberId } : { errors: [EtcdErrors.noLeader.detail] }),
+      ...(keyspace.hasLeader
+        ? { leader: keyspace.memberId }
+        : { errors: [EtcdErrors.noLeader.detail] }),
       ...(await figuresFor(context)),
     };
   });

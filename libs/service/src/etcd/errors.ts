@@ -91,7 +91,8 @@ export function etcdStatusOf(why: Failure): EtcdStatus {
   const { code, detail } = statuses.has(why.detail) ? why : equivalent;
   const known = statuses.get(detail);
   if (known !== undefined) return { code: known, message: detail };
-  const isOverLimit = code === 'KEY_TOO_LONG' || code === 'VALUE_TOO_LARGE' || reason === 'too-many-keys';
+  const isOverLimit =
+    code === 'KEY_TOO_LONG' || code === 'VALUE_TOO_LARGE' || reason === 'too-many-keys';
   const message = isOverLimit ? `${EtcdErrors.tooLarge.detail}: ${detail}` : detail;
   return { code: errorRow(code).grpc, message };
 }
@@ -100,6 +101,8 @@ export function raise(why: Failure): never {
   throw new FailureException(why);
 }
 
-export function orRaise<Result extends { readonly kind: string }>(result: Result | Failure): Result {
+export function orRaise<Result extends { readonly kind: string }>(
+  result: Result | Failure,
+): Result {
   return result.kind === 'failure' ? raise(result as Failure) : (result as Result);
 }

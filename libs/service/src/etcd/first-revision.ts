@@ -32,14 +32,19 @@ export class FirstRevision {
 
   async #reach(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
-    const { result } = orRaise(await this.#client.query({ kind: 'retention' }, EVENTUAL, timeoutMs));
+    const { result } = orRaise(
+      await this.#client.query({ kind: 'retention' }, EVENTUAL, timeoutMs),
+    );
     let { revision } = result;
     if (revision === result.oldest) {
       const kv = new KvApi(this.#client);
       const put = plainPut(NAME, NAME, Buffer.from(crypto.randomUUID()), Buffer.alloc(0));
       // Why a time to live: the delete may fail.
       const written = await kv.write({ ...put, ttlMs: Limits.timeoutMsMax }, timeoutMs);
-      const done = written.kind === 'failure' ? written : await kv.write({ ...put, kind: 'delete' }, timeoutMs);
+      const done =
+        written.kind === 'failure'
+          ? written
+          : await kv.write({ ...put, kind: 'delete' }, timeoutMs);
       if (done.kind !== 'failure') ({ revision } = done);
       // A standby serves reads as it is.
       else if (done.code === 'NOT_PRIMARY') return;

@@ -17,4 +17,5 @@ export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './re
 export { blank, type Field, type Schema } from './schema.ts';
 export { serveEtcd } from './services.ts';
 export { etcdSubjectOf } from './subject.ts';
+export { basicOf, EtcdTokens } from './tokens.ts';
 export { ETCD_CLUSTER_VERSION, ETCD_VERSION } from './version.ts';

@@ -7,7 +7,12 @@ import { QueryRun } from '../operations/query-run.ts';
 import { EtcdErrors, orRaise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { NO_BYTES } from './kv/span.ts';
-import type { LeaseId, LeaseResponse, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from './messages.ts';
+import type {
+  LeaseId,
+  LeaseResponse,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from './messages.ts';
 import type { EtcdRegistry, EtcdStream } from './registry.ts';
 
 /** As in etcd, which grants the minimum for any shorter time. */
@@ -35,8 +40,12 @@ export function serveLeases(registry: EtcdRegistry): void {
   registry.unary('LeaseLeases', async (_, { client, timeoutMs }) => {
     const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
     const leases: LeaseId[] = [];
-    for (let from: number | undefined = 0; from !== undefined; ) {
-      const page: LeasesResult = await run.ask({ kind: 'leases', namespace: keyspace.namespace, from });
+    for (let from: number | undefined = 0; from !== undefined;) {
+      const page: LeasesResult = await run.ask({
+        kind: 'leases',
+        namespace: keyspace.namespace,
+        from,
+      });
       for (const ID of page.ids) leases.push({ ID });
       from = page.next;
     }
@@ -51,9 +60,14 @@ async function timeToLive(
   { client, timeoutMs }: OperationContext,
 ): Promise<LeaseTimeToLiveResponse> {
   const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
-  const query = { kind: 'lease', namespace: keyspace.namespace, lease: ID, withoutKeys: !withKeys } as const;
+  const query = {
+    kind: 'lease',
+    namespace: keyspace.namespace,
+    lease: ID,
+    withoutKeys: !withKeys,
+  } as const;
   const keys: Uint8Array[] = [];
-  for (let from = NO_BYTES; ; ) {
+  for (let from = NO_BYTES; ;) {
     const { lease }: LeaseResult = await run.ask({ ...query, from });
     const header = keyspace.header(run.revision ?? 0);
     if (lease === undefined) return { header, ID, TTL: -1 };

@@ -1,4 +1,5 @@
 /** Registers the handlers of etcd's API. Any other method answers UNIMPLEMENTED. */
+import { serveAuth } from './auth.ts';
 import { serveCluster } from './cluster.ts';
 import { KvService } from './kv/kv-service.ts';
 import { serveLeases } from './leases.ts';
@@ -11,6 +12,7 @@ export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] 
   registry.unary('DeleteRange', kv.deleteRange.bind(kv));
   registry.unary('Txn', kv.txn.bind(kv));
   registry.unary('Compact', kv.compact.bind(kv));
+  serveAuth(registry);
   serveLeases(registry);
   serveCluster(registry, clientUrls);
 }

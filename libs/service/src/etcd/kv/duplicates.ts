@@ -17,7 +17,8 @@ export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
   for (const { kind, key } of writes) if (kind === 'put') keys.push(key);
   keys.sort(compareBytes);
   const mayCollide =
-    keys.length < writes.length || keys.some((key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0);
+    keys.length < writes.length ||
+    keys.some((key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0);
   if (mayCollide) writtenBy({ kind: 'branch', ...root }, keys);
 }
 
@@ -28,17 +29,23 @@ function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): Wri
   const end = operation.kind === 'put' ? undefined : operation.end;
   const before = leading(keys, (key) => compareBytes(key, operation.key) < 0);
   const upToEnd = leading(keys, (key) =>
-    end === undefined ? compareBytes(key, operation.key) <= 0 : end.length === 0 || compareBytes(key, end) < 0,
+    end === undefined
+      ? compareBytes(key, operation.key) <= 0
+      : end.length === 0 || compareBytes(key, end) < 0,
   );
   const mask = upToEnd & ~before;
   return operation.kind === 'put' ? { put: mask, deleted: 0n } : { put: 0n, deleted: mask };
 }
 
-function writtenByAll(operations: readonly NestedOperation[], keys: readonly Uint8Array[]): Written {
+function writtenByAll(
+  operations: readonly NestedOperation[],
+  keys: readonly Uint8Array[],
+): Written {
   let all = { put: 0n, deleted: 0n };
   for (const operation of operations) {
     const next = writtenBy(operation, keys);
-    if (next.put & (all.put | all.deleted) || next.deleted & all.put) raise(EtcdErrors.duplicateKey);
+    if (next.put & (all.put | all.deleted) || next.deleted & all.put)
+      raise(EtcdErrors.duplicateKey);
     all = union(all, next);
   }
   return all;

@@ -21,7 +21,10 @@ export function keyValueOf(key: Uint8Array, record: Stored): KeyValue {
 }
 
 /** The caller bounds how many it holds. Throws `FailureException`. */
-export async function wholeValue(entry: KvEntry, { kv, timeoutMs }: OperationContext): Promise<Uint8Array> {
+export async function wholeValue(
+  entry: KvEntry,
+  { kv, timeoutMs }: OperationContext,
+): Promise<Uint8Array> {
   const { value, release } = orRaise(await kv.values.whole(entry, timeoutMs));
   release();
   return value;

@@ -57,7 +57,10 @@ export class KvService {
     return { header: this.#keyspace.header(revision) };
   }
 
-  async deleteRange(request: m.DeleteRangeRequest, context: OperationContext): Promise<m.DeleteRangeResponse> {
+  async deleteRange(
+    request: m.DeleteRangeRequest,
+    context: OperationContext,
+  ): Promise<m.DeleteRangeResponse> {
     const { header, responses } = await this.txn(only({ request_delete_range: request }), context);
     return { ...responses?.[0]?.response_delete_range, header };
   }
@@ -97,7 +100,11 @@ export class KvService {
     return { header: this.#keyspace.header(marked.revision) };
   }
 
-  async #readOnly(request: m.TxnRequest, root: Branch, context: OperationContext): Promise<m.TxnResponse> {
+  async #readOnly(
+    request: m.TxnRequest,
+    root: Branch,
+    context: OperationContext,
+  ): Promise<m.TxnResponse> {
     const keyspace = this.#keyspace;
     const options = isSerializable(request) ? keyspace.serializable : LINEARIZABLE;
     const reads = this.#reads(context, options);
@@ -134,7 +141,9 @@ export function plainPut(namespace: string, principal: string, key: Uint8Array, 
 /** Our own put can carry it out, which is cheaper than a transaction. */
 function isPlain(put: m.PutRequest): boolean {
   const hasOptions = put.lease !== 0n || put.prev_kv || put.ignore_value || put.ignore_lease;
-  return !hasOptions && put.value.length <= Limits.inlineBytesMax && checkKey(put.key) === undefined;
+  return (
+    !hasOptions && put.value.length <= Limits.inlineBytesMax && checkKey(put.key) === undefined
+  );
 }
 
 function only(operation: m.RequestOp): m.TxnRequest {

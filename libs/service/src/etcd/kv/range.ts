@@ -1,12 +1,17 @@
 /** etcd's Range: what to read for it, and its filters, order and limit. */
 import { compareBytes } from '@kvstore/std';
 import { EtcdErrors, raise } from '../errors.ts';
-import { type RangeRequest, type RangeResponse, type ResponseHeader, SortOrder, SortTarget } from '../messages.ts';
+import {
+  type RangeRequest,
+  type RangeResponse,
+  type ResponseHeader,
+  SortOrder,
+  SortTarget,
+} from '../messages.ts';
 import type { Reads, Row, Scan, Scanned } from './reads.ts';
 import { byKey, NO_BYTES } from './span.ts';
 
 type Order = (a: Row, b: Row) => number;
-
 
 const ORDERS: Readonly<Record<number, Order>> = {
   [SortTarget.KEY]: byKey,

@@ -6,7 +6,16 @@
  */
 import type { NestedOutcome, ReadPoint, Span } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, ResponseHeader, ResponseOp, TxnRequest, TxnResponse } from '../messages.ts';
+import type {
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  ResponseHeader,
+  ResponseOp,
+  TxnRequest,
+  TxnResponse,
+} from '../messages.ts';
 import { rangeResponse, scanOf } from './range.ts';
 import type { Reads, Scan, Scanned } from './reads.ts';
 import { byKey, contains, overlap, spanOf } from './span.ts';
@@ -110,11 +119,20 @@ export class TxnAnswer {
     const earlier = this.#written.filter((each, place) => place < writes && overlap(each, span));
     if (earlier.length === 0) return this.#reads.scan(span, before, scan);
     const after = { revision, logTime: before.logTime };
-    const changesLater = this.#written.some((each, place) => place >= writes && overlap(each, span));
-    return changesLater ? this.#scanBetween(earlier, after, span, scan) : this.#reads.scan(span, after, scan);
+    const changesLater = this.#written.some(
+      (each, place) => place >= writes && overlap(each, span),
+    );
+    return changesLater
+      ? this.#scanBetween(earlier, after, span, scan)
+      : this.#reads.scan(span, after, scan);
   }
 
-  async #scanBetween(earlier: readonly Span[], after: ReadPoint, span: Span, scan: Scan): Promise<Scanned> {
+  async #scanBetween(
+    earlier: readonly Span[],
+    after: ReadPoint,
+    span: Span,
+    scan: Scan,
+  ): Promise<Scanned> {
     const all: Scan = scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
     const { rows: old } = await this.#reads.scan(span, this.#decision.before, all);
     const { rows: recent } = await this.#reads.scan(span, after, all);

@@ -3,9 +3,22 @@
  * state machine. Refusals are thrown as `FailureException`.
  */
 import { checkKeyLength, failure } from '@kvstore/contract';
-import { type Branch, NestedLimits, type NestedOperation, type NestedPut, partsOf, type SpanCompare } from '@kvstore/state-machine';
+import {
+  type Branch,
+  NestedLimits,
+  type NestedOperation,
+  type NestedPut,
+  partsOf,
+  type SpanCompare,
+} from '@kvstore/state-machine';
 import { EtcdErrors, raise } from '../errors.ts';
-import { type Compare, CompareTarget, type PutRequest, type RequestOp, type TxnRequest } from '../messages.ts';
+import {
+  type Compare,
+  CompareTarget,
+  type PutRequest,
+  type RequestOp,
+  type TxnRequest,
+} from '../messages.ts';
 import { checkDuplicates } from './duplicates.ts';
 import { checkRange, scanOf } from './range.ts';
 import { spanOf } from './span.ts';
@@ -20,10 +33,14 @@ const TOO_MANY = failure(
   `${EtcdErrors.tooManyOperations.detail}: the limit is ${NestedLimits.operationsMax}, and as many compares`,
 );
 
-export function commandOf(request: TxnRequest): { readonly root: Branch; readonly isWrite: boolean } {
+export function commandOf(request: TxnRequest): {
+  readonly root: Branch;
+  readonly isWrite: boolean;
+} {
   const root = branchOf(request);
   const { compares, leaves, branches } = partsOf(root);
-  if (Math.max(leaves.length + branches, compares.length) > NestedLimits.operationsMax) raise(TOO_MANY);
+  if (Math.max(leaves.length + branches, compares.length) > NestedLimits.operationsMax)
+    raise(TOO_MANY);
   let bytes = 0;
   for (const leaf of leaves) if (leaf.kind === 'put') bytes += leaf.key.length + leaf.value.length;
   if (bytes > WRITTEN_BYTES_MAX) raise(EtcdErrors.tooLarge);
@@ -38,7 +55,11 @@ export function safe(integer: number): number {
 }
 
 function branchOf({ compare, success, failure: otherwise }: TxnRequest): Branch {
-  return { compares: compare.map(compareOf), success: success.map(operationOf), failure: otherwise.map(operationOf) };
+  return {
+    compares: compare.map(compareOf),
+    success: success.map(operationOf),
+    failure: otherwise.map(operationOf),
+  };
 }
 
 function compareOf(compare: Compare): SpanCompare {
@@ -49,7 +70,13 @@ function compareOf(compare: Compare): SpanCompare {
     case CompareTarget.VERSION:
       return { key, end, relation, target: 'version', operand: safe(compare.version) };
     case CompareTarget.CREATE:
-      return { key, end, relation, target: 'create-revision', operand: safe(compare.create_revision) };
+      return {
+        key,
+        end,
+        relation,
+        target: 'create-revision',
+        operand: safe(compare.create_revision),
+      };
     case CompareTarget.MOD:
       return { key, end, relation, target: 'mod-revision', operand: safe(compare.mod_revision) };
     case CompareTarget.VALUE:
@@ -62,7 +89,12 @@ function compareOf(compare: Compare): SpanCompare {
 }
 
 function operationOf(operation: RequestOp): NestedOperation {
-  const { request_put: put, request_range: range, request_delete_range: removal, request_txn: txn } = operation;
+  const {
+    request_put: put,
+    request_range: range,
+    request_delete_range: removal,
+    request_txn: txn,
+  } = operation;
   if (put !== undefined) return putOf(put);
   if (txn !== undefined) return { kind: 'branch', ...branchOf(txn) };
   if (range !== undefined) {
@@ -86,4 +118,3 @@ function putOf(put: PutRequest): NestedPut {
   if (tooLong !== undefined) raise(tooLong);
   return { kind: 'put', key, value, lease, keepsValue, keepsLease, withPrevious: put.prev_kv };
 }
-

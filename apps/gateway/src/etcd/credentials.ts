@@ -1,0 +1,43 @@
+/** Where etcd's clients send their credentials, and the refusals that they expect. */
+import { type Failure, FailureException } from '@kvstore/contract';
+import type { Credentials } from '@kvstore/service';
+import {
+  basicOf,
+  EtcdErrors,
+  type EtcdTokens,
+  type MethodName,
+  methods,
+  type RequestOf,
+} from '@kvstore/service/etcd';
+import { credentialsFrom } from '../tls/client-certificate.ts';
+import type { Exchange } from './exchange.ts';
+import { layoutOf } from './layout.ts';
+
+/** A token is in the field `token`, or is an `Authorization` without a scheme. */
+export function credentialsOf(
+  name: MethodName,
+  exchange: Exchange,
+  tokens: EtcdTokens,
+): Credentials {
+  if (name === 'Authenticate') return loginOf(exchange);
+  const { credentials } = exchange;
+  const token = exchange.field('token') ?? (credentials?.includes(' ') ? undefined : credentials);
+  return token ? credentialsFrom(exchange, tokens.authorizationOf(token)) : credentials;
+}
+
+export function refusalOf(name: MethodName, { credentials }: Exchange, why: Failure): Failure {
+  if (why.code !== 'UNAUTHENTICATED') return why;
+  if (name === 'Authenticate') return EtcdErrors.loginFailed;
+  return credentials === undefined ? EtcdErrors.noUser : why;
+}
+
+function loginOf(exchange: Exchange): Credentials {
+  try {
+    const login = exchange.request(layoutOf(methods.Authenticate.request));
+    return credentialsFrom(exchange, basicOf(login as RequestOf<'Authenticate'>));
+  } catch (error) {
+    // The pipeline refuses and records it.
+    if (error instanceof FailureException) return undefined;
+    throw error;
+  }
+}

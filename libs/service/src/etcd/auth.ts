@@ -1,0 +1,21 @@
+/** Of etcd's service Auth, only logging in. Users and roles are those of the store. */
+import { ANONYMOUS } from '../auth/authenticator.ts';
+import type { OperationContext } from '../operations/operation.ts';
+import { EtcdErrors } from './errors.ts';
+import { historyOf } from './kv/history.ts';
+import type { EtcdRegistry } from './registry.ts';
+
+export function serveAuth(registry: EtcdRegistry): void {
+  const { keyspace, tokens } = registry;
+  // Why a read: the store may have users that this gateway has not heard of.
+  const statusFor = async (context: OperationContext) => ({
+    header: keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present),
+    enabled: context.client.principal !== ANONYMOUS.principal,
+  });
+  registry.unary('AuthStatus', (_, context) => statusFor(context));
+  // The login in the request was the credentials of this call.
+  registry.unary('Authenticate', async (login, context) => {
+    const { header, enabled } = await statusFor(context);
+    return enabled ? { header, token: tokens.issue(login) } : EtcdErrors.authNotEnabled;
+  });
+}
