@@ -4,7 +4,7 @@
  */
 import { KvClient, KvError } from '@kvstore/client';
 import { Dice, eventually } from '@kvstore/testing';
-import { ClusterProcess, LAYOUTS } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { putMany } from '../support/many-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -25,62 +25,68 @@ const EXPECTED = new Set([
 
 const directory = directoryForEachTest();
 
-test('on every replica an index equals a scan at every revision, after the leader and each storage were killed', async () => {
-  const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31));
-  const env = { KVSTORE_MEMTABLE_SIZE: '1MB' };
-  const args = ['--no-restart', ...LAYOUTS.services];
-  const cluster = await ClusterProcess.start({ dataDir: directory.path, args, env });
-  await using kv = new KvClient(cluster.http, { timeout: '60s' });
-  await putMany(cluster.http[0] ?? '', 'u/3/', FILLERS, () => '{}');
-  const stateOf = async (name: Name) => (await kv.call('IndexGet', { name })).index;
-  const writer = new Writer(kv, new Dice(seed));
-  const storages = cluster.processesOf('storage');
-  const killWhileWriting = async (name: string): Promise<void> => {
-    await Promise.all([writer.write(WRITES_BETWEEN_KILLS), cluster.kill(name)]);
-    await Promise.all([writer.write(WRITES_BETWEEN_KILLS), cluster.startAgain(name)]);
-    await cluster.untilReady();
-  };
+test.each(EACH_LAYOUT)(
+  '%s: on every replica an index equals a scan at every revision, after the leader and each storage were killed',
+  async (_, layout) => {
+    const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31));
+    const env = { KVSTORE_MEMTABLE_SIZE: '1MB' };
+    const args = ['--no-restart', ...layout];
+    const cluster = await ClusterProcess.start({ dataDir: directory.path, args, env });
+    await using kv = new KvClient(cluster.http, { timeout: '60s' });
+    await putMany(cluster.http[0] ?? '', 'u/3/', FILLERS, () => '{}');
+    const stateOf = async (name: Name) => (await kv.call('IndexGet', { name })).index;
+    const writer = new Writer(kv, new Dice(seed));
+    const storages = cluster.processesOf('storage');
+    const killWhileWriting = async (name: string): Promise<void> => {
+      await Promise.all([writer.write(WRITES_BETWEEN_KILLS), cluster.kill(name)]);
+      await Promise.all([writer.write(WRITES_BETWEEN_KILLS), cluster.startAgain(name)]);
+      await cluster.untilReady();
+    };
 
-  await writer.write(WRITES_BETWEEN_KILLS);
-  const leader = await cluster.leader();
-  const adding = NAMES.map((name) => kv.call('IndexAdd', { name, prefix: 'u/', ...INDEXES[name] }));
-  await eventually('a build has begun', async () => {
-    const { indexes = [] } = await kv.call('IndexList', {});
-    return indexes.length > 0;
-  });
-  await killWhileWriting(leader);
-  await Promise.all(adding);
-  const readyAt = new Map<Name, number>();
-  for (const name of NAMES) {
-    while ((await stateOf(name))?.state === 'building') await writer.write(1);
-    const index = await stateOf(name);
-    expect(index).toMatchObject({ state: 'ready' });
-    readyAt.set(name, index?.ready_revision ?? 0);
-  }
-  for (const storage of storages) await killWhileWriting(storage);
-  const { revision: last } = await kv.put('end', '');
-
-  for (const storage of storages) {
-    await cluster.untilEqual();
-    const others = storages.filter((each) => each !== storage);
-    await cluster.kill(...others);
-    await using alone = new KvClient(cluster.http, { timeout: '60s' });
-    let rows = 0;
-    for (const [name, first] of readyAt) {
-      for (let revision = first; revision <= last; revision++) {
-        const { found, scanned } = await readBoth(alone, name, revision);
-        expect({ seed, storage, name, revision, rows: found }).toEqual({
-          ...{ seed, storage, name, revision },
-          rows: scanned,
-        });
-        rows += found.length;
-      }
+    await writer.write(WRITES_BETWEEN_KILLS);
+    const leader = await cluster.leader();
+    const adding = NAMES.map((name) =>
+      kv.call('IndexAdd', { name, prefix: 'u/', ...INDEXES[name] }),
+    );
+    await eventually('a build has begun', async () => {
+      const { indexes = [] } = await kv.call('IndexList', {});
+      return indexes.length > 0;
+    });
+    await killWhileWriting(leader);
+    await Promise.all(adding);
+    const readyAt = new Map<Name, number>();
+    for (const name of NAMES) {
+      while ((await stateOf(name))?.state === 'building') await writer.write(1);
+      const index = await stateOf(name);
+      expect(index).toMatchObject({ state: 'ready' });
+      readyAt.set(name, index?.ready_revision ?? 0);
     }
-    expect(rows).toBeGreaterThan(100);
-    await cluster.startAgain(...others);
-    await cluster.untilReady();
-  }
-}, 600_000);
+    for (const storage of storages) await killWhileWriting(storage);
+    const { revision: last } = await kv.put('end', '');
+
+    for (const storage of storages) {
+      await cluster.untilEqual();
+      const others = storages.filter((each) => each !== storage);
+      await cluster.kill(...others);
+      await using alone = new KvClient(cluster.http, { timeout: '60s' });
+      let rows = 0;
+      for (const [name, first] of readyAt) {
+        for (let revision = first; revision <= last; revision++) {
+          const { found, scanned } = await readBoth(alone, name, revision);
+          expect({ seed, storage, name, revision, rows: found }).toEqual({
+            ...{ seed, storage, name, revision },
+            rows: scanned,
+          });
+          rows += found.length;
+        }
+      }
+      expect(rows).toBeGreaterThan(100);
+      await cluster.startAgain(...others);
+      await cluster.untilReady();
+    }
+  },
+  600_000,
+);
 
 /** Each row is `field key mod_revision`. */
 async function readBoth(kv: KvClient, name: Name, revision: number) {

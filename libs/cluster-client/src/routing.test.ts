@@ -94,6 +94,13 @@ describe('routing', () => {
     await scene.bus.close();
   });
 
+  test('only a gateway that is cut off falls back to the unhealthy storage of its own node', async () => {
+    await scene.beacons({ [n1]: 5, [n2]: 5 }, false);
+    expect(scene.routing.lastResort).toBeUndefined();
+    await scene.bus.close();
+    expect([scene.routing.home, scene.routing.lastResort]).toEqual([undefined, n2]);
+  });
+
   test('follows marks to a newer term and never back', async () => {
     expect(scene.routing.leader).toBeUndefined();
     await scene.mark(n1, 4);

@@ -155,6 +155,17 @@ export class Routing {
     return this.#ordered;
   }
 
+  /**
+   * The storage of the gateway's own node, while that is cut off. Its beacons say that it cannot be reached, which is not so
+   * from the same process. If it is also fenced, it refuses reads by itself.
+   */
+  get lastResort(): NodeId | undefined {
+    const { home, lanes } = this.#options;
+    if (typeof home === 'number' || lanes.data.status === 'connected') return undefined;
+    const beacon = this.#storages.get(home)?.beacon;
+    return beacon && this.#members.includes(home) && this.#isOurs(beacon) ? home : undefined;
+  }
+
   #byState(): { readonly good: readonly NodeId[]; readonly others: readonly NodeId[] } {
     const heard = this.#healthy();
     const best = heard.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);

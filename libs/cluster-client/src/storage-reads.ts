@@ -206,7 +206,7 @@ export class StorageReads {
     const storages = routing.storages();
     // Why the `tried` of all: retried reads travel together with new ones.
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
-    const storage = untried ?? storages[0];
+    const storage = untried ?? storages[0] ?? routing.lastResort;
     if (storage === undefined) {
       this.#source.retryLater(reads);
       return;
