@@ -7,7 +7,7 @@ import { benchScans } from './scans.ts';
 const EDGES_PER_NODE = 100;
 
 export function benchGraphs(args: readonly string[]): Promise<unknown> {
-  return benchScans('graphs', args, { prepare, scans: { traverse } });
+  return benchScans('graphs', args, { prepare, keepsSmall: true, scans: { traverse } });
 }
 
 /** Each size has a graph and an index of its own. */

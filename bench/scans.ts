@@ -19,6 +19,8 @@ const PROBED_KEY = 'probe';
 export interface Workload {
   /** Makes the store ready for scans of `keys` keys. It was ready for `before`. */
   prepare(url: string, keys: number, before: number): Promise<void>;
+  /** The smaller size can still be scanned in the full store, where it is no longer in the memtable. */
+  readonly keepsSmall?: boolean;
   /** Each returns the number of keys that it has counted. */
   readonly scans: Readonly<Record<string, (kv: KvClient, keys: number) => Promise<number>>>;
 }
@@ -45,13 +47,17 @@ export async function benchScans(
     await kv.put(PROBED_KEY, 'value');
     const results = [];
     let filled = 0;
-    for (const keys of [Math.ceil(most / 10), most]) {
+    const small = Math.ceil(most / 10);
+    for (const keys of [small, most]) {
       progress(`putting ${keys} keys`);
       await workload.prepare(url, keys, filled);
       filled = keys;
       await settle(node);
       for (const [name, scan] of Object.entries(workload.scans)) {
         results.push({ name, keys, ...(await measure(kv, pid, scan, keys, rounds)) });
+        if (keys === small || workload.keepsSmall !== true) continue;
+        const again = await measure(kv, pid, scan, small, rounds);
+        results.push({ name: `${name}, in the full store`, keys: small, ...again });
       }
     }
     await node.stop();
