@@ -52,7 +52,7 @@ withPython.each(['Updates, history and listings in Python', 'Locks and leases in
 );
 
 withPython('the tests of the module', async () => {
-  const words = ['-m', 'unittest', 'discover', '-s', sources, '-p', 'test_kvstore.py'];
+  const words = ['-m', 'unittest', 'test_kvstore'];
   const { stderr } = await run(python, words, { env: environment() });
   expect(stderr).toMatch(/\nOK\s*$/);
 });

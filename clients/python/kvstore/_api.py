@@ -62,15 +62,15 @@ class Api:
         """The entry with its value. A large one, which the answer left out, is read in exactly this version."""
         return parse_entry(stored, self.value_bytes(stored) if 'omitted_bytes' in stored else None)
 
-    def value_bytes(self, stored: dict[str, Any]) -> bytes:
-        """The value of an entry or a change as it is stored, whatever its size and content type."""
+    def value_bytes(self, stored: dict[str, Any], read_at: Optional[int] = None) -> bytes:
+        """The value of an entry or a change as it is stored. `read_at` is the revision of its listing, if that is known."""
         if 'omitted_bytes' not in stored:
             text: str = stored.get('value', '')
             return base64.b64decode(text) if stored.get('encoding') == 'base64' else text.encode()
         wanted = stored['mod_revision']
         coding = {'accept-encoding': stored.get('content_encoding') or 'identity'}
         # Why the present first: history may begin after a version that is still the newest one.
-        for revision in (None, wanted):
+        for revision in (None, read_at or wanted):
             try:
                 response, data = self._ask('GET', f"/keys/{escape(stored['key'])}", {'revision': revision}, coding, None)
             except KvError as error:

@@ -133,18 +133,18 @@ def parse_entry(stored: dict[str, Any], data: Optional[bytes] = None) -> Entry:
         value=value,
         revision=stored['mod_revision'],
         version=stored.get('version', 0),
-        expires_at=_parse_time(stored.get('expires_at')),
+        expires_at=parse_time(stored.get('expires_at')),
         tags=stored.get('tags', {}),
         omitted=omitted,
         content_type=stored.get('content_type', ''),
         content_encoding=stored.get('content_encoding') or None,
         create_revision=stored.get('create_revision', 0),
-        created_at=_parse_time(stored.get('created_at')),
-        updated_at=_parse_time(stored.get('updated_at')),
+        created_at=parse_time(stored.get('created_at')),
+        updated_at=parse_time(stored.get('updated_at')),
         lease=stored.get('lease'),
         removed=stored.get('removed'),
     )
 
 
-def _parse_time(text: Optional[str]) -> Optional[datetime]:
+def parse_time(text: Optional[str]) -> Optional[datetime]:
     return datetime.fromisoformat(text.replace('Z', '+00:00')) if text else None
