@@ -45,6 +45,11 @@ const pooled = { poolBytes: 150 * MIB };
 test.each<[string, Changes, string | undefined]>([
   ['a healthy node', {}, undefined],
   ['a limit below the need', { memory: { limitBytes: 128 * MIB } }, 'memory_limit 270MB'],
+  [
+    'misses in too little memory',
+    { ...missing, memory: { limitBytes: 64 * MIB, ...pooled } },
+    'memory_limit 270MB',
+  ],
   ['slow fsyncs', { syncP99Us: 150_000 }, 'data_dir a directory on a local SSD'],
   ['one slow fsync of an idle node', { syncP99Us: 150_000, usage: { writes: 3 } }, undefined],
   ['misses without tuning', missing, 'tuning auto'],
@@ -88,6 +93,11 @@ test('history is reported once for the cluster, with a command that keeps the ag
 test('a larger cache that would not fit names the limit that it needs', () => {
   const memory = { cacheSizedBy: 'option', limitBytes: 256 * MIB } as const;
   expect(found([node({ ...missing, memory })])[0]?.remedy).toContain('memory_limit to 330MB');
+});
+
+test('a cache size for a tuned node says that it disables tuning', () => {
+  const memory = { ...pooled, cacheSizedBy: 'default' } as const;
+  expect(found([node({ ...missing, memory })])[0]?.remedy).toContain('remove tuning: auto');
 });
 
 test('nodes that are too old or silent have no findings, and are named as unchecked', () => {

@@ -4,6 +4,7 @@
  * Invariants
  *   1. A rule whose figures a node did not report finds nothing about that node.
  *   2. `value` is written as its option takes it, and differs from the present one.
+ *   3. A node that lacks memory is not advised to use more of it.
  */
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { StorageMemory } from '@kvstore/contract';
@@ -109,6 +110,7 @@ function slowFsync({ consensus, storage }: NodeStatus): Advice | undefined {
 function cacheMisses({ storage }: NodeStatus): Advice | undefined {
   if (storage?.memory === undefined) return undefined;
   const { memory, usage } = storage;
+  if (memory.limitBytes < memory.neededBytes) return undefined;
   const { cacheMisses: misses = 0, cacheHitPercent = 100 } = usage ?? {};
   if (misses < MISSES_MIN || cacheHitPercent >= HIT_PERCENT_GOOD) return undefined;
   if (memory.cacheBytes < CACHE_FULL * memory.cacheLimitBytes) return undefined;
@@ -131,11 +133,14 @@ function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const wanted = Math.min(doubled, CACHE_BYTES_MAX);
   const added = cacheSizedBy === 'option' ? wanted - cacheLimitBytes : wanted;
   const needed = HEADROOM * (neededBytes + added);
-  const first = needed > limitBytes ? `Raise memory_limit to ${sizeValue(needed)} too. ` : '';
+  const steps = ['Set it'];
+  if (poolBytes > 0) steps.push('remove tuning: auto (a set size disables it)');
+  if (needed > limitBytes)
+    steps.push(`raise the node's memory and memory_limit to ${sizeValue(needed)}`);
   return {
     option: 'block_cache_size',
     value: sizeValue(wanted),
-    remedy: `${first}Set it and restart the node.`,
+    remedy: `${steps.join(', ')} and restart the node.`,
   };
 }
 
