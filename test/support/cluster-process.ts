@@ -36,6 +36,7 @@ export interface ClusterFile {
     readonly node?: string;
     readonly http: string;
     readonly grpc: string;
+    readonly etcd?: string;
   }[];
   readonly nats: readonly { readonly name: string; readonly url: string; readonly pid: number }[];
 }
@@ -163,6 +164,11 @@ export class ClusterProcess {
 
   get grpc(): readonly string[] {
     return this.file.gateways.map((gateway) => gateway.grpc);
+  }
+
+  /** The URLs of the etcd ports, if it was started with `--etcd-port`. */
+  get etcd(): readonly string[] {
+    return this.file.gateways.flatMap((gateway) => gateway.etcd ?? []);
   }
 
   member(name: string): ClusterMember {

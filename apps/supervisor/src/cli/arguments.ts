@@ -56,6 +56,10 @@ export interface ClusterOptions {
   readonly host: string;
   readonly httpPort: number;
   readonly grpcPort: number;
+  /** Absent: etcd's API is not served. */
+  readonly etcdPort?: number;
+  /** Whether the user has set `etcd_client_urls`. */
+  readonly hasEtcdClientUrls?: boolean;
   readonly metricsPort: number;
   readonly natsPort: number;
   /** Whether the backup service runs as a process of its own. */
@@ -145,6 +149,7 @@ export const OPTIONS = {
   cluster: { value: 'NAME' },
   'http-port': NUMBER,
   'grpc-port': NUMBER,
+  'etcd-port': NUMBER,
   'metrics-port': NUMBER,
   'nats-port': NUMBER,
   timeout: { value: 'SECONDS' },
@@ -228,6 +233,7 @@ function clusterOptions(settings: Settings, given: Arguments): ClusterOptions {
     host: settings.host(),
     httpPort: settings.integer('http-port', 8080, 0, PORT_MAX),
     grpcPort: settings.integer('grpc-port', 9090, 0, PORT_MAX),
+    ...(settings.has('etcd-port') && { etcdPort: settings.integer('etcd-port', 0, 0, PORT_MAX) }),
     metricsPort: settings.integer('metrics-port', 2112, 0, PORT_MAX),
     natsPort: settings.integer('nats-port', 4222, 0, PORT_MAX),
     ...(given.has('encryption-key-file') && {
@@ -266,6 +272,10 @@ class Settings {
   constructor(given: Arguments, env: Environment) {
     this.#given = given;
     this.#env = env;
+  }
+
+  has(flag: OptionName): boolean {
+    return this.#given.has(flag) || this.#find(flag, '').value !== '';
   }
 
   dataDir(): string {
@@ -343,6 +353,7 @@ const VARIABLES: Readonly<Partial<Record<OptionName, string>>> = {
   cluster: 'KVSTORE_CLUSTER',
   'http-port': 'KVSTORE_HTTP_PORT',
   'grpc-port': 'KVSTORE_GRPC_PORT',
+  'etcd-port': 'KVSTORE_ETCD_PORT',
   'metrics-port': 'KVSTORE_METRICS_PORT',
 };
 

@@ -15,8 +15,8 @@ export function banner(plan: ClusterPlan, { cluster }: ClusterOptions, seconds: 
     `kvstore cluster ${cluster} is ready after ${seconds.toFixed(1)} s: ${count}, ` +
       `${nats.length === 0 ? '' : `${counted(nats.length, 'nats-server')}, `}data in ${dataDir}`,
     ...gateways.map(
-      ({ name, node = name, http, grpc }) =>
-        `  ${node}  REST ${http}  gRPC ${grpc}  metrics ${metricsOf.get(node) ?? '-'}`,
+      ({ name, node = name, http, grpc, etcd }) =>
+        `  ${node}  REST ${http}  gRPC ${grpc}${etcd ? `  etcd ${etcd}` : ''}  metrics ${metricsOf.get(node) ?? '-'}`,
     ),
     ...nats.map(({ name, url }) => `  ${name}     ${url}`),
     `  console    ${first?.http}/`,

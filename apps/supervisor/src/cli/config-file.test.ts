@@ -20,6 +20,14 @@ test('the command looks for its processes where the file has them listen', async
   expect((await outcomeOf('host: ::1', '', variable)).options.host).toBe('127.0.0.2');
 });
 
+test('the etcd port is off, unless a flag, a variable or the file sets it', async () => {
+  const [file, variable] = ['etcd_port: 1', { KVSTORE_ETCD_PORT: '2' }];
+  expect((await outcomeOf('')).options.etcdPort).toBeUndefined();
+  expect((await outcomeOf(file)).options.etcdPort).toBe(1);
+  expect((await outcomeOf(file, '', variable)).options.etcdPort).toBe(2);
+  expect((await outcomeOf(file, '--etcd-port 0', variable)).options.etcdPort).toBe(0);
+});
+
 test('the command knows the token that its gateways ask for', async () => {
   expect((await outcomeOf('')).options.authTokenFile).toBeUndefined();
   const file = 'auth_token_file: kvstore.token';

@@ -1,6 +1,6 @@
 /**
  * What `kvstore.yaml` says to every process, and the command must know too: the address that they listen
- * on, the token and the certificate of the gateways, whether there are backups, and the master key. Its `data_dir` is that of one
+ * on, the token, the certificate and the etcd port of the gateways, whether there are backups, and the master key. Its `data_dir` is that of one
  * node alone; a cluster's has always been the flag's or the variable's.
  */
 import { resolve } from 'node:path';
@@ -27,7 +27,7 @@ export interface FileOutcome {
 const TOKEN = 'KVSTORE_AUTH_TOKEN_FILE';
 const TLS = ['ENABLED', 'CERT_FILE', 'KEY_FILE', 'CA_FILE', 'CLIENT_AUTH'];
 const READ = [
-  ...['HOME', 'USERPROFILE', 'KVSTORE_CONFIG', TOKEN],
+  ...['HOME', 'USERPROFILE', 'KVSTORE_CONFIG', 'KVSTORE_ETCD_CLIENT_URLS', TOKEN],
   ...TLS.map((name) => `KVSTORE_TLS_${name}`),
 ];
 const KEYS = /^KVSTORE_(ENCRYPTION_|BACKUP_KEY(_FILE)?$)/;
@@ -48,6 +48,7 @@ export async function withConfigFile(
     if (outcome.kind !== 'config') return { options, notice: undefined };
     const isSecure = options.isSecure || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;
+    const { etcdPort, etcdClientUrls } = outcome.config;
     const backups =
       [backupType, backupFolder, backupBucket].some((each) => each !== undefined) ||
       BACKUPS.some((name) => environment[name]);
@@ -57,6 +58,8 @@ export async function withConfigFile(
     }
     return {
       options: {
+        ...(etcdPort !== undefined && { etcdPort }),
+        ...(etcdClientUrls !== undefined && { hasEtcdClientUrls: true }),
         ...options,
         isSecure,
         // Nodes that are joined directly run the service in one of them.

@@ -37,6 +37,7 @@ export function helpOf(env: Environment): string {
   --cluster NAME    KVSTORE_CLUSTER, the name of the cluster (dev)
   --http-port P     KVSTORE_HTTP_PORT, of the first gateway; the next one has P + 1 (8080)
   --grpc-port P     KVSTORE_GRPC_PORT, likewise (9090)
+  --etcd-port P     KVSTORE_ETCD_PORT, likewise: serves etcd's API (off)
   --metrics-port P  KVSTORE_METRICS_PORT, likewise; consensus and storage follow (2112)
   --nats-port P     of the first nats-server (4222)
 

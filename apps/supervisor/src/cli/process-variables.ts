@@ -9,7 +9,7 @@ export const PER_PROCESS: ReadonlySet<string> = new Set(
     ...['CLUSTER_SECRET_ALSO', 'CLUSTER_SECRET_ALSO_FILE'],
     ...['INITIAL_CLUSTER', 'NATS_URL', 'NATS_USER', 'NATS_PASSWORD', 'NATS_PASSWORD_FILE'],
     ...['NATS_TLS_CA_FILE', 'NATS_TLS_CERT_FILE', 'NATS_TLS_KEY_FILE'],
-    ...['HTTP_PORT', 'GRPC_PORT', 'METRICS_PORT', 'PEERS'],
+    ...['HTTP_PORT', 'GRPC_PORT', 'ETCD_PORT', 'METRICS_PORT', 'PEERS'],
   ].map((name) => `KVSTORE_${name}`),
 );
 

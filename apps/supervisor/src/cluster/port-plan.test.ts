@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { ANY_PORTS as bases, freeBase } from './free-ports.test-support.ts';
-import { allPorts, laterMetricsPorts, planPorts } from './port-plan.ts';
+import { allPorts, laterGatewayPorts, laterMetricsPorts, planPorts } from './port-plan.ts';
 
 test('a base gives every process the next number, gateways first', async () => {
   const base = await freeBase();
@@ -10,6 +10,13 @@ test('a base gives every process the next number, gateways first', async () => {
   expect(plan.gateways.map(({ metrics }) => metrics)).toEqual([base, base + 1]);
   expect(plan.consensus.map(({ metrics }) => metrics)).toEqual([base + 2, base + 3, base + 4]);
   expect(plan.storage.map(({ metrics }) => metrics)).toEqual([base + 5, base + 6, base + 7]);
+});
+
+test('with an etcd port, each gateway has its own, also one that is added', async () => {
+  const etcdPort = await freeBase();
+  const plan = await planPorts({ ...bases, etcdPort });
+  const all = [...plan.gateways, await laterGatewayPorts(3, plan, { ...bases, etcdPort })];
+  expect(all.map(({ etcd }) => etcd)).toEqual([etcdPort, etcdPort + 1, etcdPort + 2]);
 });
 
 test('processes that come later get the next numbers that nobody has', async () => {

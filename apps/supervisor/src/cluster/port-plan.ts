@@ -2,7 +2,7 @@
  * Which process listens where. A base port gives every process the next number; a base of 0 gives
  * every process a free one.
  *
- *   gateway i    http, grpc, metrics: base + i − 1
+ *   gateway i    http, grpc, etcd, metrics: base + i − 1
  *   consensus, storage, backup   metrics: the numbers after the gateways'
  *   nats i       base + i − 1; with more than one, routes 2000 above
  *
@@ -27,6 +27,7 @@ export interface GatewayPorts {
   readonly number: number;
   readonly http: number;
   readonly grpc: number;
+  readonly etcd?: number | undefined;
   readonly metrics: number;
   /** The node's port for direct links; undefined: the nodes exchange it over NATS. */
   readonly link?: number;
@@ -44,7 +45,7 @@ export interface PortPlan {
 
 type Bases = Pick<
   ClusterOptions,
-  'nats' | 'host' | 'httpPort' | 'grpcPort' | 'metricsPort' | 'natsPort' | 'backups'
+  'nats' | 'host' | 'httpPort' | 'grpcPort' | 'etcdPort' | 'metricsPort' | 'natsPort' | 'backups'
 > & {
   /** Their numbers, from 1 on. */
   readonly gateways: readonly number[];
@@ -82,6 +83,7 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
   const runs = {
     http: { base: httpPort, offsets: gateways.map((number) => number - 1) },
     grpc: { base: grpcPort, offsets: gateways.map((number) => number - 1) },
+    etcd: etcdRun(bases, gateways),
     metrics: { base: metricsPort, offsets: offsets(services + Number(backups)) },
     client: { base: natsPort, offsets: offsets(nats) },
     link: { base: 0, offsets: nats === 0 ? offsets(gateways.length) : [] },
@@ -91,9 +93,10 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
     },
   };
   const free = await freePorts(Object.values(runs), random);
-  const [http, grpc, metrics, client, link, route] = [
+  const [http, grpc, etcd, metrics, client, link, route] = [
     numbersOf(runs.http, free),
     numbersOf(runs.grpc, free),
+    numbersOf(runs.etcd, free),
     numbersOf(runs.metrics, free),
     numbersOf(runs.client, free),
     numbersOf(runs.link, free),
@@ -109,6 +112,7 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
   await refuseUnusable([
     ...uses(http, gatewayNames, '--http-port', bases.host),
     ...uses(grpc, gatewayNames, '--grpc-port', bases.host),
+    ...uses(etcd, gatewayNames, '--etcd-port', bases.host),
     ...uses(metrics, names, '--metrics-port', bases.host),
     ...uses(
       [...client, ...route],
@@ -122,6 +126,7 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
       number,
       http: http[i] as number,
       grpc: grpc[i] as number,
+      etcd: etcd[i],
       metrics: metrics[i] as number,
       ...linkOf(link[i]),
     })),
@@ -169,18 +174,20 @@ export function anyFreePorts(count: number): Promise<readonly number[]> {
 export async function laterGatewayPorts(
   number: number,
   plan: PortPlan,
-  bases: Pick<Bases, 'host' | 'httpPort' | 'grpcPort' | 'metricsPort'>,
+  bases: Pick<Bases, 'host' | 'httpPort' | 'grpcPort' | 'etcdPort' | 'metricsPort'>,
 ): Promise<GatewayPorts> {
   const { host, httpPort, grpcPort } = bases;
   const hasLinks = plan.nats.length === 0;
   const runs = [
     ...[httpPort, grpcPort].map((base) => ({ base, offsets: [number - 1] })),
     { base: 0, offsets: hasLinks ? [0] : [] },
+    etcdRun(bases, [number]),
   ];
   const free = await freePorts(runs, randomInt);
-  const [http, grpc, link] = runs.flatMap((run) => numbersOf(run, free)) as [
+  const [http, grpc, link, etcd] = runs.map((run) => numbersOf(run, free)[0]) as [
     number,
     number,
+    number | undefined,
     number | undefined,
   ];
   const process = `gateway-${number}`;
@@ -188,15 +195,23 @@ export async function laterGatewayPorts(
   for (const [port, flag] of [
     [http, '--http-port'],
     [grpc, '--grpc-port'],
+    [etcd, '--etcd-port'],
   ] as const) {
+    if (port === undefined) continue;
     const isTaken = taken.has(port) || port > PORT_MAX;
     if (!isTaken && (await fault({ port, process, flag, host })) === undefined) continue;
     throw new CommandError(
       `${process} would get port ${port}, which is not free: stop what has it, or add another one by its name`,
     );
   }
-  const [metrics] = await laterMetricsPorts(1, withGateway(plan, { number, http, grpc }), bases);
-  return { number, http, grpc, metrics: metrics as number, ...linkOf(link) };
+  const own = { number, http, grpc, etcd };
+  const [metrics] = await laterMetricsPorts(1, withGateway(plan, own), bases);
+  return { ...own, metrics: metrics as number, ...linkOf(link) };
+}
+
+function etcdRun({ etcdPort }: Pick<Bases, 'etcdPort'>, gateways: readonly number[]): Run {
+  if (etcdPort === undefined) return { base: 0, offsets: [] };
+  return { base: etcdPort, offsets: gateways.map((number) => number - 1) };
 }
 
 function linkOf(link: number | undefined): Pick<GatewayPorts, 'link'> {
@@ -215,7 +230,9 @@ function backupOf({ backup }: PortPlan): readonly { readonly metrics: number }[]
 export function allPorts(plan: PortPlan): readonly number[] {
   const { gateways, consensus, storage, nats } = plan;
   return [
-    ...gateways.flatMap(({ http, grpc, metrics, link = [] }) => [http, grpc, metrics].concat(link)),
+    ...gateways.flatMap(({ http, grpc, metrics, link = [], etcd = [] }) =>
+      [http, grpc, metrics].concat(link, etcd),
+    ),
     ...[...consensus, ...storage, ...backupOf(plan)].map(({ metrics }) => metrics),
     ...nats.flatMap(({ client, route }) => (route === undefined ? [client] : [client, route])),
   ];

@@ -87,13 +87,18 @@ export function planCluster(given: TopologyInput): ClusterPlan {
     gateways: ports.gateways.map((gateway) => ({
       name: gatewayName(gateway.number),
       ...(isOfNodes && { node: nodeName(gateway.number) }),
-      http: httpOrigin(host, gateway.http, options.tls !== undefined || options.isSecure),
+      http: publicUrl(gateway.http, options),
       grpc: hostPort(host, gateway.grpc),
+      ...(gateway.etcd !== undefined && { etcd: publicUrl(gateway.etcd, options) }),
       ...(options.authTokenFile !== undefined && { auth_token_file: options.authTokenFile }),
       ...certificatesOf(gatewayName(gateway.number), input),
     })),
     nats: ports.nats.map(({ client }, i) => ({ name: `nats-${i + 1}`, url: natsUrl(client) })),
   };
+}
+
+function publicUrl(port: number, { host, tls, isSecure }: ClusterOptions): string {
+  return httpOrigin(reachableHost(host), port, tls !== undefined || isSecure);
 }
 
 function certificatesOf(name: string, { options, tls }: Planned): Partial<GatewayEntry> {
@@ -194,7 +199,7 @@ function linkVariables(
 }
 
 function gatewayVariables(
-  { number, http, grpc }: GatewayPorts,
+  { number, http, grpc, etcd }: GatewayPorts,
   input: Planned,
 ): Readonly<Record<string, string>> {
   const name = gatewayName(number);
@@ -202,8 +207,16 @@ function gatewayVariables(
     KVSTORE_GATEWAY_NAME: name,
     KVSTORE_HTTP_PORT: String(http),
     KVSTORE_GRPC_PORT: String(grpc),
+    ...(etcd !== undefined && { KVSTORE_ETCD_PORT: String(etcd), ...etcdClientUrls(input) }),
     ...publicTls(name, input),
   };
+}
+
+/** Clients replace their endpoints with these. On a wildcard address, only the user knows them. */
+function etcdClientUrls({ options, ports }: Planned): Readonly<Record<string, string>> {
+  if (options.hasEtcdClientUrls === true || reachableHost(options.host) !== options.host) return {};
+  const urls = ports.gateways.map(({ etcd = 0 }) => publicUrl(etcd, options));
+  return { KVSTORE_ETCD_CLIENT_URLS: urls.join(',') };
 }
 
 /** What the user has not set. */

@@ -50,8 +50,10 @@ export async function addGateway(
     await pause(POLL_MS);
   }
   await commands.gatewayAdded(name);
-  const { http, grpc } = gateway;
-  commands.progress(`${name} is ready  REST ${http}  gRPC ${grpc}  metrics ${process?.metrics}`);
+  const { http, grpc, etcd } = gateway;
+  commands.progress(
+    `${name} is ready  REST ${http}  gRPC ${grpc}${etcd ? `  etcd ${etcd}` : ''}  metrics ${process?.metrics}`,
+  );
 }
 
 export async function removeGateway(commands: GatewayCommands, name: string): Promise<void> {

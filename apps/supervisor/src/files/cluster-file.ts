@@ -45,6 +45,8 @@ export interface GatewayEntry {
   readonly node?: string;
   readonly http: string;
   readonly grpc: string;
+  /** The URL of its etcd port, if it has one. */
+  readonly etcd?: string;
   /** Absolute; absent when it asks for no token. */
   readonly auth_token_file?: string;
   /** Absolute; absent without TLS. The gateway has this certificate. */
