@@ -83,6 +83,10 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     this.#over.abort();
   }
 
+  failureOf(error: unknown): Failure {
+    return this.#parts.failureOf(error, this.exchange.requestId);
+  }
+
   message(decode: (layout: Layout) => Message, bytes: number): void {
     try {
       this.#add({ request: decode(this.#parts.request), bytes: bytes + OVERHEAD_BYTES });
@@ -118,7 +122,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
       }
       this.#receiver = receiver;
     } catch (error) {
-      this.end(this.#parts.failureOf(error, this.exchange.requestId));
+      this.end(this.failureOf(error));
     }
   }
 }

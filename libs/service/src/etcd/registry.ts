@@ -30,6 +30,8 @@ export interface EtcdStream<Response> {
   send(response: Response): boolean;
   /** After what was sent. Without `why`, the status is OK. */
   end(why?: Failure): void;
+  /** For an exception of work in the background. That of a bug is logged. */
+  failureOf(error: unknown): Failure;
 }
 
 /** Its methods are called one after another: the next call waits for the promise of the last. */

@@ -1,9 +1,12 @@
 /** Registers the handlers of etcd's API. Any other method answers UNIMPLEMENTED. */
 import { serveAuth } from './auth.ts';
 import { serveCluster } from './cluster.ts';
+import { serveElection } from './concurrency/election.ts';
+import { serveLock } from './concurrency/lock.ts';
 import { KvService } from './kv/kv-service.ts';
 import { serveLeases } from './leases.ts';
 import type { EtcdRegistry } from './registry.ts';
+import { serveWatch } from './watch/watch-service.ts';
 
 export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] | undefined): void {
   const kv = new KvService(registry.keyspace);
@@ -14,5 +17,8 @@ export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] 
   registry.unary('Compact', kv.compact.bind(kv));
   serveAuth(registry);
   serveLeases(registry);
+  serveWatch(registry);
+  serveLock(registry, kv);
+  serveElection(registry, kv);
   serveCluster(registry, clientUrls);
 }

@@ -8,13 +8,15 @@ import { type Failure, failure, FailureException, Limits } from '@kvstore/contra
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Stores } from '../access/stores.ts';
 import type { RequestAudit, Sender } from '../audit/request-audit.ts';
+import type { Subject } from '../audit/subject.ts';
 import type { Caller, Credentials, Authenticator } from '../auth/authenticator.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
-import { watchTargetOf } from './watch-target.ts';
+import type { OperationContext } from '../operations/operation.ts';
+import { type WatchTarget, watchTargetOf } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
 import { Watching } from './watching.ts';
 
-export type WatchProtocol = 'sse' | 'websocket' | 'grpc' | 'graphql';
+export type WatchProtocol = 'sse' | 'websocket' | 'grpc' | 'graphql' | 'etcd';
 
 /** Their requests have the credentials looked at again. A watch is one request for as long as it is open. */
 const VERIFY_MS = 60_000;
@@ -32,6 +34,7 @@ export class Watches {
     websocket: new Map(),
     grpc: new Map(),
     graphql: new Map(),
+    etcd: new Map(),
   };
   readonly #ticker: NodeJS.Timeout;
   readonly #audit: RequestAudit | undefined;
@@ -81,6 +84,22 @@ export class Watches {
       if (error instanceof FailureException) audited?.end(error.failure);
       throw error;
     }
+  }
+
+  /** One of the watches of a stream of etcd's API, whose call has authenticated the caller. */
+  watchInStream(
+    { call, client, timeoutMs }: OperationContext,
+    target: WatchTarget,
+    output: WatchOutput,
+    subjectOf: () => Subject,
+  ): Watching {
+    const audited = this.#audit?.operation('etcd', 'Watch', subjectOf).begin(call);
+    audited?.decoded(target, client);
+    const open = this.#open.etcd;
+    const to = audited?.watching(output) ?? output;
+    const watching = new Watching(client, target, timeoutMs, to, () => open.delete(watching));
+    open.set(watching, { caller: client.caller, credentials: call.credentials });
+    return watching;
   }
 
   /** Clients continue at another gateway, or at this one when it is back. */

@@ -37,6 +37,11 @@ export class Watching implements WatchSink {
     this.#watch = client.watch({ range, after, timeoutMs }, this);
   }
 
+  /** By the store. With `previous`, some of that may not have reached the output yet. */
+  get delivered(): Revision | undefined {
+    return this.#watch.delivered;
+  }
+
   /** The connection has room again. */
   resume(): void {
     if (this.#previous === undefined) this.#watch.resume();

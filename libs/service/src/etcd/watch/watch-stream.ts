@@ -198,7 +198,10 @@ export class WatchStream {
   }
 
   #refuse(why: string | Failure): void {
-    if (typeof why !== 'string' && errorRow(why.code).retryable) return this.end(why);
+    // A watch above the limit of its user must not end the others.
+    const isTransient =
+      typeof why !== 'string' && errorRow(why.code).retryable && why.code !== 'RATE_LIMITED';
+    if (isTransient) return this.end(why);
     const refusal = { isCreated: true, isCanceled: true, cancelReason: why } as const;
     this.#outbox.add({ id: NO_WATCH, revision: this.#revision, ...refusal });
   }

@@ -1,0 +1,77 @@
+/** etcd's service Election. */
+import { GrpcStatus } from '@kvstore/contract';
+import type { OperationContext } from '../../operations/operation.ts';
+import { EtcdErrors, etcdError } from '../errors.ts';
+import type { KvService } from '../kv/kv-service.ts';
+import * as m from '../messages.ts';
+import type { EtcdRegistry, EtcdStream } from '../registry.ts';
+import { blank } from '../schema.ts';
+import { hasKey, type Holder, Queue } from './queue.ts';
+
+const { unknown } = GrpcStatus;
+const NO_LEADER = etcdError('KEY_NOT_FOUND', 'election: no leader', unknown);
+const NOT_LEADER = etcdError('CONDITION_FAILED', 'election: not leader', unknown);
+const NO_LEADER_KEY = etcdError('INVALID_ARGUMENT', '"leader" field must be provided', unknown);
+
+export function serveElection(registry: EtcdRegistry, kv: KvService): void {
+  const queueOf = (name: Uint8Array, context: OperationContext): Queue =>
+    new Queue(kv, registry.keyspace, name, context);
+  registry.waiting('Campaign', async ({ name, lease, value }, context, signal) => {
+    const { header, kv: own } = await queueOf(name, context).acquire(lease, value, signal);
+    if (own === undefined) return EtcdErrors.leaseNotFound;
+    return { header, leader: { name, key: own.key, rev: own.create_revision, lease: own.lease } };
+  });
+  registry.unary('Proclaim', async ({ leader, value }, context) => {
+    if (leader === undefined) return NO_LEADER_KEY;
+    // A missing key compares as created at 0.
+    if (leader.rev === 0) return NOT_LEADER;
+    const request_put = { ...blank(m.PutRequest), key: leader.key, lease: leader.lease, value };
+    const { header, succeeded } = await kv.txn(asLeader(leader, { request_put }), context);
+    return succeeded === true ? { header } : NOT_LEADER;
+  });
+  registry.unary('Resign', async ({ leader }, context) => {
+    if (leader === undefined) return NO_LEADER_KEY;
+    const request_delete_range = { ...blank(m.DeleteRangeRequest), key: leader.key };
+    return kv.txn(asLeader(leader, { request_delete_range }), context);
+  });
+  registry.unary('Leader', async ({ name }, context) => {
+    const holder = await queueOf(name, context).holder();
+    return holder.kv === undefined ? NO_LEADER : holder;
+  });
+  registry.serverStream('Observe', async ({ name }, stream) => {
+    const queue = queueOf(name, stream.context);
+    observe(queue, await queue.holder(), stream).catch((error: unknown) =>
+      stream.end(stream.failureOf(error)),
+    );
+  });
+}
+
+function asLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnRequest {
+  const compare = {
+    ...blank(m.Compare),
+    key,
+    target: m.CompareTarget.CREATE,
+    create_revision: rev,
+  };
+  return { compare: [compare], success: [operation], failure: [] };
+}
+
+/** Sends each leader and each of its values. It ends by an exception, also when the stream ends. */
+async function observe(
+  queue: Queue,
+  first: Holder,
+  stream: EtcdStream<m.LeaderResponse>,
+): Promise<void> {
+  let revision = first.header?.revision ?? 0;
+  for (let holder = first; ; holder = await queue.holder(revision)) {
+    const { kv } = holder;
+    if (kv !== undefined && !stream.send(holder)) {
+      await new Promise<void>((resolve) => (stream.onDrain = resolve));
+    }
+    revision = await queue.nextChange(
+      revision,
+      (change) => kv === undefined || hasKey(change, kv.key),
+      stream.signal,
+    );
+  }
+}

@@ -1,0 +1,20 @@
+/** etcd's service Lock. */
+import { GrpcStatus } from '@kvstore/contract';
+import { etcdError } from '../errors.ts';
+import type { KvService } from '../kv/kv-service.ts';
+import { NO_BYTES } from '../kv/span.ts';
+import type { EtcdRegistry } from '../registry.ts';
+import { Queue } from './queue.ts';
+
+const EXPIRED = etcdError('LEASE_NOT_FOUND', 'mutex: session is expired', GrpcStatus.unknown);
+
+export function serveLock(registry: EtcdRegistry, kv: KvService): void {
+  registry.waiting('Lock', async ({ name, lease }, context, signal) => {
+    const queue = new Queue(kv, registry.keyspace, name, context);
+    const { header, kv: own } = await queue.acquire(lease, NO_BYTES, signal);
+    return own === undefined ? EXPIRED : { header, key: own.key };
+  });
+  registry.unary('Unlock', ({ key }, context) =>
+    kv.deleteRange({ key, range_end: NO_BYTES, prev_kv: false }, context),
+  );
+}

@@ -1,0 +1,134 @@
+/**
+ * The candidates for a lock or an election: keys `name/<lease in hex>`, of which the oldest one holds it.
+ * etcd's client libraries use the same keys, so both exclude each other. Methods throw `FailureException`.
+ *
+ * Invariants
+ *   1. `acquire` succeeds only after it has read, at one revision, its own key and no older one.
+ *   2. A call that fails removes its key only if no later call has written it.
+ */
+import { type Failure, failure, FailureException } from '@kvstore/contract';
+import type { Change } from '@kvstore/state-machine';
+import { compareBytes, type Revision } from '@kvstore/std';
+import { isRemoval } from '../../kv/key-change.ts';
+import type { OperationContext } from '../../operations/operation.ts';
+import { orRaise, raise } from '../errors.ts';
+import type { EtcdKeyspace } from '../keyspace.ts';
+import type { KvService } from '../kv/kv-service.ts';
+import * as m from '../messages.ts';
+import { blank } from '../schema.ts';
+
+export interface Holder {
+  readonly header: m.ResponseHeader | undefined;
+  /** Undefined: there is none. */
+  readonly kv: m.KeyValue | undefined;
+}
+
+/** Of the lease for a request that names none, as in etcd. */
+const TTL_MS = 60_000;
+const CANCELLED = failure('DEADLINE_EXCEEDED', 'The call was cancelled while it waited.');
+
+export class Queue {
+  readonly #kv: KvService;
+  readonly #keyspace: EtcdKeyspace;
+  readonly #context: OperationContext;
+  /** Its `key` is the prefix. */
+  readonly #oldestFirst: m.RangeRequest;
+
+  constructor(kv: KvService, keyspace: EtcdKeyspace, name: Uint8Array, context: OperationContext) {
+    this.#kv = kv;
+    this.#keyspace = keyspace;
+    this.#context = context;
+    this.#oldestFirst = {
+      ...blank(m.RangeRequest),
+      ...{ key: suffixed(name, '/'), range_end: suffixed(name, '0') },
+      ...{ sort_order: m.SortOrder.ASCEND, sort_target: m.SortTarget.CREATE },
+    };
+  }
+
+  /** Revision 0: the present. */
+  async holder(revision = 0): Promise<Holder> {
+    const request = { ...this.#oldestFirst, limit: 1, revision };
+    const { header, kvs } = await this.#kv.range(request, this.#context);
+    return { header, kv: kvs?.[0] };
+  }
+
+  /** Waits for its turn. The result has no `kv` if its key was removed meanwhile. */
+  async acquire(given: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
+    const lease = given || (await this.#grant());
+    const key = suffixed(this.#oldestFirst.key, lease.toString(16));
+    const request_put = { ...blank(m.PutRequest), key, value, lease };
+    const request_range = { ...this.#oldestFirst, keys_only: true };
+    const enter = { compare: [], success: [{ request_put }, { request_range }], failure: [] };
+    const entered = await this.#kv.txn(enter, this.#context);
+    let { header } = entered;
+    let kvs = entered.responses?.[1]?.response_range?.kvs;
+    try {
+      for (;;) {
+        const kv = kvs?.find((each) => hasKey(each, key));
+        const ahead = kv && kvs?.findLast((each) => each.create_revision < kv.create_revision);
+        if (ahead === undefined) return { header, kv };
+        const counts = (change: Change): boolean =>
+          isRemoval(change) && (hasKey(change, ahead.key) || hasKey(change, key));
+        await this.nextChange(header?.revision ?? 0, counts, signal);
+        ({ header, kvs } = await this.#kv.range(request_range, this.#context));
+      }
+    } catch (error) {
+      await this.#leave(key, entered.header?.revision ?? 0);
+      throw error;
+    }
+  }
+
+  /** The first revision above `after` with a change that `counts`. */
+  async nextChange(
+    after: number,
+    counts: (change: Change) => boolean,
+    signal: AbortSignal,
+  ): Promise<number> {
+    if (signal.aborted) raise(CANCELLED);
+    const { client, timeoutMs } = this.#context;
+    const { namespace } = this.#keyspace;
+    const range = { namespace, kind: 'prefix', prefix: this.#oldestFirst.key } as const;
+    const { promise, resolve } = Promise.withResolvers<number | Failure>();
+    const watch = client.watch(
+      { range, after: after as Revision, timeoutMs },
+      {
+        open: () => undefined,
+        deliver({ revision, changes }) {
+          if (changes.some(counts)) resolve(revision);
+          return true;
+        },
+        end: resolve,
+      },
+    );
+    const cancel = (): void => resolve(CANCELLED);
+    signal.addEventListener('abort', cancel);
+    const result = await promise;
+    signal.removeEventListener('abort', cancel);
+    watch.close();
+    return typeof result === 'number' ? result : raise(result);
+  }
+
+  async #grant(): Promise<bigint> {
+    const { kv, timeoutMs } = this.#context;
+    const write = { ...this.#keyspace.writeBy(this.#context), ttlMs: TTL_MS, wide: { id: 0n } };
+    const { lease, wide } = orRaise(await kv.write({ kind: 'lease-grant', ...write }, timeoutMs));
+    return wide?.id ?? BigInt(lease);
+  }
+
+  /** If this fails, the key stays until its lease ends. */
+  async #leave(key: Uint8Array, mod_revision: number): Promise<void> {
+    const compare = [{ ...blank(m.Compare), key, target: m.CompareTarget.MOD, mod_revision }];
+    const success = [{ request_delete_range: { ...blank(m.DeleteRangeRequest), key } }];
+    await this.#kv.txn({ compare, success, failure: [] }, this.#context).catch((error: unknown) => {
+      if (!(error instanceof FailureException)) throw error;
+    });
+  }
+}
+
+export function hasKey(item: { readonly key: Uint8Array }, key: Uint8Array): boolean {
+  return compareBytes(item.key, key) === 0;
+}
+
+function suffixed(bytes: Uint8Array, text: string): Uint8Array {
+  return Buffer.concat([bytes, Buffer.from(text)]);
+}

@@ -1,0 +1,46 @@
+/** The store as the caller of a watch stream may read it. */
+import { boundsOf } from '@kvstore/cluster-client';
+import { type Failure, FailureException } from '@kvstore/contract';
+import type { Revision } from '@kvstore/std';
+import type { OperationContext } from '../../operations/operation.ts';
+import { historyOf } from '../kv/history.ts';
+import { wholeValue } from '../kv/key-value.ts';
+import type { EtcdRegistry } from '../registry.ts';
+import { etcdSubjectOf } from '../subject.ts';
+import type { WatchSource } from './watch-source.ts';
+
+/** For `progress_notify`. It keeps the position of an idle watch well within the retained history. */
+const PROGRESS_MS = 5_000;
+
+export function storeSource(
+  { keyspace, watches }: EtcdRegistry,
+  context: OperationContext,
+): WatchSource {
+  const { namespace } = keyspace;
+  const { client, timeoutMs } = context;
+  return {
+    namespace,
+
+    history: () => historyOf(keyspace, context).catch(failureIn),
+    value: (entry) => wholeValue(entry, context).catch(failureIn),
+
+    watch(range, after, output) {
+      const target = { range, after, previous: false, progressMs: PROGRESS_MS };
+      return watches.watchInStream(context, target, output, () => {
+        const { from: key, to } = boundsOf(range);
+        return etcdSubjectOf(namespace, { key, range_end: range.kind === 'key' ? undefined : to });
+      });
+    },
+
+    previous({ key, record: { modRevision: minRevision } }) {
+      const consistency = { kind: 'session', minRevision } as const;
+      const atRevision = (minRevision - 1) as Revision;
+      return client.get({ namespace, key, consistency, minRevision, atRevision }, timeoutMs);
+    },
+  };
+}
+
+function failureIn(error: unknown): Failure {
+  if (error instanceof FailureException) return error.failure;
+  throw error;
+}

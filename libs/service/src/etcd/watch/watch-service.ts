@@ -1,0 +1,75 @@
+/** The method Watch: translates between etcd's messages and a `WatchStream`. */
+import { errorRow, failure } from '@kvstore/contract';
+import { etcdStatusOf } from '../errors.ts';
+import type { EtcdKeyspace } from '../keyspace.ts';
+import { keyValueOf } from '../kv/key-value.ts';
+import * as m from '../messages.ts';
+import type { EtcdRegistry } from '../registry.ts';
+import { blank } from '../schema.ts';
+import { storeSource } from './store-source.ts';
+import type { CreateRequest, StreamOutput, StreamResponse, WatchEvent } from './watch-messages.ts';
+import { WatchStream } from './watch-stream.ts';
+
+const NO_ENTRY = blank(m.KeyValue);
+
+export function serveWatch(registry: EtcdRegistry): void {
+  registry.bidiStream('Watch', (stream) => {
+    const output: StreamOutput = {
+      send: (response) => stream.send(responseOf(registry.keyspace, response)),
+      // Clients resume a stream only after UNAVAILABLE, and not after etcd's text "no leader".
+      end: (why) =>
+        stream.end(errorRow(why.code).retryable ? failure('UNAVAILABLE', why.detail) : why),
+    };
+    const source = storeSource(registry, stream.context);
+    const watches = new WatchStream(source, output, (error) => stream.failureOf(error));
+    stream.onDrain = () => watches.resume();
+    stream.signal.addEventListener('abort', () => watches.close());
+    return {
+      message({ create_request: create, cancel_request: cancel, progress_request: progress }) {
+        if (create !== undefined) watches.receive(creationOf(create));
+        else if (cancel !== undefined) watches.receive({ kind: 'cancel', id: cancel.watch_id });
+        else if (progress !== undefined) watches.receive({ kind: 'progress' });
+      },
+      // Its watches continue.
+      halfClosed: () => undefined,
+    };
+  });
+}
+
+function creationOf(request: m.WatchCreateRequest): CreateRequest {
+  return {
+    kind: 'create',
+    id: request.watch_id,
+    key: request.key,
+    rangeEnd: request.range_end,
+    startRevision: request.start_revision,
+    withPuts: !request.filters.includes(m.WatchFilter.NOPUT),
+    withDeletes: !request.filters.includes(m.WatchFilter.NODELETE),
+    withPrevious: request.prev_kv,
+    withProgress: request.progress_notify,
+    allowsFragments: request.fragment,
+  };
+}
+
+function responseOf(keyspace: EtcdKeyspace, response: StreamResponse): m.WatchResponse {
+  const { cancelReason: reason } = response;
+  return {
+    header: keyspace.header(response.revision),
+    watch_id: response.id,
+    created: response.isCreated,
+    canceled: response.isCanceled,
+    compact_revision: response.compactRevision,
+    cancel_reason: typeof reason === 'object' ? etcdStatusOf(reason).message : reason,
+    fragment: response.isFragment,
+    events: response.events?.map(eventOf),
+  };
+}
+
+function eventOf({ key, record, previous }: WatchEvent): m.WatchEvent {
+  const isPut = record.kind === 'value';
+  return {
+    type: isPut ? m.EventType.PUT : m.EventType.DELETE,
+    kv: isPut ? keyValueOf(key, record) : { ...NO_ENTRY, key, mod_revision: record.modRevision },
+    prev_kv: previous && keyValueOf(key, previous),
+  };
+}
