@@ -3,12 +3,14 @@ import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, Limits } from '@kvstore/contract';
 import type { Branch } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import { checkKey } from '../../kv/kv-input.ts';
+import type { TransactionRequest } from '../../kv/check-write.ts';
+import { checkKey, DEFAULT_CONTENT_TYPE } from '../../kv/kv-input.ts';
 import type { OperationContext } from '../../operations/operation.ts';
 import { appliedUnread } from '../../operations/transaction-results.ts';
 import { EtcdErrors, orRaise, raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type * as m from '../messages.ts';
+import { decisionOf, flatOf } from './flat-txn.ts';
 import { checkReadable, historyOf } from './history.ts';
 import { checkRange, rangeResponse, scanOf } from './range.ts';
 import { decide, isSerializable } from './read-only-txn.ts';
@@ -68,21 +70,19 @@ export class KvService {
   async txn(request: m.TxnRequest, context: OperationContext): Promise<m.TxnResponse> {
     const { root, isWrite } = commandOf(request);
     if (!isWrite) return this.#readOnly(request, root, context);
-    const command = {
-      kind: 'nested-transaction',
-      namespace: this.#keyspace.namespace,
-      principal: context.principal,
-      idempotencyKey: undefined,
-      compares: root.compares,
-      success: root.success,
-      failure: root.failure,
-    } as const;
-    const outcome = orRaise(await context.kv.transact(command, context.timeoutMs));
-    const { before, revision } = outcome;
+    const { namespace } = this.#keyspace;
+    const { kv, principal, timeoutMs } = context;
+    const flat = flatOf(root);
+    const command: TransactionRequest = flat
+      ? { kind: 'transaction', namespace, principal, idempotencyKey: undefined, ...flat }
+      : { kind: 'nested-transaction', namespace, principal, idempotencyKey: undefined, ...root };
+    const outcome = orRaise(await kv.transact(command, timeoutMs));
+    const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
+    const { before, revision } = decision;
     const reads = this.#reads(context, LINEARIZABLE);
     try {
       reads.follow(revision);
-      return await new TxnAnswer(outcome, reads).to(request, this.#keyspace.header(revision));
+      return await new TxnAnswer(decision, reads).to(request, this.#keyspace.header(revision));
     } catch (error) {
       if (!(error instanceof FailureException) || revision === before.revision) throw error;
       return raise(appliedUnread(revision, error.failure));
@@ -132,7 +132,7 @@ export function plainPut(namespace: string, principal: string, key: Uint8Array, 
     key,
     conditions: NONE,
     value,
-    contentType: 'application/octet-stream',
+    contentType: DEFAULT_CONTENT_TYPE,
     tags: NONE,
     ttlMs: undefined,
   } as const;

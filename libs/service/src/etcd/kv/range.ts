@@ -37,26 +37,38 @@ export function scanOf(request: RangeRequest): Scan {
   return { give, reverse: false, limit: order === SortOrder.NONE ? limit + 1 : Infinity };
 }
 
-/** `scanned` was read by `scanOf(request)`. Keys that sort as equal stay in ascending order. */
+/** `scanned` was read by `scanOf(request)`. Of the values in chunks, it reads those that are needed. */
 export async function rangeResponse(
   request: RangeRequest,
-  { rows, count }: Scanned,
+  scanned: Scanned,
   header: ResponseHeader,
   reads: Reads,
 ): Promise<RangeResponse> {
+  const { rows, count } = scanned;
+  if (!rows.some((row) => row.chunked)) return selection(request, scanned, header);
+  if (request.sort_target === SortTarget.VALUE)
+    return selection(request, { rows: await reads.whole(rows), count }, header);
+  const response = selection(request, scanned, header);
+  return request.keys_only ? response : { ...response, kvs: await reads.whole(response.kvs ?? []) };
+}
+
+/** Keys that sort as equal stay in ascending order. */
+export function selection(
+  request: RangeRequest,
+  { rows, count }: Scanned,
+  header: ResponseHeader,
+): RangeResponse {
   if (request.count_only) return { header, kvs: undefined, more: false, count };
   const { sort_order: order, sort_target: target } = request;
   const limit = limitOf(request);
   let kvs = hasFilter(request) ? rows.filter((row) => passes(request, row)) : rows;
   const more = (kvs === rows ? count : kvs.length) > limit;
-  if (target === SortTarget.VALUE) kvs = await reads.whole(kvs);
   if (target !== SortTarget.KEY) {
     const ascending = ORDERS[target] as Order;
     kvs = kvs.toSorted(order === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending);
   }
   if (kvs.length > limit) kvs = kvs.slice(0, limit);
   if (request.keys_only) kvs = kvs.map((row) => ({ ...row, value: NO_BYTES }));
-  else if (kvs.some((row) => row.chunked)) kvs = await reads.whole(kvs);
   return { header, kvs, more, count };
 }
 

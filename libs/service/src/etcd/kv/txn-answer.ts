@@ -1,10 +1,16 @@
 /**
- * The responses of a Txn that is decided. Its outcome has no keys, so they are read from history.
+ * The responses of a Txn that is decided. Keys that its outcome does not have are read from history.
  *
  * A Txn changes a key at most once. So an operation sees a key as it is after the Txn if an earlier
  * operation has written it, and otherwise as it was before.
  */
-import type { NestedOutcome, ReadPoint, Span } from '@kvstore/state-machine';
+import {
+  decodeRecord,
+  type NestedOutcome,
+  type OperationResult,
+  type ReadPoint,
+  type Span,
+} from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type {
   DeleteRangeRequest,
@@ -16,12 +22,15 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../messages.ts';
-import { rangeResponse, scanOf } from './range.ts';
+import { keyValueOf } from './key-value.ts';
+import { rangeResponse, scanOf, selection } from './range.ts';
 import type { Reads, Scan, Scanned } from './reads.ts';
 import { byKey, contains, overlap, spanOf } from './span.ts';
 
 export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 'deleted'> {
   readonly before: ReadPoint;
+  /** Of a flat transaction, by operation. */
+  readonly results?: readonly OperationResult[];
 }
 
 type Draft<Message> = { -readonly [Field in keyof Message]: Message[Field] };
@@ -54,13 +63,15 @@ export class TxnAnswer {
 
   #txn({ success, failure }: TxnRequest, header: ResponseHeader): TxnResponse {
     const succeeded = this.#decision.branches[this.#branches++];
-    const responses = (succeeded ? success : failure).map((each) => this.#operation(each));
+    const responses = (succeeded ? success : failure).map((each, place) =>
+      this.#operation(each, place),
+    );
     return { header, succeeded, responses };
   }
 
-  #operation(operation: RequestOp): ResponseOp {
+  #operation(operation: RequestOp, place: number): ResponseOp {
     if (operation.request_put) return this.#put(operation.request_put);
-    if (operation.request_range) return this.#range(operation.request_range);
+    if (operation.request_range) return this.#range(operation.request_range, place);
     if (operation.request_delete_range) return this.#delete(operation.request_delete_range);
     return { response_txn: this.#txn(operation.request_txn as TxnRequest, {}) };
   }
@@ -93,8 +104,10 @@ export class TxnAnswer {
     return { response_delete_range: response };
   }
 
-  #range(request: RangeRequest): ResponseOp {
+  #range(request: RangeRequest, place: number): ResponseOp {
     const header = this.#header;
+    const known = scannedIn(this.#decision.results?.[place], request.key);
+    if (known !== undefined) return { response_range: selection(request, known, header) };
     const writes = this.#written.length;
     const response: Draft<ResponseOp> = { response_range: undefined };
     this.#pending.push(async () => {
@@ -136,14 +149,23 @@ export class TxnAnswer {
     const all: Scan = scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
     const { rows: old } = await this.#reads.scan(span, this.#decision.before, all);
     const { rows: recent } = await this.#reads.scan(span, after, all);
-    const rows = [...select(old, earlier, false), ...select(recent, earlier, true)].sort(byKey);
+    const rows = [...rowsBy(old, earlier, false), ...rowsBy(recent, earlier, true)].sort(byKey);
     if (scan.reverse) rows.reverse();
     return { rows: rows.slice(0, scan.limit), count: rows.length };
   }
 }
 
+/** Undefined: the key has to be read. */
+function scannedIn(result: OperationResult | undefined, key: Uint8Array): Scanned | undefined {
+  if (result?.kind !== 'got') return undefined;
+  if (result.modRevision === 0) return { rows: [], count: 0 };
+  const record = result.record && decodeRecord(result.record);
+  if (record?.kind !== 'value' || record.chunks !== undefined) return undefined;
+  return { rows: [keyValueOf(key, record)], count: 1 };
+}
+
 /** Of ascending rows, those inside or those outside of the spans, in one pass. */
-function select(rows: Scanned['rows'], spans: readonly Span[], inside: boolean): Scanned['rows'] {
+function rowsBy(rows: Scanned['rows'], spans: readonly Span[], inside: boolean): Scanned['rows'] {
   const ahead = spans.toSorted((a, b) => byKey(b, a));
   return rows.filter((row) => {
     for (let span = ahead.at(-1); span && byKey(span, row) <= 0; span = ahead.at(-1)) {

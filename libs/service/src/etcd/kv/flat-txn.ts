@@ -1,0 +1,65 @@
+/**
+ * Most of etcd's transactions name single keys and do not nest. Our own transaction carries those out, and
+ * its outcome has the small values that it has read, which saves a request to a storage.
+ */
+import { Limits } from '@kvstore/contract';
+import type {
+  Branch,
+  Compare,
+  NestedOperation,
+  Operation,
+  SpanCompare,
+  TransactionCommand,
+  TransactionOutcome,
+} from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import { checkKey, DEFAULT_CONTENT_TYPE } from '../../kv/kv-input.ts';
+import type { Decision } from './txn-answer.ts';
+
+const NO_TAGS = [] as const;
+
+/** Undefined: it needs a nested transaction. */
+export function flatOf(root: Branch): Pick<TransactionCommand, keyof Branch> | undefined {
+  const { compares } = root;
+  const parts = compares.length + root.success.length + root.failure.length;
+  if (parts > Limits.transactionOperationsMax || !compares.every(isFlat)) return undefined;
+  const success = operationsOf(root.success);
+  const failure = operationsOf(root.failure);
+  return success && failure && { compares, success, failure };
+}
+
+export function decisionOf({ revision, succeeded, results }: TransactionOutcome): Decision {
+  const hasChanged = results.some(({ kind }) => kind === 'put');
+  const before = { revision: (revision - Number(hasChanged)) as Revision, logTime: undefined };
+  return { before, revision, branches: [succeeded], deleted: [], results };
+}
+
+function isFlat(compare: SpanCompare): compare is SpanCompare & Compare {
+  const { key, end, operand } = compare;
+  return end === undefined && typeof operand === 'number' && operand >= 0 && !checkKey(key);
+}
+
+function operationsOf(nested: readonly NestedOperation[]): readonly Operation[] | undefined {
+  const operations = nested.map(operationOf);
+  return operations.every((each) => each !== undefined) ? operations : undefined;
+}
+
+function operationOf(operation: NestedOperation): Operation | undefined {
+  if (operation.kind === 'branch' || operation.kind === 'delete' || checkKey(operation.key))
+    return undefined;
+  const { key } = operation;
+  if (operation.kind === 'range')
+    return operation.end === undefined && operation.revision === 0
+      ? { kind: 'get', key }
+      : undefined;
+  const { value, lease, keepsValue, keepsLease, withPrevious } = operation;
+  if (lease !== 0n || keepsValue || keepsLease || withPrevious) return undefined;
+  return {
+    kind: 'put',
+    key,
+    value,
+    contentType: DEFAULT_CONTENT_TYPE,
+    tags: NO_TAGS,
+    ttlMs: undefined,
+  };
+}
