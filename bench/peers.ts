@@ -51,7 +51,7 @@ export async function benchPeers(args: readonly string[]): Promise<unknown> {
 }
 
 /** The system, or why there is none. */
-async function startPeer(
+export async function startPeer(
   withEtcd: boolean,
   directory: string,
   teardown: Teardown,

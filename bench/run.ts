@@ -6,6 +6,7 @@ import { benchCold } from './cold.ts';
 import { benchCompare } from './compare.ts';
 import { benchCount } from './count.ts';
 import { benchEngine } from './engine.ts';
+import { benchEtcdPort } from './etcd-port.ts';
 import { benchGraphs } from './graphs.ts';
 import { benchIdle } from './idle.ts';
 import { benchIndexes } from './indexes.ts';
@@ -29,6 +30,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   rest: benchRest,
   spec: benchSpec,
   peers: benchPeers,
+  'etcd-port': benchEtcdPort,
   compare: benchCompare,
   count: benchCount,
   indexes: benchIndexes,

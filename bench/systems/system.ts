@@ -9,6 +9,8 @@ export interface Endpoints {
   readonly http: string;
   /** `address:port` */
   readonly grpc: string;
+  /** The URL of our etcd port, if it is on. */
+  readonly etcd?: string;
 }
 
 export interface System {
