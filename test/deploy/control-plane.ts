@@ -20,6 +20,8 @@ export const hasControlPlane = spawnSync('which', PROGRAMS).status === 0;
 /** For the names of tests. */
 export const NEEDS = 'etcd, kube-apiserver, kube-controller-manager, kubectl and helm in PATH';
 
+const freeUrl = async (scheme: string) => `${scheme}://127.0.0.1:${await freePort()}`;
+
 export class ApiError extends Error {
   readonly status: number;
 
@@ -44,21 +46,15 @@ export class ControlPlane {
     this.kubeconfig = join(folder, 'kubeconfig');
   }
 
-  async start(): Promise<void> {
-    const url = async (scheme: string) => `${scheme}://127.0.0.1:${await freePort()}`;
-    const [clients, peers] = [await url('http'), await url('http')];
-    this.#server = await url('https');
+  /** `store`: endpoints to use in place of an etcd of its own. */
+  async start(
+    store?: string,
+    controllerFlags: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
+    this.#server = await freeUrl('https');
     this.#writeFiles();
-    this.#spawn(ETCD, {
-      'data-dir': 'etcd',
-      'listen-client-urls': clients,
-      'advertise-client-urls': clients,
-      'listen-peer-urls': peers,
-      'initial-advertise-peer-urls': peers,
-      'initial-cluster': `default=${peers}`,
-    });
     this.#spawn('kube-apiserver', {
-      'etcd-servers': clients,
+      'etcd-servers': store ?? (await this.#startEtcd()),
       'bind-address': '127.0.0.1',
       'advertise-address': '127.0.0.1',
       'endpoint-reconciler-type': 'none',
@@ -79,6 +75,8 @@ export class ControlPlane {
       controllers: CONTROLLERS.join(),
       'leader-elect': 'false',
       'secure-port': '0',
+      'flex-volume-plugin-dir': 'plugins',
+      ...controllerFlags,
     });
   }
 
@@ -133,6 +131,19 @@ export class ControlPlane {
     const [status, answer] = [response.statusCode ?? 0, await text(response)];
     if (status >= 300) throw new ApiError(status, `${method} ${path}: ${answer}`);
     return answer;
+  }
+
+  async #startEtcd(): Promise<string> {
+    const [clients, peers] = [await freeUrl('http'), await freeUrl('http')];
+    this.#spawn(ETCD, {
+      'data-dir': 'etcd',
+      'listen-client-urls': clients,
+      'advertise-client-urls': clients,
+      'listen-peer-urls': peers,
+      'initial-advertise-peer-urls': peers,
+      'initial-cluster': `default=${peers}`,
+    });
+    return clients;
   }
 
   #writeFiles(): void {

@@ -1,0 +1,138 @@
+/** `etcdctl` and the `etcd3` package on a cluster of services, and the move from etcd of docs/etcd.md. */
+import { readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { Etcd3 } from 'etcd3';
+import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { freePort } from '../../support/free-port.ts';
+import { root } from '../../support/node-process.ts';
+import { blocksOf } from '../../support/quick-start.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { ETCD, ETCDCTL, Program, startCluster, stopPrograms, testWith } from './programs.ts';
+
+let directory: ReturnType<typeof temporaryDirectory>;
+let cluster: ClusterProcess;
+
+beforeAll(async () => {
+  directory = temporaryDirectory();
+  cluster = await startCluster(directory.path, 'services');
+});
+afterEach(stopPrograms);
+afterAll(async () => {
+  await killLeftoverClusters();
+  directory.remove();
+});
+
+describe('etcdctl (needs it beside ETCD_BIN, or in PATH)', () => {
+  const test = testWith(ETCDCTL, ETCD);
+  const etcdctl = (line: string, endpoints = cluster.etcd.join()): Program =>
+    new Program(directory.path, [
+      ETCDCTL,
+      `--endpoints=${endpoints}`,
+      '--command-timeout=60s',
+      ...line.split(' '),
+    ]);
+  const run = (line: string, input?: string) => etcdctl(line).result(input);
+
+  test('moves a running etcd over, by the commands of the manual', async () => {
+    const [old, peers] = [
+      `http://127.0.0.1:${await freePort()}`,
+      `http://127.0.0.1:${await freePort()}`,
+    ];
+    const etcd = new Program(directory.path, [
+      ...[ETCD, `--listen-client-urls=${old}`, `--advertise-client-urls=${old}`],
+      ...[`--listen-peer-urls=${peers}`, `--initial-advertise-peer-urls=${peers}`],
+      `--initial-cluster=default=${peers}`,
+    ]);
+    await etcd.until('etcd serves', async () => (await fetch(`${old}/health`)).ok);
+    const [mirror, compare] = blocksOf(readFileSync(join(root, 'docs/etcd.md'), 'utf8'))
+      .filter(({ heading }) => heading === 'Moving from etcd')
+      .map(({ code }) => code.replaceAll('etcdctl', ETCDCTL).trim());
+    const shell = (code = 'false') =>
+      new Program(directory.path, [
+        'env',
+        `OLD=${old}`,
+        `NEW=${cluster.etcd[0]}`,
+        'bash',
+        '-ec',
+        code,
+      ]);
+    await etcdctl('put /large', old).result('x'.repeat(1_400_000));
+    await etcdctl('put /removed 1', old).result();
+    await expect(shell(compare).result()).rejects.toThrow();
+    const copying = shell(`exec ${mirror}`);
+    await copying.until('it has copied', async () => (await run('get /removed')) !== '');
+    await etcdctl('txn', old).result('\ndel /removed\nput /later 2\n\n\n');
+    await copying.until('both are equal', async () => (await shell(compare).exited) === 0);
+    expect(await run('get / --prefix --keys-only')).toBe('/large\n\n/later\n\n');
+  });
+
+  test('writes, reads, watches and compacts', async () => {
+    const { header } = JSON.parse(await run('put k/a 1 -w json')) as {
+      header: { revision: number };
+    };
+    const watch = etcdctl(`watch k/ --prefix --rev=${header.revision}`);
+    const [, lease] = (await run('lease grant 600')).split(' ');
+    expect(await run('txn', `value("k/a") = "1"\n\nput k/b 2 --lease=${lease}\n\n\n`)).toContain(
+      'SUCCESS',
+    );
+    expect(await run('get k/ --prefix --order=DESCEND')).toBe('k/b\n2\nk/a\n1\n');
+    expect(await run(`lease timetolive ${lease} --keys`)).toContain('[k/b]');
+    expect(await run(`lease keep-alive ${lease} --once`)).toContain('TTL(600)');
+    await run(`lease revoke ${lease}`);
+    await watch.untilPrinted('PUT\nk/a\n1\nPUT\nk/b\n2\nDELETE\nk/b\n');
+    await run(`compact ${header.revision + 1}`);
+    for (const verb of ['get', 'watch']) {
+      await expect(run(`${verb} k/a --rev=${header.revision}`)).rejects.toThrow(
+        'has been compacted',
+      );
+    }
+  });
+
+  test.each(['member list', 'endpoint status --cluster', 'endpoint health --cluster'])(
+    '%s finds all gateways',
+    async (line) => {
+      const output = await etcdctl(line, cluster.etcd[0]).result();
+      for (const url of cluster.etcd) expect(output).toContain(url);
+    },
+  );
+
+  test.each(['lock job', 'elect job me'])(
+    '%s waits for a lock of the Lock service',
+    async (line) => {
+      const post = async (route: string, body: string) =>
+        (await fetch(`${cluster.etcd[0]}/v3/lock/${route}`, { method: 'POST', body })).text();
+      const held = await post('lock', JSON.stringify({ name: btoa('job') }));
+      const waiter = etcdctl(line);
+      await waiter.until('it waits', async () =>
+        (await run('get job/ --prefix -w json')).includes('"count":2'),
+      );
+      expect(waiter.output).toBe('');
+      await post('unlock', held);
+      await waiter.untilPrinted('job/');
+    },
+  );
+});
+
+test('the etcd3 package has its transactions, locks and elections', async () => {
+  const etcd = new Etcd3({ hosts: [...cluster.etcd] });
+  try {
+    const add = () =>
+      etcd
+        .stm({ retries: 100 })
+        .transact(async (tx) => tx.put('n').value(Number(await tx.get('n')) + 1));
+    await Promise.all(Array.from({ length: 8 }, add));
+    expect(await etcd.get('n')).toBe('8');
+    await etcd
+      .lock('l')
+      .do(() => expect(etcd.lock('l').acquire()).rejects.toThrow('Failed to acquire'));
+    const election = etcd.election('e');
+    const first = await election.campaign('first').wait();
+    const second = election.campaign('second');
+    await Promise.all([once(second, 'elected'), first.resign()]);
+    expect(Object.values(await etcd.getAll().prefix('election/'))).toEqual(['second']);
+    await second.resign();
+  } finally {
+    etcd.close();
+  }
+});
