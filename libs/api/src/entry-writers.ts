@@ -199,7 +199,7 @@ export function writeKeyFields(to: ProtoWriter, key: EntryKey, of: EntryVersion)
 }
 
 function keyField(to: ProtoWriter, key: EntryKey): ProtoWriter {
-  return typeof key === 'string' ? to.text(2, key) : to.shortBytes(2, key.bytes, key.from, key.to);
+  return typeof key === 'string' ? to.text(2, key) : to.shortText(2, key.bytes, key.from, key.to);
 }
 
 function checksumOf(record: EntryRecord, value: Uint8Array): number {

@@ -13,7 +13,9 @@ export function cloudEventOf(event: FeedEvent, cluster: string): SinkEvent {
   const when = typeof time === 'number' ? `"time":"${isoTime(time)}",` : '';
   const head = `"specversion":"1.0","id":"${id}","source":"/kvstore/${cluster}","type":"kvstore.${type}"`;
   const json = `{${head},${subject}${when}"data":${encodeJson(CHANGE, data)}}`;
-  return { id, type, namespace, key, json };
+  // Why: a compacted topic keeps one record for each key.
+  const unique = event.key_base64 ? `${key}/${event.key_base64}` : key;
+  return { id, type, namespace, key: unique, json };
 }
 
 /** The same event for a receiver that takes none of this size. Undefined: it has no value to omit. */

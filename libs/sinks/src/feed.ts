@@ -10,6 +10,7 @@
  *      fails with REVISION_COMPACTED.
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
  */
+import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
@@ -174,12 +175,13 @@ export class Feed {
   }
 
   #eventOf(change: Change, id: string): FeedEvent {
-    const { record } = change;
+    const { key, record } = change;
     const more =
       record.kind === 'value'
         ? { id, time: record.updatedAt, lease: record.lease }
         : { id, time: record.removedAt, lease: undefined };
-    return Object.assign(this.#parts.show(change), more) as FeedEvent;
+    const event = Object.assign(this.#parts.show(change), more) as FeedEvent;
+    return isUtf8(key) ? event : { ...event, key_base64: Buffer.from(key).toString('base64') };
   }
 
   async #ask<const Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {

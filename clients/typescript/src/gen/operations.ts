@@ -199,6 +199,8 @@ export interface Change {
   readonly time?: string;
   /** Not in a watch: the key expires with this lease. */
   readonly lease?: number;
+  /** Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place. */
+  readonly key_base64?: string;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }

@@ -145,6 +145,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Change.id": "Not in a watch: \"<cluster>:<revision>:<n>\". It is the same whenever the change is read again.",
     "Change.time": "Not in a watch: when it happened.",
     "Change.lease": "Not in a watch: the key expires with this lease.",
+    "Change.key_base64": "Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place.",
     "ChangesRequest.after": "`next` of the page before, the id of a change, or a revision. Empty: the present, or the cursor of the sink.",
     "ChangesRequest.only_namespace": "Empty: all namespaces. With a prefix: \"default\".",
     "ChangesRequest.prefix": "Only keys that begin with it. Empty: all.",

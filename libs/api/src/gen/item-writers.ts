@@ -40,6 +40,7 @@ export const itemWriters = {
     if (from.id != null) to.entryText(14, from.id);
     if (from.time != null) to.entryTime(15, from.time);
     if (from.lease != null) to.entryInt(16, from.lease);
+    if (from.key_base64 != null) to.entryText(17, from.key_base64);
   },
   HotKey(to: ProtoWriter, from: Draft<messages.HotKey>): void {
     if (from.namespace) to.entryText(1, from.namespace);

@@ -212,6 +212,8 @@ export interface Change {
   readonly time: number | undefined;
   /** Not in a watch: the key expires with this lease. */
   readonly lease: number | undefined;
+  /** Not in a watch: the bytes of a key that is not UTF-8, as etcd's API can write it. `key` has U+FFFD in their place. */
+  readonly key_base64: string | undefined;
 }
 
 export interface WatchResponse {

@@ -139,6 +139,7 @@ const Change = message('Change', [
   ['id', 14, 'text', 'optional'],
   ['time', 15, 'time', 'optional'],
   ['lease', 16, 'uint64', 'optional'],
+  ['key_base64', 17, 'text', 'optional'],
 ]);
 const WatchResponse = message('WatchResponse', [
   ['revision', 1, 'uint64', 'one'],

@@ -2,6 +2,7 @@
  * Writes protobuf messages (proto3: a value that is the default is not written). One message at a time into
  * a scratch buffer that is kept; `finish` hands out a copy, or the scratch itself when it has become large.
  */
+import { isUtf8 } from 'node:buffer';
 import { viewOf } from '../literal.ts';
 import {
   BYTES,
@@ -176,15 +177,19 @@ export class ProtoWriter {
     return this;
   }
 
-  /** As `bytes`, for `bytes[from, to)`. For a few bytes, a loop is faster than a view. */
-  shortBytes(field: number, bytes: Uint8Array, from: number, to: number): this {
+  /** The text in `bytes[from, to)`. Invalid UTF-8 is replaced, because readers refuse the whole message for it. */
+  shortText(field: number, bytes: Uint8Array, from: number, to: number): this {
     if (from === to) return this;
+    const start = this.#at;
     this.#begin(field, to - from);
     const into = this.#bytes;
     let at = this.#at;
-    for (let i = from; i < to; i++) into[at++] = bytes[i] as number;
-    this.#at = at;
-    return this;
+    let units = 0;
+    // For a few bytes, a loop is faster than a view.
+    for (let i = from; i < to; i++) units |= into[at++] = bytes[i] as number;
+    const isValid = units < 0x80 || isUtf8(bytes.subarray(from, to));
+    this.#at = isValid ? at : start;
+    return isValid ? this : this.text(field, Buffer.from(bytes.subarray(from, to)).toString());
   }
 
   entryBool(field: number, value: boolean): this {

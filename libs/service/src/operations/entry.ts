@@ -61,7 +61,7 @@ export function tagsOf({ tags }: KvEntry): Readonly<Record<string, string>> {
   return Object.fromEntries(tags.map(({ name, value }) => [name, value]));
 }
 
-/** Keys are always UTF-8, because nothing else is accepted. */
+/** Only the etcd port writes keys that are not UTF-8. Their invalid bytes become U+FFFD. */
 export function textOf(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('utf8');
 }

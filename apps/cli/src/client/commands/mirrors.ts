@@ -138,6 +138,8 @@ async function withValue({ kv }: Session, change: Change): Promise<Row> {
   const { omitted_bytes: omitted, ...others } = change;
   const { namespace = '', key = '', mod_revision: revision = 0 } = change;
   if (!omitted) return others;
+  // Only the etcd port can read this key.
+  if (change.key_base64) return { ...change };
   const entry = await kv.namespace(namespace).get(key, { revision });
   const { value, encoding, content_encoding } = entry?.toJSON() ?? {};
   return { ...others, value, encoding, content_encoding };

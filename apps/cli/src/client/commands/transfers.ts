@@ -31,9 +31,17 @@ const exportKeys: ClientCommand = {
     const revision = given.number('revision', 1);
     const progress = new Progress('keys', given.has('progress'));
     let leased = 0;
+    const at = revision === undefined ? {} : { revision };
+    const doubtful = new Set<string>();
+    // A listing shows invalid UTF-8 as U+FFFD. No key has that name, unless it is listed twice.
+    const checkName = async (key: string): Promise<void> => {
+      if (doubtful.has(key) || (await kv.get(key, at)) === undefined) throw notText(key);
+      doubtful.add(key);
+    };
     const own = async function* (): AsyncGenerator<Entry, void> {
-      for await (const entry of kv.list(prefix, revision === undefined ? {} : { revision })) {
+      for await (const entry of kv.list(prefix, at)) {
         progress.add(1);
+        if (entry.lease === undefined && entry.key.includes('\uFFFD')) await checkName(entry.key);
         if (entry.lease === undefined) yield entry;
         else leased++;
       }
@@ -43,6 +51,12 @@ const exportKeys: ClientCommand = {
     if (leased > 0) notice(`left out ${leased} keys with a lease`);
   },
 };
+
+function notText(key: string): CommandError {
+  return new CommandError(
+    `the key ${JSON.stringify(key)} is not UTF-8, so the export is incomplete: copy such keys with a backup, or with etcdctl make-mirror`,
+  );
+}
 
 function lineOf(entry: Entry): Row {
   const { key, value = '', encoding, content_type, content_encoding, tags } = entry.toJSON();
