@@ -25,6 +25,8 @@ const BUFFERED_BYTES_MAX = 256 * MiB;
 const CONNECTIONS_MAX = 10_000;
 const FIRST_BYTES_MS_MAX = 10_000;
 const KEEP_ALIVE_MS = 72_000;
+/** After that, a gateway that is not ready serves what it can, such as reads on a full disk. */
+const STARTING_MS_MAX = 60_000;
 const PREFACE = 'PRI ';
 
 export class EtcdServer {
@@ -104,12 +106,17 @@ export class EtcdServer {
   }
 
   #dispatchConnections(): void {
-    const { tls, proxies } = this.#options;
+    const { tls, proxies, client } = this.#options;
     const http = this.#http;
     const ofHttp = http.listeners('connection');
+    const endMs = performance.now() + STARTING_MS_MAX;
+    let isStarting = true;
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.inspect(socket);
-      if (protocol === 'h2') this.#grpc.accept(socket);
+      isStarting &&= client.notReady !== undefined && performance.now() < endMs;
+      // Why: gRPC clients spread their calls over all open connections, and do not retry writes.
+      if (protocol === 'h2' && isStarting) socket.destroy();
+      else if (protocol === 'h2') this.#grpc.accept(socket);
       else for (const listener of ofHttp) Reflect.apply(listener, http, [socket]);
     };
     // Why h2 last: a client that offers both, such as curl, wants JSON.

@@ -1,4 +1,6 @@
 /** What the etcd port does for every method. */
+import { eventually } from '@kvstore/testing';
+import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
 
 let port: EtcdHarness;
@@ -38,6 +40,20 @@ test('a client that requires a leader is refused while there is none', async () 
   const answer = await port.post('maintenance/alarm', {}, { 'grpc-metadata-hasleader': 'true' });
   port.leadership.leader = 'node-1';
   expect(answer).toMatchObject({ status: 503, code: 14, error: 'etcdserver: no leader' });
+});
+
+test('a gateway that starts takes gRPC connections only when it is ready', async () => {
+  const starting = await EtcdHarness.start();
+  const client = new EtcdClient(starting.url);
+  try {
+    starting.harness.client.notReady = 'the session is not registered yet';
+    expect(await client.call('Alarm')).toMatchObject({ code: 14 });
+    starting.harness.client.notReady = undefined;
+    await eventually('it answers', async () => 'header' in (await client.call('Alarm')));
+  } finally {
+    client.close();
+    await starting.close();
+  }
 });
 
 test('a web page cannot use the port', async () => {

@@ -3,7 +3,7 @@
  * restored store does not have. So before the first call, such a store gets a put and a delete in
  * another namespace.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, Limits } from '@kvstore/contract';
 import { KvApi } from '../kv/kv-api.ts';
 import { orRaise, raise } from './errors.ts';
@@ -11,7 +11,6 @@ import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
 
 const NAME = 'etcd-port';
-const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
 
 export class FirstRevision {
   isReached = false;
@@ -32,8 +31,9 @@ export class FirstRevision {
 
   async #reach(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
+    // Why linearizable: a storage that replays its log looks like a new store.
     const { result } = orRaise(
-      await this.#client.query({ kind: 'retention' }, EVENTUAL, timeoutMs),
+      await this.#client.query({ kind: 'retention' }, LINEARIZABLE, timeoutMs),
     );
     let { revision } = result;
     if (revision === result.oldest) {
