@@ -14,7 +14,15 @@ import { freePort } from '../support/free-port.ts';
 
 const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
 const PROGRAMS = [ETCD, 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'];
-const CONTROLLERS = ['statefulset', 'serviceaccount', 'pvc-protection', 'disruption'];
+const CONTROLLERS = [
+  'statefulset',
+  'serviceaccount',
+  'pvc-protection',
+  'disruption',
+  'deployment',
+  'replicaset',
+  'garbagecollector',
+];
 
 export const hasControlPlane = spawnSync('which', PROGRAMS).status === 0;
 /** For the names of tests. */
@@ -39,6 +47,7 @@ export class ControlPlane {
   readonly #children: ChildProcess[] = [];
   #agent: Agent | undefined;
   #server = '';
+  #authority = '';
   #output = '';
 
   constructor(folder: string) {
@@ -113,6 +122,24 @@ export class ControlPlane {
     await eventually(`${kind} is served`, isServed);
   }
 
+  /** The text of a kubeconfig with the rights of a service account. */
+  async kubeconfigOf(namespace: string, account: string): Promise<string> {
+    const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${account}/token`;
+    const request = { spec: { expirationSeconds: 86_400 } };
+    const { status } = await this.call<{ status: { token: string } }>('POST', path, request);
+    return this.#kubeconfigWith(status.token);
+  }
+
+  #kubeconfigWith(token: string): string {
+    const cluster = { server: this.#server, 'certificate-authority-data': btoa(this.#authority) };
+    return JSON.stringify({
+      ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'test' },
+      clusters: [{ name: 'test', cluster }],
+      users: [{ name: 'test', user: { token } }],
+      contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
+    });
+  }
+
   get #env(): NodeJS.ProcessEnv {
     return { PATH: process.env['PATH'], HOME: this.#folder, KUBECONFIG: this.kubeconfig };
   }
@@ -151,18 +178,13 @@ export class ControlPlane {
     const authority = Authority.open(join(this.#folder, 'authority'), 'kubernetes');
     const { cert, key } = authority.issue({ name: 'kube-apiserver', hosts: ['127.0.0.1'] });
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    const cluster = { server: this.#server, 'certificate-authority-data': btoa(authority.cert) };
+    this.#authority = authority.cert;
     const files = {
       'tls.crt': cert,
       'tls.key': key,
       'accounts.key': privateKey.export({ type: 'sec1', format: 'pem' }),
       'tokens.csv': `${this.#token},admin,1,system:masters\n`,
-      kubeconfig: JSON.stringify({
-        ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'test' },
-        clusters: [{ name: 'test', cluster }],
-        users: [{ name: 'test', user: { token: this.#token } }],
-        contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
-      }),
+      kubeconfig: this.#kubeconfigWith(this.#token),
     };
     for (const [name, content] of Object.entries(files)) {
       writeFileSync(join(this.#folder, name), content, { mode: 0o600 });

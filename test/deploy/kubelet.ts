@@ -3,7 +3,7 @@
  * exits, reports its readiness, and ends it gracefully when it is deleted.
  *
  * A claim is a folder named by its uid, so a claim that is deleted and made again is empty. It ignores affinity, resources,
- * security contexts, and the probes of startup and liveness.
+ * security contexts, and the liveness probe. A pod with an unknown image stays pending. A service account is passed as a kubeconfig.
  */
 import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,10 +13,12 @@ import { ApiError, type ControlPlane } from './control-plane.ts';
 import type { PodProcess, Pods, Volume } from './pods.ts';
 
 const SYNC_MS = 250;
+const BACKOFF_MS = 10_000;
 
 export interface RunningPod {
   readonly pod: Pod;
   readonly process: PodProcess;
+  isStarted: boolean;
   /** As last reported. False from its deletion on. */
   isReady: boolean;
 }
@@ -27,7 +29,7 @@ export class Kubelet {
   readonly #plane: ControlPlane;
   readonly #pods: Pods;
   /** By uid. */
-  readonly #running = new Map<string, RunningPod & { wasReady: boolean }>();
+  readonly #running = new Map<string, RunningPod & { startMs: number; wasReady: boolean }>();
   readonly #syncing = new Map<string, Promise<void>>();
   #loop: Promise<void> | undefined;
   #isStopped = false;
@@ -58,6 +60,12 @@ export class Kubelet {
       // Why first: the listing may be older than the end of a sync.
       const busy = new Set(this.#syncing.keys());
       const { items } = await this.#plane.call<{ items: Pod[] }>('GET', '/api/v1/pods');
+      for (const [uid, { process }] of this.#running) {
+        if (items.some(({ metadata }) => metadata!.uid === uid)) continue;
+        // It was deleted by force.
+        await process.stop('SIGKILL');
+        this.#running.delete(uid);
+      }
       for (const pod of items) {
         const uid = pod.metadata!.uid!;
         if (busy.has(uid)) continue;
@@ -78,28 +86,61 @@ export class Kubelet {
       const binding = { metadata: { name, uid }, target: { kind: 'Node', name: 'stand-in' } };
       await this.#plane.call('POST', `${pathOf(pod)}/binding`, binding);
     }
+    if (!this.#pods.images.has(pod.spec!.containers[0]!.image!)) return;
     let running = this.#running.get(uid);
-    if (running === undefined || running.process.hasExited) {
+    const isBackingOff = running?.process.hasFailed && Date.now() < running.startMs + BACKOFF_MS;
+    if (running === undefined || (running.process.hasExited && !isBackingOff)) {
       if (running !== undefined) this.events.push(`exit ${name}`);
-      const process = this.#pods.start(pod, await this.#volumesOf(pod));
-      running = { pod, process, isReady: false, wasReady: false };
+      const process = await this.#start(pod);
+      running = {
+        pod,
+        process,
+        startMs: Date.now(),
+        isStarted: false,
+        isReady: false,
+        wasReady: false,
+      };
       this.#running.set(uid, running);
       this.events.push(`start ${name}`);
     }
+    running.isStarted ||= await running.process.passes('startupProbe');
     running.isReady = await running.process.passes('readinessProbe');
     if (running.isReady && !running.wasReady) this.events.push(`ready ${name}`);
     running.wasReady ||= running.isReady;
     await this.#report(pod, running);
   }
 
-  async #report(pod: Pod, { isReady, process }: RunningPod): Promise<void> {
+  async #start(pod: Pod): Promise<PodProcess> {
+    const namespace = pod.metadata!.namespace!;
+    const { containers, automountServiceAccountToken, serviceAccountName } = pod.spec!;
+    for (const variable of containers[0]!.env ?? []) {
+      const { name, key } = variable.valueFrom?.configMapKeyRef ?? {};
+      if (key === undefined) continue;
+      const path = `/api/v1/namespaces/${namespace}/configmaps/${name}`;
+      const value = (await this.#plane.call<ConfigMap>('GET', path)).data?.[key];
+      if (value === undefined) throw new ApiError(404, `${name} has no key ${key}`);
+      variable.value = value;
+    }
+    const kubeconfig =
+      automountServiceAccountToken === false
+        ? undefined
+        : await this.#plane.kubeconfigOf(namespace, serviceAccountName!);
+    return this.#pods.start(pod, await this.#volumesOf(pod), kubeconfig);
+  }
+
+  async #report(pod: Pod, { isStarted, isReady, process }: RunningPod): Promise<void> {
+    const before = pod.status?.containerStatuses?.[0];
+    if (before?.ready === isReady && before.started === isStarted) return;
+    const { name, image } = pod.spec!.containers[0]!;
+    const containerStatuses = [
+      { name, image, ready: isReady, started: isStarted, state: { running: {} } },
+    ];
     const status = isReady ? 'True' : 'False';
-    if (pod.status?.conditions?.find(({ type }) => type === 'Ready')?.status === status) return;
     const conditions = [{ type: 'Ready', status, lastTransitionTime: new Date().toISOString() }];
     const podIP = process.address;
     await this.#plane.call('PATCH', `${pathOf(pod)}/status`, {
       metadata: { uid: pod.metadata!.uid },
-      status: { phase: 'Running', conditions, podIP, podIPs: [{ ip: podIP }] },
+      status: { phase: 'Running', conditions, containerStatuses, podIP, podIPs: [{ ip: podIP }] },
     });
   }
 
@@ -133,8 +174,10 @@ export class Kubelet {
     const { configMap, secret, persistentVolumeClaim: claim } = volume;
     if (configMap) return { files: (await get(`configmaps/${configMap.name}`)).data! };
     if (secret) {
-      const entries = Object.entries((await get(`secrets/${secret.secretName}`)).data!);
-      return { files: Object.fromEntries(entries.map(([key, value]) => [key, atob(value)])) };
+      const data = (await get(`secrets/${secret.secretName}`)).data!;
+      const keys = secret.items?.map(({ key }) => key) ?? Object.keys(data);
+      if (keys.some((key) => !(key in data))) throw new ApiError(404, 'the Secret lacks a key');
+      return { files: Object.fromEntries(keys.map((key) => [key, atob(data[key]!)])) };
     }
     if (claim === undefined) return { files: {} };
     const { uid, deletionTimestamp } = (await get(`persistentvolumeclaims/${claim.claimName}`))

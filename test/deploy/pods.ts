@@ -7,6 +7,7 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import type { Container, Pod } from 'kubernetes-types/core/v1.js';
 import { Authority } from '@kvstore/tls/authority';
 import { root } from '../support/node-process.ts';
@@ -22,7 +23,7 @@ export interface CertificateSpec {
   readonly secretName: string;
 }
 
-const STARTS_MAX = 100;
+const ADDRESSES_MAX = 250;
 /** No name goes to a DNS server. */
 const RESOLVER = `
 const dns = require('node:dns');
@@ -41,30 +42,34 @@ dns.lookup = (name, ...rest) => {
 export class Pods {
   /** What all pods have logged. */
   output = '';
+  onLine: ((pod: string, line: string, process: PodProcess) => void) | undefined;
   /** For each image, the folder that has its `dist`. */
   readonly images = new Map([['kvstore:latest', root]]);
   readonly #folder: string;
   readonly #network = `127.${randomInt(1, 255)}.${randomInt(255)}`;
   readonly #running = new Set<PodProcess>();
   #starts = 0;
+  #addresses = 0;
 
   constructor(folder: string) {
     this.#folder = folder;
     write(join(folder, 'resolver.cjs'), RESOLVER);
   }
 
-  /** No pod has it. */
-  get serviceAddress(): string {
-    return `${this.#network}.254`;
+  /** A new address, to which the name of the Service resolves in its namespace. */
+  addService(namespace: string, name: string): string {
+    const address = this.#nextAddress();
+    write(join(this.#folder, 'names', namespace, `${name}.${namespace}.svc`), address);
+    return address;
   }
 
   /** The Secret that cert-manager would make. Tests connect by address, so it has those, too. */
   issue(certificate: CertificateSpec): Files {
     const authority = Authority.open(join(this.#folder, 'authority'), 'kvstore-authority');
-    const addresses = Array.from({ length: STARTS_MAX }, (_, i) => `${this.#network}.${i + 1}`);
+    const addresses = Array.from({ length: ADDRESSES_MAX }, (_, i) => `${this.#network}.${i + 1}`);
     const { cert, key } = authority.issue({
       name: certificate.commonName,
-      hosts: [...certificate.dnsNames, ...addresses, this.serviceAddress],
+      hosts: [...certificate.dnsNames, ...addresses],
     });
     return { 'ca.crt': authority.cert, 'tls.crt': cert, 'tls.key': key };
   }
@@ -74,17 +79,25 @@ export class Pods {
   }
 
   /** Each start has another address, as in Kubernetes. `volumes`: by name; others are empty. */
-  start({ metadata, spec }: Pod, volumes: Readonly<Record<string, Volume>>): PodProcess {
-    if (this.#starts === STARTS_MAX) throw new Error(`pods keep restarting\n${this.output}`);
+  start(
+    { metadata, spec }: Pod,
+    volumes: Readonly<Record<string, Volume>>,
+    kubeconfig?: string,
+  ): PodProcess {
     const { name = '', namespace = '' } = metadata!;
     const container = spec!.containers[0]!;
     const image = this.images.get(container.image!);
     if (image === undefined) throw new Error(`there is no image ${container.image}`);
-    const address = `${this.#network}.${++this.#starts}`;
-    const mounts = this.#mount(container, volumes, address);
+    const address = container.ports ? this.#nextAddress() : `${this.#network}.254`;
+    const own = join(this.#folder, 'pods', String(++this.#starts));
+    const mounts = this.#mount(container, volumes, own, address);
+    if (kubeconfig !== undefined) write(join(own, 'kubeconfig'), kubeconfig);
     const env: Record<string, string> = {
-      KVSTORE_CONFIG: join(mounts.get('/etc/kvstore')!, 'kvstore.yaml'),
-      KVSTORE_DATA_DIR: mounts.get('/data')!,
+      ...(kubeconfig !== undefined && { KUBECONFIG: join(own, 'kubeconfig') }),
+      ...(mounts.has('/data') && {
+        KVSTORE_CONFIG: join(mounts.get('/etc/kvstore')!, 'kvstore.yaml'),
+        KVSTORE_DATA_DIR: mounts.get('/data')!,
+      }),
       NODE_OPTIONS: `--require ${join(this.#folder, 'resolver.cjs')}`,
       POD_NAMES: join(this.#folder, 'names', namespace),
       AWS_EC2_METADATA_DISABLED: 'true',
@@ -92,13 +105,17 @@ export class Pods {
     };
     // The image has a link from the one folder to the other.
     const program = container.args![0]!.replace(/^apps\/(\w+)\/dist/, 'dist/$1');
-    const child = spawn(process.execPath, [join(image, program)], { env });
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk: Buffer) => (this.output += `${name}: ${chunk.toString()}`));
+    const flags = container.args!.slice(1).map((flag) => withFolders(flag, mounts));
+    const child = spawn(process.execPath, [join(image, program), ...flags], { env });
+    const started = new PodProcess(child, container, address);
+    for (const input of [child.stdout, child.stderr]) {
+      createInterface({ input }).on('line', (line) => {
+        this.output += `${name}: ${line}\n`;
+        this.onLine?.(name, line, started);
+      });
     }
     const record = join(env['POD_NAMES']!, `${spec!.hostname}.${spec!.subdomain}`);
     write(record, address);
-    const started = new PodProcess(child, container, address);
     this.#running.add(started);
     child.once('exit', () => {
       this.#running.delete(started);
@@ -111,22 +128,27 @@ export class Pods {
     await Promise.all([...this.#running].map((pod) => pod.stop('SIGKILL')));
   }
 
+  #nextAddress(): string {
+    if (this.#addresses === ADDRESSES_MAX) throw new Error(`pods keep restarting\n${this.output}`);
+    return `${this.#network}.${++this.#addresses}`;
+  }
+
   /** Returns the folder of each mount path. In `kvstore.yaml` these replace the paths. */
   #mount(
     { volumeMounts = [] }: Container,
     volumes: Readonly<Record<string, Volume>>,
+    own: string,
     address: string,
   ): ReadonlyMap<string, string> {
     const mounts = volumeMounts.map(({ name, mountPath }) => {
       const volume = volumes[name] ?? { files: {} };
       return 'claim' in volume
         ? { mountPath, folder: this.folderOf(volume.claim), files: {} }
-        : { mountPath, folder: join(this.#folder, 'pods', address, name), files: volume.files };
+        : { mountPath, folder: join(own, name), files: volume.files };
     });
     const folders = new Map(mounts.map(({ mountPath, folder }) => [mountPath, folder]));
-    const paths = new RegExp(`(?<= )(${[...folders.keys()].join('|')})\\b`, 'g');
-    const localized = (config: string): string =>
-      config.replaceAll('0.0.0.0', address).replaceAll(paths, (path) => folders.get(path)!);
+    const localized = (config: string) =>
+      withFolders(config.replaceAll('0.0.0.0', address), folders);
     for (const { folder, files } of mounts) {
       mkdirSync(folder, { recursive: true });
       for (const [file, text] of Object.entries(files)) {
@@ -152,12 +174,17 @@ export class PodProcess {
     return (this.#child.exitCode ?? this.#child.signalCode) !== null;
   }
 
+  get hasFailed(): boolean {
+    return Boolean(this.#child.exitCode);
+  }
+
   portOf(name: string | number): number {
     return this.#container.ports!.find((port) => port.name === name)!.containerPort;
   }
 
-  async passes(probe: 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
-    const { path, port } = this.#container[probe]!.httpGet!;
+  async passes(probe: 'startupProbe' | 'livenessProbe' | 'readinessProbe'): Promise<boolean> {
+    if (this.#container[probe] === undefined) return !this.hasExited;
+    const { path, port } = this.#container[probe].httpGet!;
     const url = `http://${this.address}:${this.portOf(port)}${path}`;
     const answer = await fetch(url, { signal: AbortSignal.timeout(10_000) }).catch(() => undefined);
     await answer?.body?.cancel();
@@ -167,6 +194,11 @@ export class PodProcess {
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     if (!this.hasExited && this.#child.kill(signal)) await once(this.#child, 'exit');
   }
+}
+
+function withFolders(text: string, mounts: ReadonlyMap<string, string>): string {
+  const paths = new RegExp(`(?<=[ =])(${[...mounts.keys()].join('|')})\\b`, 'g');
+  return text.replaceAll(paths, (path) => mounts.get(path)!);
 }
 
 function variablesOf({ env = [] }: Container, pod: string): Record<string, string> {

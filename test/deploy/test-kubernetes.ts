@@ -3,7 +3,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
@@ -14,7 +14,7 @@ import { ControlPlane } from './control-plane.ts';
 import { Kubelet } from './kubelet.ts';
 import { type CertificateSpec, type Files, Pods } from './pods.ts';
 
-const ROLLOUT_MS = 240_000;
+const ROLLOUT_MS = 480_000;
 
 export class TestKubernetes {
   readonly #directory = temporaryDirectory();
@@ -61,7 +61,7 @@ export class TestKubernetes {
   async expose(namespace: string, name: string): Promise<string> {
     const path = `/api/v1/namespaces/${namespace}/services/${name}`;
     const { selector, ports } = (await this.plane.call<Service>('GET', path)).spec!;
-    const { name: scheme, targetPort } = ports![0]!;
+    const { name: scheme, port, targetPort } = ports![0]!;
     let turn = 0;
     const server = createServer((near) => {
       const ready = this.kubelet.running.filter(
@@ -77,8 +77,9 @@ export class TestKubernetes {
       far.on('error', () => near.destroy()).pipe(near);
     });
     this.#services.push(server);
-    await once(server.listen(0, this.pods.serviceAddress), 'listening');
-    return `${scheme}://${this.pods.serviceAddress}:${(server.address() as AddressInfo).port}`;
+    const address = this.pods.addService(namespace, name);
+    await once(server.listen(port, address), 'listening');
+    return `${scheme}://${address}:${port}`;
   }
 
   /** Waits until the StatefulSet has exactly its replicas, all of them updated and available. */

@@ -16,12 +16,17 @@ export class NumberedWriters {
   readonly #programs: readonly KvClient[];
   #isOver = false;
 
-  constructor(cluster: Pick<ClusterProcess, 'http'>, programs = 4, options: KvClientOptions = {}) {
+  constructor(
+    cluster: Pick<ClusterProcess, 'http'>,
+    programs = 4,
+    options: KvClientOptions = {},
+    pauseMs = PAUSE_MS,
+  ) {
     this.#written = Array.from({ length: programs }, () => 0);
     this.#programs = this.#written.map(
       () => new KvClient(cluster.http, { timeout: '30s', ...options }),
     );
-    this.#running = this.#programs.map((kv, program) => this.#run(kv, program));
+    this.#running = this.#programs.map((kv, program) => this.#run(kv, program, pauseMs));
     // Why: a failure is told by `stop`.
     for (const each of this.#running) each.catch(() => undefined);
   }
@@ -37,12 +42,12 @@ export class NumberedWriters {
     return { writes: this.#written.reduce((sum, each) => sum + each, 0) };
   }
 
-  async #run(kv: KvClient, program: number): Promise<void> {
+  async #run(kv: KvClient, program: number, pauseMs: number): Promise<void> {
     while (!this.#isOver) {
       const next = (this.#written[program] ?? 0) + 1;
       expect(await kv.put(`writer-${program}`, String(next))).toMatchObject({ version: next });
       this.#written[program] = next;
-      await sleep(PAUSE_MS);
+      await sleep(pauseMs);
     }
   }
 }
