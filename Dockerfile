@@ -15,7 +15,7 @@ COPY --from=build /app/dist/package ./
 COPY --from=build /app/dist/examples examples
 COPY deploy deploy
 COPY scripts/compose-secrets.ts scripts/
-RUN for app in standalone node consensus storage gateway recover backup; do \
+RUN for app in standalone node consensus storage gateway recover backup operator; do \
       mkdir -p apps/$app && ln -s ../../dist/$app apps/$app/dist; \
     done
 # Empty volumes take over these owners.

@@ -21,7 +21,7 @@ export const MODULES = 'modules';
 
 const SERVICES = [
   ...['consensus', 'storage', 'gateway', 'standalone', 'node'],
-  ...['backup', 'recover', 'supervisor'],
+  ...['backup', 'recover', 'supervisor', 'operator'],
 ];
 
 const EXTERNAL = [
@@ -216,6 +216,8 @@ const UNUSED = [
   // The services of a gRPC server that describe it.
   [/^@grpc\/proto-loader$/, 'grpc-js/build/src/channelz.js'],
   [/^@grpc\/proto-loader$/, 'grpc-js/build/src/orca.js'],
+  // The generated classes for all of Kubernetes' API, and their HTTP client.
+  [/^(\.\/gen\/index\.js|undici)$/, 'client-node/dist/config.js'],
 ];
 
 /** @type {import('esbuild').Plugin} */

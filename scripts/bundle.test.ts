@@ -34,6 +34,7 @@ test.each([GATEWAY, TYPEORM])('the module with %s is in one chunk', (text) => {
 const LARGE = [
   ...['@nestjs/core', 'rxjs', 'fastify', 'apps/gateway', 'libs/lsm', 'libs/raft'],
   ...['@nats-io/nats-core', 'typeorm', 'zod', 'graphql', 'yaml', 'jose', 'ws', 'libs/backup'],
+  '@kubernetes/client-node',
 ];
 const NEST = ['@nestjs/core', 'rxjs'];
 
@@ -43,6 +44,7 @@ test.each([
   ['storage', 'serve', [...NEST, 'libs/lsm', '@nats-io/nats-core']],
   ['node', 'serve', [...NEST, 'fastify', 'apps/gateway', 'libs/lsm']],
   ['node', 'consensus-thread', ['libs/raft']],
+  ['operator', 'serve', ['jose', '@kubernetes/client-node']],
 ])('%s (%s) imports of the large packages only %j', (app, entry, expected) => {
   const loaded = loadedBy(app, entry);
   expect(LARGE.filter((name) => loaded.includes(name))).toEqual(expected);

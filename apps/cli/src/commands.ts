@@ -18,6 +18,7 @@ export const commands: readonly Command[] = [
   service('backup-service', 'backup', 'of a cluster: makes backups, and verifies them'),
   service('restore', 'restore', 'makes the data directory of a new node from a backup'),
   service('recover', 'recover', 'when most nodes are lost: one that is left becomes a new cluster'),
+  service('operator', 'operator', 'in Kubernetes: grows, shrinks, repairs and upgrades a cluster'),
   {
     name: 'configure',
     summary: 'writes the configuration of a cluster on several machines',

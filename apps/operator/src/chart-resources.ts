@@ -1,0 +1,129 @@
+/**
+ * The objects that the Helm chart makes for one cluster.
+ *
+ * The roster is in the ConfigMap from which pods read `peers`, so one write changes both, and it outlives the KVStoreCluster as the
+ * volumes do. Pods also read `nodes`, as `initial_cluster`: an empty disk has to ask the current members, because all founders
+ * may be gone, and because a sole founder that has lost its volume would otherwise found a second cluster.
+ */
+import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
+import type { ConfigMap, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import type { KubernetesApi } from './kubernetes-api.ts';
+import {
+  type ObjectState,
+  type PodState,
+  type Waiting,
+  waiting,
+  type Workload,
+} from './observation.ts';
+import type { Resources, StoredRoster } from './reconcile.ts';
+import { firstRoster, parseRoster, type Roster } from './roster.ts';
+
+const LINK_PORT = 4300;
+const REMEDY =
+  'spec.statefulSet must name the StatefulSet of a Helm release with operator.enabled.';
+
+export class ChartResources implements Resources {
+  readonly #api: KubernetesApi;
+  /** Of the StatefulSet and its headless Service. */
+  readonly #name: string;
+
+  constructor(api: KubernetesApi, name: string) {
+    this.#api = api;
+    this.#name = name;
+  }
+
+  async readRoster(): Promise<StoredRoster> {
+    const name = `${this.#name}-members`;
+    const map = await this.#api.get<ConfigMap>('configmaps', name);
+    const { seed, roster: text, 'cluster-id': clusterId, peers, nodes } = map?.data ?? {};
+    if (map === undefined || seed === undefined)
+      throw new Error(`The chart's ConfigMap ${name} is missing. ${REMEDY}`);
+    const roster = text === undefined ? firstRoster(seed.split(' ')) : parseRoster(text);
+    if (roster === undefined)
+      throw new Error(
+        `The key roster of the ConfigMap ${name} is damaged. List each pod's node in the value nodeNames, upgrade, then remove that key.`,
+      );
+    const expected = this.#dataOf(roster);
+    return {
+      roster: { ...roster, clusterId },
+      resourceVersion: stateOf(map).resourceVersion,
+      isPublished: text !== undefined && peers === expected.peers && nodes === expected.nodes,
+    };
+  }
+
+  writeRoster(roster: Roster, resourceVersion: string): Promise<void> {
+    return this.#api.patch('configmaps', `${this.#name}-members`, resourceVersion, {
+      data: this.#dataOf(roster),
+    });
+  }
+
+  async readWorkload(count: number): Promise<Workload | Waiting> {
+    const set = await this.#api.get<StatefulSet>('statefulsets', this.#name);
+    if (set?.spec?.updateStrategy?.type !== 'OnDelete') {
+      const cause = set ? 'does not have the update strategy OnDelete' : 'does not exist';
+      return waiting('InvalidSpec', `The StatefulSet ${this.#name} ${cause}. ${REMEDY}`);
+    }
+    const names = Array.from({ length: count }, (_, ordinal) => `${this.#name}-${ordinal}`);
+    const pods = await Promise.all(names.map((name) => this.#api.get<Pod>('pods', name)));
+    const claims = await Promise.all(
+      names.map((name) =>
+        this.#api.get<PersistentVolumeClaim>('persistentvolumeclaims', `data-${name}`),
+      ),
+    );
+    return {
+      replicas: set.spec.replicas ?? 1,
+      resourceVersion: stateOf(set).resourceVersion,
+      isSynced: set.status?.observedGeneration === set.metadata?.generation,
+      pods: pods.map((pod) => pod && podStateOf(pod, set)),
+      claims: claims.map((claim) => claim && stateOf(claim)),
+    };
+  }
+
+  scale(replicas: number, resourceVersion: string): Promise<void> {
+    return this.#api.patch('statefulsets', `${this.#name}/scale`, resourceVersion, {
+      spec: { replicas },
+    });
+  }
+
+  deletePod(pod: ObjectState): Promise<void> {
+    return this.#api.delete('pods', pod);
+  }
+
+  deleteClaim(claim: ObjectState): Promise<void> {
+    return this.#api.delete('persistentvolumeclaims', claim);
+  }
+
+  #dataOf({ clusterId, ...roster }: Roster) {
+    const slots = roster.slots.filter(({ phase }) => phase !== 'retiring');
+    const peers = slots.map(
+      ({ node }, i) => `${node}=${this.#name}-${i}.${this.#name}:${LINK_PORT}`,
+    );
+    // A founder that restarts may wait for one of these, so a pod that has never started is left out.
+    const nodes = slots.flatMap(({ node, phase }) =>
+      phase === 'clearing' || phase === 'starting' ? [] : [node],
+    );
+    return {
+      roster: JSON.stringify(roster),
+      'cluster-id': clusterId,
+      nodes: nodes.join(),
+      peers: peers.join(),
+    };
+  }
+}
+
+function stateOf({ metadata = {} }: Pick<Pod, 'metadata'>): ObjectState {
+  const { name = '', uid = '', resourceVersion = '', deletionTimestamp } = metadata;
+  return { name, uid, resourceVersion, isDeleting: deletionTimestamp !== undefined };
+}
+
+function podStateOf(pod: Pod, { spec, status }: StatefulSet): PodState {
+  const { conditions = [], containerStatuses = [] } = pod.status ?? {};
+  const ready = conditions.find(({ type }) => type === 'Ready');
+  const readyMs = Date.now() - Date.parse(ready?.lastTransitionTime ?? '');
+  return {
+    ...stateOf(pod),
+    isStarted: containerStatuses.some(({ name, started }) => name === 'kvstore' && started),
+    isAvailable: ready?.status === 'True' && readyMs >= (spec?.minReadySeconds ?? 0) * 1_000,
+    isOutdated: pod.metadata?.labels?.['controller-revision-hash'] !== status?.updateRevision,
+  };
+}

@@ -1,0 +1,299 @@
+/**
+ * The operator's policy: a pure function from an observation to one step.
+ *
+ * Invariants
+ *   1. A member is removed before its pod, and its claim goes last.
+ *   2. A running voter is disrupted only when all others have caught up, and one at a time. The leader is upgraded last, and
+ *      hands over first. Removing or restarting a node that is down is no disruption.
+ *   3. Without a majority it only reports, and keeps a pod for every node.
+ *   4. A change is in the roster before it has any effect, and ends before a new spec counts. Only a new node whose pod has not
+ *      started can be called off.
+ *   5. A step may be repeated or arrive late: it names a node, whose name never returns, or one version of an object. So
+ *      operators need no leader election.
+ */
+import { assertNever } from '@kvstore/std';
+import {
+  type MemberState,
+  type ObjectState,
+  type Observation,
+  type PodState,
+  type Spec,
+  type Waiting,
+  waiting,
+} from './observation.ts';
+import { type Roster, type Slot, withNewNode, withSlot } from './roster.ts';
+
+export type Action =
+  | { readonly kind: 'record'; readonly roster: Roster; readonly change: string }
+  | { readonly kind: 'scale'; readonly replicas: number; readonly resourceVersion: string }
+  /** `ifRefused` is recorded if the cluster will never accept this name. */
+  | { readonly kind: 'add'; readonly node: string; readonly ifRefused: Roster }
+  | { readonly kind: 'remove' | 'transfer'; readonly node: string }
+  | { readonly kind: 'delete-pod' | 'delete-claim'; readonly target: ObjectState };
+
+export type Step = Action | Waiting | { readonly kind: 'done' };
+
+/** All that is known of one ordinal. */
+interface Replica {
+  readonly ordinal: number;
+  readonly slot: Slot;
+  readonly pod: PodState | undefined;
+  readonly claim: ObjectState | undefined;
+  readonly member: MemberState | undefined;
+}
+
+interface Cluster {
+  readonly spec: Spec;
+  readonly roster: Roster;
+  readonly leader: string;
+  readonly replicas: readonly Replica[];
+}
+
+export function nextStep({ spec, roster, workload, store }: Observation): Step {
+  const pods = roster.slots.filter(({ phase }) => phase !== 'retiring').length;
+  const scale: Step = { kind: 'scale', replicas: pods, resourceVersion: workload.resourceVersion };
+  if (workload.replicas < pods) return scale;
+  if (store.kind === 'wait') return store;
+  const { clusterId, leader, members } = store;
+  if (clusterId !== (roster.clusterId ?? clusterId)) {
+    return waiting(
+      'OtherCluster',
+      `The pods run the cluster ${clusterId}, not ${roster.clusterId}. To accept it and erase the volumes of all nodes that are not its members, remove the key cluster-id from the ConfigMap ${spec.statefulSet}-members.`,
+    );
+  }
+  const unknown = members.find(({ node }) => !roster.slots.some((slot) => slot.node === node));
+  if (unknown !== undefined) {
+    return waiting(
+      'UnknownMember',
+      `${unknown.node} is a member, but the ConfigMap ${spec.statefulSet}-members has no pod for it. If it was added by hand, run: kvstore member remove ${unknown.node}`,
+    );
+  }
+  if (roster.clusterId === undefined)
+    return record({ ...roster, clusterId }, `the cluster is ${clusterId}`);
+  if (workload.replicas > pods) return scale;
+  if (!workload.isSynced) return waiting('Progressing', 'Waiting for the StatefulSet controller.');
+
+  const replicas = roster.slots.map((slot, ordinal) => ({
+    ordinal,
+    slot,
+    pod: workload.pods[ordinal],
+    claim: workload.claims[ordinal],
+    member: members.find(({ node }) => node === slot.node),
+  }));
+  const cluster = { spec, roster, leader, replicas };
+  // A change that waits must not hold up a repair: it may be waiting for that very node.
+  const steps = replicas.flatMap((replica) => advance(cluster, replica) ?? []);
+  return (
+    steps.find(({ kind }) => kind !== 'wait' && kind !== 'add') ??
+    updateFailedPod(cluster) ??
+    steps.find(({ kind }) => kind === 'add') ??
+    steps[0] ??
+    beginChange(cluster)
+  );
+}
+
+/** The next step of a change that has begun, or of a repair. */
+function advance(cluster: Cluster, replica: Replica): Step | undefined {
+  switch (replica.slot.phase) {
+    case 'starting':
+      return start(cluster, replica);
+    case 'joining':
+      return join(cluster, replica);
+    case 'member':
+      return repair(cluster, replica);
+    case 'restarting':
+      return restart(cluster, replica);
+    case 'leaving':
+      return leave(cluster, replica);
+    case 'clearing':
+      return clear(cluster, replica);
+    case 'retiring':
+      return retire(cluster, replica);
+    default:
+      return assertNever(replica.slot.phase);
+  }
+}
+
+function start(cluster: Cluster, replica: Replica): Step {
+  const { pod, claim, member } = replica;
+  if (isSurplus(cluster, replica))
+    return update(cluster, replica, { phase: member ? 'leaving' : 'retiring' });
+  if (pod?.isStarted && claim)
+    return update(cluster, replica, { phase: 'joining', claim: claim.uid });
+  return waitForPod(cluster, replica, 'start');
+}
+
+function join(cluster: Cluster, replica: Replica): Step {
+  const { ordinal, slot, pod, member } = replica;
+  // Why even if it is no longer wanted: only its removal stops a late request from adding it.
+  if (member === undefined) {
+    if (!pod?.isStarted) return waitForPod(cluster, replica, 'start');
+    const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
+    return { kind: 'add', node: slot.node, ifRefused };
+  }
+  if (member.isVoter) return update(cluster, replica, { phase: 'member' });
+  if (needsReplacement(cluster, replica)) return update(cluster, replica, { phase: 'leaving' });
+  return waitForPod(cluster, replica, 'catch up');
+}
+
+function repair(cluster: Cluster, replica: Replica): Step | undefined {
+  const { slot, claim, member } = replica;
+  // A healthy member on another claim has had its volume moved or restored.
+  if (claim && claim.uid !== slot.claim && (slot.claim === undefined || isHealthy(replica))) {
+    return update(cluster, replica, { claim: claim.uid });
+  }
+  const mustLeave =
+    member === undefined ||
+    (!member.isUp && (needsReplacement(cluster, replica) || isSurplus(cluster, replica)));
+  return mustLeave ? update(cluster, replica, { phase: 'leaving' }) : undefined;
+}
+
+function restart(cluster: Cluster, replica: Replica): Step {
+  const { slot, pod } = replica;
+  if (pod === undefined || pod.uid !== slot.pod)
+    return update(cluster, replica, { phase: 'member', pod: undefined });
+  if (pod.isDeleting) return waitForPod(cluster, replica, 'stop');
+  return beforeDisruption(cluster, replica) ?? { kind: 'delete-pod', target: pod };
+}
+
+function leave(cluster: Cluster, replica: Replica): Step {
+  const { ordinal, slot, member } = replica;
+  if (member !== undefined) {
+    if (cluster.replicas.length === 1) return update(cluster, replica, { phase: 'member' });
+    return beforeDisruption(cluster, replica) ?? { kind: 'remove', node: slot.node };
+  }
+  if (isSurplus(cluster, replica)) return update(cluster, replica, { phase: 'retiring' });
+  return assignNode(cluster, ordinal, 'clearing');
+}
+
+/** Kubernetes keeps a deleted claim until its pod is gone. Deleting the pod first would restart it on the old claim. */
+function clear(cluster: Cluster, replica: Replica): Step {
+  const { slot, pod, claim } = replica;
+  // Why only now: a pod on any later claim has read the new name.
+  if (claim && slot.claim === undefined) return update(cluster, replica, { claim: claim.uid });
+  if (claim ? claim.uid !== slot.claim : pod === undefined)
+    return update(cluster, replica, { phase: 'starting', claim: undefined });
+  if (claim && !claim.isDeleting) return { kind: 'delete-claim', target: claim };
+  if (pod && !pod.isDeleting) return { kind: 'delete-pod', target: pod };
+  return waitForPod(cluster, replica, 'release its claim');
+}
+
+function retire(cluster: Cluster, replica: Replica): Step {
+  const { ordinal, slot, pod, claim } = replica;
+  if (pod || claim?.isDeleting) return waitForPod(cluster, replica, 'release its claim');
+  if (claim) return { kind: 'delete-claim', target: claim };
+  return record(withSlot(cluster.roster, ordinal), `${slot.node} is gone`);
+}
+
+/** So that correcting a bad image or option is enough. Not while the new template may be the bad one. */
+function updateFailedPod({ replicas }: Cluster): Step | undefined {
+  const failed = replicas.flatMap(({ pod, member }) =>
+    pod && !pod.isAvailable && !member?.isUp ? [pod] : [],
+  );
+  const [target] = failed;
+  if (target === undefined || failed.some((pod) => !pod.isOutdated || pod.isDeleting))
+    return undefined;
+  return { kind: 'delete-pod', target };
+}
+
+/** No change is under way. Members change before an upgrade goes on, so that no pod is upgraded only to be removed. */
+function beginChange(cluster: Cluster): Step {
+  const { spec, roster, leader, replicas } = cluster;
+  const nodes = roster.slots.map(({ node }) => node);
+  const unknown = spec.replace?.find((node) => ![...nodes, ...roster.former].includes(node));
+  if (unknown !== undefined) {
+    return waiting(
+      'InvalidSpec',
+      `spec.replace has ${unknown}, which is not a node of this cluster. Name one of ${nodes.join(', ')}.`,
+    );
+  }
+  if (replicas.length < spec.replicas) return assignNode(cluster, replicas.length, 'starting');
+  const unwanted = replicas.filter(
+    (each) => needsReplacement(cluster, each) || isSurplus(cluster, each),
+  );
+  const leaving = unwanted.find((each) => !isHealthy(each)) ?? unwanted[0];
+  if (leaving !== undefined) {
+    if (replicas.length === 1) {
+      return waiting(
+        'InvalidSpec',
+        `${leaving.slot.node} has the only copy of the data, so it cannot be replaced. Raise spec.replicas first.`,
+      );
+    }
+    return waitForOthers(cluster, leaving) ?? update(cluster, leaving, { phase: 'leaving' });
+  }
+  const outdated = replicas.filter(({ pod }) => pod?.isOutdated);
+  const next =
+    outdated.find((each) => !isHealthy(each)) ??
+    outdated.findLast(({ slot }) => slot.node !== leader) ??
+    outdated[0];
+  if (next === undefined) return waitForOthers(cluster) ?? { kind: 'done' };
+  return (
+    waitForOthers(cluster, next) ??
+    update(cluster, next, { phase: 'restarting', pod: next.pod?.uid })
+  );
+}
+
+/** Checked again right before the disruption, because the operator may have been down since the change began. */
+function beforeDisruption(cluster: Cluster, replica: Replica): Step | undefined {
+  const { replicas, leader } = cluster;
+  // A running learner is no exception: it may become a voter at any moment.
+  if (!replica.member?.isUp) return undefined;
+  const blocked = waitForOthers(cluster, replica);
+  if (blocked !== undefined) return blocked;
+  // After a repair has begun, there may be several changes. Every operator takes them in the same order.
+  const first = replicas.find(({ slot }) => slot.phase === 'leaving') ?? replica;
+  if (first !== replica && isHealthy(replica)) return waitForPod(cluster, first, 'leave');
+  const successor = replicas.find((other) => other !== replica);
+  if (replica.slot.node !== leader || successor === undefined) return undefined;
+  return { kind: 'transfer', node: successor.slot.node };
+}
+
+function waitForOthers(cluster: Cluster, except?: Replica): Waiting | undefined {
+  const behind = cluster.replicas.find((each) => each !== except && !isHealthy(each));
+  if (behind === undefined) return undefined;
+  if (behind.member?.isUp !== false)
+    return waitForPod(cluster, behind, 'catch up and be available');
+  return waiting(
+    'Degraded',
+    `${nameOf(cluster, behind)} is down. If it does not come back, check that pod. If its data is lost, add the node to spec.replace.`,
+  );
+}
+
+function isHealthy({ pod, member }: Replica): boolean {
+  return (
+    pod?.isAvailable === true && !pod.isDeleting && member?.isVoter === true && member.isCaughtUp
+  );
+}
+
+/** A StatefulSet can only drop its last pod. */
+function isSurplus({ spec, replicas }: Cluster, { ordinal }: Replica): boolean {
+  return ordinal === replicas.length - 1 && ordinal >= spec.replicas;
+}
+
+function needsReplacement({ spec }: Cluster, { slot, claim, member }: Replica): boolean {
+  const isLost = claim?.isDeleting === true || (claim?.uid !== slot.claim && !member?.isUp);
+  return isLost || spec.replace?.includes(slot.node) === true;
+}
+
+function assignNode({ spec, roster }: Cluster, ordinal: number, phase: Slot['phase']): Step {
+  const next = withNewNode(roster, ordinal, phase);
+  return record(next, `pod ${spec.statefulSet}-${ordinal} will run ${next.slots[ordinal]?.node}`);
+}
+
+function update(cluster: Cluster, replica: Replica, change: Partial<Slot>): Step {
+  const roster = withSlot(cluster.roster, replica.ordinal, { ...replica.slot, ...change });
+  const what = change.phase ? `enters the phase ${change.phase}` : `has the claim ${change.claim}`;
+  return record(roster, `${nameOf(cluster, replica)} ${what}`);
+}
+
+function record(roster: Roster, change: string): Step {
+  return { kind: 'record', roster, change };
+}
+
+function waitForPod(cluster: Cluster, replica: Replica, verb: string): Waiting {
+  return waiting('Progressing', `Waiting for ${nameOf(cluster, replica)} to ${verb}.`);
+}
+
+function nameOf({ spec }: Cluster, { slot, ordinal }: Replica): string {
+  return `${slot.node} (pod ${spec.statefulSet}-${ordinal})`;
+}

@@ -1,0 +1,76 @@
+/** What the operator decides from. Pods, claims and members are read in this order, all under one version of the roster. */
+import type { Roster } from './roster.ts';
+
+export interface Observation {
+  readonly spec: Spec;
+  readonly roster: Roster;
+  readonly workload: Workload;
+  readonly store: Membership | Waiting;
+}
+
+/** Of a KVStoreCluster. Its schema has checked each field by itself. */
+export interface Spec {
+  readonly statefulSet: string;
+  readonly replicas: number;
+  readonly replace?: readonly string[];
+}
+
+/** The StatefulSet, with its pods and claims by ordinal. */
+export interface Workload {
+  readonly replicas: number;
+  readonly resourceVersion: string;
+  /** Its controller has seen its latest template. */
+  readonly isSynced: boolean;
+  readonly pods: readonly (PodState | undefined)[];
+  readonly claims: readonly (ObjectState | undefined)[];
+}
+
+export interface ObjectState {
+  readonly name: string;
+  readonly uid: string;
+  readonly resourceVersion: string;
+  readonly isDeleting: boolean;
+}
+
+export interface PodState extends ObjectState {
+  /** It has passed its startup probe. */
+  readonly isStarted: boolean;
+  /** It has been ready for `minReadySeconds`. */
+  readonly isAvailable: boolean;
+  readonly isOutdated: boolean;
+}
+
+/** Confirmed by a majority. */
+export interface Membership {
+  readonly kind: 'members';
+  readonly clusterId: string;
+  readonly leader: string;
+  readonly members: readonly MemberState[];
+}
+
+export interface MemberState {
+  readonly node: string;
+  readonly isVoter: boolean;
+  readonly isUp: boolean;
+  /** Its log and its storage are healthy, and have what the leader had a moment ago. */
+  readonly isCaughtUp: boolean;
+}
+
+/** Why nothing can be done now, as the condition `Ready` reports it. */
+export interface Waiting {
+  readonly kind: 'wait';
+  readonly reason:
+    | 'Progressing'
+    | 'Degraded'
+    | 'InvalidSpec'
+    | 'NoMajority'
+    | 'AccessDenied'
+    | 'UnknownMember'
+    | 'OtherCluster'
+    | 'RequestFailed';
+  readonly message: string;
+}
+
+export function waiting(reason: Waiting['reason'], message: string): Waiting {
+  return { kind: 'wait', reason, message };
+}

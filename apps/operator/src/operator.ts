@@ -1,0 +1,78 @@
+/** The control loop for one KVStoreCluster. Why it polls: most of what it waits for happens in the store, where no watch of Kubernetes sees it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { ChartResources } from './chart-resources.ts';
+import type { KubernetesApi } from './kubernetes-api.ts';
+import type { Step } from './next-step.ts';
+import { waiting } from './observation.ts';
+import { ConflictError, messageOf, reconcile, type Store } from './reconcile.ts';
+import { describe, type KvStoreCluster, statusOf } from './status.ts';
+
+const PAUSE_MS: Partial<Record<Step['kind'], number>> = { done: 3_000, wait: 1_000 };
+const PAUSE_MS_MIN = 100;
+
+export class Operator {
+  readonly #name: string;
+  readonly #api: KubernetesApi;
+  readonly #store: Store;
+  readonly #log: EventLog;
+  #logged = '';
+
+  constructor(name: string, api: KubernetesApi, store: Store, log: EventLog) {
+    this.#name = name;
+    this.#api = api;
+    this.#store = store;
+    this.#log = log;
+  }
+
+  /** The process may end at any point. */
+  async run(): Promise<never> {
+    for (;;) {
+      const step = await this.#round().catch((error: unknown) =>
+        error instanceof ConflictError
+          ? undefined
+          : this.#report(waiting('RequestFailed', messageOf(error))),
+      );
+      await sleep(PAUSE_MS[step?.kind ?? 'wait'] ?? PAUSE_MS_MIN);
+    }
+  }
+
+  async #round(): Promise<Step | undefined> {
+    const cluster = await this.#api.get<KvStoreCluster>('kvstoreclusters', this.#name);
+    if (cluster === undefined) {
+      throw new Error(
+        `There is no KVStoreCluster ${this.#name}. Check --name and --namespace, or install the chart with operator.enabled.`,
+      );
+    }
+    const { metadata, spec } = cluster;
+    const round = await reconcile(
+      spec,
+      new ChartResources(this.#api, spec.statefulSet),
+      this.#store,
+    );
+    if (round === undefined) return undefined;
+    this.#report(round.step);
+    const status = statusOf(cluster, round, new Date());
+    if (!isDeepStrictEqual(status, cluster.status)) {
+      await this.#api.patch('kvstoreclusters', `${this.#name}/status`, metadata.resourceVersion, {
+        status,
+      });
+    }
+    return round.step;
+  }
+
+  /** Logs it, unless it repeats the line before. */
+  #report(step: Step): Step {
+    const message = describe(step);
+    if (message === this.#logged) return step;
+    this.#logged = message;
+    if (step.kind === 'wait')
+      this.#log.event(step.reason === 'Progressing' ? 'info' : 'warn', message, {
+        code: step.reason,
+      });
+    else if (step.kind === 'done') this.#log.event('info', message);
+    else this.#log.event('info', message, { operation: step.kind });
+    return step;
+  }
+}

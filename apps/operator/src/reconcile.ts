@@ -1,0 +1,108 @@
+/** One round of the operator: observe, choose a step, carry it out. It keeps nothing in memory between rounds. */
+import { assertNever } from '@kvstore/std';
+import { type Action, nextStep, type Step } from './next-step.ts';
+import {
+  type Membership,
+  type ObjectState,
+  type Observation,
+  type Spec,
+  type Waiting,
+  waiting,
+  type Workload,
+} from './observation.ts';
+import type { Roster } from './roster.ts';
+
+/** The objects of one cluster in Kubernetes. A write rejects with `ConflictError` if its object has changed since it was read. */
+export interface Resources {
+  readRoster(): Promise<StoredRoster>;
+  writeRoster(roster: Roster, resourceVersion: string): Promise<void>;
+  /** With the first `count` pods and claims. */
+  readWorkload(count: number): Promise<Workload | Waiting>;
+  scale(replicas: number, resourceVersion: string): Promise<void>;
+  deletePod(pod: ObjectState): Promise<void>;
+  deleteClaim(claim: ObjectState): Promise<void>;
+}
+
+export interface StoredRoster {
+  readonly roster: Roster;
+  readonly resourceVersion: string;
+  /** Pods that start now read their names from this roster. False before the first write. */
+  readonly isPublished: boolean;
+}
+
+/** Every change can be repeated. */
+export interface Store {
+  read(): Promise<Membership | Waiting>;
+  /** False: the name or the disk has been a member's before. */
+  add(node: string): Promise<boolean>;
+  remove(node: string): Promise<void>;
+  transfer(node: string): Promise<void>;
+}
+
+export class ConflictError extends Error {
+  override readonly name = 'ConflictError';
+}
+
+export interface Round {
+  /** An action has been carried out. */
+  readonly step: Step;
+  readonly seen?: Observation | undefined;
+}
+
+/** Undefined: something has changed meanwhile, and nothing was done. */
+export async function reconcile(
+  spec: Spec,
+  resources: Resources,
+  store: Store,
+): Promise<Round | undefined> {
+  let seen: Observation | undefined;
+  try {
+    const { roster, resourceVersion, isPublished } = await resources.readRoster();
+    const workload = await resources.readWorkload(roster.slots.length);
+    if ('kind' in workload) return { step: workload };
+    seen = { spec, roster, workload, store: await store.read() };
+    // Why: with an old roster, a newer pod or claim would be mistaken for its predecessor.
+    if ((await resources.readRoster()).resourceVersion !== resourceVersion) return undefined;
+    const step: Step = isPublished
+      ? nextStep(seen)
+      : { kind: 'record', roster, change: 'the pods have their node names' };
+    if (step.kind !== 'wait' && step.kind !== 'done')
+      await carryOut(step, resourceVersion, resources, store);
+    return { step, seen };
+  } catch (error) {
+    if (error instanceof ConflictError) return undefined;
+    return { step: waiting('RequestFailed', messageOf(error)), seen };
+  }
+}
+
+async function carryOut(
+  action: Action,
+  rosterVersion: string,
+  resources: Resources,
+  store: Store,
+): Promise<void> {
+  switch (action.kind) {
+    case 'record':
+      return resources.writeRoster(action.roster, rosterVersion);
+    case 'scale':
+      return resources.scale(action.replicas, action.resourceVersion);
+    case 'add':
+      if (await store.add(action.node)) return;
+      await resources.writeRoster(action.ifRefused, rosterVersion);
+      throw new Error(`${action.node} has been a member before. Its pod gets another name.`);
+    case 'remove':
+      return store.remove(action.node);
+    case 'transfer':
+      return store.transfer(action.node);
+    case 'delete-pod':
+      return resources.deletePod(action.target);
+    case 'delete-claim':
+      return resources.deleteClaim(action.target);
+    default:
+      return assertNever(action);
+  }
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,155 @@
+/** The members of the store, through its public API. Credentials and certificates are read for each request, so they can be rotated. */
+import { readFile } from 'node:fs/promises';
+import type { RequestOptions } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  KvClient,
+  KvError,
+  type OperationName,
+  type ReplyOf,
+  type RequestOf,
+} from '@kvstore/client';
+import { StartError } from '@kvstore/lifecycle';
+import { decodeLine, tokensIn } from '@kvstore/std';
+import { readAuthorities, readIdentity } from '@kvstore/tls';
+import { type Membership, type Waiting, waiting } from './observation.ts';
+import { messageOf, type Store } from './reconcile.ts';
+import { send } from './send.ts';
+
+export interface StoreOptions {
+  readonly endpoint: string;
+  readonly user: string | undefined;
+  /** With the password of `user`, or else the token. */
+  readonly secretFile: string;
+  readonly caFile: string | undefined;
+  readonly certFile: string | undefined;
+  readonly keyFile: string | undefined;
+}
+
+/** Under load a follower is never level with the leader. It has this long to reach what the leader had. */
+const LAG_MS_MAX = 500;
+
+export class RemoteStore implements Store {
+  readonly #options: StoreOptions;
+
+  /** Rejects with `StartError` if a file cannot be used. */
+  static async open(options: StoreOptions): Promise<RemoteStore> {
+    await connect(options);
+    return new RemoteStore(options);
+  }
+
+  private constructor(options: StoreOptions) {
+    this.#options = options;
+  }
+
+  async read(): Promise<Membership | Waiting> {
+    try {
+      return await this.#membership();
+    } catch (error) {
+      if (!(error instanceof KvError)) throw error;
+      const cause = error.message.replace(/\.$/, '');
+      return error.code === 'UNAUTHENTICATED' || error.code === 'PERMISSION_DENIED'
+        ? waiting(
+            'AccessDenied',
+            `The store refuses the operator: ${cause}. It needs the token, or a user with cluster:read and cluster:write.`,
+          )
+        : waiting(
+            'NoMajority',
+            `No majority of the nodes can be reached: ${cause}. Check the pods. If most volumes are lost, see docs/recovery.md.`,
+          );
+    }
+  }
+
+  async add(node: string): Promise<boolean> {
+    try {
+      await this.#call('MemberAdd', { node });
+      return true;
+    } catch (error) {
+      if (error instanceof KvError && error.code === 'INVALID_ARGUMENT') return false;
+      throw error;
+    }
+  }
+
+  async remove(node: string): Promise<void> {
+    await this.#call('MemberRemove', { node });
+  }
+
+  async transfer(node: string): Promise<void> {
+    await this.#call('LeaderTransfer', { node });
+  }
+
+  /** The list is linearizable. The status is not, but it knows the storages. */
+  async #membership(): Promise<Membership> {
+    const { leader, members = [] } = (await this.#call('MemberList', {})).members ?? {};
+    const index = Math.max(...members.map((each) => each.match_index ?? 0));
+    let progress = await this.#progress(index);
+    if (progress.caughtUp.length < progress.answering.length) {
+      await sleep(LAG_MS_MAX);
+      progress = await this.#progress(index);
+    }
+    const { clusterId, answering, caughtUp } = progress;
+    if (!leader || !clusterId) throw new KvError('NO_LEADER', 'the leader does not answer');
+    return {
+      kind: 'members',
+      clusterId,
+      leader,
+      members: members.map(({ node = '', role, healthy }) => ({
+        node,
+        isVoter: role === 'voter',
+        isUp: healthy === true || answering.includes(node),
+        isCaughtUp: caughtUp.includes(node),
+      })),
+    };
+  }
+
+  async #progress(index: number) {
+    const { cluster_id: clusterId, groups } = await this.#call('Status', {});
+    const answering = (groups?.[0]?.members ?? []).filter((each) => each.raft_state);
+    const caughtUp = answering.filter(
+      ({ healthy, match_index: match, storage }) =>
+        healthy && storage?.healthy && Math.min(match ?? 0, storage.applied_index ?? 0) >= index,
+    );
+    return {
+      clusterId,
+      answering: answering.map(({ node }) => node),
+      caughtUp: caughtUp.map(({ node }) => node),
+    };
+  }
+
+  async #call<Name extends OperationName>(
+    name: Name,
+    request: RequestOf<Name>,
+  ): Promise<ReplyOf<Name>> {
+    return (await connect(this.#options)).call(name, request);
+  }
+}
+
+async function connect(options: StoreOptions): Promise<KvClient> {
+  const { endpoint, user, secretFile } = options;
+  const tls = await readTls(options);
+  try {
+    const secret = await readFile(secretFile);
+    return new KvClient(endpoint, {
+      ...(user === undefined
+        ? { token: tokensIn(secret)[0] ?? '' }
+        : { user: { username: user, password: decodeLine(secret) } }),
+      retry: false,
+      // Why no keep-alive: through a Service, the connection would stay with a node that has been removed.
+      fetch: (url, { body, ...request }) => send(url, { ...request, ...tls, agent: false }, body),
+    });
+  } catch (error) {
+    const remedy = `Name a file with the ${user === undefined ? 'token' : 'password'}.`;
+    throw new StartError('CONFIGURATION', `cannot use ${secretFile}: ${messageOf(error)}`, remedy);
+  }
+}
+
+async function readTls({ caFile, certFile, keyFile }: StoreOptions): Promise<RequestOptions> {
+  const ca = caFile && (await readAuthorities({ option: '--ca-file', path: caFile }));
+  if (certFile === undefined || keyFile === undefined) return { ca };
+  const { cert, key } = await readIdentity({
+    cert: { option: '--cert-file', path: certFile },
+    key: { option: '--key-file', path: keyFile },
+    ca: undefined,
+  });
+  return { ca, cert, key };
+}

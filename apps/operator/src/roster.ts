@@ -1,0 +1,81 @@
+/**
+ * The operator's only durable state: which node each pod runs, and which changes have begun. It is written by compare-and-swap.
+ *
+ *   grow      starting → joining → member
+ *   upgrade   member → restarting → member
+ *   shrink    member → leaving → retiring
+ *   replace   member → leaving → clearing, under a new name → starting → joining → member
+ *
+ * Invariant: no name is assigned twice, although ordinals return (ADR 13).
+ */
+import { isNodeId } from '@kvstore/std';
+
+export interface Roster {
+  /** By the ordinal of the pod. */
+  readonly slots: readonly Slot[];
+  /** Of the next node's name. */
+  readonly nextNumber: number;
+  /** The latest names that are no longer in use. */
+  readonly former: readonly string[];
+  /** Undefined until the cluster has answered once. */
+  readonly clusterId?: string | undefined;
+}
+
+export interface Slot {
+  readonly node: string;
+  readonly phase: Phase;
+  /** The uid of the claim that has the node's data. While `clearing`: of the claim to delete. */
+  readonly claim?: string | undefined;
+  /** While `restarting`: the uid of the pod to delete. */
+  readonly pod?: string | undefined;
+}
+
+export type Phase = (typeof PHASES)[number];
+
+const PHASES = [
+  'starting',
+  'joining',
+  'member',
+  'restarting',
+  'leaving',
+  'clearing',
+  'retiring',
+] as const;
+const FORMER_MAX = 256;
+
+export function firstRoster(nodes: readonly string[]): Roster {
+  const numbers = nodes.map((node) => Number(/^node-(\d{1,9})$/.exec(node)?.[1] ?? 0));
+  const slots = nodes.map((node): Slot => ({ node, phase: 'member' }));
+  return { slots, nextNumber: Math.max(...numbers) + 1, former: [] };
+}
+
+/** Undefined: it is damaged. */
+export function parseRoster(text: string): Roster | undefined {
+  try {
+    const { slots, nextNumber, former } = JSON.parse(text) as Roster;
+    const hasSlots =
+      slots.length > 0 &&
+      slots.every(({ node, phase }) => node && isNodeId(node) && PHASES.includes(phase));
+    return hasSlots && Number.isSafeInteger(nextNumber)
+      ? { slots, nextNumber, former: [...former] }
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Without `slot`, it drops the one at `ordinal`, which is the last. */
+export function withSlot(roster: Roster, ordinal: number, slot?: Slot): Roster {
+  const before = roster.slots[ordinal]?.node;
+  const gone = before === undefined || before === slot?.node ? [] : [before];
+  return {
+    ...roster,
+    slots: roster.slots.toSpliced(ordinal, 1, ...(slot ? [slot] : [])),
+    former: [...roster.former, ...gone].slice(-FORMER_MAX),
+  };
+}
+
+export function withNewNode(roster: Roster, ordinal: number, phase: Phase): Roster {
+  const slot = { node: `node-${roster.nextNumber}`, phase };
+  return { ...withSlot(roster, ordinal, slot), nextNumber: roster.nextNumber + 1 };
+}
