@@ -26,6 +26,7 @@ const EVERYTHING = {
     tls: { ca_file: '/run/kvstore/tls/ca.crt', client_auth: 'verify_client_cert_if_given' },
     capacity_planning: { requests_per_second: 2_000_000 },
     request_log: 'off',
+    etcd_port: 2379,
   },
   antiAffinity: 'preferred',
   serviceAccountName: 'store',
@@ -91,10 +92,14 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
       capacityRequests: 2_000_000,
       requestLog: 'off',
     });
+    const { ports } = ofKind<Service>(parseManifests(first), 'Service')[1]!.spec!;
+    expect(ports).toContainEqual({ name: 'etcd', port: 2379, targetPort: 'etcd' });
   });
 
   longTest()('what it renders has the types of Kubernetes', async () => {
-    const manifests = parseManifests(`${await render(EVERYTHING)}\n${await render(ISTIO)}`);
+    const manifests = parseManifests(
+      `${await render(EVERYTHING)}\n${await render({ ...ISTIO, operator: { enabled: true } })}`,
+    );
     const documents = manifests.flatMap((value) => {
       const { apiVersion, kind } = value;
       const group = apiVersion.includes('/') ? apiVersion : `core/${apiVersion}`;
@@ -177,6 +182,10 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
     [{ ...EVERYTHING, backup: { existingClaim: 'a' } }, /either it or backup.existingClaim/],
     [{ tls: { ...ISTIO.tls, existingSecret: 'a' } }, /tls.existingSecret is not used/],
     [{ ...EVERYTHING, tls: { clients: false } }, /config.tls is not used/],
+    [{ operator: { user: 'a' } }, /Set operator.enabled/],
+    [{ ...ISTIO, operator: { enabled: true, tlsSecret: 'a' } }, /operator.tlsSecret is not used/],
+    [{ config: { etcd_port: 0 } }, /etcd_port/],
+    [{ config: { etcd_port: 9090 } }, /such as 2379/],
     [{ mesh: 'istio' }, /Set tls.clients to false/],
     [{ ...ISTIO, config: { trusted_proxies: '10.0.0.1' } }, /Leave it out with mesh/],
     [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, /Use another label/],

@@ -9,13 +9,26 @@ imagePullSecrets: []
 
 # The name of the cluster. It never changes.
 cluster: production
-# The number of pods. The chart never changes the members: add or remove each with `kvstore member`.
+# The number of pods. Without the operator, add or remove each member with `kvstore member`.
 replicas: 3
 # How many nodes found the cluster, as node-1, node-2 and so on. It never changes, and does not follow replicas.
 founders: 3
 # The node of each pod, in order. Empty: node-1, node-2 and so on.
 # A name is never used again, so list them once a node has been replaced or removed.
 nodeNames: []
+
+# Grows, shrinks, repairs and upgrades the cluster: docs/operator.md. Apply ../kvstorecluster-crd.yaml first.
+operator:
+  enabled: false
+  # 0 pauses it. Several are safe.
+  replicas: 1
+  # A user with cluster:read and cluster:write, whose password is the key operator-password of the Secret. Empty: it uses the token.
+  user: ''
+  # A Secret with ca.crt, and with tls.crt and tls.key if clients need a certificate. Empty: that of the nodes.
+  tlsSecret: ''
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 256Mi }
 
 # A Secret with the keys cluster-secret and token, which you create. Empty: it is named like the StatefulSet.
 # All its keys are files in /run/kvstore/secrets.
@@ -66,6 +79,7 @@ mesh: none
 # More options of kvstore.yaml: docs/reference/configuration.md. A change restarts the pods, one at a time.
 config:
   request_log: slow_and_failed
+  # etcd_port: 2379 # The client Service then has this port, too.
   # backup:
   #   storage: { bucket: kvstore-backups, region: eu-central-1 }
 

@@ -1,9 +1,10 @@
 {{/* Refuses values that contradict each other or the running cluster. values.schema.json checks each value by itself. */}}
 {{- define "kvstore.check" -}}
-{{- include "kvstore.checkMembers" . -}}
+{{- if not .Values.operator.enabled }}{{ include "kvstore.checkMembers" . }}{{ end -}}
 {{- include "kvstore.checkOptions" . -}}
 {{- include "kvstore.checkFeatures" . -}}
 {{- include "kvstore.checkUpgrade" . -}}
+{{- include "kvstore.checkOperator" . -}}
 {{- end -}}
 
 {{- define "kvstore.checkMembers" -}}
@@ -71,6 +72,9 @@
 {{- if and (eq .Values.mesh "istio") .Values.tls.clients -}}
   {{- fail "With mesh: istio, the sidecar encrypts the traffic and must be able to read its headers. Set tls.clients to false." -}}
 {{- end -}}
+{{- if has (int .Values.config.etcd_port) (list 8080 9090 2112 4300) -}}
+  {{- fail "config.etcd_port is a port that the pods already use. Set another one, such as 2379." -}}
+{{- end -}}
 {{- if hasKey .Values.podLabels "app.kubernetes.io/name" -}}
   {{- fail "podLabels has app.kubernetes.io/name, by which the pods are selected. Use another label." -}}
 {{- end -}}
@@ -89,5 +93,32 @@
       {{- end -}}
     {{- end -}}
   {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kvstore.checkOperator" -}}
+{{- $operator := .Values.operator -}}
+{{- $name := include "kvstore.name" . -}}
+{{- if and (or $operator.user $operator.tlsSecret) (not $operator.enabled) -}}
+  {{- fail "operator.user and operator.tlsSecret are not used. Set operator.enabled to true, or leave them out." -}}
+{{- end -}}
+{{- if and $operator.tlsSecret (not .Values.tls.clients) -}}
+  {{- fail "operator.tlsSecret is not used. Set tls.clients to true, or leave it out." -}}
+{{- end -}}
+{{- /* When the operator is turned on or off, each pod has to keep its node. */ -}}
+{{- $nodes := include "kvstore.nodes" . | replace " " "," -}}
+{{- $recorded := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-members" $name) | dig "data" "nodes" "" -}}
+{{- if and $recorded (not $operator.enabled) (ne $recorded $nodes) -}}
+  {{- fail (printf "The operator has recorded the nodes %s. Set operator.enabled to true. To go on without it, set nodeNames and replicas to match, and delete the ConfigMap %s-members once all pods are updated." $recorded $name) -}}
+{{- end -}}
+{{- if and $operator.enabled (not $recorded) (include "kvstore.adoptedReplicas" .) -}}
+  {{- $config := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "kvstore.yaml" "" | fromYaml -}}
+  {{- $running := regexReplaceAll "=[^,]*" (join "," $config.peers) "" -}}
+  {{- if ne $running $nodes -}}
+    {{- fail (printf "The pods run the nodes %s. List them in nodeNames, so that the operator starts from them." $running) -}}
+  {{- end -}}
+{{- end -}}
+{{- if and $operator.enabled (lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "updateStrategy" "rollingUpdate" "") -}}
+  {{- fail (printf `The StatefulSet has a default for rolling updates, which Helm cannot remove. Run this, then upgrade again: kubectl -n %s patch statefulset/%s -p '{"spec":{"updateStrategy":{"rollingUpdate":null}}}'` .Release.Namespace $name) -}}
 {{- end -}}
 {{- end -}}

@@ -50,7 +50,23 @@ metadata:
 {{- range $i := until (int .) }}{{ if $i }} {{ end }}node-{{ add1 $i }}{{ end -}}
 {{- end -}}
 
-{{/* The node of each pod, separated by spaces. */}}
+{{/*
+The current replicas of a StatefulSet that was installed without the operator; otherwise empty. The chart has to go on
+rendering them, because Kubernetes resets the field to 1 when it is dropped.
+*/}}
+{{- define "kvstore.adoptedReplicas" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvstore.name" .) -}}
+  {{- if or (ne .spec.updateStrategy.type "OnDelete") (dig "metadata" "annotations" "kvstore.internal/adopted" "" .) -}}
+    {{- .spec.replicas -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The node of each pod, separated by spaces. With the operator: those that it starts from. */}}
 {{- define "kvstore.nodes" -}}
-{{- join " " .Values.nodeNames | default (include "kvstore.numbered" .Values.replicas) -}}
+{{- $count := .Values.replicas -}}
+{{- if .Values.operator.enabled -}}
+  {{- $count = include "kvstore.adoptedReplicas" . | default (min .Values.founders $count) -}}
+{{- end -}}
+{{- join " " .Values.nodeNames | default (include "kvstore.numbered" $count) -}}
 {{- end -}}

@@ -16,7 +16,7 @@ kind: VirtualService
 spec:
   hosts: [{{ $name }}-client]
   http:
-    {{- range list 8080 9090 }}
+    {{- range compact (list 8080 9090 .Values.config.etcd_port) }}
     - match: [{ port: {{ . }} }]
       retries: { attempts: 0 }
       route:

@@ -9,12 +9,25 @@
   {{- $_ = set $annotations "traffic.sidecar.istio.io/excludeInboundPorts" "4300,2112" -}}
   {{- $_ = set $annotations "traffic.sidecar.istio.io/excludeOutboundPorts" "4300" -}}
 {{- end -}}
+{{- $adopted := and .Values.operator.enabled (include "kvstore.adoptedReplicas" .) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "kvstore.metadata" (list . "") }}
+  {{- if $adopted }}
+  annotations:
+    kvstore.internal/adopted: "true"
+  {{- end }}
 spec:
   serviceName: {{ $name }}
+  {{- if .Values.operator.enabled }}
+  # The operator sets the replicas, and restarts the pods.
+  updateStrategy: { type: OnDelete }
+  {{- with $adopted }}
+  replicas: {{ . }}
+  {{- end }}
+  {{- else }}
   replicas: {{ .Values.replicas }}
+  {{- end }}
   # No node is ready without a majority, so none can wait for the one before it.
   podManagementPolicy: Parallel
   # Time for clients to return to a node, before an update stops the next one.
@@ -67,6 +80,12 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: KVSTORE_LINK_ADDRESS
               value: $(KVSTORE_GATEWAY_NAME).{{ $name }}
+            {{- if .Values.operator.enabled }}
+            - name: KVSTORE_PEERS
+              valueFrom: { configMapKeyRef: { name: {{ $name }}-members, key: peers } }
+            - name: KVSTORE_INITIAL_CLUSTER
+              valueFrom: { configMapKeyRef: { name: {{ $name }}-members, key: nodes } }
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -79,6 +98,9 @@ spec:
             - { name: grpc, containerPort: 9090 }
             - { name: metrics, containerPort: 2112 }
             - { name: links, containerPort: 4300 }
+            {{- with .Values.config.etcd_port }}
+            - { name: etcd, containerPort: {{ . }} }
+            {{- end }}
           # At the metrics port, which needs no certificate and no token.
           startupProbe:
             httpGet: { path: /livez, port: metrics }

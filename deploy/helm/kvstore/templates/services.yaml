@@ -21,3 +21,6 @@ spec:
   ports:
     - { name: {{ $scheme }}, port: 8080, targetPort: {{ $scheme }}{{ if $istio }}, appProtocol: http{{ end }} }
     - { name: grpc, port: 9090, targetPort: grpc{{ if $istio }}, appProtocol: grpc{{ end }} }
+    {{- with .Values.config.etcd_port }}
+    - { name: etcd, port: {{ . }}, targetPort: etcd{{ if $istio }}, appProtocol: grpc{{ end }} }
+    {{- end }}
