@@ -45,7 +45,9 @@ function runSpark(words: readonly string[], variables: Readonly<Record<string, s
     SPARK_LOCAL_HOSTNAME: 'localhost',
     TMPDIR: directory.path,
   };
-  return promisify(execFile)(python, words, { cwd: directory.path, env, timeout: TIMEOUT_MS });
+  // It ends before the test does, so that the error shows how far it came.
+  const timeout = TIMEOUT_MS - 60_000;
+  return promisify(execFile)(python, words, { cwd: directory.path, env, timeout });
 }
 
 /** Returns the options of the data source for it, without credentials. */
