@@ -395,9 +395,10 @@ export class LsmEngine {
   #resizeCache(): void {
     const { config } = this.#options;
     if (config.poolBytes === 0) return;
-    const isWorking = this.#version.sealed.length > 0 || this.#live.compactionWork.isRunning;
+    const flushingBytes = this.#version.sealed.at(-1)?.bytes ?? 0;
+    const isMerging = this.#live.compactionWork.isRunning;
     const memtableBytes = this.#memtableBytes();
-    this.#caches.blocks.resize(cacheLimit(config, { memtableBytes, isWorking }));
+    this.#caches.blocks.resize(cacheLimit(config, { memtableBytes, flushingBytes, isMerging }));
   }
 
   #goLive(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {

@@ -38,16 +38,18 @@ const turn = (): Promise<void> => new Promise(setImmediate);
 test('memtables, flushes, merges and the cache stay within the pool, and reads stay right', () =>
   forSeeds(3, async (dice) => {
     const segments = new MemorySegmentStore();
-    const waiting: (() => void)[] = [];
+    const waiting: { readonly copies: number; readonly go: () => void }[] = [];
     segments.hook = (step) =>
-      step === 'write' || step === 'merge' ? new Promise((go) => void waiting.push(go)) : undefined;
+      step === 'write' || step === 'merge'
+        ? new Promise((go) => void waiting.push({ copies: step === 'merge' ? 2 : 1, go }))
+        : undefined;
     const engine = await open(POOL_BYTES, segments);
     const model = new Map<number, number>();
     const cached: number[] = [];
     for (let step = 0; step < 3_000; step++) {
       const key = dice.below(KEYS);
       if (dice.oneIn(step % 1_000 < 500 ? 400 : 10) || (engine.stalled && dice.oneIn(20))) {
-        waiting.shift()?.();
+        waiting.shift()?.go();
         await turn();
       } else if (!engine.stalled && dice.oneIn(2)) {
         model.set(key, step % 256);
@@ -55,13 +57,25 @@ test('memtables, flushes, merges and the cache stay within the pool, and reads s
       }
       expect(engine.get(encodeUtf8(`key-${key}`))?.[0]).toBe(model.get(key));
       const { memtableBytes, blockCache } = engine.statistics;
-      const writeBytes = memtableBytes + (waiting.length > 0 ? 2 * MEMTABLE_BYTES : 0);
+      const copies = Math.max(0, ...waiting.map((each) => each.copies));
+      const writeBytes = memtableBytes + copies * MEMTABLE_BYTES;
       const allowed = Math.max(CACHE_BYTES_MIN, POOL_BYTES - writeBytes);
       expect(blockCache.bytes).toBeLessThanOrEqual(allowed);
       cached.push(blockCache.bytes);
     }
     expect(Math.max(...cached)).toBeGreaterThan(POOL_BYTES / 2);
   }));
+
+test('a flush takes its memtable and one copy from the cache', async () => {
+  const engine = await open(POOL_BYTES);
+  await turn();
+  put(engine, 1, 1);
+  const { memtableBytes: flushing } = engine.statistics;
+  const flushed = engine.flush();
+  const { memtableBytes, blockCacheLimit } = engine.statistics;
+  expect(blockCacheLimit).toBe(POOL_BYTES - memtableBytes - flushing);
+  await flushed;
+});
 
 test.each([
   ['the whole pool once writes have ended', POOL_BYTES, POOL_BYTES],

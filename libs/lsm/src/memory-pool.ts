@@ -8,18 +8,20 @@
  */
 import type { LsmConfig } from './lsm-config.ts';
 
-/** What a flush or a merge holds, in memtables: the file that it builds, and the buffer being written. */
-const WORK_COPIES = 2;
+/** Reserved for a merge and a flush beside it, in memtables, as in a fixed budget. */
+const MERGE_COPIES = 2;
 
 export interface WriteMemory {
   /** Of the active memtable and the sealed ones. */
   readonly memtableBytes: number;
-  /** Whether a flush or a merge runs. */
-  readonly isWorking: boolean;
+  /** Of the memtable that is being flushed, or 0. Its file is built in memory. */
+  readonly flushingBytes: number;
+  readonly isMerging: boolean;
 }
 
 /** The limit of the block cache while writes hold this much. */
-export function cacheLimit(config: LsmConfig, { memtableBytes, isWorking }: WriteMemory): number {
-  const writeBytes = memtableBytes + (isWorking ? WORK_COPIES * config.memtableBytes : 0);
+export function cacheLimit(config: LsmConfig, writes: WriteMemory): number {
+  const fileBytes = writes.isMerging ? MERGE_COPIES * config.memtableBytes : writes.flushingBytes;
+  const writeBytes = writes.memtableBytes + fileBytes;
   return Math.max(config.blockCacheBytes, config.poolBytes - writeBytes);
 }
