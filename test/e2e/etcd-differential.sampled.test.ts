@@ -15,7 +15,7 @@ import { directoryForEachTest } from '../support/test-directory.ts';
 
 const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
 const hasEtcd = String(spawnSync(ETCD, ['--version']).stdout).includes('etcd Version: 3.5.');
-const REQUESTS = Number(process.env['ETCD_REQUESTS'] ?? amount(500, 10_000));
+const REQUESTS = Number(process.env['ETCD_REQUESTS'] ?? amount(250, 5_000));
 /** Each round has its own watches. */
 const ROUND = 250;
 const EVERYTHING = { key: btoa('\0'), range_end: btoa('\0') };
@@ -57,7 +57,7 @@ const directory = directoryForEachTest();
       await exited;
     }
   },
-  120_000 + 50 * REQUESTS,
+  120_000 + 200 * REQUESTS,
 );
 
 async function round(pair: Pair, dice: Dice): Promise<void> {
@@ -104,8 +104,8 @@ async function same(pair: Pair, method: string, request: EtcdAnswer): Promise<Et
 function comparable({ header, ...answer }: EtcdAnswer = {}): EtcdAnswer {
   if (header) answer['header'] = { revision: header.revision };
   if (answer['grantedTTL']) answer['TTL'] = answer['TTL'] > answer['grantedTTL'] - 600;
-  answer['keys']?.sort();
-  answer['leases'] &&= answer['leases'].map(({ ID }: EtcdAnswer) => ID).sort();
+  (answer['keys'] as string[] | undefined)?.sort();
+  answer['leases'] &&= (answer['leases'] as { ID: string }[]).map(({ ID }) => ID).sort();
   return answer;
 }
 

@@ -119,7 +119,7 @@ test('calls are in the metrics and in the audit log, without values, passwords a
   const log = readFileSync(path, 'utf8');
   expect(log).not.toMatch(new RegExp(`hidden|${btoa('hidden')}|${token}`));
   const lines = log.split('\n').filter((line) => line.includes('"protocol":"etcd"'));
-  expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+  expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject([
     { operation: 'Authenticate', result: 'OK', principal: 'ann' },
     { operation: 'Authenticate', event: 'authentication_failure', user: 'ann' },
     { operation: 'Txn', principal: 'ann', namespace: 'etcd', keys: ['own/a'], revision: 3 },

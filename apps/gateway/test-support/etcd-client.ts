@@ -43,7 +43,7 @@ export class EtcdClient {
   keepAlive(ids: readonly unknown[], token?: string): Promise<EtcdAnswer[]> {
     const stream = this.stream('LeaseKeepAlive', token);
     for (const ID of ids) stream.write({ ID });
-    return stream.end().toArray();
+    return stream.end().toArray() as Promise<EtcdAnswer[]>;
   }
 
   close(): void {

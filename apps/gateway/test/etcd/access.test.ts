@@ -154,7 +154,7 @@ test.each<[string, boolean, keyof typeof FIELDS, object]>([
     await etcd.call('Txn', { success: [nested] }, ann),
     await etcd.call('Txn', { success: [{ request_put: one('own') }, nested] }, ann),
   ];
-  expect(answers.map(({ error }) => error)).toEqual(
+  expect(answers.map(({ error }): unknown => error)).toEqual(
     Array(3).fill(isAllowed ? undefined : DENIED.error),
   );
   if (!isAllowed) expect(await etcd.call('Alarm', {}, root)).toEqual(before);

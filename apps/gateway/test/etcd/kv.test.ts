@@ -18,7 +18,8 @@ afterEach(() => jest.restoreAllMocks());
 const kv = (key: string, value = 'v') => ({ key: btoa(key), value: btoa(value) });
 const put = (key: string, value?: string) => ({ request_put: kv(key, value) });
 const under = (folder: string) => ({ key: btoa(`${folder}/`), range_end: btoa(`${folder}0`) });
-const keysOf = ({ kvs = [] }: EtcdAnswer): string[] => kvs.map(({ key }: EtcdAnswer) => atob(key));
+const keysOf = ({ kvs = [] }: EtcdAnswer): string[] =>
+  (kvs as EtcdAnswer[]).map(({ key }) => atob(key));
 const present = async () => Number((await etcd.call('Status'))['header'].revision);
 
 test('a new store has a revision above 0, and no key', async () => {
@@ -150,9 +151,9 @@ test('a lease lives while it is kept alive, and takes its keys with it', async (
   const { ID, TTL } = await etcd.call('LeaseGrant', { TTL: 60 });
   await etcd.call('Put', { ...kv('leased'), lease: ID });
   port.harness.client.nowMs += 50_000;
-  const ids = Array.from({ length: 300 }, (_, n) => (n % 2 === 0 ? ID : String(-n)));
-  const renewed = (await etcd.keepAlive(ids)).map((each) => [each['ID'], each['TTL']]);
-  expect(renewed).toEqual(ids.map((id) => [id, id === ID ? TTL : undefined]));
+  const ids = Array.from({ length: 300 }, (_, n) => String(n % 2 === 0 ? ID : -n));
+  const renewed = (await etcd.keepAlive(ids)).map((each): unknown => [each['ID'], each['TTL']]);
+  expect(renewed).toEqual(ids.map((id): unknown => [id, id === ID ? TTL : undefined]));
   port.harness.client.nowMs += 50_000;
   expect(await etcd.call('LeaseTimeToLive', { ID, keys: true })).toMatchObject({
     keys: [btoa('leased')],
