@@ -95,7 +95,13 @@ import {
   writeNamespacesQuery,
 } from './namespaces.ts';
 import { RangeResult } from './range-result.ts';
-import { type RangeQuery, readRangeQuery, runRange, writeRangeQuery } from './range.ts';
+import {
+  type RangeQuery,
+  type RangeSource,
+  readRangeQuery,
+  runRange,
+  writeRangeQuery,
+} from './range.ts';
 import { readPointOf, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
 import {
@@ -309,7 +315,7 @@ function readQuery(reader: ByteReader): Query {
 
 /** Appends the encoded result. The page ends early when `isTimeUp` returns true. */
 export function runQuery(
-  source: IndexedSource,
+  source: IndexedSource & RangeSource,
   query: Query,
   isTimeUp: () => boolean,
   writer: ByteWriter,

@@ -27,6 +27,7 @@ import {
 } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
 import { withoutContent } from '../stored-record.ts';
+import type { CountCache } from './count-cache.ts';
 import { ItemWriter } from './item-writer.ts';
 import { KeyWalk } from './key-walk.ts';
 import { knownCounts } from './known-counts.ts';
@@ -79,6 +80,10 @@ export interface RangeQuery {
    * it, if there was time to count them. Not with a delimiter.
    */
   readonly countsRest?: boolean;
+}
+
+export interface RangeSource extends Source {
+  readonly counts: CountCache;
 }
 
 export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
@@ -136,7 +141,7 @@ function optional(bytes: Uint8Array): Uint8Array | undefined {
 
 /** Appends the result. */
 export function runRange(
-  source: Source,
+  source: RangeSource,
   query: RangeQuery,
   at: ReadPoint,
   isTimeUp: () => boolean,
@@ -182,7 +187,7 @@ class RangePage {
     this.#keyAt = namespacePrefix(query.namespace).length;
   }
 
-  fill(source: Source, slice: Slice): void {
+  fill(source: RangeSource, slice: Slice): void {
     writeReadPoint(this.#writer, this.#at);
     const countsAt = this.#writer.length;
     this.#writer.u32(0).u32(0);
@@ -193,7 +198,7 @@ class RangePage {
   }
 
   /** Returns where the next page begins. */
-  #read({ store, counts }: Source, slice: Slice): Uint8Array | undefined {
+  #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
     const { revision, logTime } = this.#at;
     if (query.countsRest !== true || logTime !== undefined) return this.#walk(store, slice);

@@ -16,7 +16,6 @@ import type { QuotaTable } from '../quota-table.ts';
 import type { Retention } from '../retention.ts';
 import type { SystemState } from '../system-state.ts';
 import type { UploadTable } from '../upload-table.ts';
-import type { CountCache } from './count-cache.ts';
 
 /** What queries can read between two entries. */
 export interface Source {
@@ -28,7 +27,6 @@ export interface Source {
   readonly uploads: UploadTable;
   readonly access: AccessRules;
   readonly active: ActiveTable;
-  readonly counts: CountCache;
   readonly marks: CompactionMarks;
   readonly mirror: MirrorTable;
   readonly quotas: QuotaTable;
