@@ -6,6 +6,7 @@ import type { Failure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
 import { ALL_LOGINS, type Logins, mapsGroups } from '../access/logins.ts';
 import { ANONYMOUS, type Caller, type Credentials, type Authenticator } from './authenticator.ts';
+import { readCredentials } from './credentials.ts';
 import { Identities } from './identities.ts';
 import type { Verifiers } from './verifiers.ts';
 import type { TokenAuthenticator } from './token-authenticator.ts';
@@ -21,6 +22,7 @@ export interface GatewayAuthenticatorParts {
 export class GatewayAuthenticator implements Authenticator {
   readonly logins: Logins;
   readonly #mapsGroups: boolean;
+  readonly #takesJwt: boolean;
   readonly #access: Access;
   readonly #tokens: TokenAuthenticator | undefined;
   readonly #identities: Identities;
@@ -32,6 +34,7 @@ export class GatewayAuthenticator implements Authenticator {
     };
     this.logins = logins;
     this.#mapsGroups = mapsGroups(logins);
+    this.#takesJwt = verifiers.jwt !== undefined;
     this.#access = access;
     this.#tokens = tokens;
     this.#identities = new Identities(access, verifiers, logins.groupRoles, tell);
@@ -63,14 +66,22 @@ export class GatewayAuthenticator implements Authenticator {
     if (hasUsers || this.#mapsGroups) return this.#identities.admit(credentials);
     if (credentials === undefined) return owner ?? ANONYMOUS;
     // Perhaps there are users that this gateway has not heard of.
+    if (owner !== undefined) return this.#whyUnchecked(credentials) ?? owner;
     const verify = async (): Promise<Caller | Failure> => {
       await this.#identities.verify(credentials);
       return this.#identities.admit(credentials);
     };
-    return owner ?? { ...ANONYMOUS, verify };
+    return { ...ANONYMOUS, verify };
   }
 
   onRevoked(listener: () => void): void {
     this.#listeners.push(listener);
+  }
+
+  /** A login that could not be checked, as without a leader, is not wrong: its client must retry. */
+  #whyUnchecked(credentials: string): Failure | undefined {
+    if (!this.#takesJwt && readCredentials(credentials)?.kind === 'jwt') return undefined;
+    const answer = this.#identities.admit(credentials);
+    return answer.kind === 'failure' && answer.code !== 'UNAUTHENTICATED' ? answer : undefined;
   }
 }
