@@ -75,11 +75,15 @@ export class EtcdRoutes implements EtcdRegistry {
   unary<Name extends MethodName>(
     name: Name,
     handler: EtcdHandler<RequestOf<Name>, ResponseOf<Name>>,
+    onEncoded?: (response: ResponseOf<Name>) => void,
   ): void {
     const { request, response } = layoutsOf(name);
     const run = this.#endpoint(name, handler as unknown as EtcdHandler<object, object>, {
       decode: (exchange: Exchange) => this.#requestOf(exchange, request),
-      encode: (exchange, output) => exchange.answer(response, output),
+      encode: (exchange, output) => {
+        exchange.answer(response, output);
+        onEncoded?.(output as ResponseOf<Name>);
+      },
       fail: (exchange, why) => exchange.fail(refusalOf(name, exchange, why)),
     });
     const serve = (exchange: Exchange): void => {

@@ -49,6 +49,7 @@ export interface EtcdRegistry {
   unary<Name extends MethodName>(
     name: Name,
     handler: EtcdHandler<RequestOf<Name>, ResponseOf<Name>>,
+    onEncoded?: (response: ResponseOf<Name>) => void,
   ): void;
   /** A unary method that may wait without a limit. `signal` aborts when the call is cancelled. */
   waiting<Name extends MethodName>(

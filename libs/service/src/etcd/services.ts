@@ -4,13 +4,14 @@ import { serveCluster } from './cluster.ts';
 import { serveElection } from './concurrency/election.ts';
 import { serveLock } from './concurrency/lock.ts';
 import { KvService } from './kv/kv-service.ts';
+import { releaseRows } from './kv/range.ts';
 import { serveLeases } from './leases.ts';
 import type { EtcdRegistry } from './registry.ts';
 import { serveWatch } from './watch/watch-service.ts';
 
 export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] | undefined): void {
   const kv = new KvService(registry.keyspace);
-  registry.unary('Range', kv.range.bind(kv));
+  registry.unary('Range', kv.range.bind(kv), releaseRows);
   registry.unary('Put', kv.put.bind(kv));
   registry.unary('DeleteRange', kv.deleteRange.bind(kv));
   registry.unary('Txn', kv.txn.bind(kv));

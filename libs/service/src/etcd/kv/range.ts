@@ -72,6 +72,11 @@ export function selection(
   return { header, kvs, more, count };
 }
 
+/** Drops the rows of a response that was encoded, for the reason of `RangeResult.release`. */
+export function releaseRows({ kvs }: RangeResponse): void {
+  if (kvs !== undefined) (kvs as Row[]).length = 0;
+}
+
 function limitOf({ limit }: RangeRequest): number {
   return limit > 0 ? limit : Infinity;
 }
