@@ -37,6 +37,20 @@ test.each(EACH_LAYOUT)(
     expect((await bob.get('a/1'))?.text()).toBe('v');
     expect(await codeOf(bob.put('a/1', 'x'))).toBe('PERMISSION_DENIED');
 
+    // Nor has it heard of these grants.
+    const grant = (permission: string) =>
+      ann.call('RoleSet', { role: 'reader', permissions: ['kvstore:read:a/*', permission] });
+    await grant('kvstore:write:b/*');
+    expect(await codeOf(bob.put('b/1', 'x'))).toBe('OK');
+    await grant('kvstore:*:c/*');
+    const headers = {
+      authorization: `Basic ${btoa(`bob:${PASSWORD}`)}`,
+      accept: 'text/event-stream',
+    };
+    const watch = await fetch(`${one}/api/v1/watch/c/`, { headers });
+    expect(watch.status).toBe(200);
+    await watch.body?.cancel();
+
     const seen = new Set<string>();
     let isOver = false;
     const strangers = [one, two].map(async (address) => {

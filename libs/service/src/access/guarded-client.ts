@@ -76,6 +76,8 @@ export interface Standing {
 
 type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
 
+/** After this time without a leader, the known rules decide. */
+const CONFIRM_MS = 1_000;
 const RETRY_AFTER_MS = 1_000;
 /** Rules are changed by hand. */
 const CHANGES_MAX = 10;
@@ -220,6 +222,26 @@ export class GuardedClient implements KvClient {
 
   /** It ends as soon as it is not allowed any more. */
   watch(request: WatchRequest, sink: WatchSink): Watch {
+    if (this.#refusal(needsOfWatch, request)?.code !== 'PERMISSION_DENIED')
+      return this.#watch(request, sink);
+    let watch: Watch | undefined;
+    let isClosed = false;
+    void this.#access.confirm(CONFIRM_MS).then(() => {
+      if (!isClosed) watch = this.#watch(request, sink);
+    });
+    return {
+      get delivered() {
+        return watch?.delivered;
+      },
+      resume: () => watch?.resume(),
+      close() {
+        isClosed = true;
+        watch?.close();
+      },
+    };
+  }
+
+  #watch(request: WatchRequest, sink: WatchSink): Watch {
     let isOver = false;
     const counted = this.#known;
     const excess = counted && this.#limits.watch(counted);
@@ -327,9 +349,14 @@ export class GuardedClient implements KvClient {
     return missing && permissionDenied(user, missing);
   }
 
-  /** Also looks at credentials that nothing has asked for yet. */
+  /** Also looks at credentials that nothing has asked for yet, and for newer rules before it denies. */
   async #judge<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Promise<Failure | undefined> {
     const refusal = this.#refusal(needsOf, asked);
+    if (refusal?.code === 'PERMISSION_DENIED') {
+      // Why: only answers of the store show a grant at another gateway, and a denied request gets none.
+      await this.#access.confirm(CONFIRM_MS);
+      return this.#refusal(needsOf, asked);
+    }
     const { verify } = this.#caller;
     if (refusal?.code !== 'UNAUTHENTICATED' || verify === undefined) return refusal;
     const proven = await verify();
