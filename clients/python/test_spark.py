@@ -260,6 +260,12 @@ class Streams(unittest.TestCase):
             rows = rows_of(reader, reader.partitions(reader.initialOffset(), end))
             self.assertEqual(sorted((row['revision'], row['key'], row['removed']) for row in rows), expected)
 
+    def test_the_jump_of_a_restore_makes_a_bounded_number_of_partitions(self):
+        start, end = ({'cluster': 'c', 'revision': revision} for revision in (6, 10**13))
+        partitions = direct('streamReader').partitions(start, end)
+        self.assertLessEqual(len(partitions), 1000)
+        self.assertEqual([each.after for each in partitions] + [10**13], [6] + [each.last for each in partitions])
+
     def test_offsets_of_another_store_and_a_missing_sink_are_refused(self):
         reader = direct('streamReader', sink='missing')
         now = reader.latestOffset()

@@ -20,6 +20,9 @@ from ._rows import Row, to_row
 
 Offset = dict[str, Any]
 
+# A restore moves the revision ahead by billions.
+PARTITIONS_MAX = 1000
+
 
 class StreamReader(DataSourceStreamReader):
     def __init__(self, options: Options):
@@ -45,7 +48,7 @@ class StreamReader(DataSourceStreamReader):
         elif after > last:
             cause = f'the stream is at revision {after}, and the store only at {last}'
         else:
-            size = self._options.partition_size
+            size = max(self._options.partition_size, (last - after) // PARTITIONS_MAX + 1)
             return [RevisionRange(cluster, each, min(each + size, last)) for each in range(after, last, size)]
         raise KvError('CURSOR_INVALID', f'{cause}: check the options, and start with a new checkpoint')
 
