@@ -26,6 +26,8 @@ const EVERYTHING = {
     tls: { ca_file: '/run/kvstore/tls/ca.crt', client_auth: 'verify_client_cert_if_given' },
     capacity_planning: { requests_per_second: 2_000_000 },
     request_log: 'off',
+    // As Helm reads an unquoted `off`.
+    tuning: false,
     etcd_port: 2379,
   },
   antiAffinity: 'preferred',

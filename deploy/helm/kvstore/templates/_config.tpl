@@ -40,5 +40,10 @@ trusted_proxy_headers: [x-forwarded-client-cert]
 
 {{/* kvstore.yaml without peers, which change without a restart of the other pods. */}}
 {{- define "kvstore.config" -}}
-{{- include "kvstore.ownConfig" . | fromYaml | mergeOverwrite (deepCopy .Values.config) | toYaml -}}
+{{- $config := deepCopy .Values.config -}}
+{{- /* Helm reads an unquoted `off` as false. */ -}}
+{{- range list "request_log" "tuning" -}}
+  {{- if eq (toJson (get $config .)) "false" }}{{ $_ := set $config . "off" }}{{ end -}}
+{{- end -}}
+{{- include "kvstore.ownConfig" . | fromYaml | mergeOverwrite $config | toYaml -}}
 {{- end -}}
