@@ -5,6 +5,9 @@ global:
 entryPoints:
   kvstore:
     address: ':8000'
+    transport:
+      # By default Traefik stops reading a request after 60 s, which silences streams in both directions.
+      respondingTimeouts: { readTimeout: 0 }
     http:
       # The path is the key. By default Traefik turns a//b into a/b.
       sanitizePath: false
