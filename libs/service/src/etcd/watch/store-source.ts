@@ -27,7 +27,7 @@ export function storeSource(
     watch(range, after, output) {
       const target = { range, after, previous: false, progressMs: PROGRESS_MS };
       return watches.watchInStream(context, target, output, () => {
-        const { from: key, to } = boundsOf(range);
+        const { from: key, to = Uint8Array.of(0) } = boundsOf(range);
         return etcdSubjectOf(namespace, { key, range_end: range.kind === 'key' ? undefined : to });
       });
     },
