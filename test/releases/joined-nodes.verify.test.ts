@@ -40,11 +40,15 @@ test('links are plain beside a node of the release, and never again after its up
   });
 
   await first.stop();
-  const upgraded = await start('a', false);
+  const upgraded = await start('a', false, '--etcd-port', '0');
   await untilWritten(upgraded, 'mixed');
   expect((await statusOf(upgraded)).plain_traffic).toEqual([
     'node-1: links with node-2, until it is upgraded',
   ]);
+  const etcdPut = () =>
+    fetch(`${upgraded.etcd}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' });
+  expect(await (await etcdPut()).text()).toContain('needs the whole cluster upgraded');
+  expect((await fetch(`${upgraded.etcd}/health`)).status).toBe(503);
 
   await second.stop();
   const last = await start('b', false);
@@ -53,6 +57,7 @@ test('links are plain beside a node of the release, and never again after its up
   const recorded = join(directory.path, 'a/data/node-1/consensus/encrypted-links');
   // The level rises when the sessions of the former gateways have expired.
   await eventually('plain links are ruled out', () => existsSync(recorded), 240_000);
+  await eventually('the etcd port serves', async () => (await etcdPut()).ok);
 
   // The release again, with the secret and the addresses of node-2, beside a node-1 that has just started.
   await Promise.all([upgraded.stop(), last.stop()]);

@@ -63,7 +63,8 @@ export class EtcdServer {
       onError: (error) => log.event('error', 'call failed', { err: error }),
     });
     serveGrpc(this.#grpc, routes);
-    const json = new JsonEdge(routes, () => service.kv.notReady, bufferedBytesMax);
+    const notReady = () => service.kv.notReady ?? first.notReady;
+    const json = new JsonEdge(routes, notReady, bufferedBytesMax);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
     // Why no `requestTimeout`: the request of a stream has no end.
     const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };

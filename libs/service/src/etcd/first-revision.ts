@@ -1,10 +1,11 @@
 /**
  * Kubernetes refuses revision 0, and Patroni watches from the present revision, whose change a new or
  * restored store does not have. So before the first call, such a store gets a put and a delete in
- * another namespace.
+ * another namespace. No call is served before the cluster has the feature level of this API.
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, Limits } from '@kvstore/contract';
+import { ETCD_LEVEL } from '@kvstore/state-machine';
 import { KvApi } from '../kv/kv-api.ts';
 import { orRaise, raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
@@ -24,6 +25,13 @@ export class FirstRevision {
     this.#keyspace = keyspace;
   }
 
+  /** Set while old processes keep the cluster below that level. */
+  get notReady(): string | undefined {
+    const { featureLevel, upgradePending } = this.#client;
+    if (featureLevel >= ETCD_LEVEL || upgradePending.length === 0) return undefined;
+    return `etcd's API needs the whole cluster upgraded: ${upgradePending.join(', ')}`;
+  }
+
   /** Throws `FailureException`. Then the next call tries again. */
   reach(): Promise<void> {
     return (this.#reaching ??= this.#reach().finally(() => (this.#reaching = undefined)));
@@ -31,6 +39,9 @@ export class FirstRevision {
 
   async #reach(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
+    const { namespace } = this.#keyspace;
+    // This query waits for the level, or names the processes that lack it.
+    orRaise(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
     // Why linearizable: a storage that replays its log looks like a new store.
     const { result } = orRaise(
       await this.#client.query({ kind: 'retention' }, LINEARIZABLE, timeoutMs),
