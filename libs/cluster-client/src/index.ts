@@ -14,7 +14,7 @@ export { boundsOf } from './watch/watch-range.ts';
 export type { WatchRange } from './watch/watch-range.ts';
 export type { WatchedRevision } from './watch/watched-revision.ts';
 export type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
-export { LINEARIZABLE } from './kv-client.ts';
+export { followUp, LINEARIZABLE } from './kv-client.ts';
 export type {
   Consistency,
   DeleteRequest,
@@ -26,5 +26,6 @@ export type {
   PutRequest,
   QueryAnswer,
   QueryOptions,
+  RequestStep,
   WriteResult,
 } from './kv-client.ts';

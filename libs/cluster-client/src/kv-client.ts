@@ -41,7 +41,13 @@ export type Consistency =
   | { readonly kind: 'session'; readonly minRevision: Revision }
   | { readonly kind: 'eventual' };
 
-export interface GetRequest {
+/** One of the commands and queries that a client's request needs. */
+export interface RequestStep {
+  /** An earlier step has passed the rate limits, which do not stop a request halfway. */
+  readonly isFollowUp?: boolean | undefined;
+}
+
+export interface GetRequest extends RequestStep {
   readonly namespace: string;
   readonly key: Uint8Array;
   readonly consistency: Consistency;
@@ -78,10 +84,15 @@ export type GetResult =
   | { readonly kind: 'not-found'; readonly revision: Revision }
   | Failure;
 
-export interface QueryOptions {
+export interface QueryOptions extends RequestStep {
   readonly consistency: Consistency;
   /** Wait until the store has reached this revision, whatever the consistency. */
   readonly minRevision: Revision | undefined;
+}
+
+/** A further read of a request that has seen this revision. It needs no round of the cluster. */
+export function followUp(minRevision: Revision): QueryOptions {
+  return { consistency: { kind: 'session', minRevision }, minRevision, isFollowUp: true };
 }
 
 /** A read that sees every write which was acknowledged before. */

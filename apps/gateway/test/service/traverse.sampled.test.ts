@@ -105,24 +105,14 @@ longTest()('an answer ends at 10,000 nodes, and at 3.5 MiB', async () => {
   expect([long.nodes.length > 2_500, long.truncatedBy]).toEqual([true, 'size']);
 });
 
-longTest()(
-  'under the rate limit of its namespace it waits, and answers what it has when the time is up',
-  async () => {
-    await storeGraph(star(60));
-    await kv.call('LimitSet', { namespace: 'default', requests_per_second: 50 });
-    expect(await kv.traverse('out', 'hub', { follow })).toMatchObject({
-      edges: 60,
-      truncated: false,
-    });
-    await kv.call('LimitSet', { namespace: 'default', requests_per_second: 2 });
-    const late = await new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`).traverse(
-      'out',
-      'hub',
-      {
-        follow,
-        timeout: '2s',
-      },
-    );
-    expect(late.truncatedBy).toBe('time');
-  },
-);
+test('it answers what it has when the time is nearly up', async () => {
+  await storeGraph(star(3));
+  const { now } = performance;
+  betweenQueries(async () => (performance.now = () => now.call(performance) + 41_000));
+  try {
+    const found = await kv.traverse('out', 'hub', { follow });
+    expect(found).toMatchObject({ edges: 3, truncatedBy: 'time' });
+  } finally {
+    performance.now = now;
+  }
+});

@@ -14,6 +14,7 @@ import {
   type NodeStatus,
   type QueryAnswer,
   type QueryOptions,
+  type RequestStep,
   type Watch,
   type WatchRequest,
   type WatchSink,
@@ -32,7 +33,6 @@ import {
   type IndexResult,
   type LeaseResult,
   type NamespacesResult,
-  partsOf,
   type Query,
   RejectCode,
   type ResultOf,
@@ -153,7 +153,7 @@ export class GuardedClient implements KvClient {
     return this.#judgeNow(() => needs, undefined, timeoutMs);
   }
 
-  async write(request: WriteRequest, timeoutMs: number): Promise<WriteResult> {
+  async write(request: WriteRequest & RequestStep, timeoutMs: number): Promise<WriteResult> {
     const endMs = performance.now() + timeoutMs;
     for (let changes = 0, leftMs = timeoutMs; changes < CHANGES_MAX && leftMs > 0; changes++) {
       // Why first: the rules may change while the request is judged.
@@ -167,7 +167,7 @@ export class GuardedClient implements KvClient {
         const refusal = user && (await refusalOfLeaseChange(this.#client, user, request, leftMs));
         if (refusal !== undefined) return refusal;
       }
-      const excess = this.#excessOf(request);
+      const excess = this.#limits.write(this.#known, request);
       if (excess !== undefined) return excess;
       if (changes === 0) this.#sampler.write(request);
       const signed = this.#signed(request);
@@ -191,8 +191,7 @@ export class GuardedClient implements KvClient {
       const refusal = await this.#judge(needsOfGet, request);
       if (refusal !== undefined) return refusal;
     }
-    const limit = this.#access.rules.limitOf(request.namespace);
-    const excess = limit && this.#limits.inNamespace(limit, 0);
+    const excess = this.#limits.read(request.namespace, request);
     if (excess !== undefined) return excess;
     this.#sampler.read(request.namespace, request.key);
     const result = await this.#client.get(request, timeoutMs);
@@ -207,8 +206,7 @@ export class GuardedClient implements KvClient {
   ): Promise<QueryAnswer<Asked>> {
     const refusal = await this.#judge(needsOfQuery, query);
     if (refusal !== undefined) return refusal;
-    const limit = 'namespace' in query && this.#access.rules.limitOf(query.namespace);
-    const excess = limit ? this.#limits.inNamespace(limit, 0) : undefined;
+    const excess = 'namespace' in query ? this.#limits.read(query.namespace, options) : undefined;
     if (excess !== undefined) return excess;
     const answer = await this.#client.query(query, options, timeoutMs);
     const late = await this.#judge(needsOfQuery, query);
@@ -389,16 +387,6 @@ export class GuardedClient implements KvClient {
     return (await this.#judge(needsOf, asked)) ?? report;
   }
 
-  #excessOf(request: WriteRequest): Failure | undefined {
-    const user = this.#known;
-    const limit = this.#access.rules.limitOf(request.namespace);
-    if (user === undefined && limit === undefined) return undefined;
-    const bytes = valueBytesOf(request);
-    return (
-      (user && this.#limits.bytes(user, bytes)) ?? (limit && this.#limits.inNamespace(limit, bytes))
-    );
-  }
-
   /** The principal is known only after the credentials were looked at. */
   #signed(request: WriteRequest): WriteRequest {
     const { principal } = this.#caller;
@@ -454,27 +442,6 @@ export class GuardedClient implements KvClient {
 }
 
 const needsNothing = (): readonly Need[] => [];
-
-function valueBytesOf(request: WriteRequest): number {
-  switch (request.kind) {
-    case 'put':
-      return request.value.length;
-    case 'upload-chunk':
-      return request.bytes.length;
-    case 'transaction':
-      return [...request.success, ...request.failure].reduce(
-        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
-        0,
-      );
-    case 'nested-transaction':
-      return partsOf(request).leaves.reduce(
-        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
-        0,
-      );
-    default:
-      return 0;
-  }
-}
 
 function isUnderFormerRules(result: WriteResult): boolean {
   if (result.kind === 'failure' || result.outcome.kind !== 'rejected') return false;

@@ -2,11 +2,15 @@
  * What a user, or all callers in a namespace, may ask of this gateway in a second. What was idle may ask
  * for one second's worth at once.
  *
+ * Invariant: only the first step of a request is refused. A retry would stop at the same later step.
  * Invariant: only users and namespaces that the present rules name have a meter.
  */
+import type { RequestStep } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
+import { CHUNK_BYTES_MAX, partsOf, type WriteRequest } from '@kvstore/state-machine';
 import type { Access } from './access.ts';
 import type { NamespaceLimit } from './access-document.ts';
+import { needsOfWrite } from './need.ts';
 import type { KnownUser } from './rules.ts';
 
 type Rate = 'requests_per_second' | 'bytes_per_second';
@@ -14,10 +18,12 @@ type Rate = 'requests_per_second' | 'bytes_per_second';
 const SECOND_MS = 1_000;
 
 export class Limits {
+  readonly #access: Access;
   readonly #meters = new Map<string, Meter>();
   readonly #ofNamespaces = new Map<string, Meter>();
 
   constructor(access: Access) {
+    this.#access = access;
     access.onChange(() => {
       for (const username of this.#meters.keys()) {
         if (access.rules.userOf(username) === undefined) this.#meters.delete(username);
@@ -34,22 +40,24 @@ export class Limits {
     return this.#take(user, 'requests_per_second', 1);
   }
 
-  /** Values that are written. A large one may exceed the limit, and the next ones wait for it. */
-  bytes(user: KnownUser, count: number): Failure | undefined {
-    return this.#take(user, 'bytes_per_second', count);
+  read(namespace: string, { isFollowUp = false }: RequestStep): Failure | undefined {
+    const limit = this.#access.rules.limitOf(namespace);
+    return isFollowUp ? undefined : this.#take(limit, 'requests_per_second', 1);
   }
 
-  /** A read or write of keys in a namespace, with the bytes that it writes. */
-  inNamespace(limit: NamespaceLimit, bytes: number): Failure | undefined {
-    const { namespace, requests_per_second: requests, bytes_per_second: most } = limit;
-    const meter = meterIn(this.#ofNamespaces, namespace);
-    const who = `All clients of the namespace ${namespace}`;
-    if (requests !== undefined) {
-      const waitMs = meter.take('requests_per_second', requests, 1);
-      if (waitMs > 0) return exceeded(who, `${requests} requests a second`, waitMs);
-    }
-    const waitMs = most === undefined ? 0 : meter.take('bytes_per_second', most, bytes);
-    return waitMs === 0 ? undefined : exceeded(who, `${most} bytes a second`, waitMs);
+  /** A large value may exceed the limit, and the next ones wait for it. */
+  write(user: KnownUser | undefined, request: WriteRequest & RequestStep): Failure | undefined {
+    const limit = this.#access.rules.limitOf(request.namespace);
+    if (user?.bytes_per_second === undefined && limit === undefined) return undefined;
+    // Why: these name a namespace too, whose clients must not keep its limit from being changed.
+    if (needsOfWrite(request)[0]?.service === 'cluster') return undefined;
+    const { isFollowUp = false } = request;
+    const bytes = valueBytesOf(request);
+    return (
+      this.#take(user, 'bytes_per_second', bytes, isFollowUp) ??
+      this.#take(limit, 'requests_per_second', isFollowUp ? 0 : 1) ??
+      this.#take(limit, 'bytes_per_second', bytes, isFollowUp)
+    );
   }
 
   /** Undefined: it may be opened, and `release` has to be called when it ends. */
@@ -67,12 +75,47 @@ export class Limits {
     if (meter !== undefined && meter.watches > 0) meter.watches -= 1;
   }
 
-  #take(user: KnownUser, rate: Rate, count: number): Failure | undefined {
-    const perSecond = user[rate];
-    if (perSecond === undefined) return undefined;
-    const waitMs = meterIn(this.#meters, user.username).take(rate, perSecond, count);
-    const what = `${perSecond} ${rate === 'requests_per_second' ? 'requests' : 'bytes'} a second`;
-    return waitMs === 0 ? undefined : exceeded(user.username, what, waitMs);
+  #take(
+    limited: KnownUser | NamespaceLimit | undefined,
+    rate: Rate,
+    count: number,
+    isAdmitted = false,
+  ): Failure | undefined {
+    const perSecond = limited?.[rate];
+    if (limited === undefined || perSecond === undefined || count === 0) return undefined;
+    const isUser = 'username' in limited;
+    const meter = isUser
+      ? meterIn(this.#meters, limited.username)
+      : meterIn(this.#ofNamespaces, limited.namespace);
+    const waitMs = meter.take(rate, perSecond, count, isAdmitted);
+    if (waitMs === 0) return undefined;
+    const who = isUser ? limited.username : `All clients of the namespace ${limited.namespace}`;
+    const unit = rate === 'requests_per_second' ? 'requests' : 'bytes';
+    return exceeded(who, `${perSecond} ${unit} a second`, waitMs);
+  }
+}
+
+function valueBytesOf(request: WriteRequest): number {
+  switch (request.kind) {
+    case 'put':
+      return request.value.length;
+    // It pays for the first chunk, so that not any number of uploads can begin at once.
+    case 'upload-begin':
+      return Math.min(request.bytes || Infinity, CHUNK_BYTES_MAX);
+    case 'upload-chunk':
+      return request.n === 0 ? 0 : request.bytes.length;
+    case 'transaction':
+      return [...request.success, ...request.failure].reduce(
+        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
+        0,
+      );
+    case 'nested-transaction':
+      return partsOf(request).leaves.reduce(
+        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
+        0,
+      );
+    default:
+      return 0;
   }
 }
 
@@ -87,18 +130,22 @@ function meterIn(meters: Map<string, Meter>, name: string): Meter {
 
 class Meter {
   watches = 0;
-  /** When all that was taken is made up for. */
-  readonly #paidMs: Record<Rate, number> = { requests_per_second: 0, bytes_per_second: 0 };
+  /** What was taken and not yet made up for. Why not as a time: the limit may be raised. */
+  readonly #debts = {
+    requests_per_second: { count: 0, atMs: 0 },
+    bytes_per_second: { count: 0, atMs: 0 },
+  };
 
   /** Returns how long it has to wait. 0: it was taken. */
-  take(rate: Rate, perSecond: number, count: number): number {
+  take(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
     const nowMs = performance.now();
-    const owedMs = Math.max(this.#paidMs[rate] - nowMs, 0);
-    const costMs = (count / perSecond) * SECOND_MS;
-    const excessMs = owedMs + costMs - SECOND_MS;
-    // Why not if nothing is owed: it may be more than a second's worth, and would wait for ever.
-    if (owedMs > 0 && excessMs > 0) return Math.ceil(excessMs);
-    this.#paidMs[rate] = nowMs + owedMs + costMs;
+    const debt = this.#debts[rate];
+    const owed = Math.max(debt.count - ((nowMs - debt.atMs) * perSecond) / SECOND_MS, 0);
+    // More than a second's worth is taken when nothing is owed.
+    const excess = owed - Math.max(perSecond - count, 0);
+    if (excess > 0 && !isAdmitted) return Math.ceil((excess / perSecond) * SECOND_MS);
+    debt.count = owed + count;
+    debt.atMs = nowMs;
     return 0;
   }
 }

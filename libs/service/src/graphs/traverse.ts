@@ -1,10 +1,9 @@
 /**
  * `Traverse`: the nodes that can be reached over the edges of an index. It is a series of index queries by its caller,
- * so it needs their permissions and counts for their rate limits. All read the point that the first one has read.
+ * so it needs their permissions. All read the point that the first one has read.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { RequestOf } from '@kvstore/api';
-import { FailureException, Limits } from '@kvstore/contract';
+import { Limits } from '@kvstore/contract';
 import {
   type IndexQuery,
   invalidIndexSpec,
@@ -28,7 +27,6 @@ const FILTERS_MAX = 2;
 /** The first pages of many nodes are in memory together, and most nodes have few edges. */
 const FIRST_PAGE = { limit: 1_000, bytesMax: 32 * 1024 } as const;
 const NEXT_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
-const RATE_PAUSE_MS = 20;
 
 export const traverse: Handler<'Traverse'> = async (request, { client, call, timeoutMs }) => {
   const { depth, nodes: nodesMax } = limitsOf(request);
@@ -61,20 +59,11 @@ export const traverse: Handler<'Traverse'> = async (request, { client, call, tim
   }
 
   const read = async (page: IndexQuery): Promise<EdgePage | 'late'> => {
-    while (!run.isLate && !call.hasLeft()) {
-      try {
-        const result = await askIndex(run, page);
-        const { resumeAt } = result;
-        const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
-        return { edges: edgesIn(result), next };
-      } catch (error) {
-        // Why not refused: a retry would meet the limit of its namespace again.
-        if (!(error instanceof FailureException) || error.failure.code !== 'RATE_LIMITED')
-          throw error;
-        await sleep(RATE_PAUSE_MS);
-      }
-    }
-    return 'late';
+    if (run.isLate || call.hasLeft()) return 'late';
+    const result = await askIndex(run, page);
+    const { resumeAt } = result;
+    const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
+    return { edges: edgesIn(result), next };
   };
 
   const { nodes, truncatedBy } = await search(

@@ -4,6 +4,7 @@
  * create revision is the fencing token: a transaction that compares it has no effect for a former
  * holder.
  */
+import { followUp } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import {
   type Compare,
@@ -89,8 +90,7 @@ async function decide(
   const record = got.record && decodeRecord(got.record);
   if (record?.kind === 'value') return { isDone: false, revision, holder: record };
   // A large value is not in the outcome, so it is read separately.
-  const consistency = { kind: 'session' as const, minRevision: revision };
-  const past = { consistency, minRevision: revision, atRevision: got.modRevision };
+  const past = { ...followUp(revision), atRevision: got.modRevision };
   const found = await kv.get({ namespace, key, ...past }, Math.max(time.ms, 1));
   return found.kind === 'failure' ? found : { isDone: false, revision, holder: found.entry };
 }

@@ -16,7 +16,7 @@ export const get: Handler<'Get'> = async ({ read, wait }, { kv, timeoutMs }) => 
   if (found.kind === 'failure' || wait?.isKnown(found.entry.modRevision) !== true) return found;
   const changed = await kv.hasChanged(read, found.revision, wait.ms);
   if (typeof changed === 'object') return changed;
-  return changed ? kv.get(read, timeoutMs) : found;
+  return changed ? kv.get({ ...read, isFollowUp: true }, timeoutMs) : found;
 };
 
 export const deleteKey: Handler<'Delete'> = (input, { kv, timeoutMs }) =>

@@ -1,5 +1,5 @@
 /** The lease methods: keys that end together when their client no longer extends the lease. */
-import type { KvClient } from '@kvstore/cluster-client';
+import { followUp, type KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import type { LeasedOutcome, LeaseResult } from '@kvstore/state-machine';
@@ -76,10 +76,8 @@ export async function leaseEnded(
   revision: Revision,
   timeoutMs: number,
 ): Promise<Failure | undefined> {
-  const consistency = { kind: 'session' as const, minRevision: revision };
   const query = { kind: 'lease' as const, namespace, lease, from: new Uint8Array(0) };
-  const options = { consistency, minRevision: revision };
-  const answer = await client.query(query, options, Math.max(timeoutMs, 1));
+  const answer = await client.query(query, followUp(revision), Math.max(timeoutMs, 1));
   const isGone = answer.kind === 'answered' && answer.result.lease === undefined;
   return isGone ? leaseNotFound(answer.revision) : undefined;
 }

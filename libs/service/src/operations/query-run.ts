@@ -3,7 +3,7 @@
  * consistency. The others read the same state and need no round of the cluster. A failure is
  * thrown, because a part of an answer is useless.
  */
-import type { KvClient, QueryOptions } from '@kvstore/cluster-client';
+import { followUp, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
 import { failure, FailureException } from '@kvstore/contract';
 import type { Query, RangeQuery, RangeResult, ResultOf } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -44,9 +44,8 @@ export class QueryRun {
     }
     const answer = await this.#client.query(query, this.#options, leftMs);
     if (answer.kind === 'failure') throw new FailureException(answer);
-    const { revision: minRevision } = answer;
-    this.revision = minRevision;
-    this.#options = { consistency: { kind: 'session', minRevision }, minRevision };
+    this.revision = answer.revision;
+    this.#options = followUp(answer.revision);
     return answer.result;
   }
 }

@@ -3,6 +3,7 @@
  * has only the small values, and the revisions of the others. These are read here at their revision.
  */
 import type { TransactionOperation } from '@kvstore/api';
+import { followUp } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import { decodeRecord, type TransactionOutcome } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -47,10 +48,9 @@ export async function readLargeValues(
   const onlyReads = done.every(({ result }) => result.kind === 'got');
   const unread = (found: Failure): FailureException =>
     new FailureException(onlyReads ? found : appliedUnread(revision, found));
-  const consistency = { kind: 'session' as const, minRevision: revision };
   const read = async (operation: DoneOperation): Promise<void> => {
     const [key, atRevision] = [bytesOf(operation.key), unreadAt(operation)];
-    const get = { namespace, key, consistency, minRevision: revision, atRevision };
+    const get = { namespace, key, atRevision, ...followUp(revision) };
     const found = await kv.get(get, Math.max(time.ms, 1));
     if (found.kind === 'failure') throw unread(found);
     operation.entry = found.entry;

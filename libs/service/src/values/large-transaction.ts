@@ -62,18 +62,26 @@ export async function transactWith<Request extends TransactionRequest, Done exte
   const staged = new Map<Put, Staged>();
   const left = [...puts];
   let refusal: Failure | undefined;
-  const lane = async (): Promise<void> => {
-    for (let put = left.shift(); put !== undefined && refusal === undefined; put = left.shift()) {
-      const { key, value } = put;
-      const at = { namespace, principal, key, conditions: [] };
-      const result = await stage(uploading, at, inOnePart(value), value.length).catch(failureOf);
-      if (result.kind === 'failure') refusal ??= result;
-      else staged.set(put, result);
-    }
+  const stageNext = async (): Promise<boolean> => {
+    const put = left.shift();
+    if (put === undefined || refusal !== undefined) return false;
+    const { key, value } = put;
+    const at = { namespace, principal, key, conditions: [], isFollowUp: staged.size > 0 };
+    const result = await stage(uploading, at, inOnePart(value), value.length).catch(failureOf);
+    if (result.kind === 'failure') refusal ??= result;
+    else staged.set(put, result);
+    return true;
   };
+  const lane = async (): Promise<void> => {
+    while (await stageNext());
+  };
+  // Why alone: the rate limits admit the transaction by its first upload.
+  const isFollowUp = await stageNext();
   await Promise.all(Array.from({ length: LANES }, lane));
   const done =
-    refusal === undefined ? await send(withUploads(request, staged)) : unwritten(refusal);
+    refusal === undefined
+      ? await send({ ...withUploads(request, staged), isFollowUp })
+      : unwritten(refusal);
   if (mayBeUnused(done, idempotencyKey)) for (const { discard } of staged.values()) discard();
   return done;
 }

@@ -6,7 +6,7 @@
  * does not wait for each. Of many uploads, each has one, and holds another one that it is reading.
  */
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
-import type { PutRequest } from '@kvstore/cluster-client';
+import type { PutRequest, RequestStep } from '@kvstore/cluster-client';
 import {
   CHUNK_BYTES_MAX,
   type Outcome,
@@ -32,7 +32,7 @@ const PASSING: ReadonlySet<Failure['code']> = new Set([
 const PAUSE_MS = 20;
 const NOTHING = new Uint8Array(0);
 
-type Write<Kind extends WriteRequest['kind']> = Extract<WriteRequest, { kind: Kind }>;
+type Write<Kind extends WriteRequest['kind']> = Extract<WriteRequest, { kind: Kind }> & RequestStep;
 
 /** Writes a command that was checked. */
 export interface Steps {
@@ -75,7 +75,7 @@ export async function upload(
   if (staged.kind === 'failure') return staged;
   const { chunks, checksum, discard } = staged;
   const last = { ...put, kind: 'put-upload', value: NOTHING, chunks, checksum } as const;
-  const done = await uploading.steps.put(last, uploading.timeoutMs);
+  const done = await uploading.steps.put({ ...last, isFollowUp: true }, uploading.timeoutMs);
   if (mayBeUnused(done, idempotencyKey)) discard();
   return done;
 }
@@ -94,13 +94,14 @@ export async function stage(
     principal,
     key,
     conditions,
-  }: Pick<PutAttributes, 'namespace' | 'principal' | 'key' | 'conditions'>,
+    isFollowUp,
+  }: Pick<PutAttributes, 'namespace' | 'principal' | 'key' | 'conditions'> & RequestStep,
   parts: AsyncIterable<Uint8Array>,
   announced: number | undefined,
 ): Promise<Staged | Failure> {
-  const write = { namespace, principal, idempotencyKey: undefined };
+  const write = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
   const begin = { kind: 'upload-begin', ...write, key, conditions, bytes: announced ?? 0 } as const;
-  const begun = await steps.stage(begin, timeoutMs);
+  const begun = await steps.stage({ ...begin, isFollowUp }, timeoutMs);
   if (begun.kind === 'failure') return begun;
   const { upload: id } = begun;
   const discard = (): void => {

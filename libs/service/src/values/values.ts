@@ -6,7 +6,7 @@
  * from it. 128 uploads and 256 reads of large values are under way, and 64 MiB are in memory as whole
  * values. What is beyond is refused.
  */
-import type { KvClient, KvEntry } from '@kvstore/cluster-client';
+import { followUp, type KvClient, type KvEntry } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import { ETCD_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
 import { crc32c } from '@kvstore/std';
@@ -162,7 +162,7 @@ export class Values {
       throw new FailureException(tooMany('large values are being read'));
     this.#reads += 1;
     try {
-      const options = { consistency: { kind: 'session', minRevision }, minRevision } as const;
+      const options = followUp(minRevision);
       let sum = 0;
       for (let n = 0; n < chunks.count; n++) {
         const query = { kind: 'chunk', upload: chunks.upload, n } as const;

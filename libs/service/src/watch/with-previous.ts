@@ -4,7 +4,12 @@
  */
 import { setTimeout as passed } from 'node:timers/promises';
 import { errorRow, type Failure } from '@kvstore/contract';
-import type { KvClient, KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import {
+  followUp,
+  type KvClient,
+  type KvEntry,
+  type WatchedRevision,
+} from '@kvstore/cluster-client';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { Before } from './shown-revision.ts';
@@ -88,8 +93,7 @@ export class WithPrevious {
   async #before({ namespace, key, record }: Change): Promise<KvEntry | undefined> {
     const atRevision = (record.modRevision - 1) as Revision;
     if (atRevision < 1 || (record.kind === 'value' && record.version === 1)) return undefined;
-    const consistency = { kind: 'session', minRevision: record.modRevision } as const;
-    const request = { namespace, key, consistency, minRevision: undefined, atRevision };
+    const request = { namespace, key, atRevision, ...followUp(record.modRevision) };
     while (!this.#isClosed) {
       const found = await this.#client.get(request, TIMEOUT_MS);
       if (found.kind === 'found') return found.entry;

@@ -4,7 +4,7 @@
  *
  * Invariant: all requests together hold at most `ANSWERS_BYTES_MAX` of what they have read.
  */
-import type { KvEntry, QueryOptions } from '@kvstore/cluster-client';
+import { followUp, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
 import { failure } from '@kvstore/contract';
 import {
   RangeItems,
@@ -76,7 +76,7 @@ export class Reads {
   /** Further reads need only a storage that has reached this revision. */
   follow(minRevision: Revision): void {
     this.revision = minRevision;
-    this.#options = { consistency: { kind: 'session', minRevision }, minRevision };
+    this.#options = followUp(minRevision);
   }
 
   /** Without `at` it reads the present, and must be the only scan. One key always has its row. */
@@ -120,13 +120,14 @@ export class Reads {
   }
 
   async #get(key: Uint8Array, at: ReadPoint | undefined): Promise<Scanned> {
-    const { consistency, minRevision } = this.#options;
+    const { consistency, minRevision, isFollowUp } = this.#options;
     const get = {
       namespace: this.#namespace,
       key,
       consistency,
       minRevision,
       atRevision: at?.revision,
+      isFollowUp,
     };
     const found = orRaise(await this.#context.client.get(get, this.#leftMs));
     if (at === undefined) this.revision = found.revision;

@@ -1,5 +1,5 @@
 /** The store as the caller of a watch stream may read it. */
-import { boundsOf } from '@kvstore/cluster-client';
+import { followUp, boundsOf } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import type { OperationContext } from '../../operations/operation.ts';
@@ -33,9 +33,8 @@ export function storeSource(
     },
 
     previous({ key, record: { modRevision: minRevision } }) {
-      const consistency = { kind: 'session', minRevision } as const;
       const atRevision = (minRevision - 1) as Revision;
-      return client.get({ namespace, key, consistency, minRevision, atRevision }, timeoutMs);
+      return client.get({ namespace, key, atRevision, ...followUp(minRevision) }, timeoutMs);
     },
   };
 }
