@@ -58,6 +58,16 @@ test('a watch fails if the certificate of the store is not trusted', async () =>
   expect((await errorOf(kv.watch('a').ready)).message).toContain(cause.code);
 });
 
+test("an error has the store's last answer, also if the last try got none", async () => {
+  const problem = { ...NO_LEADER, detail: 'There is no majority.', retryable: true };
+  const headers = { 'content-type': 'application/problem+json' };
+  const answers = [Response.json(problem, { status: 503, headers })];
+  const refused = new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
+  const fetch = async () => answers.pop() ?? Promise.reject(refused);
+  const kv = new KvClient((await storeThat(() => ({}))).address, { fetch, timeout: '500ms' });
+  expect((await errorOf(kv.get('a'))).message).toContain(problem.detail);
+});
+
 test('two writes have different keys', async () => {
   const store = await storeThat(() => WRITTEN);
   const kv = new KvClient(store.address);

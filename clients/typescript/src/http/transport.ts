@@ -112,6 +112,7 @@ export class Transport {
     const hasOthers = this.endpoints.all.length > 1;
     /** When the first try began that may have been applied. */
     let unknownSince: number | undefined;
+    let lastAnswer: KvError | undefined;
     let pauseMs = PAUSE_MIN_MS;
     let endpoint: Endpoint | undefined;
     for (;;) {
@@ -132,6 +133,7 @@ export class Transport {
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
+        if (thrown.details.code !== undefined) lastAnswer = thrown;
         const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
         if (isUnknown) unknownSince ??= triedAt;
         if (!thrown.retryable && !isUnknown) this.#progress();
@@ -140,7 +142,8 @@ export class Transport {
         const waitMs = Math.max(pauseMs * (0.5 + Math.random()), askedMs);
         const isLast = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
-          throw unknownSince !== undefined && thrown.retryable ? unknownAfter(thrown) : thrown;
+          const error = withAnswer(thrown, lastAnswer);
+          throw unknownSince !== undefined && error.retryable ? unknownAfter(error) : error;
         }
         await sleep(waitMs, signal);
         pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS);
@@ -296,6 +299,16 @@ function innermost(error: SystemError): SystemError {
 function retryAfterMs({ details }: KvError): number {
   const seconds = details['retry_after_seconds'];
   return typeof seconds === 'number' ? seconds * 1_000 : 0;
+}
+
+/** A gateway that is down must not hide why the others refuse. */
+function withAnswer(last: KvError, answer: KvError | undefined): KvError {
+  if (answer === undefined || answer === last) return last;
+  return new KvError(
+    last.code,
+    `${last.message}; the store's last answer: ${answer.message}`,
+    last,
+  );
 }
 
 /** A try before may have been applied, whatever became of the last one. */
