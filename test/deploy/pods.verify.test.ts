@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
+import { parse, stringify } from 'yaml';
 import { eventually } from '@kvstore/testing';
 import { root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -19,15 +20,22 @@ const running: Record<string, PodProcess> = {};
 const secrets = { 'cluster-secret': randomUUID(), token: randomUUID() };
 const tls = pods.issue(manifest<{ spec: CertificateSpec }>('Certificate').spec);
 /** Of the ConfigMap: pods read it when they start. */
-let config = manifest<ConfigMap>('ConfigMap').data!['kvstore.yaml']!;
+let config: string;
 
 writeFileSync(join(directory.path, 'ca.crt'), tls['ca.crt']!);
 writeFileSync(join(directory.path, 'token'), secrets.token);
 
-afterAll(async () => {
-  await pods.killAll();
-  directory.remove();
+beforeEach(() => {
+  config = manifest<ConfigMap>('ConfigMap').data!['kvstore.yaml']!;
+  pods.output = '';
 });
+afterEach(() => Promise.all(Object.keys(running).map(loseVolume)));
+afterAll(() => directory.remove());
+
+async function loseVolume(pod: string): Promise<void> {
+  await running[pod]!.stop('SIGKILL');
+  rmSync(pods.folderOf(pod), { recursive: true, force: true });
+}
 
 function start(name: string): void {
   const { serviceName: subdomain, template } = manifest<StatefulSet>('StatefulSet').spec!;
@@ -82,8 +90,62 @@ test('they found a cluster, make backups, come back at other addresses, and one 
   await until(async () => (await kvstore('kvstore-0', 'member', 'remove', 'node-2')) !== '');
   config = config.replace('node-2=', 'node-4=');
   start('kvstore-1');
-  await until(async () => (await kvstore('kvstore-0', 'member', 'add', 'node-4')) !== '');
-  await until(async () => /node-4 +voter/.test(await kvstore('kvstore-0', 'member', 'list')));
+  await addVoter('kvstore-0', 'node-4');
   await running['kvstore-2']!.stop();
   await until(async () => (await kvstore('kvstore-1', 'get', 'greeting')) === 'hello');
+});
+
+/** Starts all pods at once, and adds the nodes that are not founders. */
+async function install(founders: number, replicas: number): Promise<void> {
+  const nodes = Array.from({ length: replicas }, (_, i) => `node-${i + 1}`);
+  config = stringify({
+    ...(parse(config) as object),
+    backup: undefined,
+    initial_cluster: nodes.slice(0, founders),
+    peers: nodes.map((node, i) => `${node}=kvstore-${i}.kvstore:4300`),
+  });
+  for (const i of nodes.keys()) start(`kvstore-${i}`);
+  for (const node of nodes.slice(founders)) await addVoter('kvstore-0', node);
+  await kvstore('kvstore-0', 'put', 'greeting', 'hello');
+}
+
+async function addVoter(pod: string, node: string): Promise<void> {
+  await until(async () => (await kvstore(pod, 'member', 'add', node)) !== '');
+  await until(async () => new RegExp(`${node} +voter`).test(await kvstore(pod, 'member', 'list')));
+}
+
+/** Waits until the pod's consensus logs what it has decided. */
+async function decisionOf(pod: string): Promise<string> {
+  const line = new RegExp(`^${pod}: .*(consensus serves|another disk had this name)`, 'm');
+  await until(async () => line.test(pods.output));
+  return line.exec(pods.output)![1]!;
+}
+
+test.each([
+  { founders: 1, replicas: 3, lost: ['kvstore-0'] },
+  { founders: 3, replicas: 5, lost: ['kvstore-0', 'kvstore-1'] },
+])(
+  'founders on empty volumes found no second cluster: %j',
+  async ({ founders, replicas, lost }) => {
+    await install(founders, replicas);
+    await Promise.all(lost.map(loseVolume));
+    pods.output = '';
+    for (const pod of lost) start(pod);
+    for (const pod of lost) {
+      expect(await decisionOf(pod)).toBe('another disk had this name');
+      await until(async () => (await kvstore(pod, 'get', 'greeting')) === 'hello');
+      expect(await running[pod]!.passes('readinessProbe')).toBe(false);
+    }
+  },
+);
+
+test('a new node joins when no founder is left', async () => {
+  await install(1, 3);
+  await loseVolume('kvstore-0');
+  await until(async () => (await kvstore('kvstore-1', 'member', 'remove', 'node-1')) !== '');
+  config = config.replace('node-1=', 'node-4=');
+  start('kvstore-0');
+  await addVoter('kvstore-1', 'node-4');
+  await until(() => running['kvstore-0']!.passes('readinessProbe'));
+  expect(await kvstore('kvstore-0', 'get', 'greeting')).toBe('hello');
 });

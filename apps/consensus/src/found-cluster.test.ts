@@ -22,7 +22,7 @@ import { realClock, realTimers } from '@kvstore/testing';
 import { Consensus } from './consensus.ts';
 import { foundCluster } from './found-cluster.ts';
 
-const [n1, n2, n3, n4] = [1, 2, 3, 4].map((i) => nodeId(`node-${i}`));
+const [n1, n2, n3, n4, n5] = [1, 2, 3, 4, 5].map((i) => nodeId(`node-${i}`));
 const identity = { cluster: 'dev', group: 'g0', secret: new Uint8Array(32).fill(1) };
 const subjects = new Subjects(identity.cluster, identity.group);
 const log = { event: () => undefined } as unknown as KvLogger;
@@ -65,9 +65,13 @@ async function open(
   return { context, consensus: await Consensus.open(context, {}, log) };
 }
 
-const found = ({ context, consensus }: Awaited<ReturnType<typeof open>>): Promise<string> =>
+const found = (
+  { context, consensus }: Awaited<ReturnType<typeof open>>,
+  known = context.nodes,
+): Promise<string> =>
   foundCluster({
     context,
+    known,
     consensus,
     bus,
     subjects,
@@ -77,8 +81,10 @@ const found = ({ context, consensus }: Awaited<ReturnType<typeof open>>): Promis
   });
 
 /** Answers `hello` as the consensus process of this name. */
-function answer(name: string, member: MemberHello): void {
-  bus.subscribe(subjects.control('consensus', name, 'hello'), (message) => {
+function answer(name: string, member: MemberHello, times = Infinity): void {
+  let count = 0;
+  const subscription = bus.subscribe(subjects.control('consensus', name, 'hello'), (message) => {
+    if (++count === times) subscription.unsubscribe();
     const hello = { role: 'consensus', name, process: name, running: true, member };
     message.respond(framesOf(name).seal(FrameKind.controlReply, term(0), encodeControl(hello)));
   });
@@ -131,6 +137,64 @@ test('the founders of a cluster vote among themselves, and no other member votes
   const sequencer = consensus.begin();
   expect(sequencer.configuration.voters).toEqual([n1, n2]);
   await sequencer.stop();
+});
+
+describe('with peers that are not in initial_cluster', () => {
+  const empty = (disk: string): MemberHello => ({
+    disk,
+    clusterId: undefined,
+    founders: undefined,
+  });
+  const five = [n1!, n2!, n3!, n4!, n5!];
+
+  /** Lets node-1 ask until `untilMs`. A round of questions takes 20 s on its clock. node-2 and node-3 are empty. */
+  async function foundersAfter(
+    untilMs: number,
+    initial: NodeContext['nodes'],
+    known: NodeContext['nodes'],
+  ): Promise<readonly string[]> {
+    const { consensus, context } = await open(n1!, initial);
+    const timeout = new Error('it still waits');
+    let nowMs = 0;
+    bus.subscribe(subjects.control('consensus', n2!, 'hello'), () => void (nowMs += 20_000));
+    const monotonicMs = (): number => {
+      if (nowMs >= untilMs) throw timeout;
+      return nowMs;
+    };
+    answer(n2!, empty('disk-2'));
+    answer(n3!, empty('disk-3'));
+    const timed = { ...context, clock: { ...realClock, monotonicMs } };
+    await found({ consensus, context: timed }, known).catch((error: unknown) =>
+      expect(error).toBe(timeout),
+    );
+    return Object.keys(context.directory.identity.founders ?? {});
+  }
+
+  test('a sole founder founds alone when all of them are empty', async () => {
+    expect(await foundersAfter(20_000, [n1!], five.slice(0, 3))).toEqual([n1]);
+  });
+
+  test.each([1, 2])('%i of four nodes found nothing while a peer is silent', async (count) => {
+    expect(await foundersAfter(60_000, five.slice(0, count), five.slice(0, 4))).toEqual([]);
+  });
+
+  test.each([
+    [40_000, []],
+    [60_000, [n1, n2, n3]],
+  ])('three of five wait for silent peers for a time: after %i ms, %j', async (ms, expected) => {
+    expect(await foundersAfter(ms, five.slice(0, 3), five)).toEqual(expected);
+  });
+
+  test('three of five found nothing once a peer has reported a cluster, even if it goes down', async () => {
+    answer(n4!, begun('disk-4'), 1);
+    expect(await foundersAfter(60_000, five.slice(0, 3), five)).toEqual([]);
+  });
+
+  test('a new node is admitted through one of them', async () => {
+    const joining = await open(n5!, [n1!]);
+    answer(n4!, begun('disk-4', { admitted: { [n5!]: joining.context.directory.identity.disk } }));
+    expect(await found(joining, five)).toBe(clusterIdOf(founders));
+  });
 });
 
 test('a new node without the master key of a member is refused, and joins with it', async () => {

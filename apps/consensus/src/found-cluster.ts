@@ -4,7 +4,8 @@
  * admitted it. Otherwise it waits and reports why.
  *
  * It never times out. A member that votes too early could break the promises of another disk with
- * the same name.
+ * the same name. Founders also wait for the other known nodes, which may hold the cluster. Only if the
+ * founders outnumber them, and none has reported a cluster, silent ones count as not started yet.
  */
 import {
   type Bus,
@@ -24,6 +25,8 @@ import type { Consensus } from './consensus.ts';
 
 export interface FoundingOptions {
   readonly context: NodeContext;
+  /** The nodes that an empty disk asks: those of `initial_cluster` and of `peers`. */
+  readonly known: readonly NodeId[];
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
@@ -36,16 +39,24 @@ const ANSWER_MS = 500;
 const PAUSE_MS = 100;
 /** How often a member that has to wait reports that. */
 const NOTICE_MS = 10_000;
+/** How long founders that are a majority of the known nodes wait for the rest. */
+const MINORITY_WAIT_MS = 30_000;
 
 /** Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if it lacks the master key. */
 export async function foundCluster(options: FoundingOptions): Promise<string> {
-  const { directory, node, clock } = options.context;
+  const { known } = options;
+  const { directory, node, nodes, clock } = options.context;
   const { identity } = directory;
   let noticeAtMs = clock.monotonicMs() + NOTICE_MS;
   let logged: string | undefined;
+  const areFoundersMajority = nodes.length > known.length / 2;
+  let requireAllUntilMs = areFoundersMajority ? clock.monotonicMs() + MINORITY_WAIT_MS : Infinity;
   for (;;) {
-    const decision = await decide(options);
-    if (decision.kind !== 'wait') options.consensus.isAskingMembers = false;
+    const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
+    if (decision.kind !== 'wait') {
+      options.consensus.isAskingMembers = false;
+      requireAllUntilMs = Infinity;
+    }
     if ('founders' in decision || decision.kind === 'ours') {
       await options.consensus.sealedData.encryptIfNew();
       if ('founders' in decision) {
@@ -65,28 +76,28 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   }
 }
 
-async function decide(options: FoundingOptions): Promise<Founding | Return> {
+async function decide(
+  options: FoundingOptions,
+  required: readonly NodeId[],
+): Promise<Founding | Return> {
   const { directory, node, nodes } = options.context;
   const { identity } = directory;
   if (identity.clusterId === undefined) {
-    const answers = await askOthers(options);
+    const answers = await askOthers(options, options.known);
     await requireKeysOf(answers, options.context);
-    return decideFounding(node, identity.disk, nodes, answers);
+    return decideFounding(node, identity.disk, nodes, answers, required);
   }
   const alone = decideReturn(node, identity, nodes, new Map());
   if (alone.kind === 'ours') return alone;
-  return decideReturn(node, identity, nodes, await askOthers(options));
+  return decideReturn(node, identity, nodes, await askOthers(options, nodes));
 }
 
-async function askOthers({
-  context,
-  bus,
-  frames,
-  subjects,
-  self,
-}: FoundingOptions): Promise<ReadonlyMap<NodeId, MemberHello>> {
+async function askOthers(
+  { context, bus, frames, subjects, self }: FoundingOptions,
+  nodes: readonly NodeId[],
+): Promise<ReadonlyMap<NodeId, MemberHello>> {
   const answers = new Map<NodeId, MemberHello>();
-  const others = context.nodes.filter((other) => other !== context.node);
+  const others = nodes.filter((other) => other !== context.node);
   await Promise.all(
     others.map(async (other) => {
       const subject = subjects.control('consensus', other, ControlOperation.hello);

@@ -10,6 +10,7 @@ import {
   nodeIdOf,
   openLinks,
   openMember,
+  peerNodes,
   PlainLinks,
   plainToNats,
   type ClusterConnection,
@@ -110,7 +111,9 @@ export async function serveConsensus(
   await opened?.();
 
   await claimName(connection.lanes.control, frames, subjects, self);
-  const clusterId = await foundCluster({ context, bus, frames, subjects, self, log, consensus });
+  const known = nats === undefined ? [...new Set([...nodes, ...peerNodes(config)])] : nodes;
+  const asking = { bus, frames, subjects, self, log };
+  const clusterId = await foundCluster({ ...asking, context, known, consensus });
   const { log: files, hardStates, starts } = consensus.stores;
   const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
   await takePart({
@@ -136,7 +139,7 @@ export async function serveConsensus(
     renewStart(starting, sequencer.configuration).catch(context.onFatal);
   });
   shutdown.add('starts', async () => renewing.cancel());
-  monitorRemoval({ sequencer, node: name, nodes, bus, frames, subjects, self, log, shutdown });
+  monitorRemoval({ ...asking, sequencer, node: name, nodes: known, shutdown });
   const { eventLogSize } = config;
   if (nats !== undefined) {
     const archived = { sequencer, context, frames, lanes: nats, eventLogSize };

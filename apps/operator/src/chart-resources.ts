@@ -2,8 +2,8 @@
  * The objects that the Helm chart makes for one cluster.
  *
  * The roster is in the ConfigMap from which pods read `peers`, so one write changes both, and it outlives the KVStoreCluster as the
- * volumes do. Pods also read `nodes`, as `initial_cluster`: an empty disk has to ask the current members, because all founders
- * may be gone, and because a sole founder that has lost its volume would otherwise found a second cluster.
+ * volumes do. Pods also read `nodes`, as `initial_cluster`: an empty disk then waits for all current members, however
+ * many of the founders' volumes are lost, and also with an image that does not ask its `peers`.
  */
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';

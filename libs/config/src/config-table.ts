@@ -98,7 +98,7 @@ export const configTable = {
     'initial_cluster',
     names,
     'node-1,node-2,node-3',
-    'The members that found the cluster, comma-separated, the same on each; a node that is not listed asks them and waits to be added. A founder keeps this list forever: with another one it asks the others before it takes part again. One node alone ignores it.',
+    'The members that found the cluster, comma-separated, the same on each; a node that is not listed asks them and its `peers`, and waits to be added. A founder keeps this list forever: with another one it asks the others before it takes part again. One node alone ignores it.',
   ),
   natsUrl: row(
     'nats_url',

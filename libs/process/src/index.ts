@@ -27,7 +27,7 @@ export { limitGarbage } from './memory/heap.ts';
 export type { MemoryBudget } from './memory/memory-budget.ts';
 export type { NatsLanes } from './network/nats-lanes.ts';
 export type { NodeContext } from './node-context.ts';
-export { gatewayNameOf, initialNodes, nodeIdOf } from './node-names.ts';
+export { gatewayNameOf, initialNodes, nodeIdOf, peerNodes } from './node-names.ts';
 export { PlainLinks } from './network/plain-links.ts';
 export {
   logPlainTraffic,

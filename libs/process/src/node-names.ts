@@ -32,6 +32,11 @@ export function initialNodes({
   return initialCluster.map((name) => asNodeId(name, 'initial_cluster'));
 }
 
+/** The nodes that `peers` names. */
+export function peerNodes({ peers = [] }: Pick<Config, 'peers'>): readonly NodeId[] {
+  return peers.map((peer) => asNodeId(peer.slice(0, peer.indexOf('=')), 'peers'));
+}
+
 function asNodeId(name: string, option: string): NodeId {
   if (isNodeId(name)) return name;
   throw new StartError(

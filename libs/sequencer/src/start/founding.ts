@@ -6,7 +6,7 @@
  * anything under its id:
  *
  *   - Every other initial member says that its disk is empty too. They found the cluster together, and each keeps the
- *     list of the founders' disks for ever.
+ *     list of the founders' disks for ever. Other known nodes are asked as well: a cluster can outlive all of its founders' disks.
  *   - A member that has begun already names this very disk among the founders: it was asked while it was empty, and
  *     comes later.
  *   - This very disk was admitted under its id by an entry that a member knows to be committed. An id is added once and
@@ -34,20 +34,23 @@ export type Founding =
   /** The cluster knows another disk under this name, or has removed it. The name cannot be used again. */
   | { readonly kind: 'name-is-taken'; readonly reporter: NodeId };
 
-/** `initial` are the nodes to ask. Only a node that is one of them may found a cluster. */
+/** Only the nodes of `initial` found a cluster, and only once all of `required`, which includes them, have answered. */
 export function decideFounding(
   self: NodeId,
   disk: string,
   initial: readonly NodeId[],
   answers: ReadonlyMap<NodeId, MemberHello>,
+  required: readonly NodeId[] = initial,
 ): Founding {
   const begun = [...answers].flatMap(([node, hello]) => decideByMember(self, disk, node, hello));
   const decided = begun.find(({ kind }) => kind !== 'not-a-member') ?? begun[0];
   if (decided !== undefined) return decided;
-  const missing = initial.filter((node) => node !== self && !answers.has(node));
+  const missing = required.filter((node) => node !== self && !answers.has(node));
   if (missing.length > 0 || !initial.includes(self)) return { kind: 'wait', missing };
   const founders: Record<NodeId, string> = { [self]: disk };
-  for (const [node, hello] of answers) founders[node] = hello.disk;
+  for (const [node, hello] of answers) {
+    if (initial.includes(node)) founders[node] = hello.disk;
+  }
   return { kind: 'found', founders };
 }
 
