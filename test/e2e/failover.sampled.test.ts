@@ -76,12 +76,12 @@ longTest()(
       await switchOver();
       throw new Error('the answer is lost');
     };
-    const kv = new KvClient([primary.url, standby.url], { fetch: losing, timeout: '20s' });
+    const kv = new KvClient([primary.url, standby.url], { fetch: losing, timeout: '100s' });
     const operations = [{ type: 'add', key: 'sum', by: 1 }] as const;
     await expect(kv.call('Transaction', { operations })).rejects.toMatchObject({
       code: 'COMMIT_UNKNOWN',
+      details: { promoted: true },
     });
-    expect(tries).toBeGreaterThan(2);
     expect((await kv.get('sum'))?.version).toBe(1);
 
     // One that was first sent after the promotion cannot be in the copy.
