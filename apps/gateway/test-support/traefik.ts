@@ -7,7 +7,6 @@ import { eventually } from '@kvstore/testing';
 import { freePort } from '../../../test/support/free-port.ts';
 import { root } from '../../../test/support/node-process.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
-import type { GatewayHarness } from './gateway-harness.ts';
 
 export const hasTraefik = spawnSync('which', ['traefik']).status === 0;
 
@@ -16,7 +15,7 @@ export class Traefik {
   #child: ChildProcess | undefined;
 
   /** Afterwards the ports of `gateway` are Traefik's, so all test clients go through it. */
-  async start({ gateway }: GatewayHarness): Promise<void> {
+  async start(gateway: { httpPort: number; grpcPort: number }): Promise<void> {
     const port = await freePort();
     const addresses: Readonly<Record<string, string>> = {
       ':8000': `127.0.0.1:${port}`,

@@ -12,6 +12,7 @@ import type { Service } from '@kvstore/service';
 import { EtcdKeyspace, EtcdTokens, FirstRevision, serveEtcd } from '@kvstore/service/etcd';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
+import { HealthService } from '../grpc/health.ts';
 import { serveGrpc } from './grpc/grpc-edge.ts';
 import { JsonEdge } from './json/json-edge.ts';
 import { OpenStreams } from './open-streams.ts';
@@ -55,15 +56,18 @@ export class EtcdServer {
       streams: this.#streams,
     });
     serveEtcd(routes, etcd.clientUrls);
+    const notReady = () => service.kv.notReady ?? first.notReady;
+    const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,
       messageBytesMax: MESSAGE_BYTES_MAX,
       responseBytesMax: RESPONSE_BYTES_MAX,
       bufferedBytesMax,
       onError: (error) => log.event('error', 'call failed', { err: error }),
+      onTick: () => health.set(notReady() === undefined),
     });
     serveGrpc(this.#grpc, routes);
-    const notReady = () => service.kv.notReady ?? first.notReady;
+    health.addTo(this.#grpc);
     const json = new JsonEdge(routes, notReady, bufferedBytesMax);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
     // Why no `requestTimeout`: the request of a stream has no end.

@@ -7,6 +7,8 @@ import { KvClient } from '@kvstore/client';
 import { RequestLog, RequestMonitor } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { TrustedProxies } from '../../src/proxy/trusted-proxies.ts';
+import { EtcdClient } from '../../test-support/etcd-client.ts';
+import { EtcdHarness } from '../../test-support/etcd-harness.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { WatchClient } from '../../test-support/watch-client.ts';
@@ -21,6 +23,8 @@ const IDLE_MS = 65_000;
 (hasTraefik ? describe : describe.skip)('through Traefik (traefik in PATH)', () => {
   const gateway = new GatewayHarness();
   let traefik: Traefik;
+  let etcdTraefik: Traefik;
+  let etcd: EtcdClient;
   let lastClient: unknown;
 
   beforeAll(async () => {
@@ -30,14 +34,19 @@ const IDLE_MS = 65_000;
       { event: (_level, _message, fields) => void (lastClient = fields?.['client']) },
     );
     gateway.monitor = new RequestMonitor(gateway.metrics, { requestLog });
-    traefik = new Traefik();
-    await traefik.start(await gateway.start());
+    [traefik, etcdTraefik] = [new Traefik(), new Traefik()];
+    await EtcdHarness.start(gateway);
+    const { etcdPort = 0 } = gateway.gateway;
+    const etcdPorts = { httpPort: etcdPort, grpcPort: etcdPort };
+    await Promise.all([traefik.start(gateway.gateway), etcdTraefik.start(etcdPorts)]);
+    etcd = new EtcdClient(`http://127.0.0.1:${etcdPorts.grpcPort}`);
   });
 
   beforeEach(() => gateway.client.clear());
 
   afterAll(async () => {
-    await traefik.stop();
+    await Promise.all([traefik.stop(), etcdTraefik.stop()]);
+    etcd.close();
     await gateway.close();
   });
 
@@ -82,7 +91,7 @@ const IDLE_MS = 65_000;
   test('watches that are idle for more than a minute stay open', async () => {
     const port = gateway.gateway.httpPort;
     const silent = { prefix: 'idle', progress_ms: 3_600_000 };
-    const received = { events: '', grpc: '' };
+    const received = { events: '', grpc: '', etcd: '' };
     const path = `/api/v1/watch/idle?progress_ms=${silent.progress_ms}`;
     const request = get({ host: '127.0.0.1', port, path, agent: false });
     const [events] = (await once(request, 'response')) as [IncomingMessage];
@@ -90,6 +99,13 @@ const IDLE_MS = 65_000;
     const grpc = new GrpcTestClient(port);
     const stream = grpc.stream('Watch', silent).on('error', () => undefined);
     stream.on('data', (message) => (received.grpc += JSON.stringify(message)));
+    const key = btoa('idle-no-more');
+    const etcdStream = etcd.stream('Watch').on('error', () => undefined);
+    etcdStream.on(
+      'data',
+      (message) => (received.etcd += JSON.stringify(message).replace(key, atob)),
+    );
+    etcdStream.write({ create_request: { key } });
     const socket = await WatchClient.open(port);
     await socket.ask({ op: 'subscribe', id: 1, ...silent });
     const all = (): readonly string[] => [...Object.values(received), JSON.stringify(socket.told)];
@@ -99,10 +115,16 @@ const IDLE_MS = 65_000;
     await sleep(IDLE_MS);
     expect(all()).toEqual(before);
     await gateway.put('/api/v1/keys/idle-no-more');
+    expect(await etcd.call('Put', { key })).toHaveProperty('header');
     await eventually(
       () => `all have the change: ${all().join('\n')}`,
       () => all().every((text) => text.includes('idle-no-more')),
     );
+    etcdStream.write({ cancel_request: { watch_id: 0 } });
+    await eventually('the etcd stream still takes requests', () =>
+      received.etcd.includes('"canceled":true'),
+    );
+    etcdStream.cancel();
     events.destroy();
     stream.cancel();
     grpc.close();
