@@ -82,8 +82,8 @@ export interface CallsParts {
 export interface ForeignOperation<Input, Output> {
   readonly name: string;
   readonly handler: (input: Input, context: OperationContext) => Promise<Output | Failure>;
-  /** What the audit log says about its input. */
-  readonly subjectOf: (input: object) => Subject;
+  /** What the audit log says about a call. One that has failed has no `output`. */
+  readonly subjectOf: (input: object, output?: object) => Subject;
 }
 
 interface Route<C extends Call, Input, Output, Answer> {

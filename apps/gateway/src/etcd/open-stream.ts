@@ -34,6 +34,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   onDrain: (() => void) | undefined;
   readonly #parts: StreamParts;
   readonly #over = new AbortController();
+  readonly #failed = Promise.withResolvers<Failure>();
   #context: OperationContext | undefined;
   /** Undefined while it is busy, too. */
   #receiver: StreamReceiver<object> | undefined;
@@ -54,6 +55,11 @@ export class OpenStream implements EtcdStream<object>, Inbox {
 
   get signal(): AbortSignal {
     return this.#over.signal;
+  }
+
+  /** Resolves only if this side ends it with an error. */
+  get failed(): Promise<Failure> {
+    return this.#failed.promise;
   }
 
   admit(context: OperationContext): void {
@@ -79,7 +85,10 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   end(why?: Failure): void {
     if (this.signal.aborted) return;
     if (why === undefined) this.exchange.end();
-    else this.exchange.fail(why);
+    else {
+      this.exchange.fail(why);
+      this.#failed.resolve(why);
+    }
     this.#over.abort();
   }
 

@@ -56,14 +56,18 @@ export class EtcdRoutes implements EtcdRegistry {
   readonly watches: Service['watches'];
   readonly all = new Map<MethodName, Route>();
   readonly #calls: Calls;
+  readonly #audit: Service['audit'];
   readonly #first: FirstRevision;
   readonly #streams: OpenStreams;
+  readonly #subjectOf = (request: object, response?: object) =>
+    etcdSubjectOf(this.keyspace.namespace, request, response);
 
   constructor(
-    { calls, watches }: Service,
+    { calls, watches, audit }: Service,
     { keyspace, tokens, metrics, first, streams }: RouteParts,
   ) {
     this.#calls = calls;
+    this.#audit = audit;
     this.keyspace = keyspace;
     this.tokens = tokens;
     this.#first = first;
@@ -118,7 +122,11 @@ export class EtcdRoutes implements EtcdRegistry {
     open: (request: RequestOf<Name>, stream: EtcdStream<ResponseOf<Name>>) => Promise<void> | void,
   ): void {
     const serve = this.#streaming(name, true, async (request, stream) => {
+      const { call, client } = stream.context;
+      const audited = this.#audit?.operation('etcd', name, this.#subjectOf).begin(call);
+      audited?.decoded(request, client);
       await open(request as RequestOf<Name>, stream);
+      void stream.failed.then((why) => audited?.interrupted(why));
       return NOTHING;
     });
     this.all.set(name, { kind: 'server-stream', serve });
@@ -193,8 +201,11 @@ export class EtcdRoutes implements EtcdRegistry {
     handler: EtcdHandler<Input, Output>,
     codec: Codec<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
-    const subjectOf = (request: object) => etcdSubjectOf(this.keyspace.namespace, request);
-    return this.#calls.foreignEndpoint('etcd', { name, handler, subjectOf }, codec);
+    return this.#calls.foreignEndpoint(
+      'etcd',
+      { name, handler, subjectOf: this.#subjectOf },
+      codec,
+    );
   }
 
   #requestOf(exchange: Exchange, layout: Layout | undefined): object | Promise<object> {

@@ -7,11 +7,13 @@ import { Metadata } from '@grpc/grpc-js';
 import { type OperationName, operationNames } from '@kvstore/api';
 import { type AuditEvent, openAuditLog } from '@kvstore/audit';
 import { KvClient } from '@kvstore/client';
-import { anchorStore, encodeDocument, RequestAudit } from '@kvstore/service';
+import { anchorStore, encodeDocument, RequestAudit, type User } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { EtcdHarness } from '../../test-support/etcd-harness.ts';
+import { JsonStream } from '../../test-support/etcd-stream.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -22,9 +24,11 @@ type Entry = Readonly<Record<string, unknown>>;
 
 /** In every value, tag, password and token. */
 const SECRET = 'hidden';
+const LOGIN = { auth_method: 'password', password_hash: SECRET } as const;
 const folder = temporaryDirectory();
 let path: string;
 let gateway: GatewayHarness;
+let etcd: EtcdHarness;
 let grpc: GrpcTestClient;
 /** Lines of the file. */
 let seen: number;
@@ -45,21 +49,21 @@ async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
   const recordNow = audit.recordNow.bind(audit);
   audit.recordNow = async (entry) => (await recordNow(entry)) || audit.failing === undefined;
   gateway.audit = new RequestAudit(audit, access);
-  await gateway.start({}, [], userAuthenticator(gateway));
+  etcd = await EtcdHarness.start(gateway, userAuthenticator(gateway));
   grpc = new GrpcTestClient(gateway.gateway.grpcPort);
   await setRules();
 }
 
-async function setRules(): Promise<void> {
+async function setRules(...more: readonly User[]): Promise<void> {
   const roles = [
     { name: 'root', permissions: ['kvstore:*', 'cluster:*', 'backup:*'] },
     { name: 'ann', permissions: ['kvstore:*:own/*'] },
   ];
-  const login = { auth_method: 'password', password_hash: SECRET } as const;
-  const users = roles.map(({ name }) => ({ username: name, roles: [name], ...login }));
+  const users = roles.map(({ name }) => ({ username: name, roles: [name], ...LOGIN }));
   const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles, users });
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 60_000);
+  const document = encodeDocument({ roles, users: [...users, ...more] });
+  const replaces = gateway.access.revision;
+  await gateway.client.write({ kind: 'set-access', ...write, replaces, document }, 60_000);
 }
 
 async function stop(): Promise<void> {
@@ -157,6 +161,80 @@ function ways(login: string, key: string): readonly (readonly [string, () => Pro
     ['graphql', subscription],
   ];
 }
+
+describe('at the etcd port', () => {
+  const [root, bob] = [headersOf(`root:${SECRET}`), headersOf(`bob:${SECRET}`)];
+  const range = (key: string, end: string) => ({ key: btoa(key), range_end: btoa(end) });
+  const etcdEntries = async () => (await entries()).filter(({ protocol }) => protocol === 'etcd');
+
+  test('a Txn has its ranges, the deletes first', async () => {
+    const nested = { request_txn: { failure: [{ request_delete_range: range('d/', 'd0') }] } };
+    const reads = Array.from({ length: 20 }, () => ({ request_range: range('r', '\0') }));
+    const success = [...reads, { request_delete_range: range('one', '') }, nested];
+    await etcd.post('kv/txn', { compare: [range('a', 'b')], success }, root);
+    const ranges = [
+      { operation: 'delete', key: 'd/', end: 'd0' },
+      { operation: 'compare', key: 'a', end: 'b' },
+      ...Array.from({ length: 14 }, () => ({ operation: 'read', key: 'r', end: '\0' })),
+    ];
+    expect(await etcdEntries()).toMatchObject([
+      { result: 'OK', keys: ['a', 'r', 'one', 'd/'], parameters: { ranges, range_count: 22 } },
+    ]);
+  });
+
+  test('a lease id that the store has generated is recorded', async () => {
+    const { ID } = await etcd.post('lease/grant', { TTL: 60 }, root);
+    const { leader } = await etcd.post('election/campaign', { name: btoa('election') }, root);
+    const lock = await etcd.post('lock/lock', { name: btoa('lock') }, root);
+    expect(lock).not.toHaveProperty('lease');
+    const ofLock = String(BigInt(atob(lock['key']).replace('lock/', '0x')));
+    expect(await etcdEntries()).toMatchObject(
+      [ID, leader.lease, ofLock].map((lease: string) => ({ parameters: { lease } })),
+    );
+  });
+
+  test.each([
+    ['authorization_failure', 'PERMISSION_DENIED', { roles: [] }],
+    ['authentication_failure', 'UNAUTHENTICATED', { password_hash: 'another' }],
+  ])(
+    'an Observe and a waiting Campaign that lose access end with an %s',
+    async (event, result, change) => {
+      const user = { username: 'bob', roles: ['root'], ...LOGIN };
+      await setRules(user);
+      const name = btoa(event);
+      const campaignOf = async (login: typeof root) => ({
+        name,
+        lease: (await etcd.post('lease/grant', { TTL: 600 }, login))['ID'] as string,
+      });
+      const candidates = async (): Promise<unknown> =>
+        (await etcd.post('kv/range', range(`${event}/`, `${event}0`), root))['count'];
+      await etcd.post('election/campaign', await campaignOf(root), root);
+      const observer = new JsonStream(etcd, 'election/observe', bob).send({ name }).halfClose();
+      await observer.next();
+      const campaign = await campaignOf(bob);
+      const waiting = etcd.post('election/campaign', campaign, bob);
+      await eventually('bob waits', async () => (await candidates()) === '2');
+      await entries();
+
+      await setRules({ ...user, ...change });
+      await Promise.all([observer.next(), waiting]);
+      const ends: Entry[] = [];
+      await eventually('both are recorded', async () => ends.push(...(await entries())) >= 2);
+      for (const operation of ['Observe', 'Campaign'])
+        expect(ends.filter((each) => each['operation'] === operation)).toMatchObject([
+          { event, result, keys: [event] },
+        ]);
+
+      // Nothing is deleted without the permission, but the owner of a lease may always revoke it.
+      expect(await candidates()).toBe('2');
+      await setRules({ ...user, roles: [] });
+      await etcd.post('lease/revoke', { ID: campaign.lease }, bob);
+      expect(await candidates()).toBe('1');
+      await setRules();
+      await entries();
+    },
+  );
+});
 
 test.each([
   ['data_access', 'own/a', 'OK'],

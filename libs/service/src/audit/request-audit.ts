@@ -33,7 +33,7 @@ interface Operation {
   readonly isAdministrative: boolean;
   readonly isChange: boolean;
   /** Set for an operation that our API does not declare. */
-  readonly subjectOf?: ((input: object) => Subject) | undefined;
+  readonly subjectOf?: ((input: object, output?: object) => Subject) | undefined;
 }
 
 interface Output {
@@ -171,6 +171,11 @@ class AuditedRequest {
     }
   }
 
+  /** The end of a stream that was recorded when it opened. Only a loss of access is recorded. */
+  interrupted(why: Failure): void {
+    if (this.#refusalOf(why.code) !== undefined) this.end(why);
+  }
+
   /** A watch is recorded when it opens or fails to, and again if it loses its access. */
   watching(output: WatchOutput): WatchOutput {
     return {
@@ -182,7 +187,8 @@ class AuditedRequest {
       changes: (revision, before) => output.changes(revision, before),
       progress: (revision) => output.progress(revision),
       end: (why, delivered) => {
-        if (this.#output === undefined || this.#refusalOf(why.code) !== undefined) this.end(why);
+        if (this.#output === undefined) this.end(why);
+        else this.interrupted(why);
         output.end(why, delivered);
       },
     };
@@ -205,7 +211,7 @@ class AuditedRequest {
         ? {}
         : isAdministrative
           ? parametersOf(input)
-          : (this.#operation.subjectOf?.(input) ?? subjectOf(name, input));
+          : (this.#operation.subjectOf?.(input, this.#output) ?? subjectOf(name, input));
     const output = this.#output;
     return {
       event,

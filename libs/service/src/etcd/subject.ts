@@ -19,12 +19,33 @@ const PARAMETERS = {
   start_revision: 'from_revision',
 };
 
-export function etcdSubjectOf(namespace: string, request: object): Subject {
-  const keys = [...new Set(keysIn(request as Message))];
-  const parameters = Object.entries(PARAMETERS).flatMap(([field, name]) => {
-    const value = shown((request as Message)[field]);
-    return value ? [[name, value] as const] : [];
-  });
+/** By the field that holds a range. Deletes come first, because the list is cut. */
+const RANGE_OPERATIONS = {
+  request_delete_range: 'delete',
+  compare: 'compare',
+  request_range: 'read',
+};
+
+/** Where a response names its lease, which the store may have generated. */
+interface Leased {
+  readonly ID?: bigint;
+  readonly lease?: bigint;
+  readonly leader?: Leased;
+}
+
+export function etcdSubjectOf(namespace: string, request: object, response: Leased = {}): Subject {
+  const messages = messagesIn(request as Message);
+  const keys = [...new Set(messages.flatMap(keysOf))];
+  const ranges = rangesOf(messages);
+  const parameters = [
+    ...Object.entries(PARAMETERS).map(([field, name]) => [
+      name,
+      shown((request as Message)[field]),
+    ]),
+    ['lease', shown(response.ID ?? (response.leader ?? response).lease)],
+    ['ranges', ranges.length > 0 && ranges.slice(0, KEYS_MAX)],
+    ['range_count', ranges.length > KEYS_MAX && ranges.length],
+  ].filter(([, value]) => value) as [string, unknown][];
   return {
     namespace,
     keys: keys.length === 0 ? undefined : keys.slice(0, KEYS_MAX),
@@ -33,10 +54,24 @@ export function etcdSubjectOf(namespace: string, request: object): Subject {
   };
 }
 
-function keysIn(message: Message): string[] {
-  const own = KEY_FIELDS.map((field) => message[field]).filter((key) => key instanceof Uint8Array);
+/** Itself, and those at any depth in it. */
+function messagesIn(message: Message): Message[] {
   const inner = NESTED_FIELDS.flatMap((field) => message[field] ?? []) as Message[];
-  return [...own.map(shortText), ...inner.flatMap(keysIn)];
+  return [message, ...inner.flatMap(messagesIn)];
+}
+
+function keysOf(message: Message): string[] {
+  return KEY_FIELDS.map((field) => message[field])
+    .filter((key) => key instanceof Uint8Array)
+    .map(shortText);
+}
+
+function rangesOf(messages: readonly Message[]): object[] {
+  return Object.entries(RANGE_OPERATIONS).flatMap(([field, operation]) =>
+    (messages.flatMap((message) => message[field] ?? []) as Message[])
+      .map(({ key, range_end }) => ({ operation, key: shown(key), end: shown(range_end) }))
+      .filter(({ end }) => end),
+  );
 }
 
 function shown(value: unknown): unknown {

@@ -84,8 +84,9 @@ export class Queue {
     counts: (change: Change) => boolean,
     signal: AbortSignal,
   ): Promise<number> {
-    if (signal.aborted) raise(CANCELLED);
     const { client, timeoutMs } = this.#context;
+    const whyAborted = (): Failure => client.caller.revoked ?? CANCELLED;
+    if (signal.aborted) raise(whyAborted());
     const { namespace } = this.#keyspace;
     const range = { namespace, kind: 'prefix', prefix: this.#oldestFirst.key } as const;
     const { promise, resolve } = Promise.withResolvers<number | Failure>();
@@ -100,7 +101,7 @@ export class Queue {
         end: resolve,
       },
     );
-    const cancel = (): void => resolve(CANCELLED);
+    const cancel = (): void => resolve(whyAborted());
     signal.addEventListener('abort', cancel);
     const result = await promise;
     signal.removeEventListener('abort', cancel);
@@ -115,7 +116,7 @@ export class Queue {
     return wide?.id ?? BigInt(lease);
   }
 
-  /** If this fails, the key stays until its lease ends. */
+  /** If this fails, as for a caller that has lost its access, the key stays until its lease ends. */
   async #leave(key: Uint8Array, mod_revision: number): Promise<void> {
     const compare = [{ ...blank(m.Compare), key, target: m.CompareTarget.MOD, mod_revision }];
     const success = [{ request_delete_range: { ...blank(m.DeleteRangeRequest), key } }];
