@@ -1,6 +1,6 @@
 import { keptByNpm } from './kept-by-npm.ts';
 
-const FLAGS = ['--data-dir', '--http-port', '--host'];
+const FLAGS = ['--data-dir', '--http-port', '--host', '--prefix'];
 
 test('options that npm took for its own are named, with where they belong', () => {
   const env = {
@@ -15,7 +15,7 @@ test('options that npm took for its own are named, with where they belong', () =
 });
 
 test.each([
-  { npm_package_name: 'kvstore', npm_config_cache: '/c' },
+  { npm_package_name: 'kvstore', npm_config_cache: '/c', npm_config_prefix: '/usr' },
   { npm_package_name: 'shop', npm_config_host: 'a' },
   {},
 ])('nothing is said of %p', (env) => {

@@ -9,8 +9,10 @@ export function keptByNpm(
 ): string | undefined {
   // Why: in a project of its own, an option may be meant for another program of the script.
   if (env['npm_package_name'] !== 'kvstore') return undefined;
+  // npm always sets a prefix of its own.
   const kept = flags.filter(
-    (flag) => env[`npm_config_${flag.slice(2).replaceAll('-', '_')}`] !== undefined,
+    (flag) =>
+      flag !== '--prefix' && env[`npm_config_${flag.slice(2).replaceAll('-', '_')}`] !== undefined,
   );
   const [first] = kept;
   if (first === undefined) return undefined;
