@@ -1,7 +1,7 @@
 /**
  * Ends the streams of the etcd port that must not go on.
  *
- * Invariant: a stream ends at most a minute after its credentials are not valid any more.
+ * Invariant: a stream ends at most a minute after the authenticator begins to refuse its credentials.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Authenticator } from '@kvstore/service';
