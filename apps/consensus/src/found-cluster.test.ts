@@ -174,15 +174,13 @@ describe('with peers that are not in initial_cluster', () => {
     expect(await foundersAfter(20_000, [n1!], five.slice(0, 3))).toEqual([n1]);
   });
 
-  test.each([1, 2])('%i of four nodes found nothing while a peer is silent', async (count) => {
-    expect(await foundersAfter(60_000, five.slice(0, count), five.slice(0, 4))).toEqual([]);
-  });
-
   test.each([
-    [40_000, []],
-    [60_000, [n1, n2, n3]],
-  ])('three of five wait for silent peers for a time: after %i ms, %j', async (ms, expected) => {
-    expect(await foundersAfter(ms, five.slice(0, 3), five)).toEqual(expected);
+    [1, 40_000, []],
+    [1, 60_000, [n1]],
+    [3, 40_000, []],
+    [3, 60_000, [n1, n2, n3]],
+  ])('%i of five wait a while for silent peers: after %i ms, %j', async (count, ms, expected) => {
+    expect(await foundersAfter(ms, five.slice(0, count), five)).toEqual(expected);
   });
 
   test('three of five found nothing once a peer has reported a cluster, even if it goes down', async () => {

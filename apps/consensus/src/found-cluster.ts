@@ -4,8 +4,8 @@
  * admitted it. Otherwise it waits and reports why.
  *
  * It never times out. A member that votes too early could break the promises of another disk with
- * the same name. Founders also wait for the other known nodes, which may hold the cluster. Only if the
- * founders outnumber them, and none has reported a cluster, silent ones count as not started yet.
+ * the same name. Founders also wait for the other known nodes, which may hold the cluster. If none has
+ * reported one after a while, silent ones count as not started yet.
  */
 import {
   type Bus,
@@ -39,8 +39,8 @@ const ANSWER_MS = 500;
 const PAUSE_MS = 100;
 /** How often a member that has to wait reports that. */
 const NOTICE_MS = 10_000;
-/** How long founders that are a majority of the known nodes wait for the rest. */
-const MINORITY_WAIT_MS = 30_000;
+/** How long founders wait for other known nodes, which may be started only once the cluster serves. */
+const PEERS_WAIT_MS = 30_000;
 
 /** Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if it lacks the master key. */
 export async function foundCluster(options: FoundingOptions): Promise<string> {
@@ -49,8 +49,7 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   const { identity } = directory;
   let noticeAtMs = clock.monotonicMs() + NOTICE_MS;
   let logged: string | undefined;
-  const areFoundersMajority = nodes.length > known.length / 2;
-  let requireAllUntilMs = areFoundersMajority ? clock.monotonicMs() + MINORITY_WAIT_MS : Infinity;
+  let requireAllUntilMs = clock.monotonicMs() + PEERS_WAIT_MS;
   for (;;) {
     const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
     if (decision.kind !== 'wait') {
