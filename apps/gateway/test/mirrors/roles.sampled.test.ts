@@ -220,7 +220,7 @@ longTest()(
     await source.call('PUT', 'keys/app/large', LARGE);
     await source.call('PUT', 'keys/app/elsewhere?namespace=shop', '1');
     const edge = await Region.start(source, { namespace: 'default', prefix: 'app/' });
-    await edge.catchUp(source);
+    await until(async () => edge.harness.mirror!.follower.notReady === undefined);
     const { lease } = await source.call('POST', 'leases', { ttl_seconds: 6_000 });
     await source.call('PUT', `keys/app/leased?lease=${String(lease)}`, '2');
     await edge.catchUp(source);
