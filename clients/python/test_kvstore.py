@@ -40,6 +40,15 @@ class Client(unittest.TestCase):
     def setUp(self):
         self.kv = KvClient([GONE, ADDRESS]).namespace(f'python-{uuid.uuid4().hex[:8]}')
 
+    def test_a_timeout_of_the_last_try_does_not_hide_the_cause(self):
+        causes = [TimeoutError('timed out'), OSError('bad certificate')]
+
+        def fail(*_):
+            raise causes.pop() if len(causes) > 1 else causes[0]
+
+        with patch('http.client.HTTPConnection.request', fail), self.assertRaisesRegex(KvError, 'bad certificate'):
+            KvClient(ADDRESS, timeout=0.3).get('a')
+
     def test_only_the_retry_of_a_write_that_may_have_been_applied_says_its_age(self):
         gateways = self.kv._api.gateways
         errors = [KvError('NOT_PRIMARY', '', True), KvError('COMMIT_UNKNOWN', ''), KvError('INVALID_ARGUMENT', '')]

@@ -70,6 +70,7 @@ class Gateways:
         writes = 'idempotency-key' in headers
         ends_at = time.monotonic() + timeout + waits + len(body or b'') // _BYTES_PER_SECOND
         pause = _PAUSE_MIN
+        first: Optional[KvError] = None
         while True:
             tried_at = time.monotonic()
             left = max(ends_at - tried_at, 0.001)
@@ -83,10 +84,14 @@ class Gateways:
                     raise
                 if writes and is_unknown and unknown_since is None:
                     unknown_since = tried_at
+                first = first or error
                 if time.monotonic() + pause >= ends_at:
                     if unknown_since is not None and not is_unknown:
                         message = f'it may have been applied; at last: {error}'
                         raise KvError('COMMIT_UNKNOWN', message) from error
+                    # The last try has little time, and its timeout must not hide the cause.
+                    if str(first) != str(error):
+                        raise KvError(error.code, f'{error._message}; first try: {first}', error.retryable) from error
                     raise
             time.sleep(pause)
             pause = min(pause * 2, _PAUSE_MAX)
