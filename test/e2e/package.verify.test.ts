@@ -19,6 +19,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Authority } from '@kvstore/tls/authority';
 import { testExamples } from '../package/examples.ts';
+import { brokenLinks, namedPages } from '../package/manual.ts';
 import { installTools } from '../package/tools.ts';
 import type { ClusterFile } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -84,7 +85,7 @@ describe.each(Object.entries(packages))('from the %s', (kind, make) => {
   }, INSTALL_MS);
   afterAll(killLeftovers);
 
-  test('it is one package and two addons, without sources and tests, in at most 30 MB', () => {
+  test('it is one package and two addons, without sources and tests, in at most 50 MB', () => {
     const installed = readdirSync(join(project, 'node_modules'));
     expect(installed.filter((name) => !/^[.@]/.test(name))).toEqual([
       'kvstore',
@@ -94,11 +95,23 @@ describe.each(Object.entries(packages))('from the %s', (kind, make) => {
     const own = readdirSync(join(project, 'node_modules/kvstore'), { recursive: true });
     expect(own).toContain('deploy/systemd/kvstore.service');
     expect(
-      own.filter((path) => /(?<![.]d)[.]ts$|testdata|node_modules/.test(String(path))),
+      own
+        .filter((path) => !String(path).startsWith('clients/typescript/examples/'))
+        .filter((path) => /(?<![.]d)[.]ts$|testdata|node_modules/.test(String(path))),
     ).toEqual([]);
     const files = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
     const sizes = files.map((path) => lstatSync(join(project, 'node_modules', path)).size);
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(30 * 2 ** 20);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(50e6);
+  });
+
+  test('it has the manual with working links, and prints every page that a message names', async () => {
+    const installed = join(project, 'node_modules/kvstore');
+    const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });
+    expect(brokenLinks(installed, files)).toEqual([]);
+    for (const page of namedPages()) {
+      const printed = await run(project, 'node_modules/.bin/kvstore', 'docs', page);
+      expect(printed).toBe(readFileSync(join(root, page), 'utf8'));
+    }
   });
 
   describe('the examples of the docs', () => testExamples(project, run, kind === 'tarball'));

@@ -35,6 +35,14 @@ export const commands: readonly Command[] = [
       process.stdout.write(certificates(words));
     },
   },
+  {
+    name: 'docs',
+    summary: 'prints a page of the manual, or lists the pages',
+    async run(words) {
+      const { docs } = await import('./docs/docs.ts');
+      process.stdout.write(docs(words));
+    },
+  },
 ];
 
 /** Each has a bundle of its own. */

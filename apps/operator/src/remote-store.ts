@@ -10,7 +10,7 @@ import {
   type RequestOf,
 } from '@kvstore/client';
 import { StartError } from '@kvstore/lifecycle';
-import { decodeLine, tokensIn } from '@kvstore/std';
+import { decodeLine, tokensIn, manualPage } from '@kvstore/std';
 import { readAuthorities, readIdentity } from '@kvstore/tls';
 import { type Membership, type Waiting, waiting } from './observation.ts';
 import { messageOf, type Store } from './reconcile.ts';
@@ -55,7 +55,7 @@ export class RemoteStore implements Store {
           )
         : waiting(
             'NoMajority',
-            `No majority of the nodes can be reached: ${cause}. Check the pods. If most volumes are lost, see docs/recovery.md.`,
+            `No majority of the nodes can be reached: ${cause}. Check the pods. If most volumes are lost, see ${manualPage('recovery')}.`,
           );
     }
   }

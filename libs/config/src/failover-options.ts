@@ -1,4 +1,5 @@
 /** Which options of failover go together. */
+import { manualPage } from '@kvstore/std';
 import type { Config } from './config-table.ts';
 
 /** Clocks may differ in rate by less than this. */
@@ -12,7 +13,10 @@ export function failoverFault(config: Config): { message: string; remedy: string
     failoverCertFile: cert,
     failoverKeyFile: key,
   } = config;
-  const fault = (message: string, remedy = 'See docs/regions.md.') => ({ message, remedy });
+  const fault = (message: string, remedy = `See ${manualPage('regions')}.`) => ({
+    message,
+    remedy,
+  });
   if (witness === undefined) {
     const isUnused =
       (config.failoverTokenFile ?? config.failoverCaFile ?? cert ?? key) !== undefined;

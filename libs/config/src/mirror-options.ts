@@ -1,11 +1,15 @@
 /** Which options of mirrors go together. */
+import { manualPage } from '@kvstore/std';
 import type { Config } from './config-table.ts';
 
 /** Why they cannot be used. Undefined: they can. */
 export function mirrorFault(config: Config): { message: string; remedy: string } | undefined {
   const { follow, followNamespace, prefix, mirrorPeer, mirrorTokenFile, mirrorUser } = config;
   const { mirrorPasswordFile, mirrorCaFile, mirrorCertFile, mirrorKeyFile } = config;
-  const fault = (message: string, remedy = 'See docs/regions.md.') => ({ message, remedy });
+  const fault = (message: string, remedy = `See ${manualPage('regions')}.`) => ({
+    message,
+    remedy,
+  });
   if (follow && mirrorPeer) {
     return fault('follow makes an edge, and mirror.peer a region', 'Set only one of them.');
   }

@@ -11,7 +11,7 @@ import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/sinks';
 import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
-import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
+import { decodeUtf8, encodeUtf8, revision, manualPage } from '@kvstore/std';
 import { Exchange } from './active/exchange.ts';
 import { ageMsOf, isMirror, lagOf, mirrorDocument } from './document.ts';
 import type { MirrorLink } from './link.ts';
@@ -229,7 +229,7 @@ export class Follower {
     if (isFailure(present) || present.turn !== state.turn) return;
     const done = await demote(client, TIMEOUT_MS, other.cursor);
     if (isFailure(done) || state.role !== 'primary') return;
-    const remedy = 'run kvstore mirror status, and see docs/regions.md';
+    const remedy = `run kvstore mirror status, and see ${manualPage('regions')}`;
     log.event('error', 'this store is demoted, because its standby was promoted', { remedy });
   }
 

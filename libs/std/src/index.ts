@@ -62,3 +62,4 @@ export { foldUsername, isUsername, USERNAME_FORM } from './username.ts';
 export { decodeName, decodeUtf8, encodeUtf8 } from './utf8.ts';
 export { xxh32 } from './xxh32.ts';
 export { zstdFrames } from './zstd-frames.ts';
+export { manualPage } from './manual-page.ts';

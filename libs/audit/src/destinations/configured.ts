@@ -4,6 +4,7 @@ import { format, parse, resolve } from 'node:path';
 import { type ConfigSources, Fields, TLS_FIELDS } from '@kvstore/config';
 import { refusedAddress, refusedResolved, targetOf } from '@kvstore/identity';
 import { StartError } from '@kvstore/lifecycle';
+import { manualPage } from '@kvstore/std';
 import type { Destination } from './destination.ts';
 import { FileDestination } from './file.ts';
 import { SyslogDestination } from './syslog.ts';
@@ -51,7 +52,7 @@ export function configuredDestinations(
   }
   return list.map((mapping, index) => {
     const origin = `entry ${index + 1} of audit.destinations`;
-    const fields = new Fields(mapping, origin, 'docs/audit.md', surroundings);
+    const fields = new Fields(mapping, origin, manualPage('audit'), surroundings);
     const type = fields.choice('type', ['file', 'syslog', 'webhook']);
     fields.allowOnly(['type', 'format', 'queue_size', ...TYPES[type].fields]);
     fields.choice('format', ['json'], 'json');

@@ -2,6 +2,7 @@
 import { decodeJson, FieldError, operationOf } from '@kvstore/api';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
+import { manualPage } from '@kvstore/std';
 import { type AccessDocument, documentFault, type Role, type User } from './access-document.ts';
 import { lockoutOf, type LoginConfig, loginsOf, mapsGroups } from './logins.ts';
 
@@ -83,6 +84,9 @@ function withoutDefaults<Item extends object>(item: Item): Item {
   return Object.fromEntries(given) as Item;
 }
 
-function refused(message: string, remedy = 'See docs/security.md for the form.'): StartError {
+function refused(
+  message: string,
+  remedy = `See ${manualPage('security')} for the form.`,
+): StartError {
   return new StartError('CONFIGURATION', message, remedy);
 }

@@ -1,7 +1,7 @@
 /** A store that other machines can reach, and that asks for no credentials, says so: at its start and in `/readyz?verbose`. */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { HealthRegistry } from '@kvstore/process';
-import { isLoopback } from '@kvstore/std';
+import { isLoopback, manualPage } from '@kvstore/std';
 import type { Authenticator } from './authenticator.ts';
 
 interface Parts {
@@ -16,8 +16,7 @@ interface Parts {
 export function noticeIfOpen({ authenticator, host, log, health, known }: Parts): void {
   if (isLoopback(host)) return;
   const fault = `whoever reaches ${host} may read and change everything`;
-  const remedy =
-    'make users, or set auth_token_file to a file with a token, as docs/security.md says';
+  const remedy = `make users, or set auth_token_file to a file with a token, as ${manualPage('security')} says`;
   health.addNote('access', () => (authenticator.isOpen ? `${fault}: ${remedy}` : undefined));
   void known.then(() => {
     if (authenticator.isOpen) log.event('warn', fault, { remedy });

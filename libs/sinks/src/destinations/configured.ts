@@ -1,7 +1,7 @@
 /** Makes the destinations of `sinks.destinations`. A type is loaded only if an entry has it. */
 import { existsSync } from 'node:fs';
 import { type Config, Fields } from '@kvstore/config';
-import { isNodeId } from '@kvstore/std';
+import { isNodeId, manualPage } from '@kvstore/std';
 import type { Destination, DestinationType } from './destination.ts';
 
 const TYPES = {
@@ -18,7 +18,7 @@ export async function configuredDestinations(
   const destinations = new Map<string, Destination>();
   for (const [index, mapping] of list.entries()) {
     const origin = `entry ${index + 1} of sinks.destinations`;
-    const fields = new Fields(mapping, origin, 'docs/sinks.md', { env, exists: existsSync });
+    const fields = new Fields(mapping, origin, manualPage('sinks'), { env, exists: existsSync });
     const type = await TYPES[fields.choice('type', Object.keys(TYPES) as (keyof typeof TYPES)[])]();
     fields.allowOnly(['name', 'type', ...type.fields]);
     const name = fields.text('name');

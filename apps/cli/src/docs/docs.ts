@@ -1,0 +1,65 @@
+/** `kvstore docs [PAGE]` prints the manual that is installed with the program. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { asksForHelp, checkWords, readArguments, UsageError } from '@kvstore/config';
+import { nearestName } from '@kvstore/std';
+import { CommandError } from '../command-error.ts';
+
+const HELP = `Usage: kvstore docs [PAGE]
+
+Prints a page of the manual as Markdown. PAGE is a name, such as security, or the path that a message shows.
+Without PAGE, lists the pages and names their folder.
+`;
+const OPTIONS = { help: { short: 'h' } };
+
+/** Returns what the command prints. */
+export function docs(line: readonly string[]): string {
+  if (asksForHelp(line, OPTIONS)) return HELP;
+  const { words } = readArguments(line, OPTIONS);
+  checkWords('[PAGE]', words);
+  const folder = manualFolder();
+  const [given] = words;
+  return given === undefined ? contents(folder) : readPage(folder, findPage(folder, given));
+}
+
+/** The manual is at the root of the code, or two folders above it where that root is `dist/package`. */
+function manualFolder(): string {
+  const root = fileURLToPath(new URL('../../../../', import.meta.url));
+  const folder = [join(root, 'docs'), join(root, '../../docs')].find(existsSync);
+  if (folder !== undefined) return folder;
+  throw new CommandError(
+    'this installation has no manual: read the folder docs of the npm package or the repository',
+  );
+}
+
+function contents(folder: string): string {
+  const names = pageNames(folder).filter((name) => !name.startsWith('decisions/'));
+  const width = Math.max(...names.map((name) => name.length)) + 2;
+  const lines = names.map((name) => {
+    const [, title = ''] = /^# (.*)/m.exec(readPage(folder, name)) ?? [];
+    return `  ${name.padEnd(width)}${title}\n`;
+  });
+  return `The manual is in ${folder}. kvstore docs PAGE prints a page.\n\n${lines.join('')}`;
+}
+
+/** Also accepts the links of alerts, such as `docs/runbook.md#kvstorenoleader`. */
+function findPage(folder: string, given: string): string {
+  const name = given.replace(/^docs\//, '').replace(/(\.md)?(#.*)?$/, '');
+  const names = pageNames(folder);
+  if (names.includes(name)) return name;
+  const nearest = names.find((each) => each.endsWith(`/${name}`)) ?? nearestName(name, names);
+  const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
+  throw new UsageError(`the manual has no page ${given}${hint}. kvstore docs lists them`);
+}
+
+function pageNames(folder: string): readonly string[] {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.md'))
+    .map((path) => path.slice(0, -'.md'.length))
+    .sort();
+}
+
+function readPage(folder: string, name: string): string {
+  return readFileSync(join(folder, `${name}.md`), 'utf8');
+}

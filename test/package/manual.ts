@@ -1,0 +1,40 @@
+/** Checks of the manual in a package. `files` are the paths that the package has, relative to `folder`. */
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { root } from '../support/node-process.ts';
+
+/** Returns the relative links that lead to no file or folder of the package. */
+export function brokenLinks(folder: string, files: readonly string[]): readonly string[] {
+  const isShipped = (path: string): boolean =>
+    files.some((file) => file === path || file.startsWith(join(path, '/')));
+  return files
+    .filter((file) => file.endsWith('.md'))
+    .flatMap((page) => {
+      const prose = readFileSync(join(folder, page), 'utf8').replaceAll(/^```[^]*?^```/gm, '');
+      return (prose.match(/(?<=\]\()(?!\w+:)[^)#\s]+/g) ?? [])
+        .filter((link) => !isShipped(join(dirname(page), link)))
+        .map((link) => `${page}: ${link}`);
+    });
+}
+
+/** Returns the pages that messages, alerts and deployment files name. */
+export function namedPages(): readonly string[] {
+  const inMessages = matchesInCode(/(?<=manualPage\(')[^']+/g).map((name) => `docs/${name}.md`);
+  const inDeployments = textsOf('deploy/**/*.*').flatMap(
+    (text) => text.match(/\bdocs\/[\w/-]+\.md/g) ?? [],
+  );
+  return [...new Set([...inMessages, ...inDeployments])];
+}
+
+/** Searches the product's sources, without their comment lines. */
+export function matchesInCode(pattern: RegExp): readonly string[] {
+  return textsOf('{apps,libs,clients}/*/src/**/*.{ts,tsx}').flatMap(
+    (text) => text.replaceAll(/^ *(\/\/|\/?\*).*/gm, '').match(pattern) ?? [],
+  );
+}
+
+function textsOf(pattern: string): readonly string[] {
+  return globSync(pattern, { cwd: root })
+    .filter((path) => !path.includes('.test') && statSync(join(root, path)).isFile())
+    .map((path) => readFileSync(join(root, path), 'utf8'));
+}
