@@ -1,10 +1,12 @@
 /** A receiver of traces over HTTP and gRPC, with the fields of OTLP that the store sends. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { Server, ServerCredentials, type UntypedHandleCall } from '@grpc/grpc-js';
+import { gunzipSync } from 'node:zlib';
+import { type Metadata, Server, ServerCredentials, type UntypedHandleCall } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 
 const EXPORT = '/opentelemetry.proto.collector.trace.v1.TraceService/Export';
@@ -12,7 +14,8 @@ const REQUEST = protobuf
   .parse(
     `syntax = "proto3";
     message Request { repeated OfResource resources = 1; }
-    message OfResource { repeated OfScope scopes = 2; }
+    message OfResource { Resource resource = 1; repeated OfScope scopes = 2; }
+    message Resource { repeated Attribute attributes = 1; }
     message OfScope { repeated Span spans = 2; }
     message Span {
       bytes trace = 1; bytes id = 2; string state = 3; bytes parent = 4; string name = 5;
@@ -34,38 +37,64 @@ export interface ReceivedSpan extends Record<'trace' | 'id' | 'parent' | 'name' 
   readonly startMs: number;
   readonly endMs: number;
   readonly attributes: Readonly<Record<string, string | number | undefined>>;
+  readonly resource: ReceivedSpan['attributes'];
 }
 
-export async function startReceiver() {
+interface ReceivedRequest {
+  readonly path: string | undefined;
+  readonly headers: Readonly<Record<string, unknown>>;
+  readonly body: Buffer;
+}
+
+/** In PEM. A receiver with TLS requires a client certificate of `ca`. */
+type ReceiverTls = Readonly<Record<'ca' | 'cert' | 'key', string>>;
+
+/** A request in JSON is recorded, but not decoded into `spans`. */
+export async function startReceiver(tls?: ReceiverTls) {
   const spans: ReceivedSpan[] = [];
-  const server = createServer(async (request, response) => {
-    const body = await buffer(request);
-    if (request.url !== '/v1/traces') return void response.writeHead(404).end();
+  const requests: ReceivedRequest[] = [];
+  const take: RequestListener = async (request, response) => {
+    const { url: path, headers } = request;
+    const sent = await buffer(request);
+    const body = headers['content-encoding'] === 'gzip' ? gunzipSync(sent) : sent;
+    requests.push({ path, headers, body });
+    if (path !== '/v1/traces') return void response.writeHead(404).end();
+    if (headers['content-type'] === 'application/json') return void response.end('{}');
     spans.push(...spansIn(body));
     response.writeHead(200, { 'content-type': 'application/x-protobuf' }).end();
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
+  };
+  const server = tls ? createTlsServer({ ...tls, requestCert: true }, take) : createServer(take);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
   const close = (): void => server.close().closeAllConnections();
-  return { spans, close, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  return { spans, requests, close, url: urlOf((server.address() as AddressInfo).port, tls) };
 }
 
-export async function startGrpcReceiver() {
+export async function startGrpcReceiver(tls?: ReceiverTls) {
   const spans: ReceivedSpan[] = [];
+  const requests: ReceivedRequest[] = [];
   const server = new Server();
   const take = (
-    { request }: { request: Buffer },
+    { request, metadata }: { request: Buffer; metadata: Metadata },
     answer: (error: null, reply: Buffer) => void,
   ): void => {
+    requests.push({ path: EXPORT, headers: metadata.getMap(), body: request });
     spans.push(...spansIn(request));
     answer(null, Buffer.alloc(0));
   };
   const same = (bytes: Buffer): Buffer => bytes;
   server.register(EXPORT, take as UntypedHandleCall, same, same, 'unary');
-  const port = await promisify(server.bindAsync.bind(server))(
-    '127.0.0.1:0',
-    ServerCredentials.createInsecure(),
-  );
-  return { spans, close: () => server.forceShutdown(), url: `http://127.0.0.1:${port}` };
+  const port = await promisify(server.bindAsync.bind(server))('127.0.0.1:0', credentialsOf(tls));
+  return { spans, requests, close: () => server.forceShutdown(), url: urlOf(port, tls) };
+}
+
+function credentialsOf(tls: ReceiverTls | undefined): ServerCredentials {
+  if (tls === undefined) return ServerCredentials.createInsecure();
+  const pair = { cert_chain: Buffer.from(tls.cert), private_key: Buffer.from(tls.key) };
+  return ServerCredentials.createSsl(Buffer.from(tls.ca), [pair], true);
+}
+
+function urlOf(port: number, tls: ReceiverTls | undefined): string {
+  return `${tls ? 'https' : 'http'}://127.0.0.1:${port}`;
 }
 
 function spansIn(body: Buffer): readonly ReceivedSpan[] {
@@ -73,16 +102,26 @@ function spansIn(body: Buffer): readonly ReceivedSpan[] {
     longs: Number,
     defaults: true,
   }) as {
-    resources: { scopes: { spans: WireSpan[] }[] }[];
+    resources: { resource: Pick<WireSpan, 'attributes'>; scopes: { spans: WireSpan[] }[] }[];
   };
   const hex = (bytes: Buffer): string => Buffer.from(bytes).toString('hex');
-  return resources
-    .flatMap(({ scopes }) => scopes.flatMap(({ spans }) => spans))
-    .map(({ trace, id, parent, name, state, start, end, attributes }) => ({
-      ...{ trace: hex(trace), id: hex(id), parent: hex(parent), name, state },
-      ...{ startMs: start / 1e6, endMs: end / 1e6 },
-      attributes: Object.fromEntries(
-        attributes.map(({ key, value }) => [key, value.text ?? value.number]),
-      ),
-    }));
+  return resources.flatMap(({ resource, scopes }) =>
+    scopes
+      .flatMap(({ spans }) => spans)
+      .map((span) => ({
+        trace: hex(span.trace),
+        id: hex(span.id),
+        parent: hex(span.parent),
+        name: span.name,
+        state: span.state,
+        startMs: span.start / 1e6,
+        endMs: span.end / 1e6,
+        attributes: attributesOf(span),
+        resource: attributesOf(resource),
+      })),
+  );
+}
+
+function attributesOf({ attributes }: Pick<WireSpan, 'attributes'>): ReceivedSpan['attributes'] {
+  return Object.fromEntries(attributes.map(({ key, value }) => [key, value.text ?? value.number]));
 }

@@ -42,6 +42,7 @@ test('defaults apply when nothing is given', async () => {
     encryptionRotation: 86_400_000,
     tracingProtocol: 'http/protobuf',
     tracingSampleRate: 0.01,
+    tracingParentBased: 'true',
     failoverLock: 'failover',
     failoverPromise: 30_000,
     failoverWait: 40_000,

@@ -1,5 +1,6 @@
 /**
- * Reads the configuration: flags over `KVSTORE_` variables over `kvstore.yaml` over defaults.
+ * Reads the configuration: flags over `KVSTORE_` variables over `kvstore.yaml` over defaults. For tracing,
+ * `OTEL_` variables come just before the defaults.
  *
  * Nothing is ignored silently. A flag, variable or key that no option has is an error that names
  * the nearest one, and so is a value its option cannot have. All inputs come in through
@@ -28,6 +29,7 @@ import {
   type OptionRow,
 } from './config-table.ts';
 import { Invalid, path as pathType } from './option-type.ts';
+import { type OtelSettings, readOtelSettings } from './otel/tracing-options.ts';
 import { pathValue, type PathSources } from './path-value.ts';
 import { isOfServiceLink, serviceLinkFault } from './service-links.ts';
 import { refuseUnusedFlags } from './unused-flags.ts';
@@ -47,6 +49,7 @@ export type ConfigOutcome =
       readonly config: Config;
       /** The options that were set explicitly, even to their default. */
       readonly set: ReadonlySet<ConfigField>;
+      readonly otel: OtelSettings;
       /** The system-wide file, if it was read. */
       readonly systemFile?: string;
     }
@@ -94,8 +97,12 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isOfSystem = named === undefined && found?.path === SYSTEM_FILE;
   const config = values as Config;
+  const otel = readOtelSettings(config, set, sources);
+  Object.assign(values, otel.options);
   refuseUnusedFlags(config, new Set(flags.settings.keys()));
-  return { kind: 'config', config, set, ...(isOfSystem && { systemFile: SYSTEM_FILE }) };
+  // Why after that check: switching tracing off must not invalidate its flags.
+  if (otel.isDisabled) values.tracingEndpoint = undefined;
+  return { kind: 'config', config, set, otel, ...(isOfSystem && { systemFile: SYSTEM_FILE }) };
 }
 
 /** So nodes can share their whole configuration, as the pods of a StatefulSet do. */

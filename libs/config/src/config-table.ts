@@ -565,14 +565,14 @@ export const configTable = {
     ...optionalRow(
       'tracing_endpoint',
       receiverUrl,
-      'Receiver of traces (OTLP), such as http://127.0.0.1:4318; unset: nothing is traced. Only gateways need it.',
+      'Receiver of traces (OTLP), such as http://127.0.0.1:4318; unset: `OTEL_EXPORTER_OTLP_ENDPOINT`, or nothing is traced. Only gateways need it.',
     ),
     ...within('tracing', 'endpoint'),
   },
   tracingProtocol: {
     ...row(
       'tracing_protocol',
-      oneOf(['http/protobuf', 'grpc']),
+      oneOf(['http/protobuf', 'http/json', 'grpc']),
       'http/protobuf',
       'What that receiver speaks.',
     ),
@@ -586,6 +586,15 @@ export const configTable = {
       'Fraction of the requests without a `traceparent` that is traced. With one, the caller decides.',
     ),
     ...within('tracing', 'sample_rate'),
+  },
+  tracingParentBased: {
+    ...row(
+      'tracing_parent_based',
+      oneOf(['true', 'false']),
+      'true',
+      'With false, the sample rate also applies to requests with a `traceparent`, whatever the caller decided.',
+    ),
+    ...within('tracing', 'parent_based'),
   },
   capacityRequests: {
     ...row(

@@ -21,6 +21,7 @@ export { keptByNpm } from './kept-by-npm.ts';
 export { etcdFault } from './etcd-options.ts';
 export { failoverFault } from './failover-options.ts';
 export { mirrorFault } from './mirror-options.ts';
+export type { OtelSettings } from './otel/tracing-options.ts';
 export { oddFolderNotice } from './path-value.ts';
 export { parseByteSize, parseDuration, parseTime } from './units.ts';
 export { flagOf } from './config-table.ts';

@@ -14,7 +14,7 @@ interface Dependency {
 
 const DEPENDENCIES: readonly Dependency[] = [
   {
-    fields: ['tracingProtocol', 'tracingSampleRate'],
+    fields: ['tracingProtocol', 'tracingSampleRate', 'tracingParentBased'],
     needs: '--tracing-endpoint',
     isMet: ({ tracingEndpoint }) => tracingEndpoint !== undefined,
   },

@@ -6,6 +6,7 @@ import {
   processSources,
   type Config,
   type ConfigField,
+  type OtelSettings,
   unusedFlagWarnings,
   oddFolderNotice,
 } from '@kvstore/config';
@@ -30,6 +31,8 @@ import { version } from './version.ts';
 
 export interface ServiceStart {
   readonly config: Config;
+  /** Absent in a worker thread, which never runs a gateway. */
+  readonly otel?: OtelSettings;
   /**
    * The sizes of buffers and caches. Use these, not those in `config`, which assume a large
    * machine.
@@ -86,7 +89,7 @@ export function runService(
     shutdown.onSignals();
     const isGateway = parts.includes('gateway') && !isNode;
     const keyring = isGateway ? undefined : await openKeyring(config, log);
-    await start({ config, memory, log, shutdown, keyring });
+    await start({ config, otel: outcome.otel, memory, log, shutdown, keyring });
     if (!memory.isShort) tuneHeaps(memory);
     compileEarly();
     // Why not a consensus process: its pause would delay heartbeats.

@@ -1,31 +1,36 @@
 /**
  * The thread that exports spans, and the only code that loads OpenTelemetry's SDK. It is an entry point of its own, which a process
- * without traces never reads. The SDK takes headers, certificates and attributes from its `OTEL_…` variables.
+ * without traces never reads. The `OTEL_*` variables that it sees have been validated.
+ *
+ * Invariant: the SDK connects only to the receiver of traces. It is given every component that it would otherwise choose
+ * itself, because by default it also exports metrics and logs, and reports the command line of the process.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import {
   createTraceState,
+  diag,
+  DiagLogLevel,
   ROOT_CONTEXT,
   SpanKind,
   SpanStatusCode,
   trace,
   TraceFlags,
 } from '@opentelemetry/api';
-import { ExportResultCode, getBooleanFromEnv } from '@opentelemetry/core';
+import { ExportResultCode, getNumberFromEnv, setGlobalErrorHandler } from '@opentelemetry/core';
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc';
-import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto';
-import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
-import {
-  AlwaysOnSampler,
-  BatchSpanProcessor,
-  type SpanExporter,
-  TracerProvider,
-} from '@opentelemetry/sdk-trace';
+import { OTLPTraceExporter as JsonExporter } from '@opentelemetry/exporter-trace-otlp-http';
+import { OTLPTraceExporter as ProtobufExporter } from '@opentelemetry/exporter-trace-otlp-proto';
+import { envDetector, resourceFromAttributes } from '@opentelemetry/resources';
+import { NodeSDK } from '@opentelemetry/sdk-node';
+import { AlwaysOnSampler, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace';
 import { assert } from '@kvstore/std';
 import type { ExportSettings, FromExport, Span, ToExport } from './span.ts';
 
-const QUEUED_SPANS_MAX = 16_384;
-const EXPORT_EVERY_MS = 1_000;
+const maxQueueSize = getNumberFromEnv('OTEL_BSP_MAX_QUEUE_SIZE') ?? 16_384;
+const maxExportBatchSize =
+  getNumberFromEnv('OTEL_BSP_MAX_EXPORT_BATCH_SIZE') ?? Math.min(512, maxQueueSize);
+const scheduledDelayMillis = getNumberFromEnv('OTEL_BSP_SCHEDULE_DELAY') ?? 1_000;
+const exportTimeoutMillis = getNumberFromEnv('OTEL_BSP_EXPORT_TIMEOUT') ?? 30_000;
 
 assert(parentPort !== null, 'this module runs in a thread of its own');
 const main = parentPort;
@@ -35,13 +40,19 @@ let making: Span | undefined;
 /** Given to the SDK, and neither sent nor lost yet. */
 let queued = 0;
 
-const sdk = new TracerProvider({
+forwardWarnings();
+const sdk = new NodeSDK({
   resource: resourceFromAttributes({
     'service.name': 'kvstore',
     'service.version': settings.version,
     'service.namespace': settings.cluster,
     'service.instance.id': settings.gateway,
-  }).merge(detectResources({ detectors: [envDetector] })),
+  }),
+  resourceDetectors: [envDetector],
+  metricReaders: [],
+  logRecordProcessors: [],
+  // The serving thread has read the trace context and sampled already.
+  textMapPropagator: null,
   sampler: new AlwaysOnSampler(),
   idGenerator: {
     generateTraceId: () => (making as Span).traceId,
@@ -50,13 +61,15 @@ const sdk = new TracerProvider({
   spanProcessors: [
     new BatchSpanProcessor({
       exporter: counting(exporterOf(settings)),
-      maxQueueSize: QUEUED_SPANS_MAX,
-      scheduledDelayMillis: EXPORT_EVERY_MS,
+      maxQueueSize,
+      maxExportBatchSize,
+      scheduledDelayMillis,
+      exportTimeoutMillis,
     }),
   ],
 });
-const tracer = sdk.getTracer('kvstore', settings.version);
-const isDisabled = getBooleanFromEnv('OTEL_SDK_DISABLED');
+sdk.start();
+const tracer = trace.getTracer('kvstore', settings.version);
 
 main.on('message', (message: ToExport) => {
   if (message.kind === 'stop') {
@@ -64,12 +77,13 @@ main.on('message', (message: ToExport) => {
     sdk.shutdown().then(end, end);
     return;
   }
-  if (isDisabled) return;
-  const taken = message.spans.slice(0, QUEUED_SPANS_MAX - queued);
+  const taken = message.spans.slice(0, maxQueueSize - queued);
   queued += taken.length;
   taken.forEach(record);
   const lost = message.spans.length - taken.length;
-  if (lost > 0) tell({ lost, cause: 'the receiver takes them more slowly than they come' });
+  if (lost > 0) {
+    tell({ kind: 'loss', lost, cause: 'the receiver takes them more slowly than they come' });
+  }
 });
 
 function record(span: Span): void {
@@ -78,7 +92,9 @@ function record(span: Span): void {
     parentId === undefined
       ? ROOT_CONTEXT
       : trace.setSpanContext(ROOT_CONTEXT, {
-          ...{ traceId, spanId: parentId, traceFlags: TraceFlags.SAMPLED },
+          traceId,
+          spanId: parentId,
+          traceFlags: TraceFlags.SAMPLED,
           isRemote: kind === 'server',
           ...(state !== undefined && { traceState: createTraceState(state) }),
         });
@@ -107,7 +123,8 @@ function exporterOf({ endpoint, protocol }: ExportSettings): SpanExporter {
   if (protocol === 'grpc') return new GrpcExporter({ url: endpoint });
   const url = new URL(endpoint);
   if (url.pathname === '/') url.pathname = '/v1/traces';
-  return new HttpExporter({ url: url.href });
+  const Exporter = protocol === 'http/json' ? JsonExporter : ProtobufExporter;
+  return new Exporter({ url: url.href });
 }
 
 function counting(exporter: SpanExporter): SpanExporter {
@@ -118,12 +135,24 @@ function counting(exporter: SpanExporter): SpanExporter {
         if (result.code !== ExportResultCode.SUCCESS) {
           const cause = result.error?.message || 'it does not answer';
           const isNotFound = (result.error as { code?: unknown } | undefined)?.code === 404;
-          tell({ lost: spans.length, cause, isNotFound });
+          tell({ kind: 'loss', lost: spans.length, cause, isNotFound });
         }
         done(result);
       }),
     shutdown: () => exporter.shutdown(),
   };
+}
+
+function forwardWarnings(): void {
+  const warn = (...parts: readonly unknown[]): void =>
+    tell({ kind: 'warning', text: parts.join(' ') });
+  const ignore = (): void => undefined;
+  diag.setLogger(
+    { error: warn, warn, info: ignore, debug: ignore, verbose: ignore },
+    DiagLogLevel.WARN,
+  );
+  // This handler gets the failed exports, which `counting` reports.
+  setGlobalErrorHandler(ignore);
 }
 
 function tell(message: FromExport): void {

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
-import type { ExportSettings, FromExport, Span, ToExport } from './span.ts';
+import type { ExportSettings, FromExport, Loss, Span, ToExport } from './span.ts';
 
 const HAND_OVER_MS = 100;
 const STOP_MS = 3_000;
@@ -20,10 +20,17 @@ export class SpanExport {
   #spans: Span[] = [];
   #hasEnded = false;
 
-  constructor(settings: ExportSettings, log: EventLog) {
+  /** `sdkVariables` are the only `OTEL_*` variables that the SDK sees. */
+  constructor(
+    settings: ExportSettings,
+    sdkVariables: Readonly<Record<string, string>>,
+    log: EventLog,
+  ) {
     const program = new URL('../../../dist/tracing/export-thread.js', import.meta.url);
-    this.#thread = new Worker(program, { workerData: settings });
-    let last: FromExport | undefined;
+    const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('OTEL_'));
+    const env = { ...Object.fromEntries(inherited), ...sdkVariables };
+    this.#thread = new Worker(program, { workerData: settings, env });
+    let last: Loss | undefined;
     // Why no query: it may hold a key of the receiver.
     const [receiver = ''] = settings.endpoint.split('?');
     const tell = rarely(() => {
@@ -33,7 +40,16 @@ export class SpanExport {
         remedy: last?.isNotFound === true ? pathHint(receiver) : REMEDY,
       });
     });
+    let warning = '';
+    const warn = rarely(() =>
+      log.event('warn', 'the OpenTelemetry SDK reports a problem', { cause: warning }),
+    );
     this.#thread.on('message', (message: FromExport) => {
+      if (message.kind === 'warning') {
+        warning = message.text;
+        warn();
+        return;
+      }
       this.lost += message.lost;
       last = message;
       tell();

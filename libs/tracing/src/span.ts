@@ -20,7 +20,7 @@ export interface Span {
 
 export interface ExportSettings {
   readonly endpoint: string;
-  readonly protocol: 'http/protobuf' | 'grpc';
+  readonly protocol: 'http/protobuf' | 'http/json' | 'grpc';
   readonly version: string;
   readonly cluster: string;
   readonly gateway: string;
@@ -29,8 +29,11 @@ export interface ExportSettings {
 export type ToExport =
   { readonly kind: 'spans'; readonly spans: readonly Span[] } | { readonly kind: 'stop' };
 
+export type FromExport = Loss | { readonly kind: 'warning'; readonly text: string };
+
 /** So many spans did not reach the receiver. */
-export interface FromExport {
+export interface Loss {
+  readonly kind: 'loss';
   readonly lost: number;
   readonly cause: string;
   /** The receiver has answered 404. */

@@ -1,3 +1,6 @@
+import { hash } from 'node:crypto';
+import { ROOT_CONTEXT } from '@opentelemetry/api';
+import { SamplingDecision, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace';
 import type { Span } from './span.ts';
 import { Tracer } from './tracer.ts';
 
@@ -47,6 +50,20 @@ test.each([
   new Tracer(1, emit).begin(request(parent, 'shop=1'))!.end(SPAN);
   expect(emit.mock.calls).toMatchObject([[{ parentId: undefined, state: undefined }]]);
 });
+
+test.each([0, 0.3, 1])(
+  'a rate of %d that is not parent-based keeps the traces that the SDK keeps',
+  (rate) => {
+    const tracer = new Tracer(rate, jest.fn(), { isParentBased: false });
+    const reference = new TraceIdRatioBasedSampler(rate);
+    for (let i = 0; i < 200; i++) {
+      const traceId = hash('sha256', String(i)).slice(0, 32);
+      const { decision } = reference.shouldSample(ROOT_CONTEXT, traceId);
+      const trace = tracer.begin(request(`00-${traceId}-${PARENT}-0${i % 2}`));
+      expect(trace !== undefined).toBe(decision === SamplingDecision.RECORD_AND_SAMPLED);
+    }
+  },
+);
 
 test('callers cannot have more than a thousand traces a second', () => {
   jest.useFakeTimers();

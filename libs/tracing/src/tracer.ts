@@ -16,6 +16,7 @@ const TRACEPARENT =
   /^(?:00(?=.{53}$)|(?!00|ff)[\da-f]{2})-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?:-|$)/;
 /** The last digits of flags whose lowest bit, sampled, is set. */
 const SAMPLED = '13579bdf';
+const TRACE_ID_START = 3;
 const FLAGS_END = 54;
 const TRACESTATE_MAX = 512;
 
@@ -79,13 +80,15 @@ export class Tracer {
   /** Requests that were traced. */
   traced = 0;
   readonly #sampleRate: number;
+  readonly #isParentBased: boolean;
   readonly #emit: (span: Span) => void;
   readonly #context = new AsyncLocalStorage<Trace | undefined>();
   #second = 0;
   #inSecond = 0;
 
-  /** `sampleRate`: the part of the requests that is traced, of those whose callers have not decided it. */
-  constructor(sampleRate: number, emit: (span: Span) => void) {
+  /** `sampleRate`: the fraction of requests that is traced. With `isParentBased`, a caller's decision overrides it. */
+  constructor(sampleRate: number, emit: (span: Span) => void, { isParentBased = true } = {}) {
+    this.#isParentBased = isParentBased;
     this.#sampleRate = sampleRate;
     this.#emit = emit;
   }
@@ -100,11 +103,7 @@ export class Tracer {
   begin(request: TraceFields): Trace | undefined {
     const given = request.field('traceparent');
     const parent = given !== undefined && TRACEPARENT.test(given) ? given : undefined;
-    const isSampled =
-      parent === undefined
-        ? Math.random() < this.#sampleRate
-        : SAMPLED.includes(parent.charAt(FLAGS_END));
-    if (!isSampled || !this.#hasRoom()) return undefined;
+    if (!this.#isSampled(parent) || !this.#hasRoom()) return undefined;
     this.traced += 1;
     const state = parent && request.field('tracestate');
     return new Trace(parent, (state?.length ?? 0) > TRACESTATE_MAX ? undefined : state, this.#emit);
@@ -115,11 +114,27 @@ export class Tracer {
     return trace === this.#context.getStore() ? work() : this.#context.run(trace, work);
   }
 
+  #isSampled(parent: string | undefined): boolean {
+    if (parent === undefined) return Math.random() < this.#sampleRate;
+    if (this.#isParentBased) return SAMPLED.includes(parent.charAt(FLAGS_END));
+    return traceIdRatio(parent) < this.#sampleRate;
+  }
+
   #hasRoom(): boolean {
     const second = Math.floor(performance.now() / 1_000);
     if (second !== this.#second) [this.#second, this.#inSecond] = [second, 0];
     return ++this.#inSecond <= TRACES_PER_SECOND_MAX;
   }
+}
+
+/** Maps the trace id to [0, 1) as the SDK's ratio sampler does, so that all gateways keep the same traces. */
+function traceIdRatio(traceparent: string): number {
+  let folded = 0;
+  for (let i = 0; i < 32; i++) {
+    const digit = Number.parseInt(traceparent.charAt(TRACE_ID_START + i), 16);
+    folded ^= digit << (28 - 4 * (i % 8));
+  }
+  return (folded >>> 0) / 2 ** 32;
 }
 
 function idOf(bytes: number): string {

@@ -7,17 +7,22 @@ import { RequestMonitor } from './request-monitor.ts';
 
 /** Call it before the gateway starts, so that the last spans are sent after it has stopped. */
 export function openRequestMonitor(
-  { config, log, shutdown }: ServiceStart,
+  { config, otel, log, shutdown }: ServiceStart,
   metrics: MetricRegistry,
   gateway: string,
 ): RequestMonitor {
+  const { warnings = [], sdkVariables = {} } = otel ?? {};
+  for (const { message, cause, remedy } of warnings) {
+    log.event('warn', message, { cause, remedy });
+  }
   const { cluster, tracingEndpoint: endpoint, tracingProtocol: protocol } = config;
   const spans =
     endpoint === undefined
       ? undefined
-      : new SpanExport({ endpoint, protocol, version, cluster, gateway }, log);
+      : new SpanExport({ endpoint, protocol, version, cluster, gateway }, sdkVariables, log);
   if (spans !== undefined) shutdown.add('traces', () => spans.stop());
-  const tracer = spans && new Tracer(config.tracingSampleRate, spans.add);
+  const isParentBased = config.tracingParentBased === 'true';
+  const tracer = spans && new Tracer(config.tracingSampleRate, spans.add, { isParentBased });
   const counter = (name: string, help: string, read: () => number): void =>
     metrics.observedCounter(`kvstore_gateway_${name}_total`, help, read, { gateway });
   counter('traces', 'Requests that were traced.', () => tracer?.traced ?? 0);

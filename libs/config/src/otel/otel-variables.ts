@@ -1,0 +1,81 @@
+/**
+ * The `OTEL_*` variables of a process, and the warnings about those that have no effect.
+ *
+ * Why warnings and not errors: platforms set these variables for every program, so they must not keep a store from starting.
+ * No warning repeats a value, which may be a credential.
+ */
+import { Invalid, type OptionType } from '../option-type.ts';
+
+export interface Variable {
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface OtelWarning {
+  readonly message: string;
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+export class OtelVariables {
+  readonly warnings: OtelWarning[] = [];
+  readonly #unread = new Map<string, Variable>();
+
+  /** An empty variable counts as unset. */
+  constructor(env: Readonly<Record<string, string | undefined>>) {
+    for (const name of Object.keys(env).filter((each) => each.startsWith('OTEL_'))) {
+      const value = env[name]?.trim() ?? '';
+      if (value !== '') this.#unread.set(name, { name, value });
+    }
+  }
+
+  peek(name: string): string | undefined {
+    return this.#unread.get(name)?.value;
+  }
+
+  hasOtlp(setting: string): boolean {
+    return otlpNames(setting).some((name) => this.#unread.has(name));
+  }
+
+  take(name: string): Variable | undefined {
+    const variable = this.#unread.get(name);
+    this.#unread.delete(name);
+    return variable;
+  }
+
+  /** Takes a setting of the OTLP exporter. The variable for traces overrides the one for all signals. */
+  takeOtlp(setting: string): Variable | undefined {
+    const [general, forTraces] = otlpNames(setting).map((name) => this.take(name));
+    return forTraces ?? general;
+  }
+
+  takeRest(): readonly Variable[] {
+    return [...this.#unread.keys()].flatMap((name) => this.take(name) ?? []);
+  }
+
+  /** Returns undefined for a variable that is unset, or invalid, which causes a warning. */
+  parse<Value>(variable: Variable | undefined, type: OptionType<Value>): Value | undefined {
+    if (variable === undefined) return undefined;
+    const value = type.read(variable.value);
+    if (!(value instanceof Invalid)) return value;
+    this.reject([variable], value.reason, 'correct the value');
+    return undefined;
+  }
+
+  /** Adds one warning for those of `variables` that are set. */
+  reject(variables: readonly (Variable | undefined)[], cause: string, remedy: string): void {
+    const names = variables.flatMap((variable) => variable?.name ?? []);
+    if (names.length === 0) return;
+    const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect`;
+    this.warnings.push({ message, cause, remedy });
+  }
+}
+
+export function otlpNames(setting: string): readonly [general: string, forTraces: string] {
+  return [`OTEL_EXPORTER_OTLP_${setting}`, `OTEL_EXPORTER_OTLP_TRACES_${setting}`];
+}
+
+/** The standard reads the members of an enumeration in any case. */
+export function inAnyCase<Value>({ label, read }: OptionType<Value>): OptionType<Value> {
+  return { label, read: (given) => read(String(given).toLowerCase()) };
+}

@@ -1,0 +1,164 @@
+/**
+ * Fills the `tracing.*` options from OpenTelemetry's standard variables (ADR 24).
+ *
+ * Invariants
+ *   1. An option that is set explicitly wins. Only `OTEL_SDK_DISABLED` overrides it.
+ *   2. Without an endpoint nothing is traced: the standard's default, localhost, does not apply.
+ *   3. Unless tracing is switched off by a variable, each variable takes effect or is named in a warning.
+ */
+import { type Config, type ConfigField, configTable } from '../config-table.ts';
+import { oneOf, optionType, receiverUrl } from '../option-type.ts';
+import type { PathSources } from '../path-value.ts';
+import { inAnyCase, OtelVariables, type OtelWarning, type Variable } from './otel-variables.ts';
+import { takeSdkVariables } from './sdk-variables.ts';
+
+type Receiver = Pick<Config, 'tracingEndpoint' | 'tracingProtocol'>;
+type Sampling = Pick<Config, 'tracingSampleRate' | 'tracingParentBased'>;
+
+export interface OtelSettings {
+  readonly options: Partial<Receiver & Sampling>;
+  /** A variable switches tracing off, whatever `options` has. */
+  readonly isDisabled: boolean;
+  /** The variables that the export thread may see. */
+  readonly sdkVariables: Readonly<Record<string, string>>;
+  readonly warnings: readonly OtelWarning[];
+}
+
+const BOOLEAN = inAnyCase(oneOf(['true', 'false']));
+const PROTOCOL = inAnyCase(configTable.tracingProtocol.type);
+const SAMPLER = inAnyCase(
+  oneOf([
+    'always_on',
+    'always_off',
+    'traceidratio',
+    'parentbased_always_on',
+    'parentbased_always_off',
+    'parentbased_traceidratio',
+  ]),
+);
+const RATIO = optionType('number', 'a number of 0..1', (value) =>
+  Number(value) >= 0 && Number(value) <= 1 ? Number(value) : undefined,
+);
+const KEEP_ONE = 'set only one of them';
+
+/** `set`: the options that were set explicitly. */
+export function readOtelSettings(
+  config: Config,
+  set: ReadonlySet<ConfigField>,
+  sources: PathSources,
+): OtelSettings {
+  const variables = new OtelVariables(sources.env);
+  const { warnings } = variables;
+  const isDisabled = isSdkDisabled(variables, set) || !selectsOtlp(variables, set);
+  const hasEndpoint = set.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
+  const receiver = hasEndpoint ? takeReceiver(variables, config, set) : undefined;
+  if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
+  if (receiver?.tracingEndpoint === undefined) {
+    variables.reject(
+      variables.takeRest(),
+      'tracing is off without an endpoint',
+      'set tracing.endpoint or OTEL_EXPORTER_OTLP_ENDPOINT, or OTEL_SDK_DISABLED=true',
+    );
+    return { options: {}, isDisabled, sdkVariables: {}, warnings };
+  }
+  const sampling = takeSampling(variables, set);
+  const sdkVariables = takeSdkVariables(variables, receiver.tracingEndpoint, sources);
+  return { options: { ...receiver, ...sampling }, isDisabled, sdkVariables, warnings };
+}
+
+function isSdkDisabled(variables: OtelVariables, set: ReadonlySet<ConfigField>): boolean {
+  const isDisabled = variables.parse(variables.take('OTEL_SDK_DISABLED'), BOOLEAN) === 'true';
+  if (isDisabled && set.has('tracingEndpoint')) {
+    variables.warnings.push({
+      message: 'tracing.endpoint has no effect',
+      cause: 'OTEL_SDK_DISABLED is true',
+      remedy: KEEP_ONE,
+    });
+  }
+  return isDisabled;
+}
+
+/** Leaves a plain `otlp` unread, because it has an effect only with an endpoint. */
+function selectsOtlp(variables: OtelVariables, set: ReadonlySet<ConfigField>): boolean {
+  const value = variables.peek('OTEL_TRACES_EXPORTER')?.toLowerCase() ?? 'otlp';
+  if (value === 'otlp') return true;
+  const variable = variables.take('OTEL_TRACES_EXPORTER');
+  if (set.has('tracingEndpoint')) {
+    variables.reject([variable], 'tracing.endpoint takes precedence', KEEP_ONE);
+    return true;
+  }
+  if (value === 'none') return false;
+  variables.warnings.push({
+    message: 'OTEL_TRACES_EXPORTER names an exporter that is not started',
+    cause: 'traces are exported only by OTLP',
+    remedy: 'set it to otlp or none',
+  });
+  return value.split(/\s*,\s*/).includes('otlp');
+}
+
+function takeReceiver(
+  variables: OtelVariables,
+  config: Config,
+  set: ReadonlySet<ConfigField>,
+): Receiver {
+  const endpoint = variables.takeOtlp('ENDPOINT');
+  const protocol = variables.takeOtlp('PROTOCOL');
+  let { tracingEndpoint, tracingProtocol } = config;
+  if (tracingEndpoint !== undefined && endpoint !== undefined) {
+    // Why the protocol, too: it describes the receiver that is not used.
+    variables.reject([endpoint, protocol], 'tracing.endpoint takes precedence', KEEP_ONE);
+    return { tracingEndpoint, tracingProtocol };
+  }
+  if (set.has('tracingProtocol')) {
+    variables.reject([protocol], 'tracing.protocol takes precedence', KEEP_ONE);
+  } else {
+    tracingProtocol = variables.parse(protocol, PROTOCOL) ?? tracingProtocol;
+  }
+  if (endpoint !== undefined) {
+    const urlOf = tracingProtocol === 'grpc' ? grpcUrl : httpUrl;
+    tracingEndpoint = urlOf(variables, endpoint);
+  }
+  return { tracingEndpoint, tracingProtocol };
+}
+
+/** A gRPC endpoint may be `host:port`, which means TLS unless `…_INSECURE` is true. */
+function grpcUrl(variables: OtelVariables, endpoint: Variable): string | undefined {
+  if (endpoint.value.includes('://')) return variables.parse(endpoint, receiverUrl);
+  const isInsecure = variables.parse(variables.takeOtlp('INSECURE'), BOOLEAN) === 'true';
+  const value = `${isInsecure ? 'http' : 'https'}://${endpoint.value}`;
+  return variables.parse({ name: endpoint.name, value }, receiverUrl);
+}
+
+/** The endpoint for all signals is a base URL. The one for traces is read like `tracing.endpoint`. */
+function httpUrl(variables: OtelVariables, endpoint: Variable): string | undefined {
+  const given = variables.parse(endpoint, receiverUrl);
+  if (given === undefined || endpoint.name.includes('_TRACES_')) return given;
+  const url = new URL(given);
+  url.pathname = url.pathname.replace(/\/?$/, '/v1/traces');
+  return url.href;
+}
+
+function takeSampling(
+  variables: OtelVariables,
+  set: ReadonlySet<ConfigField>,
+): Sampling | undefined {
+  const given = variables.take('OTEL_TRACES_SAMPLER');
+  const argument = variables.take('OTEL_TRACES_SAMPLER_ARG');
+  if (set.has('tracingSampleRate') || set.has('tracingParentBased')) {
+    const cause = 'tracing.sample_rate and tracing.parent_based take precedence';
+    variables.reject([given, argument], cause, 'use either the options or the variables');
+    return undefined;
+  }
+  // The store's own sampler is the default, so an argument alone sets its rate.
+  const sampler = variables.parse(given, SAMPLER) ?? (argument && 'parentbased_traceidratio');
+  if (sampler === undefined) return undefined;
+  const tracingParentBased = sampler.startsWith('parentbased_') ? 'true' : 'false';
+  if (!sampler.endsWith('traceidratio')) {
+    variables.reject([argument], `the sampler ${sampler} takes no argument`, 'unset it');
+    return { tracingParentBased, tracingSampleRate: sampler.endsWith('_on') ? 1 : 0 };
+  }
+  // Why not the standard's 1 for an invalid ratio: a typing error would trace every request.
+  const ratio = argument === undefined ? 1 : variables.parse(argument, RATIO);
+  const tracingSampleRate = ratio ?? Number(configTable.tracingSampleRate.default);
+  return { tracingParentBased, tracingSampleRate };
+}
