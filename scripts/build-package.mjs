@@ -44,7 +44,6 @@ const OTHER_INPUTS = [
 ];
 /** The folder of the package that a module belongs to. */
 const PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
-const COPYRIGHT = /^ *Copyright (\([cC]\)|©|\d{4}).*\n/gm;
 
 /**
  * Returns the files that the build depends on, relative to `root`.
@@ -120,7 +119,7 @@ function filesAt(root, path) {
   return readdirSync(join(root, path)).flatMap((name) => filesAt(root, `${path}/${name}`));
 }
 
-/** Every licence asks for its text beside what it covers. Packages whose texts differ only in copyright lines and layout share one copy. */
+/** Every licence asks for its text beside what it covers. */
 function licences(root, metafiles, prebuilt) {
   const read = (path) => readFileSync(join(root, path), 'utf8');
   const outputs = metafiles.flatMap((metafile) => Object.values(metafile.outputs));
@@ -129,22 +128,14 @@ function licences(root, metafiles, prebuilt) {
     ...modules.flatMap((path) => PACKAGE.exec(path)?.[0] ?? []),
     ...prebuilt,
   ]);
-  const sections = new Map();
-  for (const folder of [...folders].sort()) {
+  const sections = [...folders].sort().map((folder) => {
     const { name, version, license } = JSON.parse(read(`${folder}/package.json`));
     const text = readdirSync(join(root, folder))
       .filter((file) => /^(licen[sc]e|notice)/i.test(file))
       .flatMap((file) => filesAt(root, `${folder}/${file}`))
       .map((file) => read(file).trim())
       .join('\n\n');
-    const terms = text.replaceAll(COPYRIGHT, '').trim();
-    const key = terms.replaceAll(/\s+/g, ' ');
-    const section = sections.get(key) ?? { titles: [], terms };
-    section.titles.push(`${name} ${version} (${license})`);
-    section.titles.push(...(text.match(COPYRIGHT) ?? []).map((line) => `  ${line.trim()}`));
-    sections.set(key, section);
-  }
-  return [...sections.values()]
-    .map(({ titles, terms }) => `${titles.join('\n')}\n\n${terms}`)
-    .join(`\n\n${'-'.repeat(80)}\n\n`);
+    return `${name} ${version} (${license})\n\n${text}`;
+  });
+  return sections.join(`\n\n${'-'.repeat(80)}\n\n`);
 }

@@ -8,7 +8,6 @@
  *   2. A module keeps its path (`import.meta.url`, `__dirname`), so it finds its files in the package as it does in the sources.
  *   3. `import()` of a CommonJS module has its named exports, as it has in Node.js.
  *   4. Classes and functions may be renamed (`Foo2`, `_Foo`), except in the modules that match `NEEDS_NAMES`.
- *   5. Only local names of packages are shortened, and none of ours.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
@@ -136,10 +135,8 @@ const adaptModules = (root) => ({
         contents = `${isEsModule ? `import ${name}` : `require(${name})`};${contents}`;
       }
       if (HOT_LIBRARIES.test(place)) contents = withoutPrivateNames(contents);
-      if (path.includes('node_modules')) {
-        const keepNames = NEEDS_NAMES.test(source);
-        // Without a format, esbuild keeps the names at the top level: stack traces still name classes, functions and methods.
-        contents = (await transform(contents, { keepNames, minifyIdentifiers: true })).code;
+      if (path.includes('node_modules') && NEEDS_NAMES.test(source)) {
+        contents = (await transform(contents, { keepNames: true })).code;
       }
       if (contents === source) return undefined;
       // A directive counts only at the beginning.
@@ -195,7 +192,10 @@ const TELEMETRY_AS_COMMON_JS = {
     ),
 };
 
-/** Imports by packages for features that we do not use: what is imported, and by which module. */
+/**
+ * What packages load at once for features that we do not use: what is imported, and by which module. Each would cost a process
+ * start time and memory. An import that only adds to the size of the package does not belong here.
+ */
 const UNUSED = [
   // The drivers for 17 databases are half of TypeORM.
   [/^\.\/(?!better-sqlite3)[\w-]+\/\w+Driver$/, 'typeorm/driver/DriverFactory.js'],
@@ -203,19 +203,8 @@ const UNUSED = [
   [/^@sqltools\/formatter$/, 'typeorm/platform/PlatformTools.js'],
   // Static files: the gateway serves its pages itself.
   [/^@fastify\/static$/, 'mercurius/lib/routes.js'],
-  [/^@fastify\/static$/, 'platform-fastify/adapters/fastify-adapter.js'],
-  // Validation of uploads.
-  [/^file-type$/, 'pipes/file/file-type.validator.js'],
   // Kafka's schema registry.
   [/^avsc$/, 'registries/confluent-schema-registry.js'],
-  // The user agent in a browser.
-  [/^bowser$/, 'submodules/client/index.js'],
-  // OpenTelemetry's deprecated attribute names, and its metrics.
-  [/^\.\/(trace|resource)\/Semantic\w+\.cjs$/, 'semantic-conventions/dist/index.cjs'],
-  [/^@opentelemetry\/sdk-metrics$/, 'otlp-transformer/dist/metrics/'],
-  // The services of a gRPC server that describe it.
-  [/^@grpc\/proto-loader$/, 'grpc-js/build/src/channelz.js'],
-  [/^@grpc\/proto-loader$/, 'grpc-js/build/src/orca.js'],
   // The generated classes for all of Kubernetes' API, and their HTTP client.
   [/^(\.\/gen\/index\.js|undici)$/, 'client-node/dist/config.js'],
 ];

@@ -26,6 +26,7 @@ const LARGE = [
   ...[NEST, 'fastify', 'typeorm', NATS, 'zod', 'graphql', 'yaml', 'jose', 'ldapts', 'ws'],
   ...[
     '@opentelemetry/api',
+    '@opentelemetry/sdk-node',
     '@aws-sdk/client-s3',
     'libs/backup',
     'libs/audit',
