@@ -76,11 +76,16 @@ test('what a method needs is named, and so is a value that is none of an enum', 
   );
 });
 
-test('names twice are found in large and deep bodies in one pass', () => {
-  const deep = `${'{"a":['.repeat(50_000)}${']}'.repeat(50_000)}`;
-  expect(parseJson(Buffer.from(deep))).toHaveProperty('a');
-  const escapes = JSON.stringify({ a: '\\"'.repeat(500_000), b: '\\' });
-  expect(parseJson(Buffer.from(escapes))).toHaveProperty('b', '\\');
+test.each([
+  [
+    'at the bottom of a deep body',
+    `${'{"a":['.repeat(50_000)}{"b":1,"NAME":2}${']}'.repeat(50_000)}`,
+  ],
+  ['after a deep member', `{"b":${'{"a":['.repeat(50_000)}${']}'.repeat(50_000)},"NAME":2}`],
+  ['after many escapes', JSON.stringify({ a: '\\"'.repeat(500_000), b: '\\', NAME: 2 })],
+])('a repeated name is found %s', (_where, body) => {
+  expect(parseJson(Buffer.from(body))).toBeInstanceOf(Object);
+  expect(() => parseJson(Buffer.from(body.replace('NAME', 'b')))).toThrow('has "b" twice');
 });
 
 test('an answer has what its handler gave, in that order', () => {
