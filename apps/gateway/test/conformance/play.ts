@@ -48,7 +48,7 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
   }
   if ('schema' in step) {
     const body = JSON.stringify({ prefix: step.prefix, schema: JSON.stringify(step.schema) });
-    return expect((await gateway.put('/api/v1/admin/schema', body)).status).toBe(200);
+    return expect((await gateway.put('/api/v1/admin/schema?timeout=60s', body)).status).toBe(200);
   }
   if ('index' in step) {
     const { index, ...settings } = step;

@@ -10,9 +10,12 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
   const put = (key: string, mail: string, team: string) => ({
     ...{ type: 'put', key, value: JSON.stringify({ mail, team }) },
   });
-  const write = (...operations: object[]) => primary.call('POST', 'transaction', { operations });
+  const write = (...operations: object[]) =>
+    primary.call('POST', 'transaction?timeout=60s', { operations });
   const schema = JSON.stringify({ required: ['mail'] });
-  await primary.call('PUT', 'admin/schema', { prefix: 'u/', schema });
+  // The first use of a schema starts a thread, which takes seconds on a busy machine.
+  const set = await primary.call('PUT', 'admin/schema?timeout=60s', { prefix: 'u/', schema });
+  expect(set).not.toHaveProperty('code');
   await write(put('u/1', 'a', 'red'), put('u/2', 'b', 'red'));
   expect([await add('mail', '/mail'), await add('team', '/team')]).toMatchObject([
     { state: 'ready' },
@@ -30,7 +33,8 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
     const page = await standby.call('GET', `indexes/${query}`);
     expect(page).toMatchObject({ entries: [{ key: 'u/2' }] });
   }
-  const codeOf = async (value: object) => (await standby.call('PUT', 'keys/u/3', value))['code'];
+  const codeOf = async (value: object) =>
+    (await standby.call('PUT', 'keys/u/3?timeout=60s', value))['code'];
   expect([await codeOf({ mail: 'a' }), await codeOf({ team: 'green' })]).toEqual([
     'UNIQUE_VIOLATION',
     'SCHEMA_VIOLATION',

@@ -155,7 +155,7 @@ describe('with a key for each of many samples', () => {
 
 test('an append under a schema or an index is refused in terms of the series', async () => {
   const { kv } = harness;
-  await kv.call('SchemaSet', { prefix: 'a', schema: '{}' });
+  await kv.call('SchemaSet', { prefix: 'a', schema: '{}' }, { timeout: '60s' });
   await kv.call('IndexAdd', { name: 'i', prefix: 'b', fields: ['/f'] });
   const append = (name: string) => kv.series(name).append([{ time: 1, value: 1 }]);
   await expect(append('a1')).rejects.toThrow('the schema of "a" covers the series "a1"');
