@@ -5,7 +5,6 @@
 import { parseCommand } from '../../apps/supervisor/src/cli/arguments.ts';
 import { runCluster } from '../../apps/supervisor/src/cluster/run-cluster.ts';
 import type { Program } from '../../apps/supervisor/src/processes/supervised-process.ts';
-import { findNatsServer } from '../../apps/supervisor/src/nats/nats-binary.ts';
 
 const SCRIPT = `
 # The release does not know it.
@@ -27,7 +26,7 @@ const programs = async () => ({
   gateway: app('gateway'),
   node: app('node'),
   backup: app('backup'),
-  nats: [findNatsServer()] as const,
+  nats: [String(process.env['KVSTORE_NATS_BIN'])] as const,
 });
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 process.exit(await runCluster(command.options, process.env, programs, { out: say, notice: say }));

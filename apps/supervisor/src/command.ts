@@ -10,12 +10,12 @@ import { shrinkAfterStart } from '@kvstore/lifecycle';
 import { AdminClient } from './commands/admin-client.ts';
 import { batchScheduled } from './processes/batch-scheduling.ts';
 import {
-  type ClusterOptions,
   type Environment,
   type GatewayCommand,
   type MemberCommand,
   OPTIONS,
   parseCommand,
+  type RunCommand,
   type UpgradeCommand,
   type WaitCommand,
 } from './cli/arguments.ts';
@@ -30,7 +30,7 @@ import {
   NOT_UNDERSTOOD,
   type Outdated,
 } from './cluster/control-socket.ts';
-import { type Build, copyAddons } from './kept-build/copy-build.ts';
+import { type Build, copyAddons, isInCheckout } from './kept-build/copy-build.ts';
 import { addGateway, type GatewayCommands, removeGateway } from './commands/gateway-commands.ts';
 import { helpOf } from './cli/help.ts';
 import {
@@ -71,7 +71,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
       process.stdout.write(helpOf(env));
       return 0;
     case 'run':
-      return runInForeground(command.options, env);
+      return runInForeground(command, env);
     case 'status':
       process.stdout.write(statusTable(await ask(command.dataDir, { kind: 'status' })));
       return 0;
@@ -265,15 +265,24 @@ async function control(dataDir: string, request: ControlRequest): Promise<Done> 
 
 type Done = Extract<ControlReply, { kind: 'done' }>;
 
-async function runInForeground(options: ClusterOptions, env: Environment): Promise<number> {
-  const [{ runCluster }, { keepBuild, keepNewerBuild }, { withConfigFile }, { findNatsServer }] =
+async function runInForeground(command: RunCommand, env: Environment): Promise<number> {
+  const [{ runCluster }, { keepBuild, keepNewerBuild }, { withConfigFile }, { chooseLayout }] =
     await Promise.all([
       import('./cluster/run-cluster.ts'),
       import('./kept-build/kept-build.ts'),
       import('./cli/config-file.ts'),
-      import('./nats/nats-binary.ts'),
+      import('./nats/choose-layout.ts'),
     ]);
   const notice = (line: string) => process.stderr.write(`kvstore: ${line}\n`);
+  // Why not in node_modules: `npm ci` would remove the program of a running cluster.
+  const cache = isInCheckout(ROOT)
+    ? join(ROOT, '../cache')
+    : join(command.options.dataDir, 'cluster/cache');
+  const { options, natsServer = 'nats-server' } = chooseLayout(command, {
+    environment: env,
+    cache,
+    notice,
+  });
   const batch = (program: Program): Program => batchScheduled(program, env['PATH']);
   let kept: Build | undefined;
   const findPrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
@@ -287,29 +296,17 @@ async function runInForeground(options: ClusterOptions, env: Environment): Promi
       gateway: batch(app('gateway', build)),
       node: batch(app('node', build)),
       backup: app('backup', build),
-      nats,
+      nats: batch([natsServer]),
     };
   };
   const file = await withConfigFile(options, env);
   if (file.notice !== undefined) notice(file.notice);
-  // Why only then: a machine may have none.
-  const nats: Program =
-    file.options.nats === 0 ? ['nats-server'] : batch(natsServer(findNatsServer));
   if (file.options.isSecure && !options.isSecure) {
     notice(`this cluster speaks TLS since a start with --tls: ${TLS_ENDS}`);
   }
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
   shrinkAfterStart();
   return runCluster(file.options, env, findPrograms, terminal);
-}
-
-/** What is missing on this machine is told in one line. */
-function natsServer(find: () => string): readonly [string] {
-  try {
-    return [find()];
-  } catch (error) {
-    throw new CommandError(error instanceof Error ? error.message : String(error));
-  }
 }
 
 function app(name: string, { node, root }: Build): Program {

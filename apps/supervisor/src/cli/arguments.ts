@@ -75,7 +75,7 @@ export interface ClusterOptions {
 }
 
 export type Command =
-  | { readonly kind: 'run'; readonly options: ClusterOptions }
+  | RunCommand
   | { readonly kind: 'start' | 'stop'; readonly name: string; readonly dataDir: string }
   | MemberCommand
   | GatewayCommand
@@ -83,6 +83,13 @@ export type Command =
   | UpgradeCommand
   | { readonly kind: 'status' | 'members' | 'adopt'; readonly dataDir: string }
   | { readonly kind: 'help' };
+
+export interface RunCommand {
+  readonly kind: 'run';
+  readonly options: ClusterOptions;
+  /** Whether a flag has chosen the layout, or a part of it. */
+  readonly isLayoutGiven: boolean;
+}
 
 export interface WaitCommand {
   readonly kind: 'wait';
@@ -177,7 +184,9 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   const [command, name, ...more] = words;
   if (command === undefined) {
     if (given.has('timeout')) throw new CommandError('--timeout is a flag of `wait` and `upgrade`');
-    return { kind: 'run', options: clusterOptions(settings, given) };
+    const isLayoutGiven =
+      settings.has('layout') || settings.has('nats') || settings.has('gateways');
+    return { kind: 'run', options: clusterOptions(settings, given), isLayoutGiven };
   }
   const known = COMMANDS.find((each) => each === command);
   if (known === undefined) {

@@ -1,92 +1,100 @@
-import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { findNatsServer, type Machine } from './nats-binary.ts';
+import { dirname, join } from 'node:path';
+import { findNatsServer } from './nats-binary.ts';
 
-const root = join(import.meta.dirname, '../../../..');
 let directory: string;
+let cache: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'nats-binary-'));
+  directory = mkdtempSync(join(tmpdir(), 'nats binary [1]-'));
+  cache = join(directory, 'cache');
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** A file `nats-server` in a new directory, executable or not; answers the directory. */
-function place(name: string, mode = 0o755): string {
-  const into = join(directory, name);
-  mkdirSync(into);
-  writeFileSync(join(into, 'nats-server'), '#!/bin/sh\n');
-  chmodSync(join(into, 'nats-server'), mode);
-  return into;
+/** Writes a shell script, and returns its folder. */
+function script(name: string, body = '', mode = 0o755): string {
+  const path = join(directory, name);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, `#!/bin/sh\nPATH=/usr/bin:/bin\n${body}\n`, { mode });
+  return dirname(path);
 }
 
-function machine(environment: NodeJS.ProcessEnv, rest: Partial<Machine> = {}): Machine {
-  return { environment, systemDirectories: [], install: undefined, ...rest };
+function find(environment: NodeJS.ProcessEnv, systemDirectories: readonly string[] = []) {
+  return findNatsServer({ environment, cache, systemDirectories, notice: () => undefined });
 }
 
-test('KVSTORE_NATS_BIN goes before PATH, PATH before the directories of the system', () => {
-  const [named, onPath, system] = [place('named'), place('path'), place('system')];
-  const rest = { systemDirectories: [system] };
-  const bin = join(named, 'nats-server');
-  const path = ['/nonexistent', onPath].join(':');
-  expect(findNatsServer(machine({ KVSTORE_NATS_BIN: bin, PATH: path }, rest))).toBe(bin);
-  const home = { KVSTORE_NATS_BIN: '~/named/nats-server', HOME: directory };
-  expect(findNatsServer(machine(home, rest))).toBe(bin);
-  expect(findNatsServer(machine({ KVSTORE_NATS_BIN: '', PATH: path }, rest))).toBe(
-    join(onPath, 'nats-server'),
+function foundIn(folder: string) {
+  return { kind: 'found', path: join(folder, 'nats-server') };
+}
+
+test('the order is KVSTORE_NATS_BIN, PATH, the directories of the system, the cache', () => {
+  const named = script('named/nats-server');
+  const onPath = script('path/nats-server');
+  const system = script('system/nats-server');
+  script('cache/nats-server');
+  const PATH = `/nonexistent:${onPath}`;
+  const KVSTORE_NATS_BIN = join(named, 'nats-server');
+  expect(find({ KVSTORE_NATS_BIN, PATH }, [system])).toEqual(foundIn(named));
+  expect(find({ KVSTORE_NATS_BIN: '~/named/nats-server', HOME: directory })).toEqual(
+    foundIn(named),
   );
-  expect(findNatsServer(machine({}, rest))).toBe(join(system, 'nats-server'));
+  expect(find({ KVSTORE_NATS_BIN: '', PATH }, [system])).toEqual(foundIn(onPath));
+  expect(find({}, [system])).toEqual(foundIn(system));
+  expect(find({})).toEqual(foundIn(cache));
 });
 
 test('what cannot be executed is not a server', () => {
-  const notExecutable = place('plain', 0o644);
-  mkdirSync(join(directory, 'folder', 'nats-server'), { recursive: true });
-  const path = [notExecutable, join(directory, 'folder')].join(':');
-  expect(() => findNatsServer(machine({ PATH: path }))).toThrow(/missing/);
+  const plain = script('plain/nats-server', '', 0o644);
+  mkdirSync(join(directory, 'nats-server'));
+  expect(find({ PATH: `${plain}:${directory}` })).toEqual({
+    kind: 'missing',
+    cause: 'PATH has no apt-get to fetch it with',
+  });
 });
 
 test('a KVSTORE_NATS_BIN that cannot be executed is an error, whatever else there is', () => {
-  const PATH = place('path');
+  const PATH = script('path/nats-server');
   for (const bin of ['/nonexistent/nats-server', directory]) {
-    const lookup = machine({ KVSTORE_NATS_BIN: bin, PATH });
-    expect(() => findNatsServer(lookup)).toThrow(`KVSTORE_NATS_BIN names ${bin}`);
+    expect(() => find({ KVSTORE_NATS_BIN: bin, PATH })).toThrow(`KVSTORE_NATS_BIN names ${bin}`);
   }
 });
 
-test('where nothing can be installed, the error names the missing step in one line', () => {
-  expect(() => findNatsServer(machine({ PATH: '/nonexistent' }))).toThrow(
-    /^nats-server is missing: install nats-server 2\.9\.10 or later.* or set KVSTORE_NATS_BIN.*$/,
-  );
-});
-
-test('a missing server is installed, and an installation that brings none is an error', () => {
-  const silent = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
-  const system = join(directory, 'system');
-  const install = (): boolean => place('system') !== '';
-  const lookup = machine({}, { systemDirectories: [system], install });
-  expect(findNatsServer(lookup)).toBe(join(system, 'nats-server'));
-  expect(silent).toHaveBeenCalledTimes(1);
-  for (const answer of [true, false]) {
-    const useless = machine({}, { install: () => answer });
-    expect(() => findNatsServer(useless)).toThrow(/apt-get did not install/);
+describe('a missing server', () => {
+  /** Stand-ins for apt-get, which logs its arguments, and for dpkg. `.ci/run` uses the real ones. */
+  function machine({ apt = 'touch nats.deb', server = 'echo v2.10.1' } = {}): NodeJS.ProcessEnv {
+    script('package/usr/sbin/nats-server', server);
+    script('bin/dpkg', 'cp -R "$HOME/package" "$3"');
+    return { HOME: directory, PATH: script('bin/apt-get', `echo "$*" >> "$HOME/calls"\n${apt}`) };
   }
-  silent.mockRestore();
-});
+  const aptCalls = () => readFileSync(join(directory, 'calls'), 'utf8').trim().split('\n');
 
-test('a test run without a server fails with that line', () => {
-  const without = spawnSync(
-    process.execPath,
-    [
-      '--conditions=kvstore-source',
-      '--experimental-vm-modules',
-      'node_modules/jest/bin/jest.js',
-      'libs/std/src/bytes',
-    ],
-    { cwd: root, encoding: 'utf8', env: { ...process.env, KVSTORE_NATS_BIN: '/nonexistent' } },
-  );
-  expect(without.status).not.toBe(0);
-  expect(without.stderr).toContain(
-    'KVSTORE_NATS_BIN names /nonexistent, which is not an executable file',
-  );
+  test('is downloaded into the cache once, and is not installed', () => {
+    const environment = machine();
+    expect([find(environment), find(environment)]).toEqual([foundIn(cache), foundIn(cache)]);
+    expect(aptCalls()).toEqual([expect.stringMatching(/ download nats-server$/)]);
+    expect(readdirSync(cache)).toEqual(['nats-server']);
+  });
+
+  test('is downloaded with package lists of its own where those of the system are outdated', () => {
+    const apt = `case "$*" in *update) touch lists/new; exit 100;; *) [ -f lists/new ] && touch nats.deb;; esac`;
+    expect(find(machine({ apt }))).toEqual(foundIn(cache));
+    const ownLists = expect.stringContaining(`Dir::State::Lists=${cache}`);
+    expect(aptCalls().slice(1)).toEqual([ownLists, ownLists]);
+  });
+
+  test.each([
+    ['apt-get failed: E: no network', { apt: 'echo "E: no network" >&2; exit 100' }],
+    ['the download contains no *.deb', { apt: 'true' }],
+    ['nats-server failed: 126', { server: 'exit 126' }],
+    ['your distribution has only version 2.9.9', { server: 'echo v2.9.9' }],
+  ])('stays missing, and leaves the cache empty: %s', (cause, fault) => {
+    expect(find(machine(fault))).toEqual({ kind: 'missing', cause });
+    expect(readdirSync(cache)).toEqual([]);
+  });
+
+  test('stays missing where the cache cannot be created', () => {
+    writeFileSync(cache, '');
+    expect(find(machine())).toEqual({ kind: 'missing', cause: expect.stringContaining(cache) });
+  });
 });

@@ -1,70 +1,49 @@
 /**
- * The nats-server binary that the tests and the cluster command run: KVSTORE_NATS_BIN, then PATH,
- * then where Debian puts it (which a user's PATH may lack); root on Debian installs the package.
- * There is no going on without one: the answer is a path, or an error of one line that names the
- * missing step.
+ * The nats-server that the cluster command and the tests run. It is looked for in KVSTORE_NATS_BIN, in PATH, where Debian
+ * installs it (which a user's PATH may lack) and in a cache. If there is none, the distribution's package is unpacked into
+ * that cache. Nothing is ever installed into the system.
  */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { pathValue } from '@kvstore/config';
+import { CommandError } from '../command-error.ts';
 import { directoriesOf, findExecutable, isExecutable } from '../processes/executables.ts';
+import { type NatsBinary, unpackNatsServer } from './nats-package.ts';
 
-const REMEDY =
-  'install nats-server 2.9.10 or later (Debian: apt-get install nats-server) or set KVSTORE_NATS_BIN to its path';
+export const HOW_TO_INSTALL_NATS =
+  'install nats-server 2.9.10 or later (macOS: `brew install nats-server`; Debian, Ubuntu: `sudo apt-get install nats-server`; ' +
+  'other Linux: https://nats.io/download), or set KVSTORE_NATS_BIN to its path';
 
-/** Where to look, and how this machine installs what is missing; undefined: it cannot. */
-export interface Machine {
+const SYSTEM_DIRECTORIES = ['/usr/sbin', '/usr/local/sbin'];
+
+export interface NatsSearch {
   readonly environment: NodeJS.ProcessEnv;
-  readonly systemDirectories: readonly string[];
-  readonly install: (() => boolean) | undefined;
+  /** The folder for an unpacked server. It is created when it is needed. */
+  readonly cache: string;
+  readonly notice: (line: string) => void;
+  readonly systemDirectories?: readonly string[];
 }
 
-export function findNatsServer(machine: Machine = thisMachine()): string {
-  const named = machine.environment['KVSTORE_NATS_BIN'] ?? '';
-  if (named !== '') {
-    const sources = { env: machine.environment, exists: existsSync };
-    const path = pathValue(named, 'KVSTORE_NATS_BIN', sources);
-    if (typeof path !== 'string') throw oneLine(`${path.message}. ${path.remedy}`);
-    if (isExecutable(path)) return path;
-    throw oneLine(`KVSTORE_NATS_BIN names ${named}, which is not an executable file`);
-  }
-  const found = installed(machine);
-  if (found !== undefined) return found;
-  if (machine.install === undefined) throw oneLine(`nats-server is missing: ${REMEDY}`);
-  process.stderr.write('nats-server is missing: installing it with apt-get\n');
-  const tried = machine.install() ? installed(machine) : undefined;
-  if (tried === undefined) throw oneLine(`apt-get did not install nats-server: ${REMEDY}`);
-  return tried;
+/** Throws `CommandError` if KVSTORE_NATS_BIN is set and names no program. */
+export function findNatsServer(search: NatsSearch): NatsBinary {
+  const { environment, cache, notice, systemDirectories = SYSTEM_DIRECTORIES } = search;
+  const onPath = directoriesOf(environment['PATH']);
+  const path =
+    namedServer(environment) ??
+    findExecutable('nats-server', [...onPath, ...systemDirectories, cache]);
+  if (path !== undefined) return { kind: 'found', path };
+
+  const tool = ['apt-get', 'dpkg'].find((name) => findExecutable(name, onPath) === undefined);
+  if (tool !== undefined) return { kind: 'missing', cause: `PATH has no ${tool} to fetch it with` };
+  notice(`nats-server is not installed: unpacking your distribution's package into ${cache}`);
+  return unpackNatsServer(join(cache, 'nats-server'), environment);
 }
 
-function thisMachine(): Machine {
-  const canInstall = process.getuid?.() === 0 && existsSync('/etc/debian_version');
-  return {
-    environment: process.env,
-    systemDirectories: ['/usr/sbin', '/usr/local/sbin'],
-    install: canInstall ? aptInstall : undefined,
-  };
-}
-
-function installed({ environment, systemDirectories }: Machine): string | undefined {
-  const directories = [...directoriesOf(environment['PATH']), ...systemDirectories];
-  return findExecutable('nats-server', directories);
-}
-
-function aptInstall(): boolean {
-  const apt = (...words: string[]): boolean =>
-    spawnSync('apt-get', words, {
-      stdio: ['ignore', 'ignore', 'inherit'],
-      env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
-    }).status === 0;
-  // Another apt-get may be at work, such as an unattended upgrade.
-  const waitForLock = ['-o', 'DPkg::Lock::Timeout=300'];
-  return apt('update') && apt(...waitForLock, 'install', '-y', 'nats-server');
-}
-
-/** Without a stack: it is a message to a person, not a bug. */
-function oneLine(message: string): Error {
-  const error = new Error(message);
-  error.stack = `Error: ${message}`;
-  return error;
+function namedServer(env: NodeJS.ProcessEnv): string | undefined {
+  const named = env['KVSTORE_NATS_BIN'] ?? '';
+  if (named === '') return undefined;
+  const path = pathValue(named, 'KVSTORE_NATS_BIN', { env, exists: existsSync });
+  if (typeof path !== 'string') throw new CommandError(`${path.message}. ${path.remedy}`);
+  if (isExecutable(path)) return path;
+  throw new CommandError(`KVSTORE_NATS_BIN names ${named}, which is not an executable file`);
 }

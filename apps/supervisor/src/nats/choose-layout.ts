@@ -1,0 +1,38 @@
+/**
+ * What a start does on a machine without nats-server. It falls back to the layout `nodes`, and says so, only if that
+ * overrides nothing: no flag asks for NATS, and the cluster did not run on NATS the last time.
+ */
+import type { ClusterOptions, RunCommand } from '../cli/arguments.ts';
+import { CommandError } from '../command-error.ts';
+import { readClusterFile } from '../files/cluster-file.ts';
+import { findNatsServer, HOW_TO_INSTALL_NATS, type NatsSearch } from './nats-binary.ts';
+
+export interface ChosenLayout {
+  readonly options: ClusterOptions;
+  /** Absent if the cluster runs none. */
+  readonly natsServer?: string;
+}
+
+/** Throws `CommandError`. */
+export function chooseLayout(
+  { options, isLayoutGiven }: RunCommand,
+  search: NatsSearch,
+): ChosenLayout {
+  if (options.nats === 0) return { options };
+  const binary = findNatsServer(search);
+  if (binary.kind === 'found') return { options, natsServer: binary.path };
+
+  const missing = `nats-server is missing (${binary.cause})`;
+  const ranOnNats = (readClusterFile(options.dataDir)?.nats.length ?? 0) > 0;
+  if (isLayoutGiven || ranOnNats) {
+    const need = isLayoutGiven ? 'these flags need it' : 'this cluster last ran on it';
+    throw new CommandError(
+      `${missing}, and ${need}: ${HOW_TO_INSTALL_NATS}. With \`--layout nodes\` and no \`--nats\`, the same data is served without it`,
+    );
+  }
+  search.notice(
+    `${missing}: starting the layout \`nodes\`, which runs the same services in one process for each node`,
+  );
+  search.notice(`for the layout \`services\` on the same data, ${HOW_TO_INSTALL_NATS}`);
+  return { options: { ...options, layout: 'nodes', nats: 0 } };
+}
