@@ -8,7 +8,6 @@ process.env['EVIDENCE'] = 'long';
 
 export default {
   ...quick,
-  runner: '<rootDir>/scripts/jest-share.mjs',
   // Most of them run clusters of their own.
   maxWorkers: '100%',
   testMatch: ['**/*.{verify,sampled}.test.ts'],

@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Container, Pod } from 'kubernetes-types/core/v1.js';
 import { Authority } from '@kvstore/tls/authority';
+import { needsLinux } from '@kvstore/testing';
 import { root } from '../support/node-process.ts';
 
 export type Files = Readonly<Record<string, string>>;
@@ -52,6 +53,7 @@ export class Pods {
   #addresses = 0;
 
   constructor(folder: string) {
+    needsLinux();
     this.#folder = folder;
     write(join(folder, 'resolver.cjs'), RESOLVER);
   }

@@ -71,7 +71,7 @@ async function untilArchived(cluster: ClusterProcess): Promise<void> {
 }
 
 const withSwift = hasSwift ? describe : describe.skip;
-withSwift('with a real S3 server (KV_PEERS: folder of test/support/swift-install.sh)', () => {
+withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () => {
   beforeEach(async () => {
     directory = temporaryDirectory();
     mkdirSync(pathOf('swift'));

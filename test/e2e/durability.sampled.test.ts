@@ -5,14 +5,14 @@
  * the one that was under way when the process died, applied once. The seed is printed by a failure.
  */
 import { SeededRandom } from '@kvstore/std';
-import { amount, eventually } from '@kvstore/testing';
+import { amount, eventually, runSeed } from '@kvstore/testing';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? amount(2, 50));
 const WRITERS = 16;
 const KEYS_PER_WRITER = 4;
-const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
+const seed = runSeed();
 
 interface Expected {
   /** Undefined: the key does not exist. */

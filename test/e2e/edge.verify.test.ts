@@ -91,7 +91,7 @@ test('it serves and is watched while it is cut off, also after a restart, and re
 }, 120_000);
 
 (group ? test : test.skip)(
-  'in 256 MiB it copies and follows 160 MB, with values of 16 MiB (Linux, as root)',
+  'in 256 MiB it copies and follows 160 MB, with values of 16 MiB (root, and a memory cgroup)',
   async () => {
     const values = [randomBytes(16 * MIB), randomBytes(300_000)] as const;
     const fill = async (part: string): Promise<void> => {

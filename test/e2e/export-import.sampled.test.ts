@@ -3,13 +3,13 @@
  * of a real node with random entries, and moves them by every route into another one. The commands run in this process.
  * `SEED=…` repeats a seed.
  */
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { Limits } from '@kvstore/contract';
 import { SeededRandom } from '@kvstore/std';
-import { amount, longTest } from '@kvstore/testing';
+import { amount, longTest, runSeed } from '@kvstore/testing';
 import { runClientCommand } from '../../apps/cli/src/client/client-command.ts';
 import { clientCommandOf } from '../../apps/cli/src/client/client-commands.ts';
 import { CommandError } from '../../apps/cli/src/command-error.ts';
@@ -19,7 +19,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const given = process.env['SEED'];
 const SEEDS = given
   ? [Number(given)]
-  : Array.from({ length: amount(1, 6) }, () => randomInt(2 ** 32));
+  : Array.from({ length: amount(1, 6) }, (_, i) => runSeed() + i);
 
 const directory = temporaryDirectory();
 let node: NodeProcess;

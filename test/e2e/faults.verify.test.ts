@@ -1,7 +1,7 @@
 /** Every fault of docs/faults.md on a real cluster: the line and the metric that the page names tell it. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
+import { eventually, needsLinux } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { mountTmpfs } from '../support/tmpfs.ts';
@@ -113,6 +113,7 @@ async function untilTold(
 }
 
 test.each(faultRows)('$fault', async ({ line, strike }) => {
+  needsLinux();
   await untilWhole();
   const written = fromNow();
   const { logs, isMeasured, mend } = await strike(cluster);

@@ -3,7 +3,7 @@
  * give for each index what a scan gives, at every revision since the index became ready.
  */
 import { KvClient, KvError } from '@kvstore/client';
-import { Dice, eventually } from '@kvstore/testing';
+import { Dice, eventually, runSeed } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { putMany } from '../support/many-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -28,7 +28,7 @@ const directory = directoryForEachTest();
 test.each(EACH_LAYOUT)(
   '%s: on every replica an index equals a scan at every revision, after the leader and each storage were killed',
   async (_, layout) => {
-    const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31));
+    const seed = runSeed();
     const env = { KVSTORE_MEMTABLE_SIZE: '1MB' };
     const args = ['--no-restart', ...layout];
     const cluster = await ClusterProcess.start({ dataDir: directory.path, args, env });

@@ -1,7 +1,7 @@
 /** Fifty values of 16 MiB at once: all are stored, small requests go on, and the gateway's memory is bounded. */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { eventually } from '@kvstore/testing';
+import { eventually, needsLinux } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import { sumOf, valueOf } from '../support/random-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -15,6 +15,7 @@ const MEMORY_BYTES_MAX = 400 * MIB;
 const directory = directoryForEachTest();
 
 test('fifty values of 16 MiB are written and read at once', async () => {
+  needsLinux();
   const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
   const url = (key: string): string => `${cluster.http[0]}/api/v1/keys/${key}?timeout=60s`;
   // Why not fetch: it copies the bodies while their connections are open and silent, until these time out.

@@ -49,7 +49,7 @@ async function get(node: NodeProcess, i: number): Promise<Buffer> {
   return Buffer.from(await answer.arrayBuffer());
 }
 
-const where = group === undefined ? 'SKIPPED, it needs Linux, root and memory cgroups: ' : '';
+const where = group === undefined ? 'SKIPPED, it needs Linux, root and a memory cgroup: ' : '';
 
 (group === undefined ? test.skip : test)(
   `${where}1 GB of values of 300 KB and three starts fit 256 MiB, and nothing is lost`,

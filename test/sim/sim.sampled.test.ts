@@ -2,8 +2,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { amount, longTest } from '@kvstore/testing';
-import { currentCommit } from '../support/current-commit.ts';
+import { amount, longTest, runSeed } from '@kvstore/testing';
 import type { CampaignResult } from './campaign.ts';
 import { MUTANTS } from './mutants/catalogue.ts';
 import { applyEdit, StaleMutantError } from './mutants/mutant.ts';
@@ -17,7 +16,6 @@ const SEEDS = amount(6, 500);
 const FIRST_SEED = amount(95, 1);
 /** Ends a run that hangs. The seeds take five minutes of a core, and share it with the clusters of other tests. */
 const RUN_MS_MAX = 1_800_000;
-const COMMIT = currentCommit();
 
 type Printed = CampaignResult & { readonly unseen: readonly string[] };
 
@@ -81,8 +79,8 @@ test('every seeded bug changes code that is there, exactly once, and has been ca
   expect(Object.keys(caughtAt()).sort()).toEqual(MUTANTS.map(({ id }) => id).sort());
 });
 
-longTest().each(turnOf(COMMIT))(
-  `the seeded bug $mutant.id is caught; it is its turn at commit ${COMMIT.slice(0, 8)}`,
+longTest().each(turnOf(runSeed()))(
+  'the seeded bug $mutant.id is caught',
   async ({ mutant, firstSeed, seeds }) => {
     const range = ['--seed', String(firstSeed), '--seeds', String(seeds)];
     const { status, result } = await simulate(

@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
+import { eventually, needsNatsServer } from '@kvstore/testing';
 import { root } from './node-process.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
@@ -98,6 +98,11 @@ export async function killLeftoverClusters(): Promise<void> {
   );
 }
 
+function usesNats(args: readonly string[]): boolean {
+  const value = (flag: string) => (args.includes(flag) ? args[args.indexOf(flag) + 1] : undefined);
+  return value('--layout') !== 'nodes' || Number(value('--nats')) > 0;
+}
+
 export class ClusterProcess {
   readonly #child: ChildProcess;
   readonly dataDir: string;
@@ -118,6 +123,7 @@ export class ClusterProcess {
 
   /** Resolves at once; `untilReady` tells when it serves. */
   static launch({ dataDir, args = [], env = {}, main = MAIN }: ClusterOptions): ClusterProcess {
+    if (usesNats(args)) needsNatsServer();
     const ports = ['--http-port', '--grpc-port', '--metrics-port', '--nats-port'];
     const flags = ports.filter((flag) => !args.includes(flag)).flatMap((flag) => [flag, '0']);
     const child = spawn(

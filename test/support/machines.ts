@@ -6,7 +6,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
+import { eventually, needsNatsServer } from '@kvstore/testing';
 import { planPorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
 import { root } from './node-process.ts';
 
@@ -119,9 +119,7 @@ export class Machines {
       ? commandOf('kvstore-nats.service', '')
       : commandOf('kvstore@.service', app);
     expect(program).toBe(isNats ? 'nats-server' : PROGRAM);
-    const own = isNats
-      ? [String(process.env['KVSTORE_NATS_BIN'])]
-      : [process.execPath, join(root, 'dist/cli/main.js')];
+    const own = isNats ? [needsNatsServer()] : [process.execPath, join(root, 'dist/cli/main.js')];
     const child = spawn(own[0]!, [...own.slice(1), ...words], {
       cwd: isNats ? data : machine,
       env: {

@@ -1,6 +1,6 @@
 /**
  * OpenStack Swift, a real server with the API of S3. `KV_PEERS` names the folder that
- * `test/support/swift-install.sh` has unpacked it to; tests that need it skip themselves without.
+ * `.ci/install-peers` has unpacked it to; tests that need it skip themselves without.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -283,29 +283,26 @@ describe('one line says why, and nothing is changed, for', () => {
     expect(await refusal()).toMatch(/this node never served/);
   });
 
-  (process.getuid?.() === 0 && process.platform === 'linux' ? test : test.skip)(
-    'a disk without room for all of it',
-    async () => {
-      const whole = dataDir;
-      const small = join(directory.path, 'small');
-      mkdirSync(small);
-      for (let megabytes = 36; ; megabytes += 16) {
-        const { unmount } = mountTmpfs(small, `size=${megabytes}m`);
-        try {
-          cpSync(whole, small, { recursive: true });
-          dataDir = small;
-          const before = contentOf(small);
-          const done = await run().catch((error: unknown) => error as Error);
-          if (typeof done === 'string') {
-            expect(megabytes).toBeGreaterThan(36);
-            return;
-          }
-          expect([megabytes, asStartError(done)?.code]).toEqual([megabytes, 'DISK_FULL']);
-          expect(contentOf(small)).toEqual(before);
-        } finally {
-          unmount();
+  test('a disk without room for all of it', async () => {
+    const whole = dataDir;
+    const small = join(directory.path, 'small');
+    mkdirSync(small);
+    for (let megabytes = 36; ; megabytes += 16) {
+      const { unmount } = mountTmpfs(small, `size=${megabytes}m`);
+      try {
+        cpSync(whole, small, { recursive: true });
+        dataDir = small;
+        const before = contentOf(small);
+        const done = await run().catch((error: unknown) => error as Error);
+        if (typeof done === 'string') {
+          expect(megabytes).toBeGreaterThan(36);
+          return;
         }
+        expect([megabytes, asStartError(done)?.code]).toEqual([megabytes, 'DISK_FULL']);
+        expect(contentOf(small)).toEqual(before);
+      } finally {
+        unmount();
       }
-    },
-  );
+    }
+  });
 });

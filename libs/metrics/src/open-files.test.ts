@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import type { LogFields } from '@kvstore/lifecycle/logs';
+import { needsLinux } from '@kvstore/testing';
 import { MetricRegistry } from './metric-registry.ts';
 import { monitorOpenFiles } from './open-files.ts';
 
@@ -11,6 +12,7 @@ const valueOf = (metrics: MetricRegistry, name: string): number => {
 };
 
 test('connections next to the limit are told in one line, with the remedy', async () => {
+  needsLinux();
   const metrics = new MetricRegistry();
   const lines: [string, LogFields | undefined][] = [];
   const log = {

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { needsLinux } from '@kvstore/testing';
 import { acquireDirectoryLock, DirectoryInUseError } from './directory-lock.ts';
 import { cleanUp, temporaryRoot } from './engine.test-support.ts';
 
@@ -61,6 +62,7 @@ describe('a directory lock', () => {
   });
 
   test('in a place where nothing can be made says why', () => {
+    needsLinux();
     const file = join(temporaryRoot(), 'file');
     writeFileSync(file, '');
     expect(() => acquireDirectoryLock(join(file, 'below'))).toThrow(

@@ -1,6 +1,6 @@
 /**
- * Decides how many cases a test with very many of them runs: a sample in `npm test`, all in `npm
- * run verify`. Files that use this are named `*.sampled.test.ts`, and both commands run them.
+ * Decides how many cases a test with very many of them runs: a sample in the quick runs, all in
+ * `npm run verify`. Files that use this are named `*.sampled.test.ts`.
  */
 const isLong = process.env['EVIDENCE'] === 'long';
 

@@ -27,6 +27,8 @@ export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
 export { amount, longTest, some } from './evidence.ts';
 export { NatsServer } from './nats-server.ts';
 export type { NatsServerOptions } from './nats-server.ts';
+export { needs, needsLinux, needsNatsServer, needsRootOnLinux } from './requirements.ts';
+export { runSeed } from './run-seed.ts';
 export { Dice, forSeeds, jsonLike } from './seeded-input.ts';
 export { SteadyTime } from './steady-time.ts';
 export { Stopwatch } from './stopwatch.ts';

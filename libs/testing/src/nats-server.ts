@@ -2,7 +2,7 @@
  * A real nats-server for tests: one process on a port of 127.0.0.1. Tests can kill, stop, pause and
  * restart it on the same port and directory.
  *
- * KVSTORE_NATS_BIN names the binary; jest's global setup sets it. `endAll` ends all servers that
+ * On a machine without the program, the test is skipped. `endAll` ends all servers that
  * this process has started and removes their directories. Call it in `afterAll` or `afterEach`, so
  * that failed tests leave nothing behind.
  */
@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { assert } from '@kvstore/std';
+import { needsNatsServer } from './requirements.ts';
 
 export interface NatsServerOptions {
   readonly jetstream?: boolean;
@@ -37,6 +38,7 @@ export class NatsServer {
   static readonly #started = new Set<NatsServer>();
 
   readonly directory: string;
+  readonly #program = needsNatsServer();
   readonly #options: NatsServerOptions;
   #port: number;
   #child: ChildProcess | undefined;
@@ -122,7 +124,7 @@ export class NatsServer {
   }
 
   async #launch(): Promise<void> {
-    const child = spawn(process.env['KVSTORE_NATS_BIN'] ?? 'nats-server', this.#flags(), {
+    const child = spawn(this.#program, this.#flags(), {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     child.once('exit', () => {

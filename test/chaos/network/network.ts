@@ -6,6 +6,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { needsLinux } from '@kvstore/testing';
 import { planPorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
 import { root } from '../../support/node-process.ts';
 import { preloaded } from '../preloaded/preloaded.ts';
@@ -38,6 +39,7 @@ export class Network {
 
   /** Before the cluster, which has three nodes. */
   static async start(): Promise<Network> {
+    needsLinux();
     const bases = { httpPort: 0, grpcPort: 0, metricsPort: 0, natsPort: 0, host: LOOPBACK };
     const free = await planPorts({ ...bases, gateways: [], nodes: NODES.length, nats: 1 });
     const plan: RelayPlan = {

@@ -5,13 +5,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { KvClient, type KvError } from '@kvstore/client';
 import { SeededRandom } from '@kvstore/std';
-import { amount } from '@kvstore/testing';
+import { amount, runSeed } from '@kvstore/testing';
 import { storeForTests } from '../../support/store.ts';
 import { LossyFetch } from './lossy-fetch.ts';
 import { type Call, RandomCalls } from './random-calls.ts';
 
 const CALLS = 400;
-const first = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
+const first = runSeed();
 const seeds = Array.from({ length: amount(1, 8) }, (_, i) => first + i);
 const store = storeForTests('npm start');
 

@@ -1,6 +1,6 @@
 /**
- * The seeded bugs of one test run: ten in a row, where they begin decided by the commit, so that a run can
- * be repeated and that all of them have their turn. Each is searched from the seed that last caught it, which
+ * The seeded bugs of one test run: ten in a row, chosen by the seed of the run. CI always has the same ten, and
+ * each nightly run takes the next ten. Each is searched from the seed that last caught it, which
  * catches it again as long as nothing moves what happens when; after that the search is a matter of chance.
  *
  * So that chance fails no run: whoever was first caught at seed n by a search from 1 is missed by W further
@@ -22,13 +22,12 @@ interface Turn {
   readonly seeds: number;
 }
 
-/** `commit`: its name in hexadecimal digits. */
-export function turnOf(commit: string): readonly Turn[] {
+export function turnOf(runSeed: number): readonly Turn[] {
   const caught = caughtAt();
   const turns = MUTANTS.map((mutant): Turn => {
     const firstSeed = caught[mutant.id] ?? 1;
     return { mutant, firstSeed, seeds: Math.max(SEEDS_MIN, SEEDS_PER_SEED * firstSeed) };
   }).filter(({ firstSeed }) => firstSeed <= CAUGHT_AT_MAX);
-  const first = Number.parseInt(commit.slice(0, 8), 16) % turns.length;
+  const first = ((runSeed - 1) * PER_RUN) % turns.length;
   return [...turns.slice(first), ...turns.slice(0, first)].slice(0, PER_RUN);
 }

@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
+import { needsNatsServer } from '@kvstore/testing';
 import { configure } from './configure.ts';
 
 let to: string;
@@ -32,7 +33,7 @@ async function configOf(address: string, app: string) {
 /** Of its configuration: exit code and message. */
 function natsVerdict(path: string): readonly [number | null, string] {
   const words = ['-t', '-c', path];
-  const { status, stderr } = spawnSync(String(process.env['KVSTORE_NATS_BIN']), words);
+  const { status, stderr } = spawnSync(needsNatsServer(), words);
   return [status, stderr.toString()];
 }
 

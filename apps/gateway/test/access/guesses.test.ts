@@ -5,6 +5,7 @@ import { request as requestSecure } from 'node:https';
 import { PasswordChecks } from '@kvstore/identity';
 import { Shutdown } from '@kvstore/lifecycle';
 import { encodeDocument } from '@kvstore/service';
+import { needsLinux } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { GatewayTls } from '../../src/tls/gateway-tls.ts';
@@ -17,6 +18,9 @@ const folder = temporaryDirectory();
 afterAll(() => folder.remove());
 let gateway: GatewayHarness;
 afterEach(() => gateway.close());
+
+// Only Linux has loopback addresses other than 127.0.0.1.
+beforeAll(needsLinux);
 
 async function start(): Promise<void> {
   const checks = new PasswordChecks({ fits: async (password, hash) => password === hash });

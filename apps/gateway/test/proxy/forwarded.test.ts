@@ -10,7 +10,7 @@ import type { AuditLog } from '@kvstore/audit';
 import { PasswordChecks } from '@kvstore/identity';
 import { Shutdown } from '@kvstore/lifecycle';
 import { encodeDocument, RequestAudit, RequestLog, RequestMonitor } from '@kvstore/service';
-import { eventually } from '@kvstore/testing';
+import { eventually, needsLinux } from '@kvstore/testing';
 import { WebSocket } from 'ws';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
@@ -37,6 +37,9 @@ let gateway: GatewayHarness;
 let tls: { readonly ca: Buffer; readonly cert: string; readonly key: string } | undefined;
 let audited: Entry[];
 let logged: Entry[];
+
+// Only Linux has loopback addresses other than 127.0.0.1.
+beforeAll(needsLinux);
 
 async function start(proxies: TrustedProxies | undefined, hasTls = false): Promise<void> {
   [gateway, tls, audited, logged] = [new GatewayHarness(), undefined, [], []];

@@ -5,7 +5,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { RequestLog, RequestMonitor } from '@kvstore/service';
-import { eventually } from '@kvstore/testing';
+import { eventually, needsLinux } from '@kvstore/testing';
 import { TrustedProxies } from '../../src/proxy/trusted-proxies.ts';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
@@ -19,6 +19,9 @@ import { hasTraefik, Traefik } from '../../test-support/traefik.ts';
 
 /** Longer than the 60 s after which Traefik ends a request that it is still reading. */
 const IDLE_MS = 65_000;
+
+// Only Linux has loopback addresses other than 127.0.0.1.
+beforeAll(needsLinux);
 
 (hasTraefik ? describe : describe.skip)('through Traefik (traefik in PATH)', () => {
   const gateway = new GatewayHarness();

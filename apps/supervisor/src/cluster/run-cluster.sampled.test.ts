@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { eventually, longTest } from '@kvstore/testing';
+import { eventually, longTest, needsLinux } from '@kvstore/testing';
 import { mountTmpfs } from '../../../../test/support/tmpfs.ts';
 import { askSupervisor, type ControlRequest } from './control-socket.ts';
 import {
@@ -61,8 +61,9 @@ describe('a cluster', () => {
       { name: 'nats-1', url: expect.any(String), pid: first.pid, log: first.log },
     ]);
     for (const { pid, log, exit } of processes) {
-      const group = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')[2];
-      expect(group).toBe(String(pid));
+      // This group exists only if the process leads one.
+      const group = -(pid as number);
+      expect(process.kill(group, 0)).toBe(true);
       expect(exit).toBeNull();
       expect(log.startsWith(harness.dataDir)).toBe(true);
     }
@@ -642,6 +643,8 @@ describe('from another terminal', () => {
 });
 
 describe('a supervisor that is killed', () => {
+  beforeAll(needsLinux);
+
   /** NaN: there is none just now. */
   const sentinelOf = (pid: number): number => {
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ');

@@ -114,21 +114,18 @@ test.each([
   expect(existsSync(join(dataDir, 'standalone/identity.json'))).toBe(true);
 });
 
-(process.getuid?.() === 0 && process.platform === 'linux' ? test : test.skip)(
-  'data that cannot be moved, as it is a mount, stays that of one node',
-  async () => {
-    mkdirSync(join(dataDir, 'standalone'));
-    const { unmount } = mountTmpfs(join(dataDir, 'standalone'), 'size=1m');
-    try {
-      standalone();
-      await expect(adoptNode(dataDir)).rejects.toThrow(/^cannot rename .*standalone.* \(EBUSY\)$/);
-      expect(existsSync(join(dataDir, 'standalone/identity.json'))).toBe(true);
-      expect(readMemberList(new ClusterDirectory(dataDir))).toBeUndefined();
-    } finally {
-      unmount();
-    }
-  },
-);
+test('data that cannot be moved, as it is a mount, stays that of one node', async () => {
+  mkdirSync(join(dataDir, 'standalone'));
+  const { unmount } = mountTmpfs(join(dataDir, 'standalone'), 'size=1m');
+  try {
+    standalone();
+    await expect(adoptNode(dataDir)).rejects.toThrow(/^cannot rename .*standalone.* \(EBUSY\)$/);
+    expect(existsSync(join(dataDir, 'standalone/identity.json'))).toBe(true);
+    expect(readMemberList(new ClusterDirectory(dataDir))).toBeUndefined();
+  } finally {
+    unmount();
+  }
+});
 
 test('a node that runs is refused', async () => {
   standalone();

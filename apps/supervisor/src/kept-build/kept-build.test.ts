@@ -112,26 +112,23 @@ test('of the installed package it is kept with the cluster, whole, until the nex
   expect(textsIn(kept)).toEqual(['new', 'new', 'new']);
 });
 
-(process.getuid?.() === 0 && process.platform === 'linux' ? test : test.skip)(
-  'where the disk of the cluster has no room for it, or runs no program, the installed one runs',
-  () => {
-    installPackage('old');
-    for (const [options, reason] of [
-      ['size=1m', /^what is installed while the cluster runs .*ENOSPC/],
-      ['size=1g,noexec', /^what is installed while the cluster runs .*noexec/],
-    ] as const) {
-      const { unmount } = mountTmpfs(folder, options);
-      try {
-        const [notice, place] = keptFor(join(root, 'node')).split('\n');
-        expect(notice).toMatch(reason);
-        expect(place).toBe(`${root}/`);
-        expect(existsSync(join(folder, 'running/build'))).toBe(false);
-      } finally {
-        unmount();
-      }
+test('where the disk of the cluster has no room for it, or runs no program, the installed one runs', () => {
+  installPackage('old');
+  for (const [options, reason] of [
+    ['size=1m', /^what is installed while the cluster runs .*ENOSPC/],
+    ['size=1g,noexec', /^what is installed while the cluster runs .*noexec/],
+  ] as const) {
+    const { unmount } = mountTmpfs(folder, options);
+    try {
+      const [notice, place] = keptFor(join(root, 'node')).split('\n');
+      expect(notice).toMatch(reason);
+      expect(place).toBe(`${root}/`);
+      expect(existsSync(join(folder, 'running/build'))).toBe(false);
+    } finally {
+      unmount();
     }
-  },
-);
+  }
+});
 
 test('the addons that npm has installed beside the package are kept with it', () => {
   writePackage('old');

@@ -13,7 +13,7 @@ import {
   quote,
   SenderRole,
 } from '@kvstore/contract';
-import { eventually, NatsServer } from '@kvstore/testing';
+import { eventually, NatsServer, needsNatsServer } from '@kvstore/testing';
 import { NatsClient } from './nats-client.test-support.ts';
 import { planPorts } from '../cluster/port-plan.ts';
 
@@ -95,11 +95,7 @@ test.each([
   for (const server of config.servers) {
     const path = join(directory, `${server.name}.conf`);
     writeFileSync(path, natsConfig(server, config));
-    const { status, stderr } = spawnSync(String(process.env['KVSTORE_NATS_BIN']), [
-      '-t',
-      '-c',
-      path,
-    ]);
+    const { status, stderr } = spawnSync(needsNatsServer(), ['-t', '-c', path]);
     expect([status, stderr.toString()]).toEqual([0, expect.stringContaining('valid')]);
   }
 });
@@ -213,7 +209,7 @@ async function expectRefused(
   const [, two] = stranger.servers;
   const path = join(directory, 'one.conf');
   writeFileSync(path, natsConfig(one!, config));
-  const server = spawn(String(process.env['KVSTORE_NATS_BIN']), ['-c', path]);
+  const server = spawn(needsNatsServer(), ['-c', path]);
   let log = '';
   server.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
   try {

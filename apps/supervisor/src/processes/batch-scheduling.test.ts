@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { needsLinux } from '@kvstore/testing';
 import { batchScheduled } from './batch-scheduling.ts';
 import type { Program } from './supervised-process.ts';
 
@@ -10,6 +11,7 @@ const PRINT = `
 const program: Program = [process.execPath, '-e', PRINT];
 
 test('a program runs under SCHED_BATCH, as the process that was spawned', () => {
+  needsLinux();
   const [command, ...rest] = batchScheduled(program, process.env['PATH']);
   const { stdout, pid } = spawnSync(command, rest, { encoding: 'utf8' });
   expect(stdout).toBe(`3 ${pid}\n`);

@@ -25,7 +25,7 @@ const BUCKET = 'backups';
 const IMPATIENT = { ...S3_LIMITS, attempts: 2, quietMs: 300 };
 
 const withSwift = hasSwift ? describe : describe.skip;
-withSwift('with a real S3 server (KV_PEERS: folder of test/support/swift-install.sh)', () => {
+withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () => {
   let swift: Swift;
   let client: S3Client;
   let settings: S3Settings;

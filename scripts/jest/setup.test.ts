@@ -1,7 +1,4 @@
-import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { temporaryDirectory } from '../test/support/temporary-directory.ts';
+import { runCases } from './run-cases.test-support.ts';
 
 const CASES = `
 const soon = () => new Promise((resolve) => setTimeout(resolve, 1));
@@ -16,22 +13,8 @@ test('handles a rejection later', async () => {
 });`;
 
 test('an uncaught error or a time limit fails its test, and the others go on', async () => {
-  const { path, remove } = temporaryDirectory();
-  writeFileSync(join(path, 'cases.test.ts'), CASES);
-  const words = ['run', '-s', 'jest', '--', '--roots', path, '--reporters=summary', '--json', '-i'];
-  const printed = await new Promise<string>((resolve) => {
-    execFile('npm', words, { cwd: join(import.meta.dirname, '..') }, (_, out) => resolve(out));
-  });
-  remove();
-  expect(JSON.parse(printed)).toMatchObject({
-    testResults: [
-      {
-        assertionResults: ['failed', 'failed', 'failed', 'failed', 'passed'].map((status) => ({
-          status,
-        })),
-      },
-    ],
-  });
+  const { statuses } = await runCases(CASES);
+  expect(Object.values(statuses)).toEqual(['failed', 'failed', 'failed', 'failed', 'passed']);
 });
 
 test('a `toBe` that does not hold fails, and the other matchers are as they were', async () => {

@@ -6,12 +6,17 @@ import { enableCompileCache } from 'node:module';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { ModernFakeTimers } from '@jest/fake-timers';
+import { configureGlobal } from 'fast-check';
 import { addEventHandler, getState } from 'jest-circus';
-import { compileTypeScript } from './load-typescript.mjs';
+import { runSeed } from '../../libs/testing/src/run-seed.ts';
+import { compileTypeScript } from '../load-typescript.mjs';
+import { runOrSkip } from './skips.mjs';
 
 enableCompileCache();
 // Node strips types, but does not compile decorators.
 compileTypeScript((source) => /^\s*@[A-Z]\w*\(/m.test(source));
+
+configureGlobal({ seed: runSeed() });
 
 // The runner's fake timers would also stop `process.nextTick`, on which Node's own streams depend.
 const timers = new ModernFakeTimers({ config: { fakeTimers: {} }, global: globalThis });
@@ -51,28 +56,36 @@ process.on('unhandledRejection', (error, promise) => uncaught.set(promise, error
 process.on('rejectionHandled', (promise) => uncaught.delete(promise));
 
 addEventHandler(({ name }) => {
-  const { children, hooks } = getState().currentDescribeBlock;
-  const added = { add_test: children, add_hook: hooks }[name]?.at(-1);
-  if (added?.fn !== undefined) added.fn = guarded(added.fn, added.timeout);
+  const block = getState().currentDescribeBlock;
+  const added = { add_test: block.children, add_hook: block.hooks }[name]?.at(-1);
+  if (added?.fn === undefined) return;
+  const { type, fn, timeout } = added;
+  if (fn.length > 0) throw new Error('a test returns a promise, and takes no `done` callback');
+  added.fn = async () => {
+    const errors = await runOrSkip(type, block, () => errorsOf(fn, timeout));
+    // The runner prints the stack alone.
+    if (errors.length > 0)
+      throw Object.assign(new Error(), { stack: errors.map(describeError).join('\n') });
+  };
 });
 
 /** @param {() => unknown} run A test or a hook. */
-function guarded(run, limitMs = LIMIT_MS) {
-  if (run.length > 0) throw new Error('a test returns a promise, and takes no `done` callback');
-  return async () => {
-    const { promise: late, reject } = Promise.withResolvers();
-    const timer = setTimeout(() => reject(new Error(`no end after ${limitMs} ms`)), limitMs);
-    const errors = await Promise.race([Promise.try(run), late]).then(
-      () => [],
-      (error) => [error],
-    );
-    clearTimeout(timer);
-    // Node reports rejections at the end of a turn.
-    await nextTurn();
-    errors.push(...uncaught.values());
-    uncaught.clear();
-    // The runner prints the stack alone.
-    const stack = errors.map((error) => (error?.matcherResult ? error.stack : inspect(error)));
-    if (errors.length > 0) throw Object.assign(new Error(), { stack: stack.join('\n') });
-  };
+async function errorsOf(run, limitMs = LIMIT_MS) {
+  const { promise: late, reject } = Promise.withResolvers();
+  const timer = setTimeout(() => reject(new Error(`no end after ${limitMs} ms`)), limitMs);
+  const errors = await Promise.race([Promise.try(run), late]).then(
+    () => [],
+    (error) => [error],
+  );
+  clearTimeout(timer);
+  // Node reports rejections at the end of a turn.
+  await nextTurn();
+  errors.push(...uncaught.values());
+  uncaught.clear();
+  return errors;
+}
+
+function describeError(error) {
+  if (typeof error === 'string') return error;
+  return error?.matcherResult ? error.stack : inspect(error);
 }

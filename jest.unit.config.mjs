@@ -1,0 +1,5 @@
+/** `npm test`: units, models, and one pass through a real node and real clusters. */
+import quick from './jest.config.mjs';
+import { unitSuites } from './scripts/suites/suites.ts';
+
+export default { ...quick, testMatch: unitSuites().map((file) => `<rootDir>/${file}`) };

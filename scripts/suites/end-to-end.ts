@@ -1,0 +1,22 @@
+/** The quick suites that `npm run test:e2e` runs. `npm test` runs all others. */
+export const END_TO_END = [
+  // Several parts together.
+  'test/**',
+  // A whole gateway, through its ports.
+  'apps/gateway/test/**',
+  'apps/gateway/src/{graphql,grpc,http,tls}/**',
+  // Child processes.
+  'apps/recover/**',
+  'apps/supervisor/src/{cluster/run-cluster,files/cluster-file,kept-build/*}',
+  'scripts/{jest/*,layers,reference,compose*}',
+  // Adapters on real servers, sockets and disks.
+  'libs/backup/src/{restore,scratch,target}/**',
+  'libs/bus/src/{joined-bus,links/*,mesh/*,nats/*}',
+  'libs/disk/src/conformance',
+  'libs/event-log/**',
+  'libs/identity/src/ldap-login',
+  'libs/sqlite/src/{corruption,crash,disk-full,kill,level-*,snapshot}',
+];
+
+/** Exceptions from that list: the simulator, and one pass through a real node and real clusters. */
+export const ALSO_UNITS = ['test/sim/**', 'test/smoke/**'];

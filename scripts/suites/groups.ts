@@ -1,0 +1,56 @@
+/** The groups of `npm run verify`. Every long suite is in exactly one, and the nightly workflow runs them all. */
+export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    models: ['libs/{raft,lsm,state-machine,testing}/**', 'test/sim/*'],
+    safety: [
+      'libs/{disk,sqlite,event-log}/**',
+      'test/chaos/*',
+      'test/e2e/{cluster-faults,comparison,disk-full*,durability,log-cutting,older-copy,rebuild,transfers}',
+      'test/integration/{comparison,forced-faults,large-revisions,snapshot*}',
+    ],
+    cluster: [
+      'apps/supervisor/**',
+      'test/e2e/{adopt,advice,bad-input,faults,gateways,join,links,membership}',
+      'test/e2e/{nodes-layout,observed,operating,several-machines,start-errors}',
+    ],
+    backups: [
+      'libs/backup/**',
+      'apps/recover/**',
+      'test/{e2e,integration}/{backup*,recover,restore*,export-import}',
+      'test/life/*',
+    ],
+    access: [
+      'libs/{audit,bus}/**',
+      'test/e2e/{access,audit,cluster-secret,cluster-tls,encrypt*,key-services,open-gateway}',
+    ],
+    upgrades: ['test/releases/*', 'test/e2e/{released-*,rolling-upgrade,upgrade*}'],
+    interfaces: [
+      'libs/{grpc,nest-kit}/**',
+      'apps/gateway/src/**',
+      'test/e2e/{client-*,client-model/*,command-*,generic-clients,interfaces-*}',
+      'test/e2e/{connections,console,key-browser}',
+    ],
+    data: [
+      'libs/sinks/**',
+      'apps/gateway/test/{scans,service}/*',
+      'test/{e2e,integration}/indexes',
+      'test/e2e/{delete-range,large-values-failover,listings,sink*,spark,watches}',
+    ],
+    regions: [
+      'libs/failover/**',
+      'apps/gateway/test/mirrors/*',
+      'test/{e2e,integration}/{active,console-mirror,edge,failover*,regions*}',
+    ],
+    etcd: ['test/etcd/**', 'test/e2e/etcd-*'],
+    deploy: [
+      'apps/operator/**',
+      'apps/gateway/test/proxy/*',
+      'test/{compose,deploy,package}/*',
+      'test/e2e/{nest-cli,package}',
+    ],
+    resources: [
+      'bench/*',
+      'test/e2e/{archive-size,large-values,loaded-code,memory,streams,tuning}',
+    ],
+  }),
+);

@@ -1,0 +1,76 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { CI_SUITES } from './ci.ts';
+import { ALSO_UNITS, END_TO_END } from './end-to-end.ts';
+import { GROUPS } from './groups.ts';
+import {
+  endToEndSuites,
+  longSuites,
+  longSuitesNamed,
+  matches,
+  ROOT,
+  testFiles,
+  unitSuites,
+} from './suites.ts';
+
+const files = testFiles();
+const long = longSuites();
+const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+
+function verify(...args: readonly string[]) {
+  return spawnSync(process.execPath, [join(import.meta.dirname, 'verify.ts'), ...args], {
+    encoding: 'utf8',
+  });
+}
+
+/** `a/{b,c}` becomes `a/b` and `a/c`. */
+function alternatives(pattern: string): string[] {
+  const [braces, inner = ''] = /\{([^}]*)\}/.exec(pattern) ?? [];
+  if (braces === undefined) return [pattern];
+  return inner.split(',').flatMap((each) => alternatives(pattern.replace(braces, each)));
+}
+
+test('every test file is run by npm test, by test:e2e or by verify alone', () => {
+  const onlyLong = long.filter((file) => file.includes('.verify.'));
+  expect([...unitSuites(), ...endToEndSuites(), ...onlyLong].sort()).toEqual(files);
+});
+
+test('every long suite is in exactly one group', () => {
+  const groupsOf = (file: string) => [...GROUPS.values()].filter((group) => matches(file, group));
+  expect(long.filter((file) => groupsOf(file).length !== 1)).toEqual([]);
+});
+
+test('a suite that is renamed does not drop out of a list unnoticed', () => {
+  const unused = (patterns: readonly string[], among: readonly string[]) =>
+    patterns.flatMap(alternatives).filter((each) => !among.some((file) => matches(file, [each])));
+  expect(unused(CI_SUITES, long)).toEqual([]);
+  expect(unused([...END_TO_END, ...ALSO_UNITS], files)).toEqual([]);
+});
+
+test('CI runs suites of every group, and the nightly workflow runs all groups', () => {
+  const inCi = longSuitesNamed('ci');
+  const covered = [...GROUPS].filter(([, group]) => inCi.some((file) => matches(file, group)));
+  expect(covered).toEqual([...GROUPS]);
+  const nightly: unknown = parse(read('.github/workflows/nightly.yml'));
+  expect(nightly).toHaveProperty('jobs.verify.strategy.matrix.group', [...GROUPS.keys()]);
+});
+
+test('a file with long cases has a name by which the long run finds it', () => {
+  const sampling = /import \{[^}]*\b(longTest|amount|some)\b[^}]*\} from '@kvstore\/testing'/;
+  expect(files.filter((file) => !long.includes(file) && sampling.test(read(file)))).toEqual([]);
+});
+
+test('verify takes groups and paths, and refuses a name that selects nothing', () => {
+  const { stdout } = verify('--list', 'etcd', 'sim/sim', 'etcd-pipeline');
+  expect(stdout.trim().split('\n')).toEqual([
+    ...longSuitesNamed('etcd'),
+    'test/sim/sim.sampled.test.ts',
+  ]);
+  expect(verify('--list', 'etcd', 'saftey')).toMatchObject({
+    status: 2,
+    stderr: expect.stringMatching(/"saftey" names no group.*safety/s),
+  });
+  expect(verify('--list', '-i', 'etcd').status).toBe(2);
+});
