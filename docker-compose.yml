@@ -3,6 +3,7 @@
 #   curl -X PUT --data-binary "hello" -H "content-type: text/plain" http://127.0.0.1:8080/api/v1/keys/greeting
 # `docker compose down` keeps the data, `down --volumes` removes it. Secrets are generated once, into
 # a volume, by the first service. Ports are published to this machine only.
+# Ports, CORS and a token come from `.env`: see .env.example.
 name: kvstore
 
 x-environment: &environment
@@ -53,6 +54,19 @@ services:
     image: kvstore
     pull_policy: never
     command: ['scripts/compose-secrets.ts', '/secrets', 'deploy/nats/nats.conf']
+    # It checks the settings first: all of `.env`, for misspelt names, and these also when the shell sets them.
+    env_file: [{ path: .env, required: false }]
+    environment:
+      KVSTORE_AUTH_TOKEN:
+      KVSTORE_HTTP_PORT:
+      KVSTORE_GRPC_PORT:
+      KVSTORE_METRICS_PORT:
+      KVSTORE_GATEWAY_2_HTTP_PORT:
+      KVSTORE_GATEWAY_2_GRPC_PORT:
+      KVSTORE_GATEWAY_2_METRICS_PORT:
+      KVSTORE_GATEWAY_3_HTTP_PORT:
+      KVSTORE_GATEWAY_3_GRPC_PORT:
+      KVSTORE_GATEWAY_3_METRICS_PORT:
     volumes: ['secrets:/secrets']
 
   nats-1:
@@ -153,6 +167,7 @@ services:
       storage-1: { condition: service_healthy }
       storage-2: { condition: service_healthy }
       storage-3: { condition: service_healthy }
+    env_file: [deploy/compose/gateway.env]
     environment:
       <<: *environment
       KVSTORE_GATEWAY_NAME: gateway-1
@@ -161,7 +176,10 @@ services:
       KVSTORE_NATS_USER: gateway-gateway-1
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/gateway-gateway-1
     volumes: ['secrets:/secrets:ro']
-    ports: ['127.0.0.1:8080:8080', '127.0.0.1:9090:9090', '127.0.0.1:2112:2112']
+    ports:
+      - '127.0.0.1:${KVSTORE_HTTP_PORT-8080}:8080'
+      - '127.0.0.1:${KVSTORE_GRPC_PORT-9090}:9090'
+      - '127.0.0.1:${KVSTORE_METRICS_PORT-2112}:2112'
     healthcheck:
       test:
         - CMD
@@ -183,7 +201,10 @@ services:
       KVSTORE_NATS_USER: gateway-gateway-2
       # All gateways have one password.
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/gateway-gateway-1
-    ports: ['127.0.0.1:8081:8080', '127.0.0.1:9091:9090', '127.0.0.1:2113:2112']
+    ports:
+      - '127.0.0.1:${KVSTORE_GATEWAY_2_HTTP_PORT-8081}:8080'
+      - '127.0.0.1:${KVSTORE_GATEWAY_2_GRPC_PORT-9091}:9090'
+      - '127.0.0.1:${KVSTORE_GATEWAY_2_METRICS_PORT-2113}:2112'
   gateway-3:
     <<: *gateway
     profiles: ['gateways']
@@ -194,7 +215,10 @@ services:
       KVSTORE_GRPC_PORT: 9090
       KVSTORE_NATS_USER: gateway-gateway-3
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/gateway-gateway-1
-    ports: ['127.0.0.1:8082:8080', '127.0.0.1:9092:9090', '127.0.0.1:2114:2112']
+    ports:
+      - '127.0.0.1:${KVSTORE_GATEWAY_3_HTTP_PORT-8082}:8080'
+      - '127.0.0.1:${KVSTORE_GATEWAY_3_GRPC_PORT-9092}:9090'
+      - '127.0.0.1:${KVSTORE_GATEWAY_3_METRICS_PORT-2114}:2112'
 
   # Not started by `up` alone: docker compose up --detach backup-1
   # A volume on the same disk does not outlive it: mount a folder of another machine at /backups.
@@ -223,6 +247,7 @@ services:
       gateway-1: { condition: service_healthy }
     environment:
       KVSTORE_ENDPOINTS: http://gateway-1:8080
+      KVSTORE_AUTH_TOKEN:
     volumes: []
 
 volumes:

@@ -1,53 +1,120 @@
-/**
- * What Docker Compose asks of docker-compose.yml before it starts anything: the official schema of the Compose
- * specification, in the file that COMPOSE_SCHEMA names, and without it the rule that YAML breaks most easily.
- */
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+/** The Compose files and `.env` as the real Docker Compose reads them, and what the first service does with the result. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Ajv } from 'ajv';
+import {
+  composeConfig,
+  copyProject,
+  hasCompose,
+  OVERLAYS,
+} from '../test/compose/compose-config.ts';
+import { temporaryDirectory } from '../test/support/temporary-directory.ts';
 
 const root = join(import.meta.dirname, '..');
-const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
-  parse(text: string, options: { readonly merge: boolean }): unknown;
-};
-const read = (text: string): unknown => parse(text, { merge: true });
-const text = readFileSync(join(root, 'docker-compose.yml'), 'utf8');
-const schemaFile = process.env['COMPOSE_SCHEMA'] ?? '';
+const EXAMPLE = readFileSync(join(root, '.env.example'), 'utf8');
+const TOKEN = 'a-token-with-$dollar#and=more';
+const GATEWAYS = ['gateway-1', 'gateway-2', 'gateway-3'];
+const PORTS = [8080, 9090, 2112];
 
-/** The paths of what stands in a list and is no string: an unquoted `a: b` is a map, `22:22` or `yes` is none either. */
-function noStrings(node: unknown, path = ''): readonly string[] {
-  if (typeof node !== 'object' || node === null) return [];
-  return Object.entries(node).flatMap(([key, value]: [string, unknown]) => {
-    const own = Array.isArray(node) && typeof value !== 'string' ? [`${path}/${key}`] : [];
-    return [...own, ...noStrings(value, `${path}/${key}`)];
+(hasCompose ? describe : describe.skip)('the Compose files (docker-compose in PATH)', () => {
+  let directory: ReturnType<typeof temporaryDirectory>;
+  beforeEach(() => {
+    directory = temporaryDirectory();
+    copyProject(directory.path);
   });
-}
+  afterEach(() => directory.remove());
 
-test('every item of a list is a string', () => {
-  expect(noStrings(read(text))).toEqual([]);
-  expect(noStrings(read('test: [CMD, -e, ok ? 0: 1]\nports: [80]'))).toEqual([
-    '/test/2',
-    '/ports/0',
-  ]);
-});
+  const write = (file: string, text: string) => writeFileSync(join(directory.path, file), text);
+  const resolve = (shell = {}) =>
+    composeConfig(directory.path, { COMPOSE_PROFILES: '*', ...shell }).services;
 
-const withSchema = schemaFile === '' ? test.skip : test;
+  function publishedPorts(services = resolve()): readonly string[] {
+    const ports = Object.values(services).flatMap((service) => service.ports ?? []);
+    return ports.map(({ host_ip, published, target }) => `${host_ip}:${published}:${target}`);
+  }
 
-withSchema('it fits the schema of Compose (COMPOSE_SCHEMA: path of compose-spec.json)', () => {
-  // Why without $schema: Ajv knows draft 7 by its http address only.
-  const { $schema: _, ...schema } = JSON.parse(readFileSync(schemaFile, 'utf8')) as object & {
-    readonly $schema: string;
-  };
-  const fits = new Ajv({ allErrors: true, strict: false }).compile(schema);
-  const faults = (file: string): readonly string[] => {
-    fits(read(file));
-    return (fits.errors ?? []).map(({ instancePath, message }) => `${instancePath} ${message}`);
-  };
-  expect(faults(text)).toEqual([]);
-  expect(faults(readFileSync(join(root, 'docker-compose.tls.yml'), 'utf8'))).toEqual([]);
-  expect(faults(readFileSync(join(root, 'docker-compose.encryption.yml'), 'utf8'))).toEqual([]);
-  expect(faults(readFileSync(join(root, 'docker-compose.audit.yml'), 'utf8'))).toEqual([]);
-  expect(faults(text.replace('restart: unless-stopped', 'restart: [always]'))).not.toEqual([]);
-  expect(faults(text.replace('init: true', 'inits: true'))).not.toEqual([]);
+  const portsShiftedBy = (offset: number): readonly string[] =>
+    GATEWAYS.flatMap((_, i) => PORTS.map((port) => `127.0.0.1:${port + i + offset}:${port}`));
+
+  function runFirstService(services = resolve()) {
+    const { command = [], environment: env } = services['secrets']!;
+    const words = command.map((word) => (word === '/secrets' ? directory.path : word));
+    const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, env });
+    const file = join(directory.path, 'auth-token');
+    const token = existsSync(file) ? readFileSync(file, 'utf8') : undefined;
+    return { status, stderr: stderr.toString(), token };
+  }
+
+  test.each(OVERLAYS)('%s is valid', (overlay) => {
+    expect(resolve({ COMPOSE_FILE: `docker-compose.yml:${overlay}` })).toHaveProperty('gateway-1');
+  });
+
+  test.each([
+    ['{ inits: true }', 'inits'],
+    ['{ healthcheck: { test: [CMD, a: b] } }', 'healthcheck'],
+  ])('the validation rejects a service with %s', (service, named) => {
+    write('docker-compose.override.yml', `services: { gateway-1: ${service} }`);
+    expect(resolve).toThrow(named);
+  });
+
+  test('without .env, or with a copy of the example, the defaults apply', () => {
+    const services = resolve();
+    expect(publishedPorts(services)).toEqual(portsShiftedBy(0));
+    expect(services['gateway-1']!.environment).toMatchObject({
+      KVSTORE_AUTH_TOKEN_FILE: '',
+      KVSTORE_CORS_ORIGINS: '',
+    });
+    write('.env', EXAMPLE);
+    expect(resolve()).toEqual(services);
+  });
+
+  test('every setting of the example applies, with all overlays, a BOM and CRLF', () => {
+    const settings = EXAMPLE.match(/(?<=^#)KVSTORE_.*/gm)!
+      .join('\r\n')
+      .replaceAll('_PORT=', '_PORT=1')
+      .replace("''", `'${TOKEN}'`);
+    write('.env', `\ufeff${settings}\r\n`);
+    const services = resolve({ COMPOSE_FILE: ['docker-compose.yml', ...OVERLAYS].join(':') });
+    expect(publishedPorts(services)).toEqual(portsShiftedBy(10_000));
+    for (const name of GATEWAYS) {
+      expect(services[name]!.environment).toMatchObject({
+        KVSTORE_HTTP_PORT: '8080',
+        KVSTORE_AUTH_TOKEN_FILE: '/secrets/auth-token',
+        KVSTORE_CORS_ORIGINS: 'http://localhost:3000,http://127.0.0.1:3000',
+      });
+    }
+    expect(runFirstService(services)).toEqual({ status: 0, stderr: '', token: TOKEN });
+  });
+
+  test('the shell overrides the token, and removing the setting removes its file', () => {
+    write('.env', `KVSTORE_AUTH_TOKEN='${TOKEN}'`);
+    const other = 'another-token-of-the-shell';
+    expect(runFirstService(resolve({ KVSTORE_AUTH_TOKEN: other })).token).toBe(other);
+    write('.env', '');
+    expect(runFirstService()).toEqual({ status: 0, stderr: '', token: undefined });
+  });
+
+  test('empty values and misspelt names stop the first service, which names them all', () => {
+    write('.env', `KVSTORE_AUTH_TOKEN=\nKVSTORE_HTTP_PORT=\nKVSTORE_TOKEN='${TOKEN}'\n`);
+    const { status, stderr } = runFirstService(resolve({ KVSTORE_GRPC_PORT: '0' }));
+    expect(status).toBe(1);
+    const named = stderr.match(/(?<=KVSTORE_)\w+/g);
+    expect(named).toEqual(['AUTH_TOKEN', 'GRPC_PORT', 'HTTP_PORT', 'TOKEN']);
+    expect(stderr).not.toContain(TOKEN);
+  });
+
+  test('an override file can allow names of its own in .env', () => {
+    write('.env', `KVSTORE_OWN=1\nKVSTORE_AUTH_TOKEN='${TOKEN}'`);
+    write('docker-compose.override.yml', 'services: { secrets: { env_file: !reset [] } }');
+    expect(runFirstService()).toEqual({ status: 0, stderr: '', token: TOKEN });
+  });
+
+  test.each(['environment: { KVSTORE_AUTH_TOKEN_FILE: /own }', 'env_file: own.env'])(
+    'an override file keeps its token with %s',
+    (setting) => {
+      write('own.env', 'KVSTORE_AUTH_TOKEN_FILE=/own');
+      write('docker-compose.override.yml', `services: { gateway-1: { ${setting} } }`);
+      expect(resolve()['gateway-1']!.environment).toHaveProperty('KVSTORE_AUTH_TOKEN_FILE', '/own');
+    },
+  );
 });

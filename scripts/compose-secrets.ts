@@ -7,12 +7,15 @@
  *   nats/<user>      the NATS password of one process; all gateways have that of the first
  *   nats.conf        the same passwords, and the routes, as variables for deploy/nats/nats.conf
  *
- * Which they are, it reads from the configuration that uses them. It imports nothing of the
+ * `auth-token` is not generated: each run copies it from KVSTORE_AUTH_TOKEN, or removes it.
+ *
+ * It reads the NATS users from the configuration that uses them. It imports nothing of the
  * workspace, so that the image can run it as it is.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { checkSettings } from './compose-settings.ts';
 
 const SECRET_BYTES = 32;
 const USER = /user: "([^"]+)", password: \$(\w+)/g;
@@ -73,5 +76,11 @@ if (process.argv[1] === import.meta.filename) {
     process.stderr.write('usage: node compose-secrets.ts DIRECTORY NATS_CONFIGURATION\n');
     process.exit(1);
   }
+  const faults = checkSettings(process.env);
+  for (const fault of faults) process.stderr.write(`kvstore: CONFIGURATION: ${fault}\n`);
+  if (faults.length > 0) process.exit(1);
   generateSecrets(directory, natsConfiguration);
+  const token = process.env['KVSTORE_AUTH_TOKEN'];
+  if (token === undefined) rmSync(join(directory, 'auth-token'), { force: true });
+  else replace(join(directory, 'auth-token'), token);
 }

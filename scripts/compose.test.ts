@@ -21,6 +21,7 @@ import { NatsServer } from '@kvstore/testing';
 import { generateSecrets } from './compose-secrets.ts';
 import { NatsClient } from '../apps/supervisor/src/nats/nats-client.test-support.ts';
 import { planPorts } from '../apps/supervisor/src/cluster/port-plan.ts';
+import { isInContext } from '../test/compose/build-context.ts';
 import { servicesOf } from '../test/compose/services.ts';
 
 interface Service {
@@ -183,10 +184,11 @@ test('whoever is waited for until it is healthy has a health check', () => {
 
 test('the published ports are those of the gateways, for this machine only', async () => {
   const published = Object.entries(services).flatMap(([name, { ports }]) =>
-    (ports ?? []).map((port) => [name, port]),
+    (ports ?? []).map((port) => [name, port.replace(/\$\{\w+-(\d+)\}/, '$1')]),
   );
   const { httpPort, grpcPort, metricsPort } = await configOf(services['gateway-1']!);
   expect([httpPort, grpcPort, metricsPort]).toEqual([8080, 9090, 2112]);
+  expect(read('Dockerfile')).toContain(`\nEXPOSE ${httpPort} ${grpcPort} ${metricsPort}\n`);
   expect(published).toEqual(
     [1, 2, 3].flatMap((i) =>
       [httpPort, grpcPort, metricsPort].map((port) => [
@@ -302,11 +304,35 @@ test('the consumer starts only with its profile, is in the image, and reaches a 
     /build-example.mjs (\S+)$.*^COPY --from=build \/app\/\1 examples$/ms,
   );
   const port = services['gateway-1']!.environment!['KVSTORE_HTTP_PORT'];
-  expect(environment).toEqual({ KVSTORE_ENDPOINTS: `http://gateway-1:${port}` });
+  expect(environment).toEqual({
+    KVSTORE_ENDPOINTS: `http://gateway-1:${port}`,
+    KVSTORE_AUTH_TOKEN: null,
+  });
 });
 
 test('the image has the Node.js that the workspace needs', () => {
   const major = /need = \[(\d+),/.exec(read('scripts/guard.cjs'))?.[1];
   const bases = [...read('Dockerfile').matchAll(/^FROM (\S+)/gm)].map(([, base]) => base);
-  expect(bases).toEqual([`node:${major}-slim`, `node:${major}-slim`]);
+  expect(new Set(bases)).toEqual(new Set([`node:${major}-slim`]));
+});
+
+test('the image installs its dependencies before it copies the sources', () => {
+  const [before] = /AS build$.*?^RUN npm ci/ms.exec(read('Dockerfile'))!;
+  expect(before.match(/^COPY .*/gm)).toEqual(['COPY --from=manifests /manifests ./']);
+});
+
+test('the build context has the sources, and no data, backups or secrets', () => {
+  const source = 'apps/console/src/backups/restore.tsx';
+  const paths = [
+    source,
+    '.env',
+    'backups/manifest.json',
+    'any-name/cluster-secret',
+    'kvstore.yaml',
+    'kvstore.token',
+    'deploy/proxy/server.key',
+    'deploy/nats/secrets/nats.conf',
+    'apps/gateway/.env',
+  ];
+  expect(paths.filter(isInContext)).toEqual([source]);
 });

@@ -14,9 +14,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { homedir } from 'node:os';
-import { basename, join, matchesGlob, relative, resolve } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
+import { isInContext } from './build-context.ts';
 import type { Image } from './container.ts';
-import { NODE_USER, RootDirectory } from './root-directory.ts';
+import { NODE_USER, OWN_PROGRAMS, RootDirectory } from './root-directory.ts';
 
 const context = join(import.meta.dirname, '../..');
 const directory = resolve(String(process.argv[2]));
@@ -27,10 +28,6 @@ const linesOf = (file: string): readonly string[] =>
     .replaceAll('\\\n', ' ')
     .split('\n')
     .filter((line) => line.trim() !== '');
-
-const ignored = linesOf('.dockerignore');
-const isInContext = (path: string): boolean =>
-  !ignored.some((pattern) => matchesGlob(relative(context, path), pattern));
 
 class Stage {
   readonly #root: RootDirectory;
@@ -46,6 +43,8 @@ class Stage {
     mkdirSync(path);
     this.#root = new RootDirectory(path);
     this.#connect();
+    mkdirSync(join(path, OWN_PROGRAMS));
+    this.#root.bind(join(path, OWN_PROGRAMS), '/usr/local/bin', 'rw');
     this.#base = new Set(readdirSync(path));
   }
 
@@ -66,11 +65,13 @@ class Stage {
         this.#workingDirectory = resolve(this.#workingDirectory, rest);
         mkdirSync(join(this.#root.path, this.#workingDirectory), { recursive: true });
         return;
-      case 'ENV': {
-        const [name, value] = rest.split('=');
-        this.#environment[String(name)] = String(value);
+      case 'ENV':
+        for (const [name, value] of rest.split(' ').map((pair) => pair.split('='))) {
+          this.#environment[String(name)] = String(value);
+        }
         return;
-      }
+      case 'EXPOSE':
+        return;
       case 'USER':
         this.#user = { node: NODE_USER, root: 0 }[rest]!;
         return;
@@ -107,7 +108,7 @@ class Stage {
     cpSync(path, join(this.#root.path, place, isInto ? basename(path) : ''), {
       recursive: true,
       verbatimSymlinks: true,
-      filter: stage === undefined ? isInContext : () => true,
+      filter: (each) => stage !== undefined || isInContext(relative(context, each)),
     });
   }
 

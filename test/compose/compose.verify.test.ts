@@ -3,7 +3,8 @@
  * environment, volumes, network names and health check. Needs Linux and root for the namespaces.
  */
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
+import { globSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -25,12 +26,22 @@ async function isolated(script: string, directory: string, ...namespaces: readon
   return stdout;
 }
 
-test('a cluster starts, takes a write, and has it after it was down, also with TLS', async () => {
+test('a cluster starts, takes a write, and has it after it was down, also with overlays and .env', async () => {
   const directory = temporaryDirectory();
   try {
     await isolated('build.ts', directory.path);
+    const manifests = globSync('**/*.*', { cwd: join(directory.path, 'manifests/manifests') });
+    expect(new Set(manifests.map((path) => basename(path)))).toEqual(
+      new Set(['package.json', 'package-lock.json']),
+    );
     const seen = await isolated('up.ts', directory.path, '--net');
-    const [first, second, third, alone] = JSON.parse(seen) as [Round, Round, Round, number];
+    const [first, second, third, fourth, alone] = JSON.parse(seen) as [
+      Round,
+      Round,
+      Round,
+      Round,
+      number,
+    ];
     expect(first).toMatchObject({ before: 404, put: 201, after: 'first' });
     expect(second).toMatchObject({ before: 'first', put: 200, after: 'second' });
     const nats = { tls_required: true, tls_verify: true };
@@ -40,6 +51,14 @@ test('a cluster starts, takes a write, and has it after it was down, also with T
       expect(own.filter(([, code]) => code !== 0)).toEqual([]);
       expect(own).toHaveLength(exits === third.exits ? 9 : 8);
     }
+    expect(fourth).toMatchObject({
+      before: 'third',
+      anonymous: expect.stringMatching(/^HTTP\S+ 401/),
+      fromPage: expect.stringMatching(/access-control-allow-origin: http:\/\/localhost:3000/i),
+      command: { code: 0, output: 'fourth' },
+      exits: { 'gateway-1': 0, 'backup-1': 0 },
+      audit: expect.stringContaining('greeting'),
+    });
     expect(alone).toBe(0);
   } finally {
     directory.remove();

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { RootDirectory, run } from './root-directory.ts';
+import { OWN_PROGRAMS, RootDirectory, run } from './root-directory.ts';
 
 export interface Image {
   /** What it has in its root directory beside the base image. */
@@ -49,6 +49,7 @@ export class Container {
     run('mount', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', directory);
     this.#root = new RootDirectory(directory);
     this.#root.write('/etc/hosts', hosts);
+    this.#root.bind(join(options.files, OWN_PROGRAMS), '/usr/local/bin', 'ro');
     for (const entry of image.entries) this.#unpack(entry);
     for (const volume of volumes) this.#mount(volume);
     this.#connect();

@@ -32,6 +32,9 @@ const SYSTEM = [
 ];
 const PROGRAMS = '/opt/programs';
 
+/** The folder of an image that is mounted at /usr/local/bin, because /usr is this machine's and read-only. */
+export const OWN_PROGRAMS = 'usr-local-bin';
+
 /** The user that the Node.js images have beside root. */
 export const NODE_USER = 1000;
 
@@ -91,7 +94,7 @@ export class RootDirectory {
 
   /** The words that run the command in this directory; each program in them becomes the next one. */
   words({ words, user, directory, environment }: Command): readonly [string, ...string[]] {
-    const variables = { PATH: `${PROGRAMS}:/usr/bin:/bin`, ...environment };
+    const variables = { PATH: `${PROGRAMS}:/usr/local/bin:/usr/bin:/bin`, ...environment };
     return [
       'chroot',
       this.path,

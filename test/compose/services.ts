@@ -1,9 +1,9 @@
-/** The services of Compose files, as far as the tests use them. */
+/** The services of one Compose file as they are written, for tests that run without Compose. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
-export interface Service {
+interface Service {
   readonly image: string;
   readonly command?: readonly string[];
   readonly environment?: Readonly<Record<string, string | number>>;
@@ -14,29 +14,11 @@ export interface Service {
   readonly profiles?: readonly string[];
 }
 
-export type Services = Readonly<Record<string, Service>>;
+type Services = Readonly<Record<string, Service>>;
 
-/** A later file adds variables, volumes and dependencies, and replaces the rest. */
-export function servicesOf(root: string, ...files: readonly string[]): Services {
+export function servicesOf(root: string, file: string): Services {
   const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
     parse(text: string, options: { readonly merge: boolean }): { readonly services: Services };
   };
-  const all: Record<string, Service> = {};
-  for (const file of files) {
-    const { services } = parse(readFileSync(join(root, file), 'utf8'), { merge: true });
-    for (const [name, service] of Object.entries(services)) {
-      all[name] = all[name] === undefined ? service : merged(all[name], service);
-    }
-  }
-  return all;
-}
-
-function merged(base: Service, more: Partial<Service>): Service {
-  return {
-    ...base,
-    ...more,
-    environment: { ...base.environment, ...more.environment },
-    depends_on: { ...base.depends_on, ...more.depends_on },
-    volumes: [...base.volumes, ...(more.volumes ?? [])],
-  };
+  return parse(readFileSync(join(root, file), 'utf8'), { merge: true }).services;
 }

@@ -2,26 +2,52 @@
  * `up.ts DIRECTORY`, in a network, mount and process namespace of its own: starts every service of docker-compose.yml
  * in its order, with the image that `build.ts` has left in DIRECTORY, writes and reads a key through the published
  * port, stops everything, and does it a second time with the same volumes, and a third time with docker-compose.tls.yml.
- * Then it starts the image alone. Prints what it saw as JSON.
+ * The fourth time has a `.env`, all overlays, the backup service and the consumer. Then it starts the image alone.
+ * Prints what it saw as JSON.
  */
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type ComposeConfig,
+  composeConfig,
+  copyProject,
+  type Mount,
+  OVERLAYS,
+  type ResolvedService,
+} from './compose-config.ts';
 import { Container, type Image, type Volume } from './container.ts';
 import { run } from './root-directory.ts';
-import { type Service, type Services, servicesOf } from './services.ts';
 
 const HEALTHY_MS = 180_000;
 const LOOK_MS = 250;
+const TOKEN = 'the-token-of-the-env-file';
+const ORIGIN = 'http://localhost:3000';
 
-const root = join(import.meta.dirname, '../..');
 const directory = resolve(String(process.argv[2]));
-const plain = servicesOf(root, 'docker-compose.yml');
-const withTls = servicesOf(root, 'docker-compose.yml', 'docker-compose.tls.yml');
+const checkout = join(directory, 'checkout');
+copyProject(checkout);
+const plain = composeConfig(checkout);
+const withTls = composeConfig(checkout, {
+  COMPOSE_FILE: 'docker-compose.yml:docker-compose.tls.yml',
+});
+const settings = [
+  `COMPOSE_FILE=docker-compose.yml:${OVERLAYS.join(':')}`,
+  'COMPOSE_PROFILES=backups,consumer',
+  'KVSTORE_HTTP_PORT=18080',
+  `KVSTORE_CORS_ORIGINS=${ORIGIN}`,
+  `KVSTORE_AUTH_TOKEN=${TOKEN}`,
+];
+writeFileSync(join(checkout, '.env'), settings.join('\n'));
+const withAll = composeConfig(checkout);
+for (const { file } of Object.values(withAll.secrets!)) {
+  writeFileSync(file, randomBytes(32).toString('base64'));
+}
 
 /** What the official image does, as far as the file uses it. */
 const NATS: Image = {
@@ -34,42 +60,43 @@ const NATS: Image = {
 };
 const kvstore = JSON.parse(readFileSync(join(directory, 'image.json'), 'utf8')) as Image;
 
-// `docker compose up` starts no service that has a profile.
-const startedOf = (services: Services): readonly string[] =>
-  Object.keys(services).filter((name) => services[name]!.profiles === undefined);
-const names = startedOf(withTls);
+const names = Object.keys(withAll.services);
 const addressOf = (name: string): string => `192.0.2.${10 + names.indexOf(name)}`;
 const hosts = ['127.0.0.1 localhost', ...names.map((name) => `${addressOf(name)} ${name}`)].join(
   '\n',
 );
 
-function volumeOf(text: string): Volume {
-  const [from, path, mode] = text.split(':') as [string, string, string?];
-  const isFile = from.startsWith('.');
-  const source = isFile ? join(root, from) : join(directory, 'volumes', from);
-  if (!isFile) mkdirSync(source, { recursive: true });
-  return { source, path, mode: mode === 'ro' ? 'ro' : 'rw' };
+function volumeOf(mount: Mount): Volume {
+  const source = resolve(directory, 'volumes', mount.source);
+  if (mount.type === 'volume') mkdirSync(source, { recursive: true });
+  return { source, path: mount.target, mode: mount.read_only ? 'ro' : 'rw' };
 }
 
 /** `docker compose up`, and `docker compose down`. */
 class Project {
   readonly #directory: string;
-  readonly #services: Services;
+  readonly #services: ComposeConfig['services'];
+  readonly #secrets: ComposeConfig['secrets'];
   readonly #containers = new Map<string, Container>();
   readonly #ready = new Map<string, Promise<void>>();
 
-  constructor(path: string, services: Services) {
+  constructor(path: string, { services, secrets }: ComposeConfig) {
+    this.#secrets = secrets;
     this.#services = services;
     this.#directory = path;
   }
 
   async up(): Promise<void> {
-    await Promise.all(startedOf(this.#services).map((name) => this.#start(name)));
+    await Promise.all(Object.keys(this.#services).map((name) => this.#start(name)));
+  }
+
+  container(name: string): Container {
+    return this.#containers.get(name)!;
   }
 
   /** A service is stopped when those that depend on it have ended. Resolves with the exit codes. */
   async down(): Promise<Record<string, number | null>> {
-    const started = startedOf(this.#services);
+    const started = Object.keys(this.#services);
     const ended = new Map<string, Promise<number | null>>();
     const stop = (name: string): Promise<number | null> => {
       const known = ended.get(name);
@@ -97,10 +124,15 @@ class Project {
     return ready;
   }
 
-  async #startAfterOthers(name: string, service: Service): Promise<void> {
+  async #startAfterOthers(name: string, service: ResolvedService): Promise<void> {
     await Promise.all(Object.keys(service.depends_on ?? {}).map((other) => this.#start(other)));
     const own = join(this.#directory, name);
     mkdirSync(own, { recursive: true });
+    const secrets = (service.secrets ?? []).map(({ source, target }): Volume => ({
+      source: this.#secrets![source]!.file,
+      path: target,
+      mode: 'ro',
+    }));
     const container = new Container({
       name,
       image: service.image.startsWith('nats:') ? NATS : kvstore,
@@ -108,16 +140,15 @@ class Project {
       address: addressOf(name),
       hosts,
       command: service.command,
-      environment: Object.fromEntries(
-        Object.entries(service.environment ?? {}).map(([key, value]) => [key, String(value)]),
-      ),
-      volumes: service.volumes.map(volumeOf),
+      environment: service.environment ?? {},
+      volumes: [...(service.volumes ?? []).map(volumeOf), ...secrets],
       directory: own,
     });
     this.#containers.set(name, container);
     if (service.healthcheck !== undefined) {
       return becomeHealthy(name, container, service.healthcheck.test.slice(1));
     }
+    if (name === 'consumer') return untilPrinted(container, 'successfully started');
     const code = await container.exited;
     if (code !== 0) throw new Error(`${name} ended with ${code}: ${container.output}`);
   }
@@ -141,14 +172,22 @@ async function becomeHealthy(
   }
 }
 
+async function untilPrinted(container: Container, text: string): Promise<void> {
+  const deadline = performance.now() + HEALTHY_MS;
+  while (!container.output.includes(text)) {
+    if (performance.now() > deadline) throw new Error(`"${text}" is not in: ${container.output}`);
+    await sleep(LOOK_MS);
+  }
+}
+
 run('mount', '-t', 'tmpfs', 'tmpfs', '/run');
 run('ip', 'link', 'set', 'lo', 'up');
 run('ip', 'link', 'add', 'bridge', 'type', 'bridge');
 run('ip', 'address', 'add', '192.0.2.1/24', 'dev', 'bridge');
 run('ip', 'link', 'set', 'bridge', 'up');
 
-const gateway = names.find((name) => withTls[name]!.ports !== undefined)!;
-const port = withTls[gateway]!.ports![0]!.split(':').at(-1);
+const gateway = 'gateway-1';
+const port = plain.services[gateway]!.ports![0]!.target;
 const url = `http://${addressOf(gateway)}:${port}/api/v1/keys/greeting`;
 const seen: unknown[] = [];
 for (const round of ['first', 'second']) {
@@ -186,6 +225,22 @@ await secure.up();
 const before = curl();
 curl('-X', 'PUT', '-H', 'content-type: text/plain', '-d', 'third');
 seen.push({ before, after: curl(), nats: await greetingOf('nats-1'), exits: await secure.down() });
+
+const full = new Project(join(directory, 'fourth'), withAll);
+await full.up();
+const bearer = ['-H', `authorization: Bearer ${TOKEN}`];
+const kept = curl(...bearer);
+curl(...bearer, '-X', 'PUT', '-H', 'content-type: text/plain', '-d', 'fourth');
+await untilPrinted(full.container('consumer'), 'put greeting fourth');
+const overTls = ['--endpoints', 'https://127.0.0.1:8080', '--ca-file', '/secrets/tls/ca.crt'];
+seen.push({
+  before: kept,
+  anonymous: curl('--no-fail', '--include'),
+  fromPage: curl(...bearer, '--include', '-H', `origin: ${ORIGIN}`),
+  command: await full.container(gateway).execute(['kvstore', 'get', 'greeting', ...overTls]),
+  exits: await full.down(),
+  audit: readFileSync(join(directory, 'volumes/audit/audit.gateway-1.log'), 'utf8'),
+});
 
 /** `docker run kvstore`: without a command and a volume it is one durable node. */
 const alone = new Container({

@@ -120,7 +120,7 @@ longTest()(
   'the consumer of docker-compose.yml prints changes, also those it was away for',
   async () => {
     const { command = [], environment } = servicesOf(root, 'docker-compose.yml')['consumer']!;
-    expect(Object.keys(environment ?? {})).toEqual(['KVSTORE_ENDPOINTS']);
+    expect(Object.keys(environment ?? {})).toEqual(['KVSTORE_ENDPOINTS', 'KVSTORE_AUTH_TOKEN']);
     const script = join(root, 'scripts/build-example.mjs');
     await promisify(execFile)(process.execPath, [script, join(directory.path, 'examples')]);
     async function run(action: () => Promise<unknown>, expected: string): Promise<void> {

@@ -16,7 +16,9 @@ class Changes {
 @Module({ controllers: [Changes] })
 class AppModule {}
 
-const kv = new KvClient(process.env['KVSTORE_ENDPOINTS'] ?? 'http://127.0.0.1:8080');
+const endpoint = process.env['KVSTORE_ENDPOINTS'] ?? 'http://127.0.0.1:8080';
+const token = process.env['KVSTORE_AUTH_TOKEN'];
+const kv = new KvClient(endpoint, token === undefined ? {} : { token });
 await kv.call('SinkAdd', { name: 'consumer', destination: 'pull', only_namespace: 'default' });
 const strategy = new KvSinkServer(kv, { sink: 'consumer' });
 const app = await NestFactory.createMicroservice(AppModule, { strategy });

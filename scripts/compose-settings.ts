@@ -1,0 +1,35 @@
+/**
+ * Checks the settings of `.env` before any server of docker-compose.yml starts. Compose itself ignores a misspelt name,
+ * and publishes a random port for an empty one. The gateway checks the origins of CORS.
+ */
+type Variables = Readonly<Record<string, string | undefined>>;
+
+const PORT_NAME = /^KVSTORE_(GATEWAY_[23]_)?(HTTP|GRPC|METRICS)_PORT$/;
+const PORT_MAX = 65_535;
+/** What a gateway accepts. A running one would keep its former token in place of any other. */
+const TOKEN = /^[\x21-\x7e]{16,1024}$/;
+
+/** Returns one message for each variable that cannot be applied. No message shows a secret. */
+export function checkSettings(variables: Variables): readonly string[] {
+  return Object.entries(variables).flatMap(([name, value = '']) => {
+    const fault = faultOf(name, value);
+    return fault === undefined ? [] : [`${name} ${fault}`];
+  });
+}
+
+function faultOf(name: string, value: string): string | undefined {
+  const isSetByImage = name === 'KVSTORE_DATA_DIR' && value === '/data';
+  if (!/^KVSTORE_/i.test(name) || isSetByImage || name === 'KVSTORE_CORS_ORIGINS') return undefined;
+  if (name === 'KVSTORE_AUTH_TOKEN') {
+    if (TOKEN.test(value)) return undefined;
+    return (
+      'must have 16 to 1,024 visible ASCII characters, without spaces. ' +
+      'Set it to the output of `openssl rand -hex 32`, or remove it to run without a token.'
+    );
+  }
+  if (PORT_NAME.test(name)) {
+    if (/^[1-9]\d*$/.test(value) && Number(value) <= PORT_MAX) return undefined;
+    return `is ${JSON.stringify(value)}. Set it to a port from 1 to ${PORT_MAX}, or remove it for the default.`;
+  }
+  return 'is not a setting of .env: .env.example lists them. Set other options in docker-compose.override.yml.';
+}

@@ -1,0 +1,63 @@
+/** What the real `docker-compose config` makes of our files: it validates, merges and interpolates them without an engine. */
+import { spawnSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { directoriesOf, findExecutable } from '../../apps/supervisor/src/processes/executables.ts';
+
+export interface Mount {
+  readonly type: 'bind' | 'volume';
+  readonly source: string;
+  readonly target: string;
+  readonly read_only?: boolean;
+}
+
+interface Port {
+  readonly host_ip: string;
+  readonly published: string;
+  readonly target: number;
+}
+
+export interface ResolvedService {
+  readonly image: string;
+  readonly command?: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly volumes?: readonly Mount[];
+  readonly secrets?: readonly { readonly source: string; readonly target: string }[];
+  readonly ports?: readonly Port[];
+  readonly depends_on?: Readonly<Record<string, unknown>>;
+  readonly healthcheck?: { readonly test: readonly string[] };
+}
+
+export interface ComposeConfig {
+  /** Only those that `up` starts. */
+  readonly services: Readonly<Record<string, ResolvedService>>;
+  readonly secrets?: Readonly<Record<string, { readonly file: string }>>;
+}
+
+const root = join(import.meta.dirname, '../..');
+const PATH = process.env['PATH'];
+
+export const hasCompose = findExecutable('docker-compose', directoriesOf(PATH)) !== undefined;
+export const OVERLAYS = ['tls', 'encryption', 'audit'].map((name) => `docker-compose.${name}.yml`);
+
+/** Tests work in a copy, so that a developer's own `.env` and override file do not count. */
+export function copyProject(directory: string): void {
+  const paths = ['docker-compose.yml', ...OVERLAYS, 'deploy/compose', 'deploy/nats'];
+  for (const path of paths) cpSync(join(root, path), join(directory, path), { recursive: true });
+}
+
+/** `shell` has the exported variables. Throws on an error or a warning of Compose. */
+export function composeConfig(
+  directory: string,
+  shell: Readonly<Record<string, string>> = {},
+): ComposeConfig {
+  const { status, stdout, stderr } = spawnSync('docker-compose', ['config', '--format', 'json'], {
+    cwd: directory,
+    env: { PATH, HOME: directory, ...shell },
+    encoding: 'utf8',
+  });
+  if (status !== 0 || stderr !== '') throw new Error(`docker-compose config: ${stderr}`);
+  // Compose prints `$` as `$$`, and an unset variable as null.
+  const text = stdout.replaceAll('$$', '$');
+  return JSON.parse(text, (_key, value: unknown) => value ?? undefined) as ComposeConfig;
+}
