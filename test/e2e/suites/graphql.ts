@@ -1,6 +1,7 @@
 /** GraphQL, as its manual has it. */
 import { execFileSync, spawn } from 'node:child_process';
 import { eventually } from '@kvstore/testing';
+import { createClient } from 'graphql-ws';
 import { root } from '../../support/node-process.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
@@ -52,6 +53,28 @@ export function testGraphql(store: Store): void {
     expect(metrics).toMatch(
       /kvstore_request_duration_seconds_count\{protocol="graphql",op="put",code="OK"\} 2\n/,
     );
+  });
+
+  test('the subscription and the query of the README see its mutation', async () => {
+    const query = codeOf('README.md', 'KVStore', 'graphql');
+    const url = `${store.rest}/graphql`;
+    async function ask(operationName: string): Promise<unknown> {
+      const headers = { 'content-type': 'application/json' };
+      const body = JSON.stringify({ query, operationName });
+      return (await fetch(url, { method: 'POST', headers, body })).json();
+    }
+    const client = createClient({ url: url.replace('http', 'ws') });
+    const watch = client.iterate({ query, operationName: 'Watch' });
+    try {
+      expect((await watch.next()).value).toEqual({ data: { watch: { events: [] } } });
+      expect(await ask('Write')).toEqual({ data: { put: { version: 1 } } });
+      expect(await ask('Read')).toEqual({ data: { key: { text: 'admin', version: 1 } } });
+      const events = [{ type: 'PUT', key: 'users/grace', text: 'admin' }];
+      expect((await watch.next()).value).toEqual({ data: { watch: { events } } });
+    } finally {
+      await watch.return?.();
+      await client.dispose();
+    }
   });
 
   test('the program for Apollo Client prints what the manual says', () => {
