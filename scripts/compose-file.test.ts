@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import {
   composeConfig,
   copyProject,
-  hasCompose,
+  needsCompose,
   OVERLAYS,
 } from '../test/compose/compose-config.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';
@@ -16,8 +16,9 @@ const TOKEN = 'a-token-with-$dollar#and=more';
 const GATEWAYS = ['gateway-1', 'gateway-2', 'gateway-3'];
 const PORTS = [8080, 9090, 2112];
 
-(hasCompose ? describe : describe.skip)('the Compose files (docker-compose in PATH)', () => {
+describe('the Compose files', () => {
   let directory: ReturnType<typeof temporaryDirectory>;
+  beforeAll(needsCompose);
   beforeEach(() => {
     directory = temporaryDirectory();
     copyProject(directory.path);

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { needs } from '@kvstore/testing';
 import { directoriesOf, findExecutable } from '../../apps/supervisor/src/processes/executables.ts';
 
 export interface Mount {
@@ -37,8 +38,11 @@ export interface ComposeConfig {
 const root = join(import.meta.dirname, '../..');
 const PATH = process.env['PATH'];
 
-export const hasCompose = findExecutable('docker-compose', directoriesOf(PATH)) !== undefined;
 export const OVERLAYS = ['tls', 'encryption', 'audit'].map((name) => `docker-compose.${name}.yml`);
+
+export function needsCompose(): void {
+  needs(findExecutable('docker-compose', directoriesOf(PATH)) !== undefined, 'docker-compose');
+}
 
 /** Tests work in a copy, so that a developer's own `.env` and override file do not count. */
 export function copyProject(directory: string): void {

@@ -6,7 +6,9 @@ import { execFile } from 'node:child_process';
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
+import { needsNatsServer, needsRootOnLinux } from '@kvstore/testing';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { needsCompose } from './compose-config.ts';
 
 const run = promisify(execFile);
 
@@ -27,6 +29,9 @@ async function isolated(script: string, directory: string, ...namespaces: readon
 }
 
 test('a cluster starts, takes a write, and has it after it was down, also with overlays and .env', async () => {
+  needsRootOnLinux();
+  needsNatsServer();
+  needsCompose();
   const directory = temporaryDirectory();
   try {
     await isolated('build.ts', directory.path);
