@@ -24,5 +24,5 @@ test('every page that a message names is packed', () => {
 });
 
 test('messages name pages by manualPage(), which adds the command that prints them', () => {
-  expect(matchesInCode(/[\w/-]+\.md\b/g)).toEqual([]);
+  expect(matchesInCode(/^.*\w\.md\b/gm)).toEqual([]);
 });
