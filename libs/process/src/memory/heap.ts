@@ -28,6 +28,8 @@ const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;
 /** V8 scavenges when new buffers hold four times what this flag says. */
 const YOUNG_BUFFERS_PER_FLAG = 4;
+/** That of Node.js 24. Later ones print an error for the flag, and use their own limit for young buffers. */
+const LAST_V8_WITH_SCAVENGER_FLAG = 13;
 /** Smaller buffers are allocated on the heap. */
 const BUFFER_BYTES = 128;
 const MIB = 1024 ** 2;
@@ -44,7 +46,9 @@ export function tuneHeaps(budget: GarbageBudget): void {
   setFlagsFromString(`--incremental-marking-soft-trigger=${SOFT_TRIGGER}`);
   setFlagsFromString(`--incremental-marking-hard-trigger=${HARD_TRIGGER}`);
   const young = Math.max(2, Math.floor(budget.garbageBytes / 2 / YOUNG_BUFFERS_PER_FLAG / MIB));
-  setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${young}`);
+  if (Number.parseInt(process.versions.v8, 10) <= LAST_V8_WITH_SCAVENGER_FLAG) {
+    setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${young}`);
+  }
   let growth = 2;
   afterEachGc(() => {
     // Why each time: V8 shrinks it when idle, and it then has to grow again.
