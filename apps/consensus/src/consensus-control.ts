@@ -10,7 +10,7 @@ import {
 } from '@kvstore/contract';
 import { systemClock } from '@kvstore/lifecycle';
 import { Self } from '@kvstore/nest-kit';
-import { dataKeyText, type NodeContext } from '@kvstore/process';
+import { dataKeyText, type NodeContext, storedSecrets } from '@kvstore/process';
 import { GatewayBoard } from '@kvstore/sequencer';
 import { logIndex } from '@kvstore/std';
 import type { Consensus } from './consensus.ts';
@@ -19,12 +19,14 @@ import { ProtectionBoard } from './protection-board.ts';
 export class ConsensusControl {
   readonly self: Self;
   readonly consensus: Consensus;
+  readonly #dataPath: string;
   readonly #board = new GatewayBoard();
   readonly #protections = new ProtectionBoard(systemClock);
 
   /** `link`: where this process listens for direct links, for the others. */
   constructor(consensus: Consensus, context: NodeContext, link?: string) {
     this.consensus = consensus;
+    this.#dataPath = context.dataPath;
     this.self = selfOf(context, consensus, link);
   }
 
@@ -45,7 +47,8 @@ export class ConsensusControl {
       return status;
     }
     if (encryption !== undefined) {
-      return { ...status, encryption: this.consensus.encryption.answer(encryption) };
+      const state = this.consensus.encryption.answer(encryption);
+      return { ...status, encryption: { ...state, plainSecrets: storedSecrets(this.#dataPath) } };
     }
     if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
     if (protection !== undefined)

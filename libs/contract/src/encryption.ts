@@ -16,6 +16,8 @@ export interface EncryptionState {
   readonly bytesByMasterKey: Readonly<Record<string, number>>;
   /** Folders that were set aside, and may hold plain text. */
   readonly plainLeftovers: readonly string[];
+  /** Files with a cluster secret in its data directory. Only a consensus reports them, from 0.3.0 on. */
+  readonly plainSecrets?: readonly string[];
   readonly isResealing: boolean;
   /** Why the last reseal failed. */
   readonly resealError: string | undefined;

@@ -49,3 +49,4 @@ export { logTornTail } from './monitoring/torn-log.ts';
 export { monitorDisk } from './monitoring/disk-monitor.ts';
 export { monitorFrames } from './monitoring/frame-monitor.ts';
 export { monitorStalls } from './monitoring/stall-monitor.ts';
+export { storedSecrets } from './files/stored-secrets.ts';

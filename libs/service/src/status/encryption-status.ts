@@ -25,7 +25,11 @@ export function encryptionStatus(nodes: readonly NodeStatus[]): Draft<Encryption
     enabled,
     complete: mismatch === undefined && processes.every(({ state }) => isComplete(state)),
     processes: processes.map(processStatus),
-    warnings: [...(mismatch === undefined ? [] : [mismatch]), ...processes.flatMap(warningsOf)],
+    warnings: [
+      ...(mismatch === undefined ? [] : [mismatch]),
+      ...processes.flatMap(warningsOf),
+      ...secretWarnings(processes),
+    ],
     never_encrypted: enabled ? NEVER_ENCRYPTED : [],
   };
 }
@@ -97,4 +101,19 @@ function warningsOf(process: Process): readonly string[] {
       (path) => `${name}: ${path} was set aside, and may hold plain text until you delete it`,
     ),
   ];
+}
+
+/** One warning for each path: the nodes of a cluster usually have the same. */
+function secretWarnings(processes: readonly Process[]): readonly string[] {
+  const files = processes
+    .filter(({ state }) => state?.masterKey !== undefined)
+    .flatMap(({ node, state }) => (state?.plainSecrets ?? []).map((path) => ({ node, path })));
+  return [...new Set(files.map(({ path }) => path))].map((path) => {
+    const holders = files.filter((file) => file.path === path);
+    const nodes = holders.map(({ node }) => node).join(', ');
+    const variable = path.endsWith('-also')
+      ? 'KVSTORE_CLUSTER_SECRET_ALSO_FILE'
+      : 'KVSTORE_CLUSTER_SECRET_FILE';
+    return `${nodes}: ${path} is plain text beside the encrypted data, and whoever reads it can act as a process of the cluster. Move it off this disk, and restart with its new path in ${variable}`;
+  });
 }

@@ -1,0 +1,13 @@
+/** Finds the cluster secrets that lie in `data_dir`. They are plain text, also beside encrypted data. */
+import { lstatSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+const FILES = ['cluster-secret', 'cluster-secret-also'];
+
+/** `dataPath` is the folder of a node in `data_dir`. A file counts even if this process reads another: it may be a copy. */
+export function storedSecrets(dataPath: string): readonly string[] {
+  return FILES.map((name) => join(dirname(dataPath), name)).filter((path) => {
+    const file = lstatSync(path, { throwIfNoEntry: false });
+    return file !== undefined && file.isFile() && file.size > 0;
+  });
+}
