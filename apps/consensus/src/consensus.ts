@@ -105,7 +105,7 @@ export class Consensus {
       voters: foundersOf(this.#context),
       log,
       hardStates,
-      onNotice: (notice) => logSequencerNotice(this.#logger, notice),
+      onNotice: (notice) => logSequencerNotice(this.#logger, notice, this.#context),
       onFatal: (error) => void this.#stop(error),
     });
     this.sealedData.start(this.#sequencer);

@@ -125,10 +125,13 @@ export class LogEncryption implements SealedData {
   async #resealStep(): Promise<string | undefined> {
     const sequencer = this.#sequencer;
     if (sequencer === undefined) return 'this node is not a member yet';
-    if (this.#level < ENCRYPTION_LEVEL) {
-      return this.#level === 0
+    if (this.#level === 0) {
+      return this.#context.hasNats === true
         ? 'no storage answers; nats-servers need the permissions of this version'
-        : `the cluster has feature level ${this.#level}: upgrade all of its processes`;
+        : 'no storage answers';
+    }
+    if (this.#level < ENCRYPTION_LEVEL) {
+      return `the cluster has feature level ${this.#level}: all of its processes have to run, with this version`;
     }
     this.archive?.wake();
     const ofArchive = await this.archive?.keys.deleteStale();

@@ -88,6 +88,7 @@ export async function serveConsensus(
   const context = {
     ...member,
     lanes: linked.lanes,
+    hasNats: nats !== undefined,
     ...(leaseBoard && { leaseBoard }),
     ...(storageLanes && { storageLanes }),
   };

@@ -22,6 +22,8 @@ export interface NodeContext {
   /** The members that found the group; or, when this node is not among them, whom it asks. */
   readonly nodes: readonly NodeId[];
   readonly lanes: Lanes;
+  /** Set for a consensus whose lanes go through nats-servers. Only then do its remedies name them. */
+  readonly hasNats?: boolean;
   /** Where a leader publishes its lease for gateways in this process. */
   readonly leaseBoard?: LeaseBoard;
   /** Set if the process has a storage beside the consensus. */

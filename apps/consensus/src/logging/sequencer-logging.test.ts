@@ -57,3 +57,18 @@ test.each<[SequencerNotice, string]>([
   logSequencerNotice({ event: (_, message) => void lines.push(message) }, notice);
   expect(lines).toEqual([line]);
 });
+
+test.each<SequencerNotice>([
+  { kind: 'majority-lost', silent: [n2, n3] },
+  { kind: 'commit-stalled', action: 'resign' },
+])('the remedy of $kind names a nats-server only where there is one', (notice) => {
+  const remedies: unknown[] = [];
+  for (const hasNats of [true, false]) {
+    logSequencerNotice(
+      { event: (_level, _message, fields) => void remedies.push(fields?.remedy) },
+      notice,
+      { hasNats },
+    );
+  }
+  expect(remedies).toEqual([expect.stringMatching(/nats/i), expect.not.stringMatching(/nats/i)]);
+});

@@ -1,11 +1,16 @@
 /** Turns the notices of a sequencer into log lines for an operator. */
 import type { HeldBack } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { NodeContext } from '@kvstore/process';
 import type { MemberChange, SequencerNotice } from '@kvstore/sequencer';
 import { assertNever } from '@kvstore/std';
 import { logClockNotice } from './clock-logging.ts';
 
-export function logSequencerNotice(log: EventLog, notice: SequencerNotice): void {
+export function logSequencerNotice(
+  log: EventLog,
+  notice: SequencerNotice,
+  { hasNats = false }: Pick<NodeContext, 'hasNats'> = {},
+): void {
   switch (notice.kind) {
     case 'leads':
       log.event('debug', 'this member leads', { term: notice.term });
@@ -24,8 +29,9 @@ export function logSequencerNotice(log: EventLog, notice: SequencerNotice): void
     case 'majority-lost':
       log.event('error', `the majority is lost: no answer from ${notice.silent.join(', ')}`, {
         consequence: 'no writes and no linearizable reads until enough of them are back',
-        remedy:
-          'start what has ended: nats-server first, then the members; and look at the network between them',
+        remedy: hasNats
+          ? 'start what has ended: nats-server first, then the members; and look at the network between them'
+          : 'start the members that have ended, and look at the network between them',
       });
       return;
     case 'majority-back': {
@@ -48,7 +54,9 @@ export function logSequencerNotice(log: EventLog, notice: SequencerNotice): void
           notice.action === 'resign'
             ? 'leadership is given up'
             : 'the connection for entries is made again',
-        remedy: 'look at the load of the nats-server, and at the disks of the members',
+        remedy: hasNats
+          ? 'look at the load of the nats-server, and at the disks of the members'
+          : 'look at the disk and the load of each member, and at the network if there are several',
       });
       return;
     case 'disk-stalled':
