@@ -1,6 +1,7 @@
 /** The protocols of one `Service` on their ports. `open-gateway.ts` makes one from the configuration. */
 import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
+import { needsUpgrade } from '@kvstore/cluster-client';
 import { failure, faultsOf } from '@kvstore/contract';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
@@ -93,7 +94,8 @@ export class Gateway {
       noticeIfOpen({ authenticator, host, log, health, known: access.known() });
     health.addNote('upgrade', () => {
       const pending = client.upgradePending;
-      return pending.length === 0 ? undefined : `not finished: ${pending.join(', ')}`;
+      if (pending.length === 0) return undefined;
+      return `${needsUpgrade(pending) ? 'not finished' : 'version unknown'}: ${pending.join(', ')}`;
     });
     this.service.audit?.log.start();
     try {

@@ -25,6 +25,11 @@ export interface FeatureView {
 
 const LEVEL_MIN = 1;
 
+/** How the names of processes end whose version is unknown. */
+const SILENT = ' (no answer)';
+const RESTARTED = ' (its former session ends soon)';
+const NAMELESS = 'a gateway that has ended, or whose name is not known yet';
+
 /** `own` is the claim of this gateway. */
 export function featureView(
   nodes: readonly NodeStatus[],
@@ -73,9 +78,24 @@ export function namesOf(participants: readonly Participant[]): readonly string[]
   return [...new Set(participants.map(({ name }) => name))];
 }
 
+/** Whether one of these names is that of an older process. In a new cluster, processes are only missing. */
+export function needsUpgrade(names: readonly string[]): boolean {
+  return names.some((name) => ![SILENT, RESTARTED, NAMELESS].some((end) => name.endsWith(end)));
+}
+
+/** Completes "this needs …", for a feature that the processes of these names hold back. */
+export function levelRequirement(names: readonly string[]): string {
+  const list = names.join(', ');
+  if (needsUpgrade(names)) return `the whole cluster upgraded, and some of it is not: ${list}`;
+  const remedy = names.some((name) => name.endsWith(SILENT))
+    ? 'start what is missing, or remove its member'
+    : 'try again in a minute';
+  return `every process of the cluster to report its version once; ${remedy}: ${list}`;
+}
+
 function participant(name: string, status: { readonly knows?: number } | undefined): Participant {
   return status === undefined
-    ? { name: `${name} (no answer)`, knows: LEVEL_MIN, isSure: false }
+    ? { name: name + SILENT, knows: LEVEL_MIN, isSure: false }
     : { name, knows: status.knows ?? LEVEL_MIN, isSure: true };
 }
 
@@ -99,10 +119,9 @@ function gatewayOf(
     return { name: `gateway ${claim.name}`, knows: claim.knows, isSure: true };
   }
   const unclaimed = { knows: LEVEL_MIN, isSure: false };
-  if (gateway === undefined)
-    return { name: 'a gateway that has ended, or whose name is not known yet', ...unclaimed };
+  if (gateway === undefined) return { name: NAMELESS, ...unclaimed };
   // A newer process has this name now. The session of the old one ends by itself.
   const isFormer = claims.some(({ name }) => name === gateway);
   const name = `gateway ${gateway}`;
-  return { name: isFormer ? `${name} (its former session ends soon)` : name, ...unclaimed };
+  return { name: isFormer ? name + RESTARTED : name, ...unclaimed };
 }

@@ -168,6 +168,17 @@ test('a silent member counts as old: who asks waits while it may be starting, th
   expect(cluster.level).toBe(1);
 });
 
+test.each([
+  ['new', 2, /^this needs every process .* start what is missing.*: storage node-2 \(no answer\)$/],
+  ['old', 1, /^this needs the whole cluster upgraded.*, storage node-3$/],
+])('a missing process beside %s ones gets the remedy that fits', async (_, knows, detail) => {
+  cluster.members['node-2']!.storage = 'silent';
+  cluster.members['node-3']!.storage = knows;
+  const why = features.reach(2, 1_000);
+  await pass(1_000);
+  expect((await why)?.detail).toMatch(detail);
+});
+
 test('a live session that no gateway has claimed holds the level back until it ends', async () => {
   cluster.sessions.set(2_048, 'gateway-2').set(3_072, undefined);
   features.sessionBegan();

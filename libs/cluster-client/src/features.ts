@@ -10,7 +10,14 @@
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
 import { RELEASED_LEVEL } from '@kvstore/state-machine';
 import type { Clock, Timer, Timers } from '@kvstore/std';
-import { commonLevel, type FeatureView, featureView, lacking, namesOf } from './feature-view.ts';
+import {
+  commonLevel,
+  type FeatureView,
+  featureView,
+  lacking,
+  levelRequirement,
+  namesOf,
+} from './feature-view.ts';
 import type { NodeStatus } from './kv-client.ts';
 
 export interface FeaturesOptions {
@@ -106,7 +113,7 @@ export class Features {
       return Promise.resolve(this.#why(level));
     }
     if (this.#waiters.size >= WAITERS_MAX) {
-      const detail = 'too many requests wait for the cluster to be upgraded';
+      const detail = 'too many requests wait for the feature level of the cluster to rise';
       return Promise.resolve(failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS }));
     }
     return new Promise((resolve) => {
@@ -194,7 +201,7 @@ export class Features {
     const detail =
       those.length === 0
         ? 'whether every process of the cluster is new enough for this was not found out in time'
-        : `this needs the whole cluster upgraded, and some of it is not: ${namesOf(those).join(', ')}`;
+        : `this needs ${levelRequirement(namesOf(those))}`;
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   }
 }

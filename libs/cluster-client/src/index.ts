@@ -7,6 +7,7 @@ export type { CallTracer, WriteTiming } from './call-tracer.ts';
 export { ClusterClient } from './cluster-client.ts';
 export type { ClusterClientOptions } from './cluster-client.ts';
 export { Definitions } from './definitions.ts';
+export { levelRequirement, needsUpgrade } from './feature-view.ts';
 export type { ChangeSource, FeedSource, NextChanges } from './watch/change-source.ts';
 export { WatchHub } from './watch/watch-hub.ts';
 export type { WatchHubOptions } from './watch/watch-hub.ts';

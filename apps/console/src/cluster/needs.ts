@@ -62,7 +62,10 @@ export function needsOf({
     if (detail) needs.push({ level, text: `Active-active namespace ${namespace}: ${detail}` });
   }
   if (pending.length > 0) {
-    needs.push({ level: 'warning', text: `The upgrade is not finished: ${pending.join(', ')}.` });
+    needs.push({
+      level: 'warning',
+      text: `Some features wait until these processes run with this version: ${pending.join(', ')}.`,
+    });
   }
   return needs.toSorted((a, b) => a.level.localeCompare(b.level));
 }

@@ -3,7 +3,7 @@
  * restored store does not have. So before the first call, such a store gets a put and a delete in
  * another namespace. No call is served before the cluster has the feature level of this API.
  */
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, Limits } from '@kvstore/contract';
 import { ETCD_LEVEL } from '@kvstore/state-machine';
 import { KvApi } from '../kv/kv-api.ts';
@@ -25,11 +25,11 @@ export class FirstRevision {
     this.#keyspace = keyspace;
   }
 
-  /** Set while old processes keep the cluster below that level. */
+  /** Set while old or missing processes keep the cluster below that level. */
   get notReady(): string | undefined {
     const { featureLevel, upgradePending } = this.#client;
     if (featureLevel >= ETCD_LEVEL || upgradePending.length === 0) return undefined;
-    return `etcd's API needs the whole cluster upgraded: ${upgradePending.join(', ')}`;
+    return `etcd's API needs ${levelRequirement(upgradePending)}`;
   }
 
   /** Throws `FailureException`. Then the next call tries again. */

@@ -6,7 +6,7 @@
  * from it. 128 uploads and 256 reads of large values are under way, and 64 MiB are in memory as whole
  * values. What is beyond is refused.
  */
-import { followUp, type KvClient, type KvEntry } from '@kvstore/cluster-client';
+import { followUp, type KvClient, type KvEntry, levelRequirement } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import { ETCD_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
 import { crc32c } from '@kvstore/std';
@@ -129,7 +129,7 @@ export class Values {
   #heldBack({ detail }: Failure, level: number): Failure | undefined {
     const { upgradePending: pending, featureLevel } = this.#client;
     if (featureLevel >= level || pending.length === 0) return undefined;
-    const until = `Larger ones need the whole cluster upgraded, and some of it is not: ${pending.join(', ')}.`;
+    const until = `Larger ones need ${levelRequirement(pending)}.`;
     return failure('VALUE_TOO_LARGE', `${detail} ${until}`);
   }
 
