@@ -1,13 +1,15 @@
+import { allClientCommands } from './client/client-commands.ts';
+import { commands } from './commands.ts';
 import { type Command, dispatch } from './dispatch.ts';
 
-async function type(line: string) {
+async function type(line: string, names = ['start', 'get']) {
   const seen = { ran: [] as string[], out: '', notice: '', failed: false };
   const command = (name: string): Command => ({
     name,
     summary: `does ${name}`,
     run: async (words) => void seen.ran.push([name, ...words].join(' ')),
   });
-  await dispatch(line.split(' ').filter(Boolean), [command('start'), command('get')], {
+  await dispatch(line.split(' ').filter(Boolean), names.map(command), {
     out: (text) => (seen.out += text),
     notice: (text) => (seen.notice += text),
     fail: () => (seen.failed = true),
@@ -49,4 +51,20 @@ test('no command shows the help, one that does not exist the nearest, and both f
       `kvstore: there is no command ${name}${nearest}. kvstore --help lists them\n`,
     );
   }
+});
+
+test.each([
+  ['set', 'put'],
+  ['SET', 'put'],
+  ['cat', 'get'],
+  ['rm', 'del'],
+  ['remove', 'del'],
+  ['list', 'ls'],
+  ['serve', 'start'],
+  ['dump', 'export'],
+  ['stop', undefined],
+])('%s suggests the command with its meaning: %s', async (word, meant) => {
+  const names = [...commands, ...allClientCommands()].map(({ name }) => name);
+  const { notice } = await type(word, names);
+  expect(/the nearest is (\w+)/.exec(notice)?.[1]).toBe(meant);
 });

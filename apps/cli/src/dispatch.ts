@@ -1,6 +1,6 @@
 /** Selects the command, and prints the list of commands. */
 import { version } from '@kvstore/process';
-import { nearestName } from '@kvstore/std';
+import { nearestCommand } from '@kvstore/std';
 import { escapeControls } from './terminal.ts';
 
 export interface Command {
@@ -34,7 +34,7 @@ export async function dispatch(
   if (command !== undefined) return command.run(words);
   if (name === undefined) notice(helpOf(commands));
   else {
-    const nearest = nearestName(
+    const nearest = nearestCommand(
       name,
       commands.map((each) => each.name),
     );

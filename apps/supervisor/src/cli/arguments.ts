@@ -7,7 +7,7 @@
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isCalledByKvstore, isNodeId, nearestName, programLine } from '@kvstore/std';
+import { isCalledByKvstore, isNodeId, nearestCommand, programLine } from '@kvstore/std';
 import {
   type Arguments,
   HOST_EXPECTED,
@@ -190,9 +190,9 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   }
   const known = COMMANDS.find((each) => each === command);
   if (known === undefined) {
-    throw new CommandError(
-      `unknown command "${command}"; the nearest is ${nearestName(command, COMMANDS) ?? 'none'}`,
-    );
+    const nearest = nearestCommand(command, COMMANDS);
+    const hint = nearest === undefined ? '--help lists them' : `the nearest is ${nearest}`;
+    throw new CommandError(`unknown command "${command}"; ${hint}`);
   }
   refuseOtherFlags(known, given);
   const dataDir = settings.dataDir();

@@ -1,0 +1,25 @@
+/** Suggests a command for an unknown one. Meaning goes before spelling: `set` is one letter from `get`, and means `put`. */
+import { nearestName } from './edit-distance.ts';
+
+/** Words that other tools use for the same action. The first known one of a row is suggested. */
+const SYNONYMS: readonly (readonly string[])[] = [
+  ['put', 'add', 'set', 'write', 'create', 'insert', 'update', 'store', 'setex', 'setnx', 'mset'],
+  ['get', 'status', 'read', 'cat', 'show', 'fetch', 'exists', 'mget'],
+  ['del', 'remove', 'delete', 'rm', 'unset', 'unlink', 'drop'],
+  ['ls', 'members', 'list', 'keys', 'scan', 'range'],
+  ['watch', 'subscribe', 'tail'],
+  ['start', 'serve', 'server', 'up'],
+  ['stop', 'down', 'kill', 'shutdown'],
+  ['status', 'info', 'health', 'ping', 'ps'],
+  ['export', 'dump'],
+  ['import', 'load'],
+  ['backup', 'snapshot', 'save'],
+];
+
+/** Undefined if the word has a meaning that no known command has: `stop` must not suggest `start`. */
+export function nearestCommand(word: string, known: readonly string[]): string | undefined {
+  const lowered = word.toLowerCase();
+  if (known.includes(lowered)) return lowered;
+  const synonyms = SYNONYMS.find((row) => row.includes(lowered));
+  return synonyms ? synonyms.find((each) => known.includes(each)) : nearestName(word, known);
+}
