@@ -1,6 +1,7 @@
 /** User commands. A password is never an argument, which every process of the machine could read. */
 import { conflict, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine } from '@kvstore/std';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
@@ -51,7 +52,10 @@ const set: ClientCommand = {
       text: 'authentication method: password (the default), certificate, jwt or ldap',
     },
     'new-password-file': { value: 'FILE', text: 'with its password; - reads standard input' },
-    'key-prefix': { value: 'TEXT', text: 'its roles apply only to keys with this prefix' },
+    'key-prefix': {
+      value: 'TEXT',
+      text: 'its roles apply only to keys with this prefix; in every namespace, without --in-namespace',
+    },
     'in-namespace': {
       value: 'NAME',
       text: 'its roles apply only in this namespace; may be repeated',
@@ -78,6 +82,11 @@ const set: ClientCommand = {
       namespaces: [...given.all('in-namespace')],
       password: file === undefined ? '' : await passwordIn(file),
     });
+    if (given.has('key-prefix') && !given.has('in-namespace')) {
+      notice(
+        `${username} has this prefix in every namespace. If it may write, it can bypass quotas, schemas and rate limits of a namespace by using a new one: add --in-namespace NAME to prevent that`,
+      );
+    }
     await output.document({ ...reply });
   },
 };
