@@ -1,10 +1,12 @@
 /**
- * Error codes, options and metrics that were released are still there. The reference pages are generated from the code,
- * and a test keeps them current. After a release, `RELEASED=1` adds what it brought.
+ * Error codes, options, metrics, commands and client functions that were released are still there. The reference pages are
+ * generated from the code, and a test keeps them current. After a release, `RELEASED=1` adds what it brought.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../support/node-process.ts';
+import { clientNames } from './client-names.ts';
+import { commandNames } from './command-names.ts';
 
 const RELEASED = join(root, 'testdata/released-names.txt');
 
@@ -18,7 +20,7 @@ const COLUMNS = {
   metrics: [0, 1],
 };
 
-function currentNames(): readonly string[] {
+function referenceNames(): readonly string[] {
   return Object.entries(COLUMNS).flatMap(([page, columns]) =>
     readFileSync(join(root, `docs/reference/${page}.md`), 'utf8')
       .split('\n')
@@ -30,9 +32,9 @@ function currentNames(): readonly string[] {
   );
 }
 
-test('no error code, option or metric of a release is gone or has changed', () => {
-  const now = currentNames();
-  if (process.env['RELEASED'] === '1') writeFileSync(RELEASED, `${now.join('\n')}\n`);
+test('no name of a release is gone or has changed', () => {
+  const now = new Set([...referenceNames(), ...commandNames(), ...clientNames()]);
   const released = readFileSync(RELEASED, 'utf8').trim().split('\n');
-  expect(released.filter((line) => !now.includes(line))).toEqual([]);
+  expect(released.filter((line) => !now.has(line))).toEqual([]);
+  if (process.env['RELEASED'] === '1') writeFileSync(RELEASED, `${[...now].join('\n')}\n`);
 });
