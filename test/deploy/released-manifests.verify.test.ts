@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { RELEASED_LEVEL, releasedPackage } from '../releases/fixtures.ts';
+import { RELEASED_LEVELS, releasedPackage } from '../releases/fixtures.ts';
 import { root } from '../support/node-process.ts';
 import { NumberedWriters } from '../support/numbered-writers.ts';
 import { CHART } from './chart.ts';
@@ -33,7 +33,7 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
 
   test('are upgraded by the rendered ones, then taken over by the chart, and nothing is lost', async () => {
     const { plane, pods, kubelet, token } = kube;
-    pods.images.set('kvstore:540eda48', releasedPackage());
+    pods.images.set('kvstore:540eda48', releasedPackage('540eda48'));
     await apply('testdata/release-540eda48/kubernetes', 'kvstore:540eda48');
     await kube.createSecrets('kvstore', 'kvstore');
     await kube.untilRolledOut('kvstore', 'kvstore');
@@ -49,7 +49,7 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
     expect(await objects()).toBe(before);
     const kv = new KvClient(http, { token });
     const isRaised = async () =>
-      ((await kv.call('Status', {})).feature_level ?? 0) > RELEASED_LEVEL;
+      ((await kv.call('Status', {})).feature_level ?? 0) > RELEASED_LEVELS['540eda48'];
     await kube.until('the feature level has risen', isRaised);
 
     kubelet.events.length = 0;

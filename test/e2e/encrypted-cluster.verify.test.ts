@@ -94,7 +94,7 @@ test.each(EACH_LAYOUT)(
 test.each(EACH_LAYOUT)(
   '%s: a store of 540eda48 has no plain text after a reseal',
   async (layout, args) => {
-    const main = join(releasedPackage(), 'dist/supervisor/main.js');
+    const main = join(releasedPackage('540eda48'), 'dist/supervisor/main.js');
     let cluster = await ClusterProcess.start({ dataDir, args, env: FLUSHES, main });
     for (const round of ['a', 'b']) await writeMarkers(restOf(cluster), round);
     await cluster.untilEqual();

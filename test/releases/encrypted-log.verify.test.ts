@@ -22,7 +22,10 @@ test('the release names the newer format and changes nothing; the key then opens
   const data = join(dataDir, 'data/standalone');
   const files = () => ['consensus', 'storage'].map((part) => filesBelow(join(data, part)));
   const before = files();
-  const program = [process.execPath, join(releasedPackage(), 'dist/standalone/main.js')] as const;
+  const program = [
+    process.execPath,
+    join(releasedPackage('540eda48'), 'dist/standalone/main.js'),
+  ] as const;
   expect(await NodeProcess.startFails({ dataDir, program })).toEqual({
     code: 1,
     output: expect.stringMatching(/has format 3.*DATA_DIR_OF_NEWER_VERSION/),

@@ -1,15 +1,14 @@
 /** The store of the release 540eda48 is encrypted by a reseal, and that release then refuses it. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { NodeDisk } from '@kvstore/disk';
 import type { LsmStore } from '@kvstore/lsm';
-import { openLsmStore, SealedStore } from '@kvstore/sqlite';
+import { SealedStore } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
 import { logIndex } from '@kvstore/std';
-import { filesBelow, filesMatching, MemoryKeyring, realClock, realTimers } from '@kvstore/testing';
+import { filesBelow, filesMatching, MemoryKeyring } from '@kvstore/testing';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { releasedPackage, unpackStore } from './fixtures.ts';
+import { openStore } from './open-store.ts';
 
 const directory = temporaryDirectory();
 const root = join(directory.path, 'data/standalone');
@@ -19,17 +18,7 @@ const keyring = new MemoryKeyring();
 /** Every stored version has its namespace in its key. */
 const MARKER = /default/;
 
-function open(): Promise<LsmStore> {
-  const identity = readFileSync(join(root, 'identity.json'), 'utf8');
-  const { cluster, node } = JSON.parse(identity) as { cluster: string; node: string };
-  return openLsmStore({
-    ...{ disk: new NodeDisk(root), root, directory: 'storage/g0', label: `${cluster}/g0/${node}` },
-    ...{ timers: realTimers, clock: realClock, keys: KEY_RULES, keyring, setsAside: false },
-    onFatal: (error) => {
-      throw error;
-    },
-  });
-}
+const open = (): Promise<LsmStore> => openStore(root, keyring);
 
 function raiseLevel(store: LsmStore): void {
   const { key, levelAt, levelOfEncryption } = KEY_RULES.history.state;
@@ -47,7 +36,7 @@ const contentOf = (store: LsmStore): string[] =>
 let before: { readonly plain: readonly string[]; readonly content: readonly string[] };
 
 beforeAll(async () => {
-  unpackStore(directory.path);
+  unpackStore({ release: '540eda48', kind: 'plain' }, directory.path);
   const store = await open();
   raiseLevel(store);
   before = { plain: filesMatching(storage, MARKER), content: contentOf(store) };
@@ -66,7 +55,7 @@ test('no file has plain text, and the content is the same', async () => {
 
 test('the release refuses it as that of a newer version, and leaves it as it is', () => {
   const files = filesBelow(storage);
-  const main = join(releasedPackage(), 'dist/standalone/main.js');
+  const main = join(releasedPackage('540eda48'), 'dist/standalone/main.js');
   const ports = { KVSTORE_HTTP_PORT: '0', KVSTORE_GRPC_PORT: '0', KVSTORE_METRICS_PORT: '0' };
   const env = { ...ports, KVSTORE_DATA_DIR: join(directory.path, 'data') };
   const options = { env, cwd: directory.path, encoding: 'utf8', timeout: 60_000 } as const;

@@ -56,14 +56,19 @@ export function call(rest: string, path: string, options: Call = {}): Promise<Re
 
 const ONCE = { method: 'PUT', body: 'once', headers: { 'idempotency-key': 'order-1' } };
 
-/** Returns the id of the lease that stays. */
-export async function writeEveryRecord(rest: string): Promise<number> {
-  const send = async (method: string, path: string, options: Call = {}): Promise<string> => {
+/** Sends requests that must succeed. */
+export function senderTo(rest: string) {
+  return async (method: string, path: string, options: Call = {}): Promise<string> => {
     const answer = await call(rest, path, { method, ...options });
     const text = await answer.text();
     if (!answer.ok) throw new Error(`${method} ${path}: ${text}`);
     return text;
   };
+}
+
+/** Returns the id of the lease that stays. */
+export async function writeEveryRecord(rest: string, largeBytes = 1_500_000): Promise<number> {
+  const send = senderTo(rest);
   const put = (path: string, body: string | Uint8Array, headers = {}) =>
     send('PUT', `keys/${path}`, { body, headers });
   const grant = async (): Promise<number> => {
@@ -98,7 +103,7 @@ export async function writeEveryRecord(rest: string): Promise<number> {
   await put('ttl-set-later', 'for two days');
   await send('PATCH', 'keys/ttl-set-later?ttl=48h');
   await put('value-file', '0123456789'.repeat(30_000));
-  await put('large', 'chunk by chunk '.repeat(100_000));
+  await put('large', 'chunk by chunk '.repeat(largeBytes / 15));
   await send('PUT', 'keys/once', ONCE);
   await send('PUT', 'keys/app:cart', { body: 'of shop', login: SHOP });
   const operations = [
@@ -150,7 +155,7 @@ export async function readEveryRecord(rest: string, lease: number): Promise<Answ
   return answers;
 }
 
-async function answerOf(response: Response, path: string): Promise<Answer> {
+export async function answerOf(response: Response, path: string): Promise<Answer> {
   const { status } = response;
   const headers = Object.fromEntries([...response.headers].filter(([n]) => OF_THE_KEY.test(n)));
   const bytes = Buffer.from(await response.arrayBuffer());

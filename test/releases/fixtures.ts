@@ -1,4 +1,4 @@
-/** What the release 540eda48 has built and written: `testdata/release-540eda48`, made by `make-fixtures.ts`. */
+/** What each release has built and written: `testdata/release-COMMIT`, made by `make-fixtures.ts`. */
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -14,14 +14,27 @@ import { zstdDecompressSync } from 'node:zlib';
 import { root } from '../support/node-process.ts';
 import type { Answers } from './every-record.ts';
 
-const FIXTURES = join(root, 'testdata/release-540eda48');
-const PACKAGE = join(root, 'dist/release/540eda48');
+/** The highest feature level of each release. */
+export const RELEASED_LEVELS = { '540eda48': 7, '2176e1d4': 17 } as const;
+export type Release = keyof typeof RELEASED_LEVELS;
 
-/** The highest feature level of the release. */
-export const RELEASED_LEVEL = 7;
-/** Of its backups. */
-export const BACKUP_KEY = Buffer.alloc(32, 'fixture').toString('base64');
-/** The archive of the package lacks this folder: the project has the same version of the driver. */
+export interface ReleasedStore {
+  readonly release: Release;
+  readonly kind: 'plain' | 'encrypted';
+}
+
+/** These also have audit files, a standby and a witness. */
+export const STORES_WITH_DEFINITIONS: readonly ReleasedStore[] = [
+  { release: '2176e1d4', kind: 'encrypted' },
+  { release: '2176e1d4', kind: 'plain' },
+];
+export const STORES: readonly ReleasedStore[] = [
+  ...STORES_WITH_DEFINITIONS,
+  { release: '540eda48', kind: 'plain' },
+];
+
+const BACKUP_KEY = Buffer.alloc(32, 'fixture').toString('base64');
+/** The archive of a package lacks this folder: the project has the same version of the driver. */
 export const ADDONS = 'better-sqlite3/prebuilds';
 
 export interface Recording {
@@ -29,37 +42,71 @@ export interface Recording {
   readonly timeMs: number;
   readonly lease: number;
   readonly answers: Answers;
+  /** Absent if the release has no definitions. */
+  readonly definitions?: {
+    /** Those that the sources of the release declare. */
+    readonly kinds: readonly string[];
+    readonly answers: Answers;
+    readonly regions: object;
+    readonly etcd: object;
+  };
 }
 
-export function recording(): Recording {
-  return JSON.parse(readFileSync(join(FIXTURES, 'recording.json'), 'utf8')) as Recording;
+export function fixturePath(
+  release: string,
+  name: string,
+  kind: ReleasedStore['kind'] = 'plain',
+): string {
+  return join(root, `testdata/release-${release}`, kind === 'plain' ? name : `${kind}-${name}`);
+}
+
+export function recording({ release, kind }: ReleasedStore): Recording {
+  return JSON.parse(
+    readFileSync(fixturePath(release, 'recording.json', kind), 'utf8'),
+  ) as Recording;
+}
+
+/** The variables that open the data and the backups in this folder. */
+export function storeSettings(folder: string, kind: ReleasedStore['kind']): Record<string, string> {
+  return {
+    KVSTORE_BACKUP_FOLDER: join(folder, 'backups'),
+    KVSTORE_BACKUP_KEY: BACKUP_KEY,
+    ...(kind === 'encrypted' && { KVSTORE_ENCRYPTION_KEY_FILE: join(folder, 'master.key') }),
+  };
+}
+
+/** Sets the clock of a process back to the day of the recording: leases and idempotency keys last a day. */
+export function clockAt(timeMs: number): Record<string, string> {
+  const script = `const{now}=Date;Date.now=()=>now()+${timeMs - Date.now()}`;
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script)}` };
 }
 
 /** Makes `data`, `backups` and `export.jsonl` in the folder. */
-export function unpackStore(folder: string): void {
-  unpack('store', folder);
+export function unpackStore({ release, kind }: ReleasedStore, folder: string): void {
+  unpack(fixturePath(release, 'store.tar.zst', kind), folder);
 }
 
 /** The installed package: `dist/standalone/main.js` and so on below it. */
-export function releasedPackage(): string {
-  if (existsSync(PACKAGE)) return PACKAGE;
-  mkdirSync(dirname(PACKAGE), { recursive: true });
-  const unpacked = mkdtempSync(`${PACKAGE}-`);
-  unpack('package', unpacked);
+export function releasedPackage(release: Release): string {
+  const installed = join(root, 'dist/release', release);
+  if (existsSync(installed)) return installed;
+  mkdirSync(dirname(installed), { recursive: true });
+  const unpacked = mkdtempSync(`${installed}-`);
+  unpack(fixturePath(release, 'package.tar.zst'), unpacked);
   cpSync(join(root, 'node_modules', ADDONS), join(unpacked, 'modules', ADDONS), {
     recursive: true,
   });
   try {
-    renameSync(unpacked, PACKAGE);
+    renameSync(unpacked, installed);
   } catch (error) {
     // Another test file was quicker.
-    if (!existsSync(PACKAGE)) throw error;
+    if (!existsSync(installed)) throw error;
     rmSync(unpacked, { recursive: true });
   }
-  return PACKAGE;
+  return installed;
 }
 
-function unpack(name: string, folder: string): void {
-  const input = zstdDecompressSync(readFileSync(join(FIXTURES, `${name}.tar.zst`)));
+function unpack(archive: string, folder: string): void {
+  const input = zstdDecompressSync(readFileSync(archive));
   execFileSync('tar', ['-xf', '-', '-C', folder], { input });
 }

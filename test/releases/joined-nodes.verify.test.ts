@@ -16,7 +16,10 @@ const directory = directoryForEachTest();
 function start(name: string, isReleased: boolean, ...args: string[]): Promise<NodeProcess> {
   const dataDir = join(directory.path, name);
   mkdirSync(dataDir, { recursive: true });
-  const program = [process.execPath, join(releasedPackage(), 'dist/standalone/main.js')] as const;
+  const program = [
+    process.execPath,
+    join(releasedPackage('540eda48'), 'dist/standalone/main.js'),
+  ] as const;
   return NodeProcess.start({ dataDir, args, ...(isReleased && { program }) });
 }
 

@@ -1,15 +1,16 @@
-/** Three nodes of the release 540eda48, with users, leases, large values and backups, are upgraded while clients write. */
+/** Three nodes of a release, with users, leases, large values, definitions and backups, are upgraded while clients write. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { FEATURE_LEVEL } from '@kvstore/state-machine';
+import { DEFINITIONS_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { NumberedWriters } from '../support/numbered-writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { backUp, restore } from './backups.ts';
+import { readEveryDefinition, writeEveryDefinition } from './every-definition.ts';
 import { ADMIN, call, readEveryRecord, writeEveryRecord } from './every-record.ts';
-import { RELEASED_LEVEL, releasedPackage } from './fixtures.ts';
+import { RELEASED_LEVELS, releasedPackage } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
@@ -18,9 +19,16 @@ async function featureLevel(rest: string): Promise<number> {
   return status.feature_level;
 }
 
-const LAYOUTS = ['services', 'nodes'];
+const UPGRADES = [
+  ['540eda48', 'services'],
+  ['540eda48', 'nodes'],
+  ['2176e1d4', 'services'],
+  ['2176e1d4', 'nodes'],
+] as const;
 
-test.each(LAYOUTS)('%s: nothing is lost, and the backups go on', async (layout) => {
+test.each(UPGRADES)('%s, %s: nothing is lost, and the backups go on', async (release, layout) => {
+  const level = RELEASED_LEVELS[release];
+  const hasDefinitions = level >= DEFINITIONS_LEVEL;
   const folder = (name: string): string => {
     mkdirSync(join(directory.path, name));
     return join(directory.path, name);
@@ -29,12 +37,14 @@ test.each(LAYOUTS)('%s: nothing is lost, and the backups go on', async (layout) 
   const options = { dataDir: folder('cluster'), env, args: ['--layout', layout] };
   const cluster = await ClusterProcess.start({
     ...options,
-    main: join(releasedPackage(), 'dist/supervisor/main.js'),
+    main: join(releasedPackage(release), 'dist/supervisor/main.js'),
   });
   const [rest = ''] = cluster.http;
-  await eventually('all features', async () => (await featureLevel(rest)) === RELEASED_LEVEL);
+  await eventually('all features', async () => (await featureLevel(rest)) === level);
   const lease = await writeEveryRecord(rest);
+  if (hasDefinitions) await writeEveryDefinition(rest);
   await backUp(rest);
+  const definitions = hasDefinitions ? await readEveryDefinition(rest) : undefined;
   const answers = await readEveryRecord(rest, lease);
 
   const writers = new NumberedWriters(cluster, 4, { user: ADMIN });
@@ -49,12 +59,13 @@ test.each(LAYOUTS)('%s: nothing is lost, and the backups go on', async (layout) 
   cluster.expectNothingForbidden();
   for (const gateway of cluster.http) {
     expect(await readEveryRecord(gateway, lease)).toMatchObject(answers);
+    if (definitions) expect(await readEveryDefinition(gateway)).toMatchObject(definitions);
   }
 
   await backUp(rest);
   const written = await (await call(rest, 'keys/writer-0')).text();
   await cluster.stop();
-  if (layout === 'nodes') {
+  if (release === '540eda48' && layout === 'nodes') {
     // The released supervisor ran a nats-server and a backup process. This one lets a node continue their backups.
     const restarted = await ClusterProcess.start(options);
     expect(restarted.names('nats', 'backup')).toEqual([]);

@@ -1,0 +1,135 @@
+/**
+ * Lets a release write a store, and records what it answers. The store has segments, a backup, archived log after it, and a
+ * write that only its log has, because it is killed.
+ */
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '@kvstore/testing';
+import { NodeProcess } from '../support/node-process.ts';
+import { backUp, untilArchived } from './backups.ts';
+import { readEtcdRecords, writeEtcdRecords } from './etcd-records.ts';
+import { readEveryDefinition, writeEveryDefinition } from './every-definition.ts';
+import { ADMIN, call, readEveryRecord, senderTo, writeEveryRecord } from './every-record.ts';
+import { type Recording, type ReleasedStore, storeSettings } from './fixtures.ts';
+import {
+  agreedFailover,
+  type RegionOptions,
+  startPair,
+  startWithFailover,
+  untilCopied,
+  WITH_TOKEN,
+} from './regions.ts';
+
+/** Just enough to be stored in chunks: an encrypted log cannot be compressed. */
+const LARGE_BYTES = 330_000;
+
+const AUDIT = {
+  KVSTORE_AUDIT_EVENTS: 'authentication_failure,authorization_failure,admin_operations,data_access',
+  KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([{ type: 'file', path: 'audit/audit.log' }]),
+};
+
+export async function recordStore(
+  checkout: string,
+  dataDir: string,
+  kind: ReleasedStore['kind'],
+): Promise<Recording> {
+  mkdirSync(join(dataDir, 'backups'));
+  writeFileSync(join(dataDir, 'password'), ADMIN.password, { mode: 0o600 });
+  if (kind === 'encrypted') {
+    writeFileSync(join(dataDir, 'master.key'), randomBytes(32).toString('hex'), { mode: 0o600 });
+  }
+  const programs = join(checkout, 'dist/package/dist');
+  const program = [process.execPath, join(programs, 'standalone/main.js')] as const;
+  const env = { ...storeSettings(dataDir, kind), KVSTORE_ETCD_PORT: '0' };
+
+  let node = await NodeProcess.start({ dataDir, program, env: { ...env, ...AUDIT } });
+  const lease = await writeEveryRecord(node.rest, LARGE_BYTES);
+  await writeEveryDefinition(node.rest);
+  await writeEtcdRecords(node.etcd);
+  // Some of these reads are refused, so the audit log has every kind of event.
+  await readEveryRecord(node.rest, lease);
+  await node.stop();
+
+  await writeActiveNamespace({ dataDir, program, primaryEnv: env });
+  const regions = await pairWithStandby({ dataDir, program, primaryEnv: env });
+
+  node = await NodeProcess.start({ dataDir, program, env });
+  await compactHistory(node.rest);
+  await backUp(node.rest);
+  await senderTo(node.rest)('PUT', 'keys/tail', { body: 'after the backup' });
+  const answers = await readEveryRecord(node.rest, lease);
+  const definitions = {
+    kinds: declaredKinds(checkout),
+    answers: await readEveryDefinition(node.rest),
+    regions,
+    etcd: await readEtcdRecords(node.etcd),
+  };
+  const login = ['--user', ADMIN.username, '--password-file', join(dataDir, 'password')];
+  const words = [join(programs, 'cli/main.js'), 'export', '--endpoints', node.rest, ...login];
+  writeFileSync(
+    join(dataDir, 'export.jsonl'),
+    execFileSync(process.execPath, words, { maxBuffer: 2 ** 30 }),
+  );
+  await untilArchived(node.metrics);
+  await node.kill();
+  return { timeMs: Date.now(), lease, answers, definitions };
+}
+
+/** Leaves a key from the partner, and one in the backlog for it. */
+async function writeActiveNamespace(options: RegionOptions): Promise<void> {
+  const { primary, peer } = await startPair(options, 'partner');
+  for (const node of [primary, peer]) await untilAccepted(node, 'PUT', 'admin/active/carts');
+  await senderTo(peer.rest)('PUT', 'keys/received?namespace=carts', {
+    ...WITH_TOKEN,
+    body: 'pears',
+  });
+  await untilCopied(primary, 'received', 'carts');
+  await peer.stop();
+  await senderTo(primary.rest)('PUT', 'keys/unsent?namespace=carts', { body: 'apples' });
+  await primary.stop();
+}
+
+async function pairWithStandby(options: RegionOptions): Promise<object> {
+  const { primary, standby, witness } = await startWithFailover(options);
+  await untilAccepted(standby, 'POST', 'admin/mirror/follow');
+  await untilCopied(standby, 'tail');
+  const agreed = await agreedFailover(primary, standby);
+  for (const node of [standby, primary, witness]) await node.stop();
+  return agreed;
+}
+
+/** A request that needs the other region is refused while that one is slow to answer. */
+async function untilAccepted({ rest }: NodeProcess, method: string, path: string): Promise<void> {
+  let text = '';
+  await eventually(
+    () => `${path} is accepted: ${text}`,
+    async () => {
+      const answer = await call(rest, path, { ...WITH_TOKEN, method, json: {} });
+      text = await answer.text();
+      return answer.ok;
+    },
+  );
+}
+
+/** The last two minutes of history are always kept. Polling all that time would fill the log. */
+async function compactHistory(rest: string): Promise<void> {
+  await sleep(120_000);
+  await eventually(
+    'history is compacted',
+    async () => {
+      const answer = await senderTo(rest)('POST', 'admin/compact', { json: { revision: 2 } });
+      return (JSON.parse(answer) as { oldest: number }).oldest > 0;
+    },
+    180_000,
+  );
+}
+
+/** Each feature names its kind of definition in a constant that ends in `KIND`. */
+function declaredKinds(checkout: string): readonly string[] {
+  const words = ['grep', '-hoE', "KIND = '[a-z-]+", '--', 'libs', 'apps', ':!*.test.ts'];
+  const lines = execFileSync('git', words, { cwd: checkout, encoding: 'utf8' }).trim().split('\n');
+  return lines.map((line) => line.replace("KIND = '", '')).toSorted();
+}

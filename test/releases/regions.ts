@@ -1,0 +1,81 @@
+/** The other regions of a released store: a partner for an active-active namespace, a standby, and a witness. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { freePort } from '../support/free-port.ts';
+import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
+import { withoutFields } from './every-definition.ts';
+import { call, senderTo } from './every-record.ts';
+
+const TOKEN = 'the-token-of-all-regions-of-a-fixture';
+export const WITH_TOKEN = { login: null, headers: { authorization: `Bearer ${TOKEN}` } };
+
+export interface RegionOptions extends NodeOptions {
+  /** Variables that only the store in `dataDir` gets. The others have a folder below it. */
+  readonly primaryEnv: Readonly<Record<string, string>>;
+}
+
+function start(options: NodeOptions, folder: string, env = {}): Promise<NodeProcess> {
+  const dataDir = join(options.dataDir, folder);
+  mkdirSync(dataDir, { recursive: true });
+  writeFileSync(join(dataDir, 'token'), TOKEN, { mode: 0o600 });
+  return NodeProcess.start({
+    ...options,
+    dataDir,
+    env: { ...options.env, ...env, KVSTORE_AUTH_TOKEN_FILE: 'token' },
+  });
+}
+
+/** Starts the primary and one other store, each as the peer of the other. */
+export async function startPair(options: RegionOptions, folder: 'partner' | 'standby', env = {}) {
+  const port = await freePort();
+  const shared = { ...env, KVSTORE_MIRROR_TOKEN_FILE: 'token' };
+  const peer = await start(options, folder, {
+    ...shared,
+    KVSTORE_MIRROR_PEER: `http://127.0.0.1:${port}`,
+  });
+  const primary = await start(options, '', {
+    ...shared,
+    ...options.primaryEnv,
+    KVSTORE_HTTP_PORT: String(port),
+    KVSTORE_MIRROR_PEER: peer.rest,
+  });
+  return { primary, peer };
+}
+
+export async function startWithFailover(options: RegionOptions) {
+  const witness = await start(options, 'witness');
+  const env = { KVSTORE_FAILOVER_WITNESS: witness.rest, KVSTORE_FAILOVER_TOKEN_FILE: 'token' };
+  const { primary, peer } = await startPair(options, 'standby', env);
+  return { primary, standby: peer, witness };
+}
+
+/** Waits until both regions reach each other and the witness. Returns what they have agreed on. */
+export async function agreedFailover(primary: NodeProcess, standby: NodeProcess): Promise<object> {
+  let states: Record<string, unknown>[] = [];
+  const stateOf = async ({ rest }: NodeProcess) =>
+    JSON.parse(await senderTo(rest)('GET', 'admin/failover', WITH_TOKEN)) as Record<
+      string,
+      unknown
+    >;
+  await eventually(
+    () => `the regions agree: ${JSON.stringify(states)}`,
+    async () => {
+      states = await Promise.all([primary, standby].map(stateOf));
+      const isBound = states.every(
+        ({ peer, witness, lock }) => peer === 'ok' && witness === 'ok' && lock,
+      );
+      return isBound && states[0]?.['serving'] === true;
+    },
+  );
+  return withoutFields(states, /^(peer|witness)$/);
+}
+
+export async function untilCopied(
+  { rest }: NodeProcess,
+  key: string,
+  namespace = 'default',
+): Promise<void> {
+  const path = `keys/${key}?namespace=${namespace}&consistency=eventual`;
+  await eventually(`${key} is copied`, async () => (await call(rest, path, WITH_TOKEN)).ok);
+}
