@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { natsAccounts, natsUserName, SenderRole } from '@kvstore/contract';
 import { type ConfigOutcome, loadConfig } from '@kvstore/config';
-import { NatsServer } from '@kvstore/testing';
+import { NatsServer, needsNatsServer } from '@kvstore/testing';
 import { generateSecrets } from './compose-secrets.ts';
 import { NatsClient } from '../apps/supervisor/src/nats/nats-client.test-support.ts';
 import { planPorts } from '../apps/supervisor/src/cluster/port-plan.ts';
@@ -227,7 +227,7 @@ describe('the configuration of the nats-servers', () => {
     const path = join(directory, 'nats.conf');
     copyFileSync(NATS_CONFIG, path);
     const words = ['-t', '-c', path, '--name', `nats-${i}`];
-    const checked = spawnSync(String(process.env['KVSTORE_NATS_BIN']), words);
+    const checked = spawnSync(needsNatsServer(), words);
     expect([checked.status, checked.stderr.toString()]).toEqual([
       0,
       expect.stringContaining('is valid'),

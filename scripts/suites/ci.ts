@@ -24,7 +24,8 @@ export const CI_SUITES = [
   'apps/operator/src/reconcile',
   'apps/gateway/test/proxy/traefik',
   // Protocols, clients and monitoring.
-  'test/e2e/{interfaces-of-services,client-go,client-python,generic-clients,console,observed}',
+  'test/e2e/{interfaces-of-services,client-go,client-python,generic-clients,console}',
+  'test/e2e/{observed,otel-variables}',
   // Data features.
   'test/e2e/{indexes,large-values-failover,sinks,spark,watches}',
   'apps/gateway/test/{scans,service}/*',

@@ -2,7 +2,9 @@ import { existsSync } from 'node:fs';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { NatsServer } from './nats-server.ts';
+import { needsNatsServer } from './requirements.ts';
 
+beforeAll(needsNatsServer);
 afterEach(() => NatsServer.endAll());
 
 /** A connected socket, and the first line that the server sends. */
