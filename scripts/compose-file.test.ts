@@ -95,7 +95,7 @@ describe('the Compose files', () => {
     expect(runFirstService()).toEqual({ status: 0, stderr: '', token: undefined });
   });
 
-  test('empty values and misspelt names stop the first service, which names them all', () => {
+  test('empty values stop the first service, which names them and the misspelt names', () => {
     write('.env', `KVSTORE_AUTH_TOKEN=\nKVSTORE_HTTP_PORT=\nKVSTORE_TOKEN='${TOKEN}'\n`);
     const { status, stderr } = runFirstService(resolve({ KVSTORE_GRPC_PORT: '0' }));
     expect(status).toBe(1);
@@ -104,10 +104,10 @@ describe('the Compose files', () => {
     expect(stderr).not.toContain(TOKEN);
   });
 
-  test('an override file can allow names of its own in .env', () => {
+  test('a .env with other names still starts, with a warning', () => {
     write('.env', `KVSTORE_OWN=1\nKVSTORE_AUTH_TOKEN='${TOKEN}'`);
-    write('docker-compose.override.yml', 'services: { secrets: { env_file: !reset [] } }');
-    expect(runFirstService()).toEqual({ status: 0, stderr: '', token: TOKEN });
+    const stderr = expect.stringContaining('KVSTORE_OWN in .env has no effect');
+    expect(runFirstService()).toEqual({ status: 0, stderr, token: TOKEN });
   });
 
   test.each(['environment: { KVSTORE_AUTH_TOKEN_FILE: /own }', 'env_file: own.env'])(

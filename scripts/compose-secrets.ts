@@ -15,7 +15,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkSettings } from './compose-settings.ts';
+import { checkSettings, unknownSettings } from './compose-settings.ts';
 
 const SECRET_BYTES = 32;
 const USER = /user: "([^"]+)", password: \$(\w+)/g;
@@ -78,6 +78,11 @@ if (process.argv[1] === import.meta.filename) {
   }
   const faults = checkSettings(process.env);
   for (const fault of faults) process.stderr.write(`kvstore: CONFIGURATION: ${fault}\n`);
+  for (const name of unknownSettings(process.env)) {
+    process.stderr.write(
+      `kvstore: warning: ${name} in .env has no effect, unless your override file uses it. .env.example lists the settings.\n`,
+    );
+  }
   if (faults.length > 0) process.exit(1);
   generateSecrets(directory, natsConfiguration);
   const token = process.env['KVSTORE_AUTH_TOKEN'];

@@ -5,11 +5,12 @@
 type Variables = Readonly<Record<string, string | undefined>>;
 
 const PORT_NAME = /^KVSTORE_(GATEWAY_[23]_)?(HTTP|GRPC|METRICS)_PORT$/;
+const OTHER_NAMES = ['KVSTORE_AUTH_TOKEN', 'KVSTORE_CORS_ORIGINS'];
 const PORT_MAX = 65_535;
 /** What a gateway accepts. A running one would keep its former token in place of any other. */
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
 
-/** Returns one message for each variable that cannot be applied. No message shows a secret. */
+/** Returns one message for each value that cannot be applied. No message shows a secret. */
 export function checkSettings(variables: Variables): readonly string[] {
   return Object.entries(variables).flatMap(([name, value = '']) => {
     const fault = faultOf(name, value);
@@ -17,9 +18,16 @@ export function checkSettings(variables: Variables): readonly string[] {
   });
 }
 
+/** These names get a warning, not an error: an override file or another program may use them. */
+export function unknownSettings(variables: Variables): readonly string[] {
+  return Object.keys(variables).filter((name) => {
+    const isSetByImage = name === 'KVSTORE_DATA_DIR' && variables[name] === '/data';
+    const isKnown = isSetByImage || PORT_NAME.test(name) || OTHER_NAMES.includes(name);
+    return /^KVSTORE_/i.test(name) && !isKnown;
+  });
+}
+
 function faultOf(name: string, value: string): string | undefined {
-  const isSetByImage = name === 'KVSTORE_DATA_DIR' && value === '/data';
-  if (!/^KVSTORE_/i.test(name) || isSetByImage || name === 'KVSTORE_CORS_ORIGINS') return undefined;
   if (name === 'KVSTORE_AUTH_TOKEN') {
     if (TOKEN.test(value)) return undefined;
     return (
@@ -31,5 +39,5 @@ function faultOf(name: string, value: string): string | undefined {
     if (/^[1-9]\d*$/.test(value) && Number(value) <= PORT_MAX) return undefined;
     return `is ${JSON.stringify(value)}. Set it to a port from 1 to ${PORT_MAX}, or remove it for the default.`;
   }
-  return 'is not a setting of .env: .env.example lists them. Set other options in docker-compose.override.yml.';
+  return undefined;
 }
