@@ -5,12 +5,13 @@ import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import {
   encryptionOf,
   expectMarkers,
   filesWithMarker,
   keysInUse,
+  kvstore,
   newKeyFile,
   reseal,
   writeMarkers,
@@ -151,6 +152,74 @@ withVault(
   TEST_MS,
 );
 
+async function recreateKey(vault: Vault): Promise<void> {
+  await vault.deleteKey();
+  await vault.post('transit/keys/kvstore');
+}
+
+withVault(
+  'a reseal fails without the Transit key, and saves the data under a new key of the same name',
+  async () => {
+    const vault = await startVault();
+    const options = { dataDir: directory.path, env: vault.variables };
+    let node = await NodeProcess.start(options);
+    await writeMarkers(node.rest, 'flushed');
+    await node.stop();
+    node = await NodeProcess.start(options);
+    await writeMarkers(node.rest, 'logged');
+
+    await vault.deleteKey();
+    const withoutKey = await kvstore(node.rest, 'encryption', 'reseal');
+    await vault.post('transit/keys/kvstore');
+    await reseal(node.rest);
+    await node.kill();
+    node = await NodeProcess.start(options);
+    await expectMarkers(node.rest, 'flushed', 'logged');
+    expect(withoutKey.output).toContain('the reseal is incomplete');
+    expect(withoutKey.code).not.toBe(0);
+  },
+  TEST_MS,
+);
+
+withVault.each(EACH_LAYOUT)(
+  'data keys that Vault no longer decrypts raise the alarm until a reseal (layout %s)',
+  async (_layout, args) => {
+    const vault = await startVault();
+    const options = {
+      dataDir: join(directory.path, 'data'),
+      args,
+      env: { ...OFTEN, ...vault.variables },
+    };
+    const cluster = await ClusterProcess.start(options);
+    await cluster.untilEqual();
+    const rest = cluster.http[0] as string;
+    const { warnings: warningsAtStart } = await encryptionOf(rest);
+    const resealAfterAlarm = async (): Promise<void> => {
+      const isRaised = async () =>
+        String((await encryptionOf(rest)).warnings).includes('only in memory');
+      await eventually('the status warns', isRaised, STEP_MS);
+      expect((await encryptionOf(rest)).complete).toBe(false);
+      await reseal(rest);
+      expect((await encryptionOf(rest)).warnings).toEqual(warningsAtStart);
+    };
+
+    await writeMarkers(rest, 'deleted');
+    await recreateKey(vault);
+    await resealAfterAlarm();
+
+    await writeMarkers(rest, 'retired');
+    await vault.post('transit/keys/kvstore/rotate');
+    await vault.post('transit/keys/kvstore/config', { min_decryption_version: 2 });
+    await resealAfterAlarm();
+
+    await cluster.stop();
+    const restarted = await ClusterProcess.start(options);
+    await restarted.untilEqual();
+    await expectMarkers(restarted.http[0] as string, 'deleted', 'retired');
+  },
+  TEST_MS,
+);
+
 test(
   'a start ends with one line if the key service never answers',
   async () => {
@@ -202,6 +271,7 @@ withMoto(
     await kms('CreateAlias', { AliasName: 'alias/kvstore', TargetKeyId: first });
 
     const { cluster, rest, writers, untilAvailable } = await clusterWithWriters({
+      AWS_EC2_METADATA_DISABLED: 'true',
       AWS_ACCESS_KEY_ID: 'test',
       AWS_SECRET_ACCESS_KEY: 'test',
       KVSTORE_ENCRYPTION_KMS_KEY: 'alias/kvstore',

@@ -76,9 +76,18 @@ export class Vault {
   }
 
   /** With the root token. */
-  async post(path: string, body: object = {}): Promise<Answer> {
+  post(path: string, body: object = {}): Promise<Answer> {
+    return this.#request('POST', path, body);
+  }
+
+  async deleteKey(): Promise<void> {
+    await this.post('transit/keys/kvstore/config', { deletion_allowed: true });
+    await this.#request('DELETE', 'transit/keys/kvstore', {});
+  }
+
+  async #request(method: string, path: string, body: object): Promise<Answer> {
     const headers = { 'x-vault-token': this.#rootToken };
-    const request = { method: 'POST', headers, body: JSON.stringify(body) };
+    const request = { method, headers, body: JSON.stringify(body) };
     const response = await fetch(`${this.#address}/v1/${path}`, request);
     const text = await response.text();
     if (!response.ok) throw new Error(`${path}: ${response.status} ${text}`);

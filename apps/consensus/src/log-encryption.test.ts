@@ -1,11 +1,11 @@
 /** When the log of a single voter begins to be encrypted. A responder stands in for its storage. */
 import { MemoryBus } from '@kvstore/bus';
 import { encodeControl, FrameCodec, FrameKind, SenderRole, Subjects } from '@kvstore/contract';
-import type { Keyring } from '@kvstore/encryption';
+import { FileMasterKey, RotatingKeyring } from '@kvstore/encryption';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { DataDirectory, type NodeContext } from '@kvstore/process';
 import { nodeId, SeededRandom, term } from '@kvstore/std';
-import { eventually, ManualTimers, MemoryDisk, MemoryKeyring, realClock } from '@kvstore/testing';
+import { eventually, ManualTimers, MemoryDisk, realClock } from '@kvstore/testing';
 import { Consensus } from './consensus.ts';
 
 const node = nodeId('node-1');
@@ -35,14 +35,26 @@ async function stop(): Promise<void> {
   running = undefined;
 }
 
-async function restart(keyring: Keyring | undefined) {
+function newKeyring(): Promise<RotatingKeyring> {
+  return RotatingKeyring.open({
+    master: new FileMasterKey(new Uint8Array(32)),
+    previous: [],
+    rotationMs: 60_000,
+    clock: realClock,
+    timers: new ManualTimers(),
+    onFailure: (error) => failures.push(error),
+    onFatal: (error) => failures.push(error),
+  });
+}
+
+async function restart(keyring: RotatingKeyring | undefined) {
   await stop();
   const directory = await DataDirectory.open(disk, '/data', { cluster: identity.cluster, node });
   const { incarnation, established } = directory.identity;
   await directory.found('id', { [node]: directory.identity.disk });
   const context: NodeContext = {
     ...{ ...identity, node, nodes: [node], incarnation, established, directory },
-    keyring: keyring as NodeContext['keyring'],
+    keyring,
     ...{ disk, dataPath: '/data', lanes: { data: bus, control: bus } },
     ...{ clock: realClock, timers, random: new SeededRandom(1) },
     onFatal: (error) => failures.push(error),
@@ -71,7 +83,7 @@ const polled = (what: string, condition: () => boolean): Promise<void> =>
   });
 
 test('a new directory is encrypted at once, and its archive waits for the level', async () => {
-  const { directory, log, encryption } = await restart(new MemoryKeyring());
+  const { directory, log, encryption } = await restart(await newKeyring());
   expect([directory.isEncrypted, log.isEncrypting]).toEqual([true, true]);
   expect(encryption.encryptsArchive).toBeUndefined();
   storageAt(9);
@@ -81,11 +93,11 @@ test('a new directory is encrypted at once, and its archive waits for the level'
 test('an older directory stays plain text below level 9, and never returns to it', async () => {
   await restart(undefined);
   const storage = storageAt(8);
-  const { directory, log, encryption } = await restart(new MemoryKeyring());
+  const { directory, log, encryption } = await restart(await newKeyring());
   await polled('the level is known', () => encryption.encryptsArchive === false);
   expect([directory.isEncrypted, log.isEncrypting]).toEqual([false, false]);
   storage.featureLevel = 9;
   await polled('encryption begins', () => encryption.encryptsArchive === true);
   expect([directory.isEncrypted, log.isEncrypting]).toEqual([true, true]);
-  expect((await restart(new MemoryKeyring())).log.isEncrypting).toBe(true);
+  expect((await restart(await newKeyring())).log.isEncrypting).toBe(true);
 });

@@ -25,7 +25,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { SegmentedLog } from '@kvstore/disk';
-import type { SealedData, SealedUsage } from '@kvstore/encryption';
+import type { SealedData, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import type { ArchiveKeys } from '@kvstore/event-log';
 import type { NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
@@ -37,7 +37,7 @@ const ANSWER_MS = 1_000;
 const RESEAL_MS_MAX = 120_000;
 
 export interface EncryptedArchive {
-  readonly keys: Pick<ArchiveKeys, 'usage' | 'deleteStale'>;
+  readonly keys: Pick<ArchiveKeys, 'inUse' | 'usage' | 'deleteStale'>;
   /** Ends a pause of the archiver. */
   readonly wake: () => void;
 }
@@ -103,6 +103,10 @@ export class LogEncryption implements SealedData {
         .filter((name) => name.startsWith(BEFORE_RECOVERY))
         .map((name) => join(dataDir, name)),
     };
+  }
+
+  keys(): readonly WrappedKey[] {
+    return [...this.#log.keys, ...(this.archive?.keys.inUse ?? [])];
   }
 
   /** Rejects with the reason, for an operator, if it cannot finish in two minutes. */

@@ -2,7 +2,7 @@
  * The files of a log: its segments, oldest first, and its base. Segments before the base are
  * deleted only after the base is durable.
  */
-import type { DataKey, SealedUsage } from '@kvstore/encryption';
+import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';
 import type { Disk, LogIndex } from '@kvstore/std';
 import type { LogBase } from '@kvstore/raft';
@@ -19,6 +19,7 @@ export interface SegmentFilesOptions {
   readonly retry: SpaceRetry;
   /** The key for new files. Undefined while they are plain text. */
   readonly key: () => DataKey | undefined;
+  readonly keyring?: Keyring | undefined;
 }
 
 export class SegmentFiles {
@@ -64,6 +65,12 @@ export class SegmentFiles {
     return { plaintextBytes, bytesByMasterKey };
   }
 
+  get keys(): readonly WrappedKey[] {
+    const { base, seal } = this.#baseFile.stored;
+    const seals = [base && seal, ...this.#segments.map(({ cipher }) => cipher?.seal)];
+    return seals.flatMap((each) => each?.key ?? []);
+  }
+
   /**
    * The lowest index at which a cut leaves only segments under the current master key. 'none': there
    * are no others. 'new-segment': there is no such index until a segment is begun.
@@ -81,7 +88,8 @@ export class SegmentFiles {
   }
 
   #isStale(seal: Seal | undefined): boolean {
-    return seal?.key.masterKey !== this.#options.key()?.wrapped.masterKey;
+    const { key, keyring } = this.#options;
+    return seal === undefined ? key() !== undefined : keyring?.isCurrentMaster(seal.key) !== true;
   }
 
   /** A segment with the name of the newest one replaces it. That one must be empty. */

@@ -16,7 +16,7 @@
  *
  * `open-segmented-log.ts` opens it; `segment-files.ts` has its files.
  */
-import type { DataKey, Keyring, SealedUsage } from '@kvstore/encryption';
+import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import { assert, DiskError, logIndex } from '@kvstore/std';
 import type { Chain, Disk, DiskFile, LogIndex, Term, Timer, Timers } from '@kvstore/std';
 import { TermSpans } from '@kvstore/raft';
@@ -187,6 +187,11 @@ export class SegmentedLog implements LogStore {
   /** Sizes of the files that hold entries or a chain, by master key. */
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
     return this.#files.usage;
+  }
+
+  /** The data keys of those files. */
+  get keys(): readonly WrappedKey[] {
+    return this.#files.keys;
   }
 
   /**

@@ -15,6 +15,7 @@ export interface Keyring {
   current(): DataKey;
   /** Cached. Rejects with `KeyUnavailableError`. */
   open(key: WrappedKey): Promise<DataKey>;
+  /** False also if the name is that of the current master key, which has failed to unwrap it. */
   isCurrentMaster(key: WrappedKey): boolean;
   /**
    * The same id and secret under the current master key. `from` opens a key of another keyring. Rejects with
@@ -33,6 +34,8 @@ export interface SealedUsage {
 /** Data at rest that can be encrypted: a log, an archive or a store. */
 export interface SealedData {
   usage(): SealedUsage;
+  /** The data keys that its files hold, possibly repeated. */
+  keys(): readonly WrappedKey[];
   /**
    * Runs while serving, and is safe to repeat and to kill. Afterwards no live byte is plain text or
    * under another master key.

@@ -4,6 +4,7 @@ import { KeyUnavailableError } from './key-unavailable-error.ts';
 import { openKeys } from './keyring.ts';
 import type { MasterKey, Wrapping } from './master/master-key.ts';
 import { RotatingKeyring } from './rotating-keyring.ts';
+import type { WrappedKey } from './wrapped-key.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -12,6 +13,9 @@ class Service implements MasterKey {
   readonly prefix: string;
   readonly checkMs = HOUR_MS;
   version = 1;
+  versionMin = 1;
+  /** It changes when the key is deleted and created again. */
+  material = 0;
   refuses: 'all' | 'unwrap' | undefined;
 
   constructor(name = 'a') {
@@ -20,12 +24,15 @@ class Service implements MasterKey {
 
   async wrap(secret: Uint8Array): Promise<Wrapping> {
     if (this.refuses === 'all') throw new KeyUnavailableError(this.prefix, 'down', '');
-    return { masterKey: `${this.prefix}${this.version}`, wrapped: secret.toReversed() };
+    const wrapped = Uint8Array.of(this.material, this.version, ...secret);
+    return { masterKey: `${this.prefix}${this.version}`, wrapped };
   }
 
   async unwrap({ wrapped }: Wrapping): Promise<Uint8Array> {
     if (this.refuses !== undefined) throw new KeyUnavailableError(this.prefix, 'refused', '');
-    return wrapped.toReversed();
+    const [material, version = 0] = wrapped;
+    if (material === this.material && version >= this.versionMin) return wrapped.slice(2);
+    throw new KeyUnavailableError(this.prefix, 'invalid', '');
   }
 }
 
@@ -123,4 +130,103 @@ test('a key that could not be opened is asked for again', async () => {
   await expect(keyring.open(wrapped)).rejects.toThrow(KeyUnavailableError);
   service.refuses = undefined;
   expect((await keyring.open(wrapped)).secret).toEqual(secret);
+});
+
+/** Monitored files, each with the data key of an earlier start. */
+async function storeOf(service: Service, count: number) {
+  const keyring = await open(service);
+  const files: WrappedKey[] = [];
+  while (files.length < count) {
+    const earlier = await open(service);
+    earlier.close();
+    files.push((await keyring.open(earlier.current().wrapped)).wrapped);
+  }
+  const data = {
+    keys: () => [...files],
+    async reseal() {
+      for (const [at, key] of files.entries()) {
+        if (!keyring.isCurrentMaster(key)) files[at] = await keyring.rewrap(key);
+      }
+    },
+  };
+  keyring.monitor(data);
+  const restart = () => Promise.all(files.map((key) => service.unwrap(key)));
+  return { keyring, files, data, restart };
+}
+
+test.each([
+  ['created again', { material: 1 }, 3],
+  ['retired', { version: 2, versionMin: 2 }, 3],
+  ['created again, with more data keys than the cache holds', { material: 1 }, 4_200],
+])('the alarm stays until a reseal when the master key is %s', async (_, change, count) => {
+  const service = new Service();
+  const { keyring, data, restart } = await storeOf(service, count);
+  const secrets = Buffer.concat(await restart());
+  Object.assign(service, change);
+  await pass(2);
+  expect(keyring.failure?.message).toContain('only in memory');
+  await keyring.reseal(data);
+  expect(failures).toEqual([expect.any(String), undefined]);
+  expect(Buffer.concat(await restart()).equals(secrets)).toBe(true);
+});
+
+test.each([0, 1])(
+  'restoring a lost master key opens new files, with %d old ones',
+  async (count) => {
+    const service = new Service();
+    const { keyring, files, restart } = await storeOf(service, count);
+    service.material = 1;
+    await pass(30);
+    files.push(keyring.current().wrapped);
+    service.material = 0;
+    await pass(1);
+    expect(keyring.failure).toBeUndefined();
+    await restart();
+  },
+);
+
+test('a process without stored data moves to a master key that was created again', async () => {
+  const service = new Service();
+  const keyring = await open(service);
+  service.material = 1;
+  await pass(1);
+  expect(await service.unwrap(keyring.current().wrapped)).toEqual(keyring.current().secret);
+});
+
+test('the checks reach every stored key in turn', async () => {
+  const service = new Service();
+  const { wrapped: old } = (await open(service)).current();
+  service.version = 2;
+  const { keyring, files } = await storeOf(service, 90);
+  files.splice(70, 0, old);
+  await pass(3);
+  service.versionMin = 2;
+  await pass(3);
+  expect(keyring.failure?.message).toContain('only in memory');
+});
+
+test('a reseal fails if the master key is replaced while it runs', async () => {
+  const service = new Service();
+  const { keyring, data } = await storeOf(service, 1);
+  const reseal = () => data.reseal().then(() => void (service.material += 1));
+  await expect(keyring.reseal({ keys: data.keys, reseal })).rejects.toThrow('does not open');
+  expect(keyring.failure).toBeDefined();
+});
+
+test('new files are safe, too, if the master key was replaced once during a reseal', async () => {
+  const service = new Service();
+  const { keyring, files, data, restart } = await storeOf(service, 1);
+  const reseal = () => data.reseal().then(() => void (service.material = 1));
+  await keyring.reseal({ keys: data.keys, reseal });
+  files.push(keyring.current().wrapped);
+  expect(await restart()).toHaveLength(2);
+});
+
+test('an outage does not count as the loss of a stored key', async () => {
+  const service = new Service();
+  const { keyring, files } = await storeOf(service, 1);
+  service.refuses = 'unwrap';
+  await pass(1);
+  expect(failures).toEqual(['refused']);
+  expect(files.every((key) => keyring.isCurrentMaster(key))).toBe(true);
 });

@@ -6,15 +6,20 @@
  *   2. Every start makes a new data key, and it is replaced when its `createdAt` is `rotationMs` ago.
  *      So restarts never extend the use of a key, and there is no file of keys.
  *   3. While the master key is unavailable, the current data key stays. Only `open` of a key that
- *      this process has not seen yet, `rewrap` and `rotate` wait for it.
+ *      this process has not seen yet, `rewrap` and `reseal` wait for it.
+ *   4. A reseal succeeds only after the master key has unwrapped every data key of the resealed files.
+ *   5. The secrets of monitored files stay in memory, so a reseal can save them when their master key is lost.
+ *   6. Only a reseal moves stored data away from a lost master key. A rotation would leave files under
+ *      two keys of one name, and restoring the lost key would no longer open them all.
  */
 import { randomBytes } from 'node:crypto';
 import { type Clock, equalBytes, type Timer, type Timers } from '@kvstore/std';
 import { KEY_BYTES } from './file-cipher.ts';
 import { KeyUnavailableError } from './key-unavailable-error.ts';
-import type { DataKey, Keyring } from './keyring.ts';
+import type { DataKey, Keyring, SealedData } from './keyring.ts';
 import type { MasterKey } from './master/master-key.ts';
-import { KEY_ID_BYTES, keyIdText, type WrappedKey } from './wrapped-key.ts';
+import { distinct, StoredKeys } from './stored-keys.ts';
+import { KEY_ID_BYTES, type WrappedKey, wrappingText } from './wrapped-key.ts';
 
 export interface KeyringOptions {
   readonly master: MasterKey;
@@ -30,10 +35,15 @@ export interface KeyringOptions {
 
 const RETRY_MS = 5_000;
 const CACHED_KEYS_MAX = 4_096;
+/** A periodic check unwraps this many stored keys, and the next one continues. KMS bills each request. */
+const CHECKED_KEYS_MAX = 32;
+/** A compaction or a snapshot that was under way can add files with an old key during a reseal. */
+const RESEAL_ROUNDS_MAX = 3;
 
 export class RotatingKeyring implements Keyring {
   readonly #options: KeyringOptions;
   readonly #secrets = new Map<string, Promise<Uint8Array>>();
+  readonly #stored = new StoredKeys(() => this.#current.wrapped);
   #current: DataKey;
   #failure: KeyUnavailableError | undefined;
   #timer: Timer | undefined;
@@ -42,7 +52,7 @@ export class RotatingKeyring implements Keyring {
     this.#options = options;
     this.#current = first;
     this.#remember(first);
-    this.#schedule();
+    this.#schedule(options.master.checkMs);
   }
 
   /** Rejects with `KeyUnavailableError`. */
@@ -50,7 +60,7 @@ export class RotatingKeyring implements Keyring {
     return new RotatingKeyring(options, await verified(options.master, await newKey(options)));
   }
 
-  /** Why the last check of the master key failed. */
+  /** Why the master key, or a stored data key, failed its last check. */
   get failure(): KeyUnavailableError | undefined {
     return this.#failure;
   }
@@ -65,7 +75,7 @@ export class RotatingKeyring implements Keyring {
   }
 
   async open(key: WrappedKey): Promise<DataKey> {
-    const name = cacheName(key);
+    const name = wrappingText(key);
     try {
       const secret = this.#secrets.get(name) ?? this.#cache(name, this.#masterOf(key).unwrap(key));
       return { wrapped: key, secret: await secret };
@@ -76,7 +86,7 @@ export class RotatingKeyring implements Keyring {
   }
 
   isCurrentMaster(key: WrappedKey): boolean {
-    return key.masterKey === this.#current.wrapped.masterKey;
+    return key.masterKey === this.#current.wrapped.masterKey && !this.#stored.hasFailed(key);
   }
 
   async rewrap(key: WrappedKey, from: Keyring = this): Promise<WrappedKey> {
@@ -85,13 +95,30 @@ export class RotatingKeyring implements Keyring {
     const wrapped = { ...key, ...(await master.wrap(secret)) };
     this.#remember(await verified(master, { wrapped, secret }));
     // The key service has a new version of the master key.
-    if (!this.isCurrentMaster(wrapped)) await this.rotate();
+    if (!this.isCurrentMaster(wrapped)) await this.#rotate();
     return wrapped;
   }
 
-  /** Begins a new data key, under the newest version of the master key. Rejects with `KeyUnavailableError`. */
-  async rotate(): Promise<void> {
-    await this.#adopt(await newKey(this.#options));
+  /** The periodic check covers the keys of `data` from now on. */
+  monitor(data: Pick<SealedData, 'keys'>): void {
+    this.#stored.add(data);
+  }
+
+  /** Reseals `data`, and proves that a restart can open it. Rejects with `KeyUnavailableError`, or as `data` does. */
+  async reseal(data: Pick<SealedData, 'keys' | 'reseal'>): Promise<void> {
+    this.monitor(data);
+    try {
+      for (let round = 0; round < RESEAL_ROUNDS_MAX; round++) {
+        await this.#rotate();
+        await this.#checkAll(data.keys());
+        await data.reseal();
+        if (await this.#checkAll(data.keys())) return this.#report(this.#stored.failure());
+      }
+      throw new Error('some files still have a data key that the current master key does not open');
+    } catch (error) {
+      this.#report(error instanceof KeyUnavailableError ? error : this.#stored.failure());
+      throw error;
+    }
   }
 
   close(): void {
@@ -113,52 +140,113 @@ export class RotatingKeyring implements Keyring {
     );
   }
 
+  /** Begins a new data key, under the newest version of the master key. */
+  async #rotate(): Promise<void> {
+    await this.#adopt(await newKey(this.#options));
+  }
+
   async #adopt(key: DataKey): Promise<void> {
     this.#current = await verified(this.#options.master, key);
     this.#remember(key);
   }
 
   #remember({ wrapped, secret }: DataKey): void {
-    void this.#cache(cacheName(wrapped), Promise.resolve(secret));
+    void this.#cache(wrappingText(wrapped), Promise.resolve(secret));
   }
 
   #cache(name: string, secret: Promise<Uint8Array>): Promise<Uint8Array> {
-    const [oldest] = this.#secrets.keys();
-    if (this.#secrets.size >= CACHED_KEYS_MAX) this.#secrets.delete(oldest as string);
     this.#secrets.set(name, secret);
     return secret;
   }
 
-  #schedule(): void {
-    const { master, rotationMs, timers, onFatal } = this.#options;
-    const delayMs = Math.min(rotationMs, this.#failure ? RETRY_MS : master.checkMs);
-    this.#timer = timers.after(delayMs, () => void this.#check().catch(onFatal));
+  /** Drops the oldest secrets that no monitored file needs. */
+  #trimCache(): void {
+    const stored = this.#stored.all();
+    const current = wrappingText(this.#current.wrapped);
+    const unused = [...this.#secrets.keys()].filter(
+      (name) => name !== current && !stored.has(name),
+    );
+    for (const name of unused.slice(0, -CACHED_KEYS_MAX)) this.#secrets.delete(name);
+  }
+
+  #schedule(delayMs: number): void {
+    const { rotationMs, timers, onFatal } = this.#options;
+    this.#timer = timers.after(
+      Math.min(rotationMs, delayMs),
+      () => void this.#tick().catch(onFatal),
+    );
+  }
+
+  async #tick(): Promise<void> {
+    this.#trimCache();
+    const outage = await failureOf(this.#check());
+    if (this.#timer === undefined) return;
+    this.#report(outage ?? this.#stored.failure());
+    this.#schedule(outage === undefined ? this.#options.master.checkMs : RETRY_MS);
   }
 
   /** Also when no rotation is due: an operator must learn of an outage before the next restart fails. */
   async #check(): Promise<void> {
-    const { master, rotationMs, onFailure } = this.#options;
-    let failure: KeyUnavailableError | undefined;
-    try {
-      const next = await newKey(this.#options);
-      // Why absolute: a clock that was set back must not postpone the rotation.
-      const ageMs = Math.abs(next.wrapped.createdAt - this.#current.wrapped.createdAt);
-      if (ageMs >= rotationMs || !this.isCurrentMaster(next.wrapped)) await this.#adopt(next);
-      else await verified(master, this.#current);
-    } catch (error) {
-      if (!(error instanceof KeyUnavailableError)) throw error;
-      failure = error;
+    const next = await newKey(this.#options);
+    const { wrapped: current } = this.#current;
+    const others = this.#stored.inCheckOrder().filter((key) => key !== current);
+    this.#stored.record(current, await this.#refusalOf(current));
+    const isCurrentLost = this.#stored.hasFailed(current);
+    for (const key of others.slice(0, CHECKED_KEYS_MAX)) {
+      this.#stored.record(key, await this.#refusalOf(key));
+      if (this.#stored.hasFailed(key)) break;
     }
-    if (this.#timer === undefined) return;
-    const hasChanged = (failure === undefined) !== (this.#failure === undefined);
+    // Invariant 6.
+    if (isCurrentLost && this.#stored.failure() !== undefined) return;
+    // Why absolute: a clock that was set back must not postpone the rotation.
+    const isDue = Math.abs(next.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
+    if (isCurrentLost || isDue || !this.isCurrentMaster(next.wrapped)) await this.#adopt(next);
+  }
+
+  /** Whether the current master key unwraps all of `keys`. Previous master keys are not asked: they may be gone. */
+  async #checkAll(keys: readonly WrappedKey[]): Promise<boolean> {
+    for (const key of distinct(keys).values()) {
+      if (key.masterKey !== this.#current.wrapped.masterKey) continue;
+      this.#stored.record(key, await this.#refusalOf(key));
+    }
+    return keys.every((key) => this.isCurrentMaster(key));
+  }
+
+  /** Why the key service does not unwrap this key. Rejects if it unwraps no key at all, which is an outage. */
+  async #refusalOf(key: WrappedKey): Promise<KeyUnavailableError | undefined> {
+    // The archive can have a master key that only another member has. The status reports that by its name.
+    if (!this.prefixes.some((prefix) => key.masterKey.startsWith(prefix))) return undefined;
+    const master = this.#masterOf(key);
+    if ((await failureOf(master.unwrap(key))) === undefined) return undefined;
+    await verified(this.#options.master, await newKey(this.#options));
+    const refusal = await failureOf(master.unwrap(key));
+    return refusal && onlyInMemory(refusal);
+  }
+
+  #report(failure: KeyUnavailableError | undefined): void {
+    const hasChanged = failure?.remedy !== this.#failure?.remedy;
     this.#failure = failure;
-    if (hasChanged) onFailure(failure);
-    this.#schedule();
+    if (hasChanged) this.#options.onFailure(failure);
   }
 }
 
-function cacheName({ id, masterKey }: WrappedKey): string {
-  return `${keyIdText(id)} ${masterKey}`;
+async function failureOf(work: Promise<unknown>): Promise<KeyUnavailableError | undefined> {
+  try {
+    await work;
+    return undefined;
+  } catch (error) {
+    if (error instanceof KeyUnavailableError) return error;
+    throw error;
+  }
+}
+
+function onlyInMemory(refusal: KeyUnavailableError): KeyUnavailableError {
+  return new KeyUnavailableError(
+    refusal.masterKey,
+    `a key of the stored data is left only in memory, so reseal before any restart: ${refusal.message}`,
+    'Restart no member. Run `kvstore encryption reseal`, or restore the former master key in the key service.',
+    refusal,
+  );
 }
 
 async function newKey({ master, clock }: KeyringOptions): Promise<DataKey> {

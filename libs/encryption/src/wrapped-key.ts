@@ -27,6 +27,11 @@ export function keyIdText(id: Uint8Array): string {
   return Buffer.from(id).toString('hex');
 }
 
+/** Identifies one wrapping of a data key. Id and name do not: two master keys can have one name. */
+export function wrappingText({ masterKey, wrapped }: WrappedKey): string {
+  return `${masterKey} ${Buffer.from(wrapped).toString('base64')}`;
+}
+
 export function encodeWrappedKey(key: WrappedKey): Uint8Array {
   assert(key.id.length === KEY_ID_BYTES, 'the id of a data key has 8 bytes');
   assert(PRINTABLE.test(key.masterKey), 'the name of a master key is printable');

@@ -2,7 +2,8 @@
  * Which master key each stream of the archive needs, and the deletion of streams that are plain text
  * or under another master key than the current one. Only the leader reports and deletes them.
  *
- * The last message stands for its whole stream: the archiver begins an epoch when the master key changes.
+ * The first message stands for its whole stream: the archiver begins an epoch when the name of the master
+ * key changes, and a master key that is replaced under its name loses the oldest messages.
  */
 import type { FrameCodec } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';
@@ -49,6 +50,12 @@ export class ArchiveKeys {
     return { plaintextBytes, bytesByMasterKey };
   }
 
+  /** One data key of each encrypted stream. */
+  get inUse(): readonly WrappedKey[] {
+    if (this.#options.source.state === undefined) return [];
+    return this.#known.flatMap(({ key }) => key ?? []);
+  }
+
   async refresh(): Promise<Unavailable | undefined> {
     const newest = this.#options.source.state?.epoch ?? 0;
     if (newest === 0) return undefined;
@@ -75,10 +82,9 @@ export class ArchiveKeys {
     for (const { epoch, key } of this.#known) {
       const { state } = source;
       if (state === undefined) return undefined;
-      if (key?.masterKey === keyring.current().wrapped.masterKey) continue;
+      if (key !== undefined && keyring.isCurrentMaster(key)) continue;
       const name = this.#streams.nameOf(epoch);
-      // Why deleted without its key: the archiver cannot continue it, and would wait for that key.
-      const isInUse = epoch >= state.epoch && (key === undefined || (await this.#opens(key)));
+      const isInUse = epoch >= state.epoch && (await this.#archiverMovesOn(key));
       if (isInUse) return `the archive has not moved on from the stream ${name}`;
       const deleted = await this.#streams.delete(epoch);
       if (deleted.kind === 'unavailable') return `${name} cannot be deleted (${deleted.detail})`;
@@ -94,16 +100,23 @@ export class ArchiveKeys {
     const { created, bytes } = facts;
     const known = this.#known.find((each) => each.epoch === epoch && each.created === created);
     if (known !== undefined) return { ...known, bytes };
-    const last = await this.#streams.message(epoch, facts.lastSequence);
-    if (last.kind === 'unavailable') return last;
+    const first = await this.#streams.message(epoch, facts.firstSequence);
+    if (first.kind === 'unavailable') return first;
     const body =
-      last.kind === 'message' ? encryptedBodyOf(this.#options.frames, last.data) : undefined;
+      first.kind === 'message' ? encryptedBodyOf(this.#options.frames, first.data) : undefined;
     return { epoch, created, bytes, key: body?.key };
   }
 
-  async #opens(key: WrappedKey): Promise<boolean> {
+  /**
+   * Whether the archiver leaves a stale stream by itself. It waits for a key that it cannot open, and
+   * does not notice a new master key of the same name. It begins an epoch when such a stream is deleted.
+   */
+  async #archiverMovesOn(key: WrappedKey | undefined): Promise<boolean> {
+    const { keyring } = this.#options;
+    if (key === undefined) return true;
+    if (key.masterKey === keyring.current().wrapped.masterKey) return false;
     try {
-      await this.#options.keyring.open(key);
+      await keyring.open(key);
       return true;
     } catch (error) {
       if (error instanceof KeyUnavailableError) return false;

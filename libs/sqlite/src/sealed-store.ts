@@ -5,6 +5,7 @@ import {
   type Keyring,
   type SealedData,
   type SealedUsage,
+  type WrappedKey,
 } from '@kvstore/encryption';
 import type { LsmStore } from '@kvstore/lsm';
 
@@ -33,6 +34,10 @@ export class SealedStore implements SealedData {
     }
     const bytesByMasterKey = Object.fromEntries(byMasterKey);
     return { plaintextBytes, bytesByMasterKey, plainLeftovers: this.#leftovers() };
+  }
+
+  keys(): readonly WrappedKey[] {
+    return this.#store.files.flatMap(({ dataKey }) => (dataKey ? [decodeWrappedKey(dataKey)] : []));
   }
 
   async reseal(): Promise<void> {

@@ -22,6 +22,7 @@ export class DataEncryption {
     this.#keyring = keyring;
     this.#data = data;
     this.#log = log;
+    keyring?.monitor(data);
   }
 
   /** A reseal goes on after the answer. */
@@ -75,9 +76,7 @@ export class DataEncryption {
     this.#isResealing = true;
     this.#resealError = undefined;
     try {
-      // Why first: the key service may have a newer version of the master key.
-      await keyring.rotate();
-      await this.#data.reseal();
+      await keyring.reseal(this.#data);
       this.#log.event('info', `${what} has finished`);
     } catch (error) {
       this.#resealError = error instanceof Error ? error.message : String(error);

@@ -1,9 +1,10 @@
 /** From the options `encryption.*` to a keyring. Incomplete options are refused: they must never mean plain text. */
-import { closeSync, existsSync, openSync, readSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import { type Config, pathValue } from '@kvstore/config';
 import {
   FileMasterKey,
+  KeyUnavailableError,
   kmsMasterKey,
   type MasterKey,
   RotatingKeyring,
@@ -57,7 +58,7 @@ function currentMaster(config: Config): MasterKey | Promise<MasterKey> {
       'Keep one, and list an old key in encryption.previous.',
     );
   }
-  if (file !== undefined) return fileKey('encryption.key_file', file);
+  if (file !== undefined) return currentFileKey(file);
   if (vault !== undefined) return vaultKey(config, vault);
   if (kms !== undefined) return kmsKey(config, kms);
   throw refused('encryption options are set, but no master key', `Set one of ${names}.`);
@@ -73,6 +74,35 @@ async function previousMaster(config: Config, key: string): Promise<MasterKey> {
 
 function fileKey(option: string, path: string): MasterKey {
   return readFile(option, path, (content) => new FileMasterKey(content), MAKE_KEY);
+}
+
+/** It stops wrapping when the file gets another key, with which the next start could not read the data. */
+function currentFileKey(path: string): MasterKey {
+  const master = fileKey('encryption.key_file', path);
+  const { prefix, checkMs } = master;
+  return {
+    prefix,
+    checkMs,
+    unwrap: (key) => master.unwrap(key),
+    async wrap(secret) {
+      const found = keyNameIn(path) ?? prefix;
+      if (found === prefix) return master.wrap(secret);
+      throw new KeyUnavailableError(
+        prefix,
+        `${path} now holds the master key ${found}, and the data is encrypted with ${prefix}`,
+        'Put the old key back, or restart with it in encryption.previous. If it is lost, make a backup before any restart.',
+      );
+    },
+  };
+}
+
+/** Undefined if it cannot be read again: a key may come from a pipe, or be removed after the start. */
+function keyNameIn(path: string): string | undefined {
+  try {
+    return statSync(path).isFile() ? fileKey('encryption.key_file', path).prefix : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function vaultKey(config: Config, key: string): Promise<MasterKey> {

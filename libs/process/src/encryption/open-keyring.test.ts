@@ -33,6 +33,18 @@ test('there is a keyring only with a master key', async () => {
   expect(keyring?.current().wrapped.masterKey).toMatch(/^file:[\da-f]{16}$/);
 });
 
+test('a reseal is refused while the key file holds another key', async () => {
+  const path = join(folder, 'replaced');
+  const data = { keys: () => [], reseal: () => Promise.resolve() };
+  writeFileSync(path, randomBytes(32).toString('hex'));
+  const keyring = await keyringOf({ KEY_FILE: path });
+  keyring?.close();
+  writeFileSync(path, randomBytes(32).toString('hex'));
+  await expect(keyring?.reseal(data)).rejects.toThrow('now holds the master key');
+  rmSync(path);
+  await keyring?.reseal(data);
+});
+
 /** Each case is refused before it is used. */
 const VAULT = { VAULT_KEY: 'kvstore', VAULT_ADDRESS: 'http://127.0.0.1:0' };
 

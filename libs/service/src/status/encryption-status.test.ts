@@ -21,6 +21,7 @@ test('it is complete when every byte is under the current master key', () => {
 test.each([
   ['plain text', { plaintextBytes: 1 }, []],
   ['a previous key', { bytesByMasterKey: { 'file:old': 1 } }, []],
+  ['a key that failed its check', { keyError: 'refused' }, ['storage node-2: refused']],
   ['a running reseal', { isResealing: true }, []],
   ['a silent process', undefined, ['storage node-2 does not answer']],
   ['a process without a key', { masterKey: undefined, opens: [] }, ['none on storage node-2']],

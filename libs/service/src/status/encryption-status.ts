@@ -68,6 +68,7 @@ function nameOf({ node, part }: Process): string {
 
 function isComplete(state: EncryptionState | undefined): boolean {
   if (state?.masterKey === undefined || state.isResealing || state.plaintextBytes > 0) return false;
+  if (state.keyError !== undefined) return false;
   return Object.keys(state.bytesByMasterKey).every((key) => key === state.masterKey);
 }
 

@@ -35,8 +35,8 @@ const reseal: ClientCommand = {
       state = await ask(session, 'EncryptionStatus');
     }
     await show(session, state);
-    if (state.complete === true) return;
     const failed = state.processes.find(({ reseal_error }) => reseal_error !== undefined);
+    if (state.complete === true && failed === undefined) return;
     const cause = failed && `${failed.part} ${failed.node}: ${failed.reseal_error}`;
     throw new CommandError(
       `the reseal is incomplete: ${cause ?? 'a member is down or has restarted'}. Keep the previous keys, and run the command again`,
@@ -78,5 +78,5 @@ function verdictOf({ enabled, complete, processes }: Encryption): string {
   }
   return complete === true
     ? 'All data is encrypted with the current master key.'
-    : 'Some data may be plain text or need a previous key: run `kvstore encryption reseal`.';
+    : 'Some data may be plain text or need a previous key, or a key is unavailable: run `kvstore encryption reseal`.';
 }

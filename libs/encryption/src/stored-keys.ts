@@ -1,0 +1,62 @@
+/**
+ * The data keys that the files of a process hold, and whether the master key still unwraps them.
+ * The name of a master key does not tell: a key service can retire a version, or give the name to a new key.
+ */
+import type { KeyUnavailableError } from './key-unavailable-error.ts';
+import type { SealedData } from './keyring.ts';
+import { type WrappedKey, wrappingText } from './wrapped-key.ts';
+
+export class StoredKeys {
+  readonly #sources = new Set<Pick<SealedData, 'keys'>>();
+  /** The result of each key's last check, by `wrappingText`. The latest check comes last. */
+  readonly #results = new Map<string, KeyUnavailableError | undefined>();
+  readonly #current: () => WrappedKey;
+
+  /** `current` counts as stored in a process that stores data: its next file will hold it. */
+  constructor(current: () => WrappedKey) {
+    this.#current = current;
+  }
+
+  add(data: Pick<SealedData, 'keys'>): void {
+    this.#sources.add(data);
+  }
+
+  /** By `wrappingText`. */
+  all(): ReadonlyMap<string, WrappedKey> {
+    return distinct([...this.#sources].flatMap((data) => [...data.keys(), this.#current()]));
+  }
+
+  /** Why a stored key cannot be unwrapped, if one is known. */
+  failure(): KeyUnavailableError | undefined {
+    return [...this.all().keys()].map((name) => this.#results.get(name)).find(Boolean);
+  }
+
+  hasFailed(key: WrappedKey): boolean {
+    return this.#results.get(wrappingText(key)) !== undefined;
+  }
+
+  record(key: WrappedKey, failure: KeyUnavailableError | undefined): void {
+    const name = wrappingText(key);
+    this.#results.delete(name);
+    this.#results.set(name, failure);
+  }
+
+  /** Failed keys, then unchecked ones, then the least recently checked. Forgets keys that no file holds. */
+  inCheckOrder(): readonly WrappedKey[] {
+    const stored = this.all();
+    const failed: WrappedKey[] = [];
+    const passed: WrappedKey[] = [];
+    for (const [name, failure] of this.#results) {
+      const key = stored.get(name);
+      if (key === undefined) this.#results.delete(name);
+      else (failure === undefined ? passed : failed).push(key);
+    }
+    const unchecked = [...stored].flatMap(([name, key]) => (this.#results.has(name) ? [] : [key]));
+    return [...failed, ...unchecked, ...passed];
+  }
+}
+
+/** By `wrappingText`. */
+export function distinct(keys: readonly WrappedKey[]): ReadonlyMap<string, WrappedKey> {
+  return new Map(keys.map((key) => [wrappingText(key), key]));
+}
