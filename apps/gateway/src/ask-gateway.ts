@@ -1,9 +1,9 @@
 /** A request of a node to the gateway that `join` names, with this node's token and trusted authority. */
 import { readFileSync } from 'node:fs';
-import { request as plain } from 'node:http';
-import { request as secure } from 'node:https';
 import { resolve } from 'node:path';
+import { urlToHttpOptions } from 'node:url';
 import type { Config } from '@kvstore/config';
+import { exchange, LimitError, textAnswer, tlsOptions } from '@kvstore/outbound';
 import { readTokens } from '@kvstore/service';
 
 interface GatewayAnswer {
@@ -23,31 +23,31 @@ export async function askGateway(
   document?: object,
 ): Promise<GatewayAnswer> {
   const [token] = authTokenFile ? await readTokens(resolve(authTokenFile)) : [];
-  const options = {
+  const request = {
     method: document === undefined ? 'GET' : 'POST',
-    timeout: ANSWER_MS,
+    silenceMs: ANSWER_MS,
     headers: {
       ...(document && { 'content-type': 'application/json' }),
       ...(token && { authorization: `Bearer ${token}` }),
     },
-    ...(tlsCaFile && { ca: readFileSync(resolve(tlsCaFile)), allowPartialTrustChain: true }),
+    body: document && JSON.stringify(document),
   };
-  const request = url.protocol === 'https:' ? secure : plain;
-  return new Promise((done) => {
-    const failed = ({ message }: Error): void => done({ status: 0, body: '', problem: message });
-    const sent = request(url, options, (response) => {
-      const chunks: Buffer[] = [];
-      response.on('data', (chunk: Buffer) => chunks.push(chunk));
-      response.on('end', () => {
-        const [status, body] = [response.statusCode ?? 0, Buffer.concat(chunks).toString()];
-        done({ status, body, problem: detailOf(body, status) });
-      });
-      response.on('error', failed);
-    });
-    sent.on('timeout', () => sent.destroy(new Error('no answer in time')));
-    sent.on('error', failed);
-    sent.end(document && JSON.stringify(document));
-  });
+  const ca = tlsCaFile ? readFileSync(resolve(tlsCaFile)) : undefined;
+  const target = {
+    ...urlToHttpOptions(url),
+    ...tlsOptions({ ca, allowsPinning: ca !== undefined }),
+  };
+  try {
+    const { status, text } = await exchange(target, request, textAnswer());
+    return { status, body: text, problem: detailOf(text, status) };
+  } catch (error) {
+    const isLate = error instanceof LimitError && error.code === 'TIMEOUT';
+    return {
+      status: 0,
+      body: '',
+      problem: isLate ? 'no answer in time' : (error as Error).message,
+    };
+  }
 }
 
 function detailOf(body: string, status: number): string {

@@ -1,24 +1,21 @@
-/** One HTTP request. Not by `fetch`, which takes no certificates. */
-import { type IncomingMessage, request as plain } from 'node:http';
-import { request as secure, type RequestOptions } from 'node:https';
-import { text } from 'node:stream/consumers';
+/** One HTTP request, answered as by `fetch`, which itself takes no certificates. */
+import type { OutgoingHttpHeaders } from 'node:http';
+import type { RequestOptions } from 'node:https';
+import { urlToHttpOptions } from 'node:url';
 import type { FetchAnswer } from '@kvstore/client';
+import { exchange, textAnswer } from '@kvstore/outbound';
 
 export async function send(
   url: string,
-  options: RequestOptions,
+  { method = 'GET', headers, signal, ...connection }: RequestOptions,
   body: string | Uint8Array = '',
 ): Promise<FetchAnswer> {
-  const request = url.startsWith('https:') ? secure : plain;
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request(url, options, resolve).on('error', reject);
-    // Node.js would send the body of a DELETE without a length.
-    sent.setHeader('content-length', Buffer.byteLength(body)).end(body);
-  });
-  const content = await text(response);
+  const target = { ...urlToHttpOptions(new URL(url)), ...connection };
+  const request = { method, headers: headers as OutgoingHttpHeaders, body, signal };
+  const answer = await exchange(target, request, textAnswer());
   return {
-    status: response.statusCode ?? 0,
-    headers: { get: (name) => response.headers[name]?.toString() ?? null },
-    text: () => Promise.resolve(content),
+    status: answer.status,
+    headers: { get: (name) => answer.headers[name]?.toString() ?? null },
+    text: () => Promise.resolve(answer.text),
   };
 }

@@ -80,14 +80,14 @@ test('a webhook gets its headers, and the same lines again after an error or a r
 });
 
 withOpenssl(
-  'a webhook with TLS needs a known authority, and gets the client certificate',
+  'a webhook with TLS needs a known authority, such as an intermediate one, and gets the client certificate',
   async () => {
-    const authority = new Authority(folder, 'ca');
+    const root = new Authority(folder, 'root');
+    const authority = new Authority(folder, 'ca', { authority: root });
     const { cert, key } = authority.issue('server', { name: 'siem', names: 'IP:127.0.0.1' });
-    const client = authority.issue('client', { name: 'gateway', use: 'clientAuth' });
-    const server = createHttpsServer(
-      { cert, key, ca: authority.ca, requestCert: true },
-      (_, response) => response.end(),
+    const client = root.issue('client', { name: 'gateway', use: 'clientAuth' });
+    const server = createHttpsServer({ cert, key, ca: root.ca, requestCert: true }, (_, response) =>
+      response.end(),
     );
     await once(server.listen(0, '127.0.0.1'), 'listening');
     ends.push(() => server.close().closeAllConnections());

@@ -7,16 +7,10 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { errorCode, StartError } from '@kvstore/lifecycle';
+import type { TlsFiles } from '@kvstore/outbound';
 import { nearestName } from '@kvstore/std';
 import { type PathSources, pathValue } from './path-value.ts';
 import { parseByteSize } from './units.ts';
-
-/** PEM. */
-export interface TlsFiles {
-  readonly ca?: Buffer | undefined;
-  readonly cert?: Buffer | undefined;
-  readonly key?: Buffer | undefined;
-}
 
 type Mapping = Readonly<Record<string, unknown>>;
 

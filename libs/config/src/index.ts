@@ -16,7 +16,6 @@ export { configTable, describeConfig } from './config-table.ts';
 export type { Config, ConfigField } from './config-table.ts';
 export { hasEncryption } from './encryption-options.ts';
 export { Fields, TLS_FIELDS } from './fields.ts';
-export type { TlsFiles } from './fields.ts';
 export { keptByNpm } from './kept-by-npm.ts';
 export { etcdFault } from './etcd-options.ts';
 export { failoverFault } from './failover-options.ts';

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -42,7 +41,7 @@ const limits = { bytesMax: 100, timeoutMs: 60_000 };
 test('what a server may not do is an error that says so', async () => {
   const port = await listening(createServer(listener));
   const fetch = (path: string, timeoutMs = limits.timeoutMs) =>
-    fetchBytes({ url: `http://localhost:${port}${path}`, ca: undefined, ...limits, timeoutMs });
+    fetchBytes({ url: `http://localhost:${port}${path}`, tls: undefined, ...limits, timeoutMs });
   expect(String(await fetch('/keys'))).toBe('keys');
   asked.length = 0;
   await expect(fetch('/moved')).rejects.toThrow('a redirect (302), which is not followed');
@@ -59,12 +58,12 @@ withOpenssl('a server with a certificate is trusted by its authority only', asyn
   const { cert, key } = authority.issue('own', { name: 'localhost', names: 'DNS:localhost' });
   const port = await listening(createSecureServer({ cert, key }, listener));
   const url = `https://localhost:${port}/keys`;
-  const ca = readFileSync(authority.caFile, 'utf8');
-  expect(String(await fetchBytes({ url, ca, ...limits }))).toBe('keys');
-  await expect(fetchBytes({ url, ca: undefined, ...limits })).rejects.toThrow(
+  const tls = () => ({ ca: authority.ca });
+  expect(String(await fetchBytes({ url, tls, ...limits }))).toBe('keys');
+  await expect(fetchBytes({ url, tls: undefined, ...limits })).rejects.toThrow(
     'cannot be reached (',
   );
   await expect(
-    fetchBytes({ url: url.replace('localhost', '127.0.0.1'), ca, ...limits }),
+    fetchBytes({ url: url.replace('localhost', '127.0.0.1'), tls, ...limits }),
   ).rejects.toThrow('ERR_TLS_CERT_ALTNAME_INVALID');
 });

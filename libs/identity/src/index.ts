@@ -4,5 +4,3 @@ export type { Proven } from './jwt-verifier.ts';
 export { LdapLogin } from './ldap-login.ts';
 export { PasswordChecks } from './password-checks.ts';
 export { hashPassword, invalidPassword } from './password-hash.ts';
-export { judgedAddresses, judgedLookup } from './judged-lookup.ts';
-export { refusedAddress, refusedResolved, targetOf } from './refused-address.ts';

@@ -7,6 +7,7 @@
 import { type Failure, failure } from '@kvstore/contract';
 import { type Shutdown, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import { type ReadTls, refusedAddress } from '@kvstore/outbound';
 import { type Clock, isUsername, type Timers, USERNAME_FORM } from '@kvstore/std';
 import type * as Jose from 'jose';
 import type { JWTPayload, JWTVerifyGetKey } from 'jose';
@@ -14,7 +15,6 @@ import { fetchBytes } from './fetch-bytes.ts';
 import { type FollowKeyFile, readKeySet } from './key-file.ts';
 import { isSameKeySet, type KeySet, keySetIn } from './key-set.ts';
 import { ProviderKeys } from './provider-keys.ts';
-import { refusedAddress } from './refused-address.ts';
 import { ALGORITHMS, refusalOf, refusedAt, refusedToken } from './refused-token.ts';
 
 /** Whose credentials a request has. */
@@ -39,8 +39,8 @@ export interface JwtOptions {
   readonly groupsClaim?: string | undefined;
   /** Wall clock. */
   readonly clock?: () => number;
-  /** Authorities of the server at the address, in place of the public ones. In PEM. */
-  readonly ca?: string | undefined;
+  /** Authorities of the server at the address, in place of the public ones. */
+  readonly tls?: ReadTls | undefined;
 }
 
 export interface JwtParts {
@@ -103,7 +103,7 @@ export class JwtVerifier {
   }
 
   #askProvider(): void {
-    const { keys, ca } = this.#options;
+    const { keys, tls } = this.#options;
     const refused = refusedAddress(keys, ['https', 'http']);
     if (refused !== undefined) {
       const remedy = 'Name the jwks_uri of the identity provider, which begins with https://.';
@@ -111,7 +111,7 @@ export class JwtVerifier {
     }
     const limits = { bytesMax: KEYS_BYTES_MAX, timeoutMs: KEYS_TIMEOUT_MS };
     this.#provider = new ProviderKeys({
-      fetch: async () => keySetIn(await fetchBytes({ url: keys, ca, ...limits })),
+      fetch: async () => keySetIn(await fetchBytes({ url: keys, tls, ...limits })),
       onChange: (keys) => this.#take(keys),
       log: this.#parts.log,
       shutdown: this.#parts.shutdown,

@@ -6,17 +6,16 @@
  * `startTLS` would keep bytes from before the handshake, and reconnect without TLS.
  */
 import { once } from 'node:events';
-import { connect as connectPlain, isIP, type Socket } from 'node:net';
-import { connect as connectEncrypted } from 'node:tls';
+import { connect as connectPlain, type Socket } from 'node:net';
 import type { Client } from 'ldapts';
-import { judgedLookup } from './judged-lookup.ts';
+import { connectTls, judgedLookup, type ReadTls } from '@kvstore/outbound';
 
 export interface LdapServer {
   readonly host: string;
   readonly port: number;
   readonly security: 'ldaps' | 'start-tls' | 'none';
-  /** Authorities of the server, in place of the public ones. In PEM. */
-  readonly ca: string | undefined;
+  /** Authorities of the server, in place of the public ones. */
+  readonly tls: ReadTls | undefined;
   /** For connecting, and again for each answer. */
   readonly timeoutMs: number;
 }
@@ -35,7 +34,7 @@ export async function withConnection<Result>(
 ): Promise<Result> {
   // Why so late: loading it would take a tenth of a second of every start.
   const { Client, ResultCodeError } = await import('ldapts');
-  const { host, port, security, ca, timeoutMs } = server;
+  const { host, port, security, tls, timeoutMs } = server;
   const signal = AbortSignal.timeout(timeoutMs);
   const clientOn = (socket: Socket): Client =>
     new Client({
@@ -59,11 +58,7 @@ export async function withConnection<Result>(
         });
     }
     if (security !== 'none') {
-      const trusted = {
-        ...(isIP(host) === 0 && { servername: host }),
-        ...(ca !== undefined && { ca }),
-      };
-      socket = connectEncrypted({ socket: plain, host, ...trusted }).on('error', () => undefined);
+      socket = connectTls({ socket: plain, host }, tls?.()).on('error', () => undefined);
       await once(socket, 'secureConnect', { signal });
     }
     const client = clientOn(socket);

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { StartError } from '@kvstore/lifecycle';
 import { foldUsername } from '@kvstore/std';
@@ -233,7 +232,7 @@ withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () =>
       { url: `ldap://${host}:${port}`, userDn: USER_DN, startTls: true },
     ]);
     for (const options of ways) {
-      const login = LdapLogin.open({ ...options, ca: readFileSync(authority.caFile, 'utf8') });
+      const login = LdapLogin.open({ ...options, tls: () => ({ ca: authority.ca }) });
       expect(await login.check('ann', 'password of ann')).toBe(true);
       expect(await login.check('ann', 'a guess')).toBe(false);
       const stranger = LdapLogin.open(options);
@@ -247,7 +246,7 @@ withSlapd('with a real LDAP server (slapd in PATH, or named by KV_SLAPD)', () =>
     const authority = new Authority(folder.path, 'ca');
     const identity = authority.issue('own', { name: 'kv', names: 'DNS:localhost' });
     slapd = await startSlapd({ ann: 'password of ann' }, identity);
-    const options = { userDn: USER_DN, startTls: true, ca: String(authority.ca) };
+    const options = { userDn: USER_DN, startTls: true, tls: () => ({ ca: authority.ca }) };
     const login = LdapLogin.open({ url: `ldap://127.0.0.1:${slapd.port}`, ...options });
     expect(await login.check('ann', 'password of ann')).toMatchObject(unavailable('ALTNAME'));
   });

@@ -6,10 +6,10 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode, StartError } from '@kvstore/lifecycle';
+import { AddressRefused, type ReadTls, refusedAddress, targetOf } from '@kvstore/outbound';
 import { foldUsername, isLoopback, isUsername } from '@kvstore/std';
 import type { Client } from 'ldapts';
 import { GuardedChecks } from './guarded-checks.ts';
-import { AddressRefused } from './judged-lookup.ts';
 import {
   type LdapServer,
   resultCodeOf,
@@ -18,15 +18,14 @@ import {
 } from './ldap-connection.ts';
 import { groupsAmong } from './ldap-groups.ts';
 import { BindNames } from './ldap-names.ts';
-import { refusedAddress, targetOf } from './refused-address.ts';
 
 export interface LdapOptions {
   /** `ldaps://HOST` or `ldap://HOST`. */
   readonly url: string;
   /** As `uid={username},ou=people,dc=example,dc=org`, `{username}@example.org` or `EXAMPLE\{username}`. */
   readonly userDn: string;
-  /** Authorities of the server, in place of the public ones. In PEM. */
-  readonly ca?: string | undefined;
+  /** Authorities of the server, in place of the public ones. */
+  readonly tls?: ReadTls | undefined;
   /** DNs of the groups that `groupsOf` asks about. */
   readonly groups?: readonly string[];
   /** Where `groupsOf` searches for the entry of a logon name. */
@@ -137,7 +136,7 @@ function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: Bin
   }
 }
 
-function serverOf({ url, startTls, ca, timeoutMs = TIMEOUT_MS }: LdapOptions): LdapServer {
+function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): LdapServer {
   const refused = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
   const target = targetOf(url);
   if (refused !== undefined || target === undefined) {
@@ -150,10 +149,10 @@ function serverOf({ url, startTls, ca, timeoutMs = TIMEOUT_MS }: LdapOptions): L
       const remedy = 'Remove ldap.start_tls, or begin ldap.url with ldap://.';
       throw wrong('ldap.start_tls is set, and ldaps:// is encrypted from the start', remedy);
     }
-    return { host, port: Number(port || 636), security: 'ldaps', ca, timeoutMs };
+    return { host, port: Number(port || 636), security: 'ldaps', tls, timeoutMs };
   }
   const security = (startTls ?? !isLoopback(host)) ? 'start-tls' : 'none';
-  return { host, port: Number(port || 389), security, ca, timeoutMs };
+  return { host, port: Number(port || 389), security, tls, timeoutMs };
 }
 
 function unavailable(error: unknown): Failure {

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import type { Config } from '@kvstore/config';
-import { refusedAddress } from '@kvstore/identity';
 import { errorCode, StartError } from '@kvstore/lifecycle';
+import { refusedAddress } from '@kvstore/outbound';
 import { DecodeError, tokensIn } from '@kvstore/std';
 import { type Credentials, Peer } from './peer.ts';
 import type { Range } from './source/page-reader.ts';
@@ -71,7 +71,7 @@ function credentialsOf(login: Login): Credentials {
     const cause = `${section}.cert_file and ${section}.key_file cannot be used (${errorCode(error)})`;
     refuse(cause, 'Give a certificate and its own key.');
   }
-  return { ca, cert, key, authorization: authorizationOf(login) };
+  return { ca, cert, key, allowsPinning: true, authorization: authorizationOf(login) };
 }
 
 function authorizationOf({ section, tokenFile, user, passwordFile }: Login): string | undefined {

@@ -4,12 +4,8 @@
  *
  * Invariant: no failure has a credential, because status and logs show it.
  */
-import { once } from 'node:events';
-import * as http from 'node:http';
-import * as https from 'node:https';
-import type { TlsFiles } from '@kvstore/config';
 import { ErrorCodes, type Failure, failure } from '@kvstore/contract';
-import { judgedLookup } from '@kvstore/identity';
+import { HttpClient, reloading, textAnswer, type TlsFiles } from '@kvstore/outbound';
 
 export interface Credentials extends TlsFiles {
   /** The value of the header field. */
@@ -17,7 +13,7 @@ export interface Credentials extends TlsFiles {
 }
 
 interface Connection {
-  readonly agent: http.Agent;
+  readonly client: HttpClient;
   readonly authorization: string | undefined;
 }
 
@@ -81,44 +77,32 @@ export class Peer {
   }
 
   close(): void {
-    this.#connection?.agent.destroy();
+    this.#connection?.client.close();
     this.#connection = undefined;
   }
 
   /** Other calls that are under way keep their sockets. */
   #retire(): void {
-    const agent = this.#connection?.agent;
+    this.#connection?.client.drain();
     this.#connection = undefined;
-    if (agent === undefined) return;
-    agent.maxFreeSockets = 0;
-    for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
   }
 
-  async #exchange(url: URL, body: string | undefined, timeout: number, signal?: AbortSignal) {
-    const protocol = url.protocol === 'https:' ? https : http;
+  async #exchange(url: URL, body: string | undefined, silenceMs: number, signal?: AbortSignal) {
     if (this.#connection === undefined) {
-      const { authorization, ...tls } = this.#credentials();
-      const options = { keepAlive: true, lookup: judgedLookup({ isLocal: false }), ...tls };
-      const agent = new protocol.Agent({ ...options, allowPartialTrustChain: true });
-      this.#connection = { agent, authorization };
+      const { authorization } = this.#credentials();
+      const tls = url.protocol === 'https:' ? reloading(this.#credentials) : undefined;
+      const client = new HttpClient({ tls, allow: 'plain', keepAlive: true });
+      this.#connection = { client, authorization };
     }
-    const { agent, authorization } = this.#connection;
+    const { client, authorization } = this.#connection;
     const headers = {
       ...(body !== undefined && { 'content-type': 'application/json' }),
       ...(authorization !== undefined && { authorization }),
     };
     const method = body === undefined ? 'GET' : 'POST';
-    const request = protocol.request(url, { method, agent, headers, timeout, signal });
-    request.on('timeout', () => request.destroy(new Error(`no answer within ${timeout} ms`)));
-    request.on('error', () => undefined).end(body);
-    const [answer] = (await once(request, 'response')) as [http.IncomingMessage];
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    for await (const chunk of answer as AsyncIterable<Buffer>) {
-      if ((bytes += chunk.length) > ANSWER_BYTES_MAX) throw new Error('its answer is too large');
-      chunks.push(chunk);
-    }
-    return { status: answer.statusCode ?? 0, document: objectIn(Buffer.concat(chunks).toString()) };
+    const request = { method, headers, body, silenceMs, signal };
+    const { status, text } = await client.send(url, request, textAnswer(ANSWER_BYTES_MAX));
+    return { status, document: objectIn(text) };
   }
 }
 

@@ -1,8 +1,14 @@
 /** What one side of a connection shows of itself, and what it trusts of the other one. */
 import { createSecureContext } from 'node:tls';
 import { errorCode } from '@kvstore/lifecycle';
-import { fault, type NamedFile, readCertificates, readKey } from './pem-file.ts';
-import { trustAnchors } from './trust-anchors.ts';
+import { trustAnchors } from '@kvstore/outbound';
+import {
+  fault,
+  type NamedFile,
+  readCertificates,
+  readCertificatesSync,
+  readKey,
+} from './pem-file.ts';
 
 export interface IdentityFiles {
   readonly cert: NamedFile;
@@ -46,6 +52,11 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
 /** In PEM. Rejects with a `StartError`. */
 export async function readAuthorities(file: NamedFile): Promise<string> {
   return trustAnchors(await readCertificates(file));
+}
+
+/** The same, for a connection that is being opened. */
+export function readAuthoritiesSync(file: NamedFile): string {
+  return trustAnchors(readCertificatesSync(file));
 }
 
 export function isSameIdentity(one: Identity, other: Identity): boolean {

@@ -4,6 +4,7 @@ export {
   type IdentityFiles,
   isSameIdentity,
   readAuthorities,
+  readAuthoritiesSync,
   readIdentity,
 } from './identity.ts';
 export {

@@ -3,6 +3,7 @@
  * be used is a `StartError` with the option that names the file. It never shows a key.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { DecodeError, decodeText } from '@kvstore/std';
@@ -21,11 +22,23 @@ interface Block {
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----.+?-----END \1-----/gs;
 const AS_PEM = 'Save it as PEM, which begins with -----BEGIN.';
 
-/** At least one. */
-export async function readCertificates(
-  file: NamedFile,
-): Promise<readonly [X509Certificate, ...X509Certificate[]]> {
-  const bytes = await read(file);
+type Certificates = readonly [X509Certificate, ...X509Certificate[]];
+
+export async function readCertificates(file: NamedFile): Promise<Certificates> {
+  return certificatesIn(file, await read(file));
+}
+
+export function readCertificatesSync(file: NamedFile): Certificates {
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(file.path);
+  } catch (error) {
+    throw unreadable(file, error);
+  }
+  return certificatesIn(file, bytes);
+}
+
+function certificatesIn(file: NamedFile, bytes: Buffer): Certificates {
   const blocks = blocksOf(bytes);
   const pems = blocks.filter(({ type }) => type === 'CERTIFICATE').map(({ pem }) => pem);
   try {
@@ -70,11 +83,14 @@ async function read(file: NamedFile): Promise<Buffer> {
   try {
     return await readFile(file.path);
   } catch (error) {
-    const code = errorCode(error) ?? 'unknown error';
-    if (code === 'ENOENT') throw fault(file, 'is not there', 'Correct the path.', error);
-    const remedy = 'Let the user of this process read it.';
-    throw fault(file, `cannot be read (${code})`, remedy, error);
+    throw unreadable(file, error);
   }
+}
+
+function unreadable(file: NamedFile, error: unknown): StartError {
+  const code = errorCode(error) ?? 'unknown error';
+  if (code === 'ENOENT') return fault(file, 'is not there', 'Correct the path.', error);
+  return fault(file, `cannot be read (${code})`, 'Let the user of this process read it.', error);
 }
 
 /** None: the file is not PEM. */

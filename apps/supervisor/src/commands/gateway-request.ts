@@ -1,8 +1,8 @@
 /** Sends a request to a gateway. Not with `fetch`, which does not support IPv6 zone ids. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { request } from 'node:http';
-import { request as secureRequest, type RequestOptions } from 'node:https';
+import type { RequestOptions } from 'node:https';
+import { exchange, textAnswer } from '@kvstore/outbound';
 import { decodeLine, parseHttpOrigin, tokensIn } from '@kvstore/std';
 import type { GatewayEntry } from '../files/cluster-file.ts';
 
@@ -22,35 +22,21 @@ export interface GatewayAnswer {
 export type AskedGateway = Omit<GatewayEntry, 'name' | 'grpc'>;
 
 /** Undefined when nothing answers, or not in time. */
-export function askGateway(
+export async function askGateway(
   gateway: AskedGateway,
   { method, path, body, timeoutMs }: GatewayRequest,
 ): Promise<GatewayAnswer | undefined> {
   const { auth_token_file: tokenFile, cert_file: certFile } = gateway;
   const address = parseHttpOrigin(gateway.http);
-  if (address === undefined) return Promise.resolve(undefined);
-  const signal = AbortSignal.timeout(timeoutMs);
+  if (address === undefined) return undefined;
   const headers = tokenFile === undefined ? authorizationOfUser() : authorizationIn(tokenFile);
-  return new Promise((done) => {
-    const none = (): void => done(undefined);
-    const options = { ...address, method, path, headers, agent: false, signal } as const;
-    const asked =
-      certFile === undefined
-        ? request(options)
-        : secureRequest({
-            ...options,
-            ...securityOf(certFile, gateway.client ?? certificateOfUser()),
-          });
-    asked.once('response', (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (chunk: string) => (text += chunk));
-      response.once('error', none);
-      response.once('end', () => done({ status: response.statusCode ?? 0, body: text }));
-    });
-    asked.once('error', none);
-    asked.end(body);
-  });
+  const security =
+    certFile === undefined ? {} : securityOf(certFile, gateway.client ?? certificateOfUser());
+  const target = { ...address, ...security, path, agent: false };
+  return exchange(target, { method, headers, body, timeoutMs }, textAnswer()).then(
+    ({ status, text }) => ({ status, body: text }),
+    () => undefined,
+  );
 }
 
 /**
@@ -67,6 +53,7 @@ function securityOf(certFile: string, client: GatewayEntry['client']): RequestOp
     }
   };
   return {
+    protocol: 'https:',
     // Why not undefined: then all authorities of Node.js would be trusted.
     ca: orNothing(() => new X509Certificate(readFileSync(certFile)).toString()) ?? [],
     allowPartialTrustChain: true,

@@ -2,8 +2,8 @@
 import { isIP } from 'node:net';
 import { format, parse, resolve } from 'node:path';
 import { type ConfigSources, Fields, TLS_FIELDS } from '@kvstore/config';
-import { refusedAddress, refusedResolved, targetOf } from '@kvstore/identity';
 import { StartError } from '@kvstore/lifecycle';
+import { refusedAddress, refusedResolved, reloading, targetOf } from '@kvstore/outbound';
 import { manualPage } from '@kvstore/std';
 import type { Destination } from './destination.ts';
 import { FileDestination } from './file.ts';
@@ -101,7 +101,7 @@ function syslog(fields: Fields): Destination {
     port: Number(target.port || (transport === 'tls' ? 6514 : 514)),
     priority:
       numberOf('facility', FACILITIES, 'auth') * 8 + numberOf('severity', SEVERITIES, 'info'),
-    tls: fields.tlsFiles(transport === 'tls'),
+    tls: reloading(() => fields.tlsFiles(transport === 'tls')),
   });
 }
 
@@ -111,5 +111,6 @@ function webhook(fields: Fields): Destination {
   if (refusal !== undefined) fields.refuse(`url ${refusal}`);
   const url = new URL(address);
   const headers = fields.headers('headers');
-  return new WebhookDestination({ url, headers, tls: fields.tlsFiles(url.protocol === 'https:') });
+  const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'));
+  return new WebhookDestination({ url, headers, tls });
 }

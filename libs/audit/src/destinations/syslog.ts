@@ -9,9 +9,7 @@ import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect as connectTls } from 'node:tls';
-import type { TlsFiles } from '@kvstore/config';
-import { judgedAddresses, judgedLookup } from '@kvstore/identity';
+import { connectTls, judgedAddresses, judgedLookup, type ReadTls } from '@kvstore/outbound';
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
 import { type Destination, SEND_MS_MAX } from './destination.ts';
@@ -22,7 +20,7 @@ export interface SyslogOptions {
   readonly port: number;
   /** Facility × 8 + severity. */
   readonly priority: number;
-  readonly tls: TlsFiles;
+  readonly tls: ReadTls;
 }
 
 const TIME_LENGTH = '2026-01-01T00:00:00.000Z'.length;
@@ -98,10 +96,7 @@ export class SyslogDestination implements Destination {
   #connect(): Socket {
     const { transport, host, port, tls } = this.#options;
     const to = { host, port, lookup: judgedLookup({ isLocal: false }) };
-    const stream =
-      transport === 'tcp'
-        ? connect(to)
-        : connectTls({ ...to, ...tls, ...(isIP(host) === 0 && { servername: host }) });
+    const stream = transport === 'tcp' ? connect(to) : connectTls(to, tls());
     // It is read only to notice its end. The next write then connects again.
     return stream
       .setKeepAlive(true, SEND_MS_MAX)

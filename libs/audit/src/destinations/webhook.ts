@@ -1,49 +1,37 @@
 /** POSTs batches of records, one on each line. Any status of 2xx accepts them. Redirects are not followed. */
-import { once } from 'node:events';
-import * as http from 'node:http';
-import * as https from 'node:https';
-import type { TlsFiles } from '@kvstore/config';
-import { judgedLookup } from '@kvstore/identity';
+import { discardBody, HttpClient, LimitError, type ReadTls } from '@kvstore/outbound';
 import { type Destination, SEND_MS_MAX } from './destination.ts';
 
 export interface WebhookOptions {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
-  readonly tls: TlsFiles;
+  readonly tls: ReadTls;
 }
 
 export class WebhookDestination implements Destination {
   /** Without path and query, which may hold a token. */
   readonly place: string;
   readonly #options: WebhookOptions;
-  readonly #protocol: typeof http | typeof https;
-  readonly #agent: http.Agent;
+  readonly #client: HttpClient;
 
   constructor(options: WebhookOptions) {
-    const isPlain = options.url.protocol === 'http:';
-    const lookup = judgedLookup({ isLocal: isPlain });
     this.place = options.url.origin;
     this.#options = options;
-    this.#protocol = isPlain ? http : https;
-    this.#agent = new this.#protocol.Agent({ keepAlive: true, lookup, ...options.tls });
+    this.#client = new HttpClient({ tls: options.tls, keepAlive: true });
   }
 
   async write(lines: Uint8Array): Promise<void> {
-    const request = this.#protocol.request(this.#options.url, {
-      method: 'POST',
-      agent: this.#agent,
-      headers: { 'content-type': 'application/x-ndjson', ...this.#options.headers },
-    });
-    const late = setTimeout(() => request.destroy(new Error('it does not answer')), SEND_MS_MAX);
-    request.on('error', () => undefined).on('close', () => clearTimeout(late));
-    request.end(lines);
-    const [answer] = (await once(request, 'response')) as [http.IncomingMessage];
-    await new Promise((resolve) => answer.on('close', resolve).resume());
-    const { statusCode = 0 } = answer;
+    const headers = { 'content-type': 'application/x-ndjson', ...this.#options.headers };
+    const request = { method: 'POST', headers, body: lines, timeoutMs: SEND_MS_MAX };
+    const { statusCode = 0 } = await this.#client
+      .send(this.#options.url, request, discardBody)
+      .catch((error: unknown) => {
+        throw error instanceof LimitError ? new Error('it does not answer') : error;
+      });
     if (statusCode < 200 || statusCode > 299) throw new Error(`it answers with ${statusCode}`);
   }
 
   async close(): Promise<void> {
-    this.#agent.destroy();
+    this.#client.close();
   }
 }

@@ -1,15 +1,10 @@
 /** One POST to a key service, bounded in time and size. Redirects are not followed. */
-import { once } from 'node:events';
-import { type IncomingMessage, request as plainRequest } from 'node:http';
-import { request as tlsRequest } from 'node:https';
-import type { LookupFunction } from 'node:net';
+import { HttpClient, LimitError, type ReadTls, textAnswer } from '@kvstore/outbound';
 
 export interface KeyService {
   /** Without a slash at its end. */
   readonly address: string;
-  /** In PEM. Undefined: the authorities that Node.js trusts. */
-  readonly ca?: string | undefined;
-  readonly lookup?: LookupFunction;
+  readonly tls?: ReadTls | undefined;
   readonly timeoutMs: number;
 }
 
@@ -23,31 +18,26 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 
 /** Rejects with an `Error` whose message is for operators. */
 export async function postJson(
-  { address, ca, lookup, timeoutMs }: KeyService,
+  { address, tls, timeoutMs }: KeyService,
   path: string,
   headers: Readonly<Record<string, string>>,
   body: string,
 ): Promise<JsonAnswer> {
-  const signal = AbortSignal.timeout(timeoutMs);
-  const send = address.startsWith('https:') ? tlsRequest : plainRequest;
-  const options = { method: 'POST', headers, agent: false, ca, lookup, signal };
-  const request = send(`${address}${path}`, options);
-  // Why: without a listener, an error after the response would end the process.
-  request.on('error', () => undefined).end(body);
+  const request = { method: 'POST', headers, body, timeoutMs };
   try {
-    const [response] = (await once(request, 'response')) as [IncomingMessage];
-    let text = '';
-    for await (const part of response.setEncoding('utf8') as AsyncIterable<string>) {
-      text += part;
-      if (text.length > ANSWER_BYTES_MAX) throw new Error('its answer is too long');
-    }
-    return { status: response.statusCode ?? 0, body: parsed(text) };
+    const url = new URL(`${address}${path}`);
+    const { status, text } = await new HttpClient({ tls }).send(
+      url,
+      request,
+      textAnswer(ANSWER_BYTES_MAX),
+    );
+    return { status, body: parsed(text) };
   } catch (error) {
-    if (signal.aborted) throw new Error(`no answer within ${timeoutMs} ms`, { cause: error });
+    if (error instanceof LimitError) {
+      throw error.code === 'TIMEOUT' ? error : new Error('its answer is too long');
+    }
     const code = fieldOf(error, 'code');
     throw typeof code === 'string' ? new Error(`no connection (${code})`, { cause: error }) : error;
-  } finally {
-    request.destroy();
   }
 }
 

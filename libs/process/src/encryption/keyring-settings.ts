@@ -10,9 +10,9 @@ import {
   RotatingKeyring,
   vaultMasterKey,
 } from '@kvstore/encryption';
-import { judgedLookup, refusedAddress } from '@kvstore/identity';
 import { errorCode, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import { refusedAddress, reloading } from '@kvstore/outbound';
 import { DecodeError, decodeText } from '@kvstore/std';
 import { stopOn } from '../stop-on.ts';
 
@@ -127,9 +127,14 @@ function vaultKey(config: Config, key: string): Promise<MasterKey> {
   }
   const readSecret = (): string => readFile(`encryption.vault.${option}`, path, decodeSecret);
   readSecret();
-  const ca = caFile && readFile('encryption.vault.ca_file', caFile, decodeText);
+  const tls = reloading(() => ({
+    ca: caFile && readFile('encryption.vault.ca_file', caFile, decodeText),
+  }));
   const service = serviceAt('encryption.vault.address', address);
-  return vaultMasterKey({ ...service, ca, namespace, roleId, readSecret, clock: systemClock }, key);
+  return vaultMasterKey(
+    { ...service, tls, namespace, roleId, readSecret, clock: systemClock },
+    key,
+  );
 }
 
 function kmsKey(config: Config, key: string): Promise<MasterKey> {
@@ -148,9 +153,8 @@ function kmsKey(config: Config, key: string): Promise<MasterKey> {
 function serviceAt(what: string, address: string) {
   const why = refusedAddress(address, ['https', 'http']);
   if (why !== undefined) throw refused(`${what} ${why}`, 'Write it as https://HOST:PORT.');
-  const { origin, pathname, protocol } = new URL(address);
-  const lookup = judgedLookup({ isLocal: protocol === 'http:' });
-  return { address: origin + pathname.replace(/\/+$/, ''), lookup, timeoutMs: TIMEOUT_MS };
+  const { origin, pathname } = new URL(address);
+  return { address: origin + pathname.replace(/\/+$/, ''), timeoutMs: TIMEOUT_MS };
 }
 
 function decodeSecret(content: Uint8Array): string {

@@ -3,8 +3,9 @@ import type { Config } from '@kvstore/config';
 import type * as Identity from '@kvstore/identity';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { ReadTls } from '@kvstore/outbound';
 import { followFiles } from '@kvstore/process';
-import { readAuthorities } from '@kvstore/tls';
+import { readAuthoritiesSync } from '@kvstore/tls';
 import { ALL_LOGINS, type Logins } from '../access/logins.ts';
 import type { Verifiers } from './verifiers.ts';
 
@@ -56,7 +57,7 @@ async function ldapOf(
   const directory = LdapLogin.open({
     ...{ url, userDn, userBase, groups },
     startTls: startTls && startTls === 'true',
-    ca: await authoritiesIn('ldap.ca_file', caFile),
+    tls: await authoritiesIn('ldap.ca_file', caFile),
   });
   return {
     ldap: directory.check.bind(directory),
@@ -88,7 +89,7 @@ async function jwtOf(
       ...{ issuer, audience, keys, userClaim: config.jwtUserClaim },
       audienceClaim: audienceClaim ?? 'aud',
       groupsClaim: mapsGroups ? (jwtGroupsClaim ?? 'groups') : undefined,
-      ca: await authoritiesIn('jwt.ca_file', caFile),
+      tls: await authoritiesIn('jwt.ca_file', caFile),
     },
     { ...parts, follow: followFiles, onKeysChanged },
   );
@@ -98,8 +99,10 @@ async function jwtOf(
 async function authoritiesIn(
   option: string,
   path: string | undefined,
-): Promise<string | undefined> {
-  return path === undefined ? undefined : readAuthorities({ option, path });
+): Promise<ReadTls | undefined> {
+  if (path === undefined) return undefined;
+  const { reloading } = await import('@kvstore/outbound');
+  return reloading(() => ({ ca: readAuthoritiesSync({ option, path }) }));
 }
 
 function missing(section: string, names: string): StartError {

@@ -6,6 +6,7 @@ import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
 import { connectOnce, type ReadTls } from '@kvstore/bus';
 import { type Fields, parseDuration, TLS_FIELDS } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
+import { reloading, tlsOptions } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
 import type { DestinationType } from './destination.ts';
 import { type Stream, StreamPublisher } from './jetstream-publisher.ts';
@@ -90,8 +91,11 @@ function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
 }
 
 function tlsOf(fields: Fields, hasTls: boolean): { tls?: object; readTls?: ReadTls } {
-  const { ca, cert, key } = fields.tlsFiles(hasTls);
-  if (!hasTls) return {};
-  const own = cert && key && { cert: String(cert), key: String(key) };
-  return { tls: {}, readTls: () => ({ ca: String(ca ?? getCACertificates().join('\n')), own }) };
+  const files = reloading(() => fields.tlsFiles(hasTls));
+  const readTls: ReadTls = () => {
+    const { ca, cert, key } = tlsOptions(files());
+    const own = cert && key ? { cert: String(cert), key: String(key) } : undefined;
+    return { ca: ca ?? getCACertificates().join('\n'), own };
+  };
+  return hasTls ? { tls: {}, readTls } : {};
 }

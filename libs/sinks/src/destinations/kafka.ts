@@ -7,6 +7,7 @@
  * a retry comes from a new one, or from another gateway, so consumers have to compare ids in any case.
  */
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
+import { reloading, tlsOptions } from '@kvstore/outbound';
 import { type DestinationType, RefusedError, type SinkEvent } from './destination.ts';
 import { abortable, serversOf } from './servers.ts';
 
@@ -31,11 +32,10 @@ export const kafka: DestinationType = {
     const topic = fields.text('topic');
     if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');
     const requestBytes = fields.size('max_event_size', '1MB');
-    const tls = fields.tlsFiles(hasTls);
+    const tls = reloading(() => fields.tlsFiles(hasTls));
     const options = {
       bootstrapBrokers: [...addresses],
       ...{ retries: 0, repeatOnStaleMetadata: false, timeout: REQUEST_MS },
-      ...(hasTls && { tls }),
       ...saslOf(fields),
     };
     return {
@@ -47,6 +47,7 @@ export const kafka: DestinationType = {
         const clientId = `kvstore-${sink}`;
         const producer = new Producer({
           ...options,
+          ...(hasTls && { tls: tlsOptions(tls()) }),
           clientId,
           partitioner: compatibilityPartitioner,
         });

@@ -3,11 +3,9 @@
  * batch. Redirects are not followed: they could lead anywhere, past the check of the address.
  */
 import { createHash, createHmac } from 'node:crypto';
-import { once } from 'node:events';
-import * as http from 'node:http';
-import * as https from 'node:https';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { TLS_FIELDS } from '@kvstore/config';
-import { judgedLookup, refusedAddress } from '@kvstore/identity';
+import { discardBody, HttpClient, refusedAddress, reloading } from '@kvstore/outbound';
 import { BusyError, type DestinationType, RefusedError } from './destination.ts';
 
 const SECRET = /^whsec_((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
@@ -32,35 +30,29 @@ export const webhook: DestinationType = {
     const own = Object.keys(given).find((name) => OWN_HEADER.test(name));
     if (own !== undefined) fields.refuse(`the header ${own} cannot be set`);
     const url = new URL(address);
-    const isLocal = url.protocol === 'http:';
-    const protocol = isLocal ? http : https;
-    const options = { keepAlive: true, lookup: judgedLookup({ isLocal }) };
-    const tls = fields.tlsFiles(!isLocal);
+    const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'));
     const eventBytesMax = fields.size('max_event_size', '1MB');
     return {
       // Why only the origin: path and query may hold a token.
       place: url.origin,
       async open() {
-        const agent = new protocol.Agent({ ...options, ...tls });
+        const client = new HttpClient({ tls, keepAlive: true });
         return {
           eventBytesMax,
           async deliver(events, signal) {
             const body = Buffer.from(`[${events.map(({ json }) => json).join(',')}]`);
             const headers = { ...given, ...signedHeaders(key, body) };
-            const request = protocol.request(url, { method: 'POST', agent, headers, signal });
-            request.on('error', () => undefined).end(body);
-            const [answer] = (await once(request, 'response')) as [http.IncomingMessage];
-            await new Promise((resolve) => answer.on('close', resolve).resume());
-            checkStatus(answer);
+            const request = { method: 'POST', headers, body, signal };
+            checkStatus(await client.send(url, request, discardBody));
           },
-          close: async () => agent.destroy(),
+          close: async () => client.close(),
         };
       },
     };
   },
 };
 
-function signedHeaders(key: Buffer, body: Buffer): http.OutgoingHttpHeaders {
+function signedHeaders(key: Buffer, body: Buffer): OutgoingHttpHeaders {
   // Why of the body: receivers drop a request whose id they know, and a retry may have more events.
   const id = createHash('sha256').update(body).digest('base64url');
   const seconds = Math.floor(Date.now() / 1_000);
@@ -73,7 +65,7 @@ function signedHeaders(key: Buffer, body: Buffer): http.OutgoingHttpHeaders {
   };
 }
 
-function checkStatus({ statusCode: status = 0, headers }: http.IncomingMessage): void {
+function checkStatus({ statusCode: status = 0, headers }: IncomingMessage): void {
   if (status >= 200 && status < 300) return;
   const message = `it answers with ${status}`;
   if (status === 413) throw new RefusedError('too-large', message);

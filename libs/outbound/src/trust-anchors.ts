@@ -3,10 +3,12 @@
  * or at a certificate that is marked as trusted, so an intermediate authority without its root gets
  * that mark (`openssl x509 -addtrust`). Its root and its siblings stay untrusted.
  *
- * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on.
+ * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on, and it also
+ * trusts a certificate that is no authority.
  */
-import type { X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const SEQUENCE = 0x30;
 /** serverAuth and clientAuth, with their object identifiers in DER. */
 const PURPOSES = [
@@ -22,6 +24,17 @@ export function trustAnchors(certificates: readonly X509Certificate[]): string {
     Date.parse(certificate.validTo) > Date.now() &&
     !certificates.some((issuer) => certificate.checkIssued(issuer));
   return certificates.map((each) => (needsMark(each) ? trusted(each) : String(each))).join('');
+}
+
+/** The same for the text of a file. One that has marks already, or cannot be parsed, is left to OpenSSL. */
+export function trustAnchorsIn(pem: string): string {
+  const blocks = pem.match(CERTIFICATE);
+  if (blocks === null || pem.includes('BEGIN TRUSTED CERTIFICATE')) return pem;
+  try {
+    return trustAnchors(blocks.map((block) => new X509Certificate(block)));
+  } catch {
+    return pem;
+  }
 }
 
 function trusted(certificate: X509Certificate): string {

@@ -1,0 +1,102 @@
+/**
+ * One HTTP request and its answer, within the caller's limits. It follows no redirect and makes no retry.
+ * `HttpClient` adds connections, trust and address checks.
+ */
+import { once } from 'node:events';
+import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import type { RequestOptions } from 'node:https';
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly headers?: OutgoingHttpHeaders;
+  readonly body?: string | Uint8Array | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Limits the whole exchange, until its reader has finished. */
+  readonly timeoutMs?: number;
+  /** Limits the time without a byte, so that a slow link still works. */
+  readonly silenceMs?: number;
+}
+
+export type Reader<Answer> = (response: IncomingMessage) => Answer | Promise<Answer>;
+
+interface TextAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+}
+
+export class LimitError extends Error {
+  override readonly name = 'LimitError';
+  readonly code: 'TIMEOUT' | 'TOO_LARGE';
+
+  constructor(code: LimitError['code'], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Rejects with `LimitError`, or with the error of Node.js or of `read`. The connection is closed then. */
+export async function exchange<Answer>(
+  target: RequestOptions,
+  { method, headers = {}, body, signal, timeoutMs, silenceMs }: HttpRequest,
+  read: Reader<Answer>,
+): Promise<Answer> {
+  const request = moduleOf(target.protocol).request({
+    ...target,
+    method,
+    // Why: Node.js would send the body of a DELETE without a length.
+    headers:
+      body === undefined ? headers : { ...headers, 'content-length': Buffer.byteLength(body) },
+    signal,
+    timeout: silenceMs,
+  });
+  let expired: LimitError | undefined;
+  const expire = (limitMs: number): void => {
+    expired = new LimitError('TIMEOUT', `no answer within ${limitMs} ms`);
+    request.destroy(expired);
+  };
+  const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs, timeoutMs);
+  if (silenceMs !== undefined) request.on('timeout', () => expire(silenceMs));
+  // Why: without a listener, an error after the response would end the process.
+  request.on('error', () => undefined).end(body);
+  try {
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    return await read(response);
+  } catch (error) {
+    request.destroy();
+    throw expired ?? error;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Why not imported: a command of the command line loads only the one that it needs. */
+export function moduleOf(protocol: RequestOptions['protocol']) {
+  return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
+}
+
+export async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) throw new LimitError('TOO_LARGE', 'its answer is too large');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+export function textAnswer(bytesMax = ANSWER_BYTES_MAX): Reader<TextAnswer> {
+  return async (response) => ({
+    status: response.statusCode ?? 0,
+    headers: response.headers,
+    text: String(await readBody(response, bytesMax)),
+  });
+}
+
+/** For a receiver that acknowledges by its status. A body that breaks off is no failure. */
+export function discardBody(response: IncomingMessage): Promise<IncomingMessage> {
+  return new Promise((resolve) => response.on('close', () => resolve(response)).resume());
+}

@@ -1,0 +1,104 @@
+import { once } from 'node:events';
+import { createServer, type RequestListener, type Server } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { discardBody, textAnswer } from './exchange.ts';
+import { HttpClient } from './http-client.ts';
+import { AddressRefused } from './judged-lookup.ts';
+import { reloading } from './tls-files.ts';
+
+const GET = { method: 'GET' };
+const folder = temporaryDirectory();
+const servers: Server[] = [];
+
+afterAll(() => {
+  for (const server of servers) server.close().closeAllConnections();
+  folder.remove();
+});
+
+async function listen(server: Server, scheme = 'http'): Promise<URL> {
+  servers.push(server);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return new URL(`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`);
+}
+
+/** It answers with the name in the client's certificate. */
+function serverOf(authority: Authority): Promise<URL> {
+  const { cert, key } = authority.issue('server', { name: 'server', names: 'IP:127.0.0.1' });
+  const chain = Buffer.concat([cert, authority.ca]);
+  const options = { cert: chain, key, requestCert: true, rejectUnauthorized: false };
+  const listener: RequestListener = ({ socket }, response) =>
+    response.end((socket as TLSSocket).getPeerX509Certificate()?.subject);
+  return listen(createSecureServer(options, listener), 'https');
+}
+
+withOpenssl('an intermediate authority is trusted alone, and only until it expires', async () => {
+  const root = new Authority(folder.path, 'root');
+  const own = new Authority(folder.path, 'own', { authority: root });
+  const sibling = new Authority(folder.path, 'sibling', { authority: root });
+  const expired = new Authority(folder.path, 'expired', { authority: root, days: -1 });
+  const ask = async ({ ca }: Authority, signer: Authority) =>
+    new HttpClient({ tls: () => ({ ca }) }).send(await serverOf(signer), GET, textAnswer());
+  expect(await ask(own, own)).toMatchObject({ status: 200 });
+  await expect(ask(own, sibling)).rejects.toThrow('issuer certificate');
+  await expect(ask(own, root)).rejects.toThrow('self-signed');
+  await expect(ask(expired, expired)).rejects.toThrow(/expired|issuer certificate/);
+});
+
+withOpenssl('the certificate of the server is no authority, unless it may be pinned', async () => {
+  const authority = new Authority(folder.path, 'signer');
+  const { cert, key } = authority.issue('server', { name: 'server', names: 'IP:127.0.0.1' });
+  const url = await listen(
+    createSecureServer({ cert, key }, (_, response) => response.end()),
+    'https',
+  );
+  const ask = (allowsPinning: boolean) =>
+    new HttpClient({ tls: () => ({ ca: cert, allowsPinning }) }).send(url, GET, textAnswer());
+  await expect(ask(false)).rejects.toThrow('unable to verify');
+  expect(await ask(true)).toMatchObject({ status: 200 });
+});
+
+withOpenssl('a new connection uses replaced files, or else the last usable ones', async () => {
+  const authority = new Authority(folder.path, 'first');
+  const url = await serverOf(authority);
+  const filesOf = (name: string, { ca }: Authority) => {
+    const { cert, key } = authority.issue('client', { name, use: 'clientAuth' });
+    return () => ({ ca, cert, key });
+  };
+  let read = filesOf('old', authority);
+  const client = new HttpClient({ tls: reloading(() => read()) });
+  const shownName = async () => (await client.send(url, GET, textAnswer())).text;
+  expect(await shownName()).toBe('CN=old');
+  read = filesOf('new', authority);
+  expect(await shownName()).toBe('CN=new');
+  read = () => {
+    throw new Error('half written');
+  };
+  expect(await shownName()).toBe('CN=new');
+  read = filesOf('new', new Authority(folder.path, 'second'));
+  await expect(shownName()).rejects.toThrow('self-signed');
+});
+
+test.each([{ timeoutMs: 20 }, { silenceMs: 20 }])('%j also limits the body', async (limit) => {
+  const url = await listen(createServer((_request, response) => response.write('a')));
+  const answer = new HttpClient().send(url, { ...GET, ...limit }, textAnswer());
+  await expect(answer).rejects.toThrow('no answer within 20 ms');
+});
+
+test('a body that breaks off fails only a caller that reads it', async () => {
+  const url = await listen(
+    createServer(({ socket }, response) => response.write('a', () => socket.end())),
+  );
+  expect((await new HttpClient().send(url, GET, discardBody)).statusCode).toBe(200);
+  await expect(new HttpClient().send(url, GET, textAnswer())).rejects.toThrow('aborted');
+});
+
+test('each URL is checked, unless any is allowed', async () => {
+  const url = await listen(createServer((_request, response) => response.end()));
+  url.username = 'user';
+  await expect(new HttpClient().send(url, GET, discardBody)).rejects.toThrow(AddressRefused);
+  expect((await new HttpClient({ allow: 'any' }).send(url, GET, discardBody)).statusCode).toBe(200);
+});
