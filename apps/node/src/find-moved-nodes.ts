@@ -12,13 +12,12 @@ import type { Config } from '@kvstore/config';
 import type { ClusterStatus } from '@kvstore/contract';
 import { askGateway } from '@kvstore/gateway';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { parseHostPort, reachableHost, withoutBrackets } from '@kvstore/std';
+import { backoffMs, parseHostPort, reachableHost, withoutBrackets } from '@kvstore/std';
 import type { ConsensusProcess } from './consensus-process.ts';
 
 const ROUTE = '/api/v1/admin/status';
 /** Exponential backoff between attempts. */
-const PAUSE_MS_MIN = 500;
-const PAUSE_MS_MAX = 10_000;
+const RETRY = { pauseMsMin: 500, pauseMsMax: 10_000 };
 const REMEDY = 'name a node of this cluster that runs by --join, or the addresses by --peers';
 
 /** Resolves when all nodes are reached. */
@@ -35,8 +34,8 @@ export async function findMovedNodes(
     if (level === 'warn') log.event(level, text, { remedy: REMEDY });
     else log.event(level, text);
   };
-  for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-    await pause(pauseMs, undefined, { ref: false });
+  for (let attempts = 0; ; attempts++) {
+    await pause(backoffMs(RETRY, attempts), undefined, { ref: false });
     const unreached = (await consensus.nodes())?.unreached;
     if (unreached === undefined) continue;
     if (unreached.length === 0)

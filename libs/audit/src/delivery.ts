@@ -7,6 +7,7 @@
  *   3. An entry leaves the queue when the destination has accepted it. A retry sends the same lines.
  */
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
+import { Backoff } from '@kvstore/std';
 import type { Anchor } from './anchors.ts';
 import { Chainer } from './chainer.ts';
 import type { Configured } from './destinations/configured.ts';
@@ -18,8 +19,7 @@ const GATHER_MS = 25;
 const BATCH_BYTES_MAX = 512 * 1024;
 /** Room beyond the limit of the queue, so that a flood of other records cannot displace administrative changes. */
 const RESERVE_BYTES = 256 * 1024;
-const RETRY_MS_MIN = 100;
-const RETRY_MS_MAX = 5_000;
+const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 
 export class Delivery {
   readonly name: ChainName;
@@ -41,7 +41,7 @@ export class Delivery {
   #head = NO_RECORD;
   #droppedOnRecord = 0;
   #timer: NodeJS.Timeout | undefined;
-  #retryMs = RETRY_MS_MIN;
+  readonly #backoff = new Backoff(RETRY);
   #isSending = false;
   #isClosed = false;
 
@@ -127,13 +127,13 @@ export class Delivery {
       if (this.failing !== undefined)
         this.#log.event('info', `audit records reach ${this.#place} again`);
       this.failing = undefined;
-      this.#retryMs = RETRY_MS_MIN;
+      this.#backoff.reset();
       const isUrgent = this.#waiters.size > 0 || this.#queueBytes >= BATCH_BYTES_MAX / 2;
       if (this.#queue.length > 0) this.#sendIn(isUrgent ? 0 : GATHER_MS);
     } catch (error) {
       this.#noteFailure(error as NodeJS.ErrnoException);
-      this.#sendIn(this.#waiters.size > 0 ? RETRY_MS_MIN : this.#retryMs);
-      this.#retryMs = Math.min(this.#retryMs * 2, RETRY_MS_MAX);
+      const pauseMs = this.#backoff.nextMs();
+      this.#sendIn(this.#waiters.size > 0 ? RETRY.pauseMsMin : pauseMs);
     } finally {
       this.#isSending = false;
     }

@@ -5,16 +5,15 @@
  * Why not a library: this one takes its time from the `Clock` port, so that the simulator controls it, and costs a comparison
  * per batch.
  */
-import type { Clock } from '@kvstore/std';
+import { Backoff, type Clock } from '@kvstore/std';
 
 const FAILURES_MAX = 3;
-const OPEN_MS_MIN = 250;
-const OPEN_MS_MAX = 4_000;
+const RETRY = { pauseMsMin: 250, pauseMsMax: 4_000 };
 
 export class CircuitBreaker {
   readonly #clock: Clock;
   #failures = 0;
-  #openMs = OPEN_MS_MIN;
+  readonly #backoff = new Backoff(RETRY);
   #openUntilMs = 0;
   /** Times it has opened. */
   trips = 0;
@@ -30,7 +29,7 @@ export class CircuitBreaker {
 
   succeeded(): void {
     this.#failures = 0;
-    this.#openMs = OPEN_MS_MIN;
+    this.#backoff.reset();
     this.#openUntilMs = 0;
   }
 
@@ -38,7 +37,6 @@ export class CircuitBreaker {
     this.#failures += 1;
     if (this.#failures < FAILURES_MAX || !this.allows) return;
     this.trips += 1;
-    this.#openUntilMs = this.#clock.monotonicMs() + this.#openMs;
-    this.#openMs = Math.min(2 * this.#openMs, OPEN_MS_MAX);
+    this.#openUntilMs = this.#clock.monotonicMs() + this.#backoff.nextMs();
   }
 }

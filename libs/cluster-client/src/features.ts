@@ -9,7 +9,7 @@
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
 import { RELEASED_LEVEL } from '@kvstore/state-machine';
-import type { Clock, Timer, Timers } from '@kvstore/std';
+import { Backoff, type Clock, type Timer, type Timers } from '@kvstore/std';
 import {
   commonLevel,
   type FeatureView,
@@ -47,8 +47,7 @@ interface Waiter {
 const LEVEL_MIN = 1;
 const ANSWER_MS = 1_000;
 /** Between two rounds of questions. It doubles from a cluster that just starts to one that waits for an operator. */
-const PAUSE_MS_MIN = 20;
-const PAUSE_MS_MAX = 5_000;
+const RETRY = { pauseMsMin: 20, pauseMsMax: 5_000 };
 /** Answers of this age are used without asking again. */
 const FRESH_MS = 250;
 /** A process that is silent, or has not claimed its session, for longer is not just starting. */
@@ -65,7 +64,7 @@ export class Features {
   /** Since when every round has found a process that may not know this build's level. */
   #heldSinceMs: number | undefined;
   #isLooking = false;
-  #pauseMs = PAUSE_MS_MIN;
+  readonly #backoff = new Backoff(RETRY);
   #timer: Timer | undefined;
   #stopped = false;
 
@@ -93,7 +92,7 @@ export class Features {
 
   /** This gateway has a new session, which the other members do not know yet. */
   sessionBegan(): void {
-    this.#pauseMs = PAUSE_MS_MIN;
+    this.#backoff.reset();
     if (this.#hasReason) this.#lookNow();
   }
 
@@ -184,8 +183,7 @@ export class Features {
       if (this.#isHeld(waiter.level)) this.#settle(waiter, this.#why(waiter.level));
     }
     if (this.#isDone || this.#stopped || !this.#hasReason) return;
-    this.#timer = this.#options.timers.after(this.#pauseMs, () => this.#lookNow());
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    this.#timer = this.#options.timers.after(this.#backoff.nextMs(), () => this.#lookNow());
   }
 
   /** Whether waiting is useless, because a process has to be upgraded. */

@@ -9,13 +9,12 @@
  *   2. A good home is left only for a choice that has been the same for a while, and that was heard meanwhile.
  *      The wait doubles when a home fails soon after a return, so one that is heard and does not answer costs few requests.
  */
-import type { Clock, NodeId } from '@kvstore/std';
+import { backoffMs, type Clock, type NodeId } from '@kvstore/std';
 
 /** The storage of the gateway's own node; or, of a gateway without one, its number from 0 on. */
 export type PreferredHome = NodeId | number;
 
-const WAIT_MS_MIN = 2_000;
-const WAIT_MS_MAX = 60_000;
+const RETURN = { pauseMsMin: 2_000, pauseMsMax: 60_000 };
 
 export class HomeChoice {
   readonly #preferred: PreferredHome;
@@ -25,7 +24,7 @@ export class HomeChoice {
   #bestSinceMs = 0;
   #isBestHeard = false;
   #returnedAtMs = Number.NEGATIVE_INFINITY;
-  #waitMs = WAIT_MS_MIN;
+  #failedReturns = 0;
   changes = 0;
 
   constructor(preferred: PreferredHome, clock: Clock) {
@@ -46,11 +45,12 @@ export class HomeChoice {
     if (this.#best === undefined || this.#best === this.#home) return this.#best;
     const nowMs = this.#clock.monotonicMs();
     if (good.some((node) => node === this.#home)) {
-      if (!this.#isBestHeard || nowMs - this.#bestSinceMs < this.#waitMs) return this.#home;
+      const waitMs = backoffMs(RETURN, this.#failedReturns);
+      if (!this.#isBestHeard || nowMs - this.#bestSinceMs < waitMs) return this.#home;
       this.#returnedAtMs = nowMs;
     } else {
-      const failedAgain = nowMs - this.#returnedAtMs < WAIT_MS_MAX;
-      this.#waitMs = failedAgain ? Math.min(2 * this.#waitMs, WAIT_MS_MAX) : WAIT_MS_MIN;
+      const failedAgain = nowMs - this.#returnedAtMs < RETURN.pauseMsMax;
+      this.#failedReturns = failedAgain ? this.#failedReturns + 1 : 0;
     }
     this.#home = this.#best;
     this.changes += 1;

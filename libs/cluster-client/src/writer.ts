@@ -35,6 +35,7 @@ import {
 import {
   assert,
   assertNever,
+  backoffMs,
   type Clock,
   DecodeError,
   isNodeId,
@@ -95,8 +96,7 @@ const IDLE_SWEEP_MS = 5_000;
 const OUTCOME_PATIENCE_MS = 20;
 /** A storage waits for at most a second until it has applied the batch. */
 const OUTCOME_ANSWER_MS = 1_100;
-const REPROPOSE_MS = 250;
-const REPROPOSE_MS_MAX = 2_000;
+const REPROPOSE = { pauseMsMin: 250, pauseMsMax: 2_000 };
 const LEADER_WAIT_MS = 20;
 const RETRY_AFTER_MS = 1_000;
 
@@ -278,7 +278,7 @@ export class Writer {
 
   /** Doubling from 250 ms, with a jitter of a quarter. */
   #backOff(attempts: number): number {
-    const base = Math.min(REPROPOSE_MS * 2 ** (attempts - 1), REPROPOSE_MS_MAX);
+    const base = backoffMs(REPROPOSE, attempts - 1);
     return base + this.#options.random.below(Math.floor(base / 4));
   }
 
@@ -290,7 +290,7 @@ export class Writer {
     const { bus, frames, subjects, gateway, routing, clock } = this.#options;
     const body = encodePropose({ route: { home, gateway }, batch: batch.bytes });
     const frame = frames.seal(FrameKind.propose, routing.term, body);
-    const timeoutMs = Math.max(REPROPOSE_MS_MAX, batch.latestDeadlineMs - clock.monotonicMs());
+    const timeoutMs = Math.max(REPROPOSE.pauseMsMax, batch.latestDeadlineMs - clock.monotonicMs());
     try {
       const subject = subjects.consensus(leader, ConsensusOperation.propose);
       const answer = await bus.request(subject, frame, timeoutMs);

@@ -26,6 +26,7 @@ import type { Keyring } from '@kvstore/encryption';
 import type { ArchiveSource, ArchiveState } from '@kvstore/sequencer';
 import {
   assert,
+  backoffMs,
   type Clock,
   logIndex,
   type LogIndex,
@@ -399,7 +400,7 @@ export class Archiver {
   /** A random pause (full jitter). Its bound doubles with every failure in a row. */
   #nextPauseMs(): number {
     const { retryMsMin, retryMsMax } = this.#config;
-    const boundMs = Math.min(retryMsMax, retryMsMin * 2 ** this.#failures);
+    const boundMs = backoffMs({ pauseMsMin: retryMsMin, pauseMsMax: retryMsMax }, this.#failures);
     if (boundMs < retryMsMax) this.#failures += 1;
     return 1 + this.#options.random.below(Math.ceil(boundMs));
   }

@@ -4,16 +4,18 @@
  *
  * The pause doubles with every epoch, and is short again after a long quiet time. Pure.
  */
+import { Backoff } from '@kvstore/std';
+
 export class EpochBudget {
-  readonly #pauseMsMin: number;
+  readonly #backoff: Backoff;
   readonly #pauseMsMax: number;
   #pauseMs: number;
   #begunAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(pauseMsMin: number, pauseMsMax: number) {
-    this.#pauseMsMin = pauseMsMin;
+    this.#backoff = new Backoff({ pauseMsMin, pauseMsMax });
     this.#pauseMsMax = pauseMsMax;
-    this.#pauseMs = pauseMsMin;
+    this.#pauseMs = this.#backoff.nextMs();
   }
 
   /** The next epoch may begin at this time, on the monotonic clock. */
@@ -24,7 +26,8 @@ export class EpochBudget {
   begun(nowMs: number): void {
     const quietMs = nowMs - this.#begunAtMs;
     const calm = quietMs > this.#pauseMsMax + this.#pauseMs;
-    this.#pauseMs = calm ? this.#pauseMsMin : Math.min(this.#pauseMs * 2, this.#pauseMsMax);
+    if (calm) this.#backoff.reset();
+    this.#pauseMs = this.#backoff.nextMs();
     this.#begunAtMs = nowMs;
   }
 }

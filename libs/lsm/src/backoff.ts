@@ -1,12 +1,11 @@
 /** Pauses between attempts of work that is retried until it succeeds: 0.5 to 5 s. */
-import type { Timer, Timers } from '@kvstore/std';
+import { backoffMs, type Timer, type Timers } from '@kvstore/std';
 
-const PAUSE_MS_MIN = 500;
-const PAUSE_MS_MAX = 5_000;
+const RETRY = { pauseMsMin: 500, pauseMsMax: 5_000 };
 
 export class Backoff {
   readonly #timers: Timers;
-  #pauseMs = PAUSE_MS_MIN;
+  #pauses = 0;
   #waiting: { readonly timer: Timer; readonly wake: () => void } | undefined;
 
   constructor(timers: Timers) {
@@ -16,10 +15,10 @@ export class Backoff {
   /** Each pause is twice as long as the one before. */
   async pause(): Promise<void> {
     await new Promise<void>((wake) => {
-      this.#waiting = { timer: this.#timers.after(this.#pauseMs, wake), wake };
+      this.#waiting = { timer: this.#timers.after(backoffMs(RETRY, this.#pauses), wake), wake };
     });
     this.#waiting = undefined;
-    this.#pauseMs = Math.min(PAUSE_MS_MAX, 2 * this.#pauseMs);
+    this.#pauses += 1;
   }
 
   /** Ends a pause that is in progress. */
@@ -30,6 +29,6 @@ export class Backoff {
 
   /** An attempt has succeeded. */
   reset(): void {
-    this.#pauseMs = PAUSE_MS_MIN;
+    this.#pauses = 0;
   }
 }

@@ -2,7 +2,7 @@
  * Sends events to one destination, in order, one batch at a time, until each is acknowledged. It
  * never skips an event: one that is refused is retried until someone moves the cursor past it.
  */
-import type { Timers } from '@kvstore/std';
+import { backoffMs, type Timers } from '@kvstore/std';
 import { cloudEventOf, withoutValue } from './cloud-event.ts';
 import { isCursor } from './cursor.ts';
 import {
@@ -30,7 +30,7 @@ export interface SenderParts {
 
 const BATCH_MAX = { events: 1_000, bytes: 1024 * 1024 } as const;
 const SEND_MS_MAX = 10_000;
-const RETRY_MS = { min: 100, max: 5_000 } as const;
+const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 const RETRY_AFTER_MS_MAX = 60_000;
 const DETAIL_LENGTH_MAX = 500;
 const UNKNOWN_AUTHORITY =
@@ -65,8 +65,8 @@ export class Sender {
         onSent(outcome);
       } else if (!signal.aborted) {
         onProblem(outcome);
-        const backoffMs = Math.min(RETRY_MS.min * 2 ** failures++, RETRY_MS.max);
-        await sleep(timers, Math.max(backoffMs, this.#retryAfterMs), signal);
+        const pauseMs = backoffMs(RETRY, failures++);
+        await sleep(timers, Math.max(pauseMs, this.#retryAfterMs), signal);
         this.#retryAfterMs = 0;
       }
     }

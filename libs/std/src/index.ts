@@ -13,6 +13,7 @@ export {
   withoutBrackets,
 } from './address.ts';
 export { assert, assertNever, InvariantError } from './assert.ts';
+export { Backoff, backoffMs } from './backoff.ts';
 export { pooledBytes } from './byte-pool.ts';
 export { ByteReader } from './byte-reader.ts';
 export { ByteWriter, compareBytes, DecodeError, equalBytes, plainBytes } from './bytes.ts';

@@ -5,6 +5,7 @@
  * Invariant: nothing happens here unless there is something to send, so links never wake an idle
  * process.
  */
+import { Backoff } from '@kvstore/std';
 import { dialLink, type LinkEndpoint } from './dial-link.ts';
 import type { LinkIdentity } from './handshake.ts';
 import { LinkError, type LinkFault } from './link-error.ts';
@@ -34,8 +35,7 @@ export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | '
   readonly onEvent: (event: LinkEvent) => void;
 }
 
-const PAUSE_MS_MIN = 100;
-const PAUSE_MS_MAX = 5_000;
+const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 /** How long until a peer that accepts no links is asked again. */
 const NONE_PAUSE_MS = 30_000;
 /** A link that stayed open this long counts as stable. */
@@ -50,7 +50,7 @@ export class PeerLink {
   #dialling: AbortController | undefined;
   /** The last known address, for when the bus itself is down. */
   #endpoint: LinkEndpoint | undefined;
-  #pauseMs = PAUSE_MS_MIN;
+  readonly #backoff = new Backoff(RETRY);
   #pausesUntilMs = Number.NEGATIVE_INFINITY;
   #openedAtMs = 0;
   #reported: LinkFault | undefined;
@@ -80,7 +80,7 @@ export class PeerLink {
   /** The peer is known to be up: skips the backoff. */
   dialNow(nowMs: number): void {
     this.#pausesUntilMs = nowMs;
-    this.#pauseMs = PAUSE_MS_MIN;
+    this.#backoff.reset();
     this.dial(nowMs);
   }
 
@@ -132,14 +132,13 @@ export class PeerLink {
   #lost(why: LinkFault): void {
     this.#link = undefined;
     if (this.#isClosed) return;
-    if (performance.now() - this.#openedAtMs >= STABLE_MS) this.#pauseMs = PAUSE_MS_MIN;
+    if (performance.now() - this.#openedAtMs >= STABLE_MS) this.#backoff.reset();
     this.#pause();
     this.#options.onEvent({ kind: 'lost', peer: this.#peer, why });
   }
 
   /** With jitter, so that peers do not all dial a restarted process at once. */
   #pause(): void {
-    this.#pausesUntilMs = performance.now() + this.#pauseMs * (0.5 + Math.random() / 2);
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    this.#pausesUntilMs = performance.now() + this.#backoff.nextMs() * (0.5 + Math.random() / 2);
   }
 }

@@ -10,7 +10,7 @@ import {
   type Subjects,
 } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import type { Timer, Timers } from '@kvstore/std';
+import { Backoff, type Timer, type Timers } from '@kvstore/std';
 import type { Self } from './self.ts';
 
 export interface NameMonitorOptions {
@@ -24,17 +24,17 @@ export interface NameMonitorOptions {
 
 const ANSWER_MS = 1_000;
 /** The pause between two questions doubles from the first to the second. */
-const PAUSE_MS_MIN = 500;
-const PAUSE_MS_MAX = 60_000;
+const CHECKS = { pauseMsMin: 500, pauseMsMax: 60_000 };
 
 /** Returns what stops it. */
 export function monitorGatewayName(options: NameMonitorOptions): () => void {
   const { bus, frames, subjects, self, timers, log } = options;
   const subject = subjects.control(self.role, self.name, ControlOperation.hello);
   let timer: Timer | undefined;
-  const askAfter = (pauseMs: number): void => {
-    timer = timers.after(pauseMs, () => {
-      askAfter(Math.min(2 * pauseMs, PAUSE_MS_MAX));
+  const backoff = new Backoff(CHECKS);
+  const askLater = (): void => {
+    timer = timers.after(backoff.nextMs(), () => {
+      askLater();
       void ask();
     });
   };
@@ -48,6 +48,6 @@ export function monitorGatewayName(options: NameMonitorOptions): () => void {
       remedy: 'restart one of them with a gateway_name of its own',
     });
   };
-  askAfter(PAUSE_MS_MIN);
+  askLater();
   return () => timer?.cancel();
 }

@@ -4,14 +4,13 @@
  * that keeps falling behind back off.
  */
 import { type Configuration, priorityOf, type RaftStatus } from '@kvstore/raft';
-import type { NodeId } from '@kvstore/std';
+import { backoffMs, type NodeId } from '@kvstore/std';
 import type { SequencerNotice } from '../sequencer-report.ts';
 import { type Prospect, prospects, type YieldTime } from '../members/succession.ts';
 
 /** Longer than a new leader takes to find out who answers. */
 const SETTLED_MS = 500;
-const PAUSE_MS_MIN = 10_000;
-const PAUSE_MS_MAX = 600_000;
+const REPORTS = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
 
 interface Seen {
   readonly what: string;
@@ -22,7 +21,7 @@ interface Reported {
   readonly what: string;
   readonly atMs: number;
   /** Minimum time until the next report. */
-  readonly pauseMs: number;
+  readonly earlierReports: number;
 }
 
 export class SuccessionMonitor {
@@ -72,12 +71,13 @@ export class SuccessionMonitor {
     const reported = this.#reported.get(node);
     if (
       reported !== undefined &&
-      (reported.what === what || nowMs - reported.atMs < reported.pauseMs)
+      (reported.what === what ||
+        nowMs - reported.atMs < backoffMs(REPORTS, reported.earlierReports))
     ) {
       return false;
     }
-    const pauseMs = Math.min(2 * (reported?.pauseMs ?? PAUSE_MS_MIN / 2), PAUSE_MS_MAX);
-    this.#reported.set(node, { what, atMs: nowMs, pauseMs });
+    const earlierReports = reported === undefined ? 0 : reported.earlierReports + 1;
+    this.#reported.set(node, { what, atMs: nowMs, earlierReports });
     return true;
   }
 }

@@ -9,6 +9,7 @@ import type { Protection, ReportedProtection } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { HealthRegistry } from '@kvstore/process';
+import { Backoff } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
 
 /** `ClusterClient.exchangeProtection`. Never rejects. */
@@ -28,8 +29,7 @@ interface Parts {
 
 const ANSWER_MS = 1_000;
 /** Between two reports. It doubles, because the first ones may find no consensus yet. */
-const PAUSE_MS_MIN = 250;
-const PAUSE_MS_MAX = 10_000;
+const CHECKS = { pauseMsMin: 250, pauseMsMax: 10_000 };
 const REMEDY =
   'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';
 
@@ -55,7 +55,7 @@ export class OpenGateways {
   }
 
   start(): void {
-    void this.#report(PAUSE_MS_MIN);
+    void this.#report(new Backoff(CHECKS));
   }
 
   stop(): void {
@@ -75,11 +75,10 @@ export class OpenGateways {
     return this.#names;
   }
 
-  async #report(pauseMs: number): Promise<void> {
+  async #report(backoff: Backoff): Promise<void> {
     await this.find();
     if (this.#isStopped) return;
-    const nextMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
-    this.#timer = setTimeout(() => void this.#report(nextMs), pauseMs).unref();
+    this.#timer = setTimeout(() => void this.#report(backoff), backoff.nextMs()).unref();
   }
 
   #record(names: readonly string[]): void {

@@ -2,12 +2,12 @@
 import type { KvClient } from '@kvstore/cluster-client';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
+import { Backoff } from '@kvstore/std';
 import { keyMismatch } from './encryption-status.ts';
 
 const ANSWER_MS = 1_000;
 /** Between two checks. It doubles, because the first ones may find no member yet. */
-const PAUSE_MS_MIN = 1_000;
-const PAUSE_MS_MAX = 30_000;
+const CHECKS = { pauseMsMin: 1_000, pauseMsMax: 30_000 };
 
 /** Returns what stops it. */
 export function monitorMasterKeys(
@@ -16,7 +16,8 @@ export function monitorMasterKeys(
 ): () => void {
   let mismatch: string | undefined;
   let timer: NodeJS.Timeout | undefined;
-  const check = async (pauseMs: number): Promise<void> => {
+  const backoff = new Backoff(CHECKS);
+  const check = async (): Promise<void> => {
     const nodes = await client.encryption('status', ANSWER_MS);
     if (timer === undefined) return;
     const found = 'code' in nodes ? mismatch : keyMismatch(nodes);
@@ -27,12 +28,12 @@ export function monitorMasterKeys(
       });
     }
     mismatch = found;
-    schedule(Math.min(2 * pauseMs, PAUSE_MS_MAX));
+    schedule();
   };
-  const schedule = (pauseMs: number): void => {
-    timer = setTimeout(() => void check(pauseMs), pauseMs).unref();
+  const schedule = (): void => {
+    timer = setTimeout(() => void check(), backoff.nextMs()).unref();
   };
-  schedule(PAUSE_MS_MIN);
+  schedule();
   metrics.gauge(
     'kvstore_encryption_keys_differ',
     '1 while some member lacks the master key of another one.',
