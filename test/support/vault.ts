@@ -60,9 +60,9 @@ export class Vault {
   }
 
   /** Makes an AppRole, and returns the variables of a store that uses it. */
-  async appRole(settings: object): Promise<Readonly<Record<string, string>>> {
-    const role = 'auth/approle/role/kvstore';
-    await this.post('sys/auth/approle', { type: 'approle' });
+  async appRole(settings: object, mount = 'approle'): Promise<Readonly<Record<string, string>>> {
+    const role = `auth/${mount}/role/kvstore`;
+    await this.post(`sys/auth/${mount}`, { type: 'approle' });
     await this.post(role, { token_policies: ['kvstore'], ...settings });
     await this.post(`${role}/role-id`, { role_id: 'role-of-kvstore' });
     const file = join(this.#folder, 'secret-id');

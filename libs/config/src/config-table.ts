@@ -768,6 +768,12 @@ export const configTable = {
     path,
     'File with the secret id of that AppRole. It is read at each login.',
   ),
+  encryptionVaultApproleMount: encryptionRow(
+    'encryption.vault',
+    'approle_mount',
+    text('path'),
+    'Where the AppRole auth method is mounted in Vault; unset: `approle`.',
+  ),
   encryptionVaultNamespace: encryptionRow(
     'encryption.vault',
     'namespace',
@@ -790,7 +796,7 @@ export const configTable = {
     'encryption.kms',
     'region',
     text('region'),
-    'Region of that key; unset: the one in its ARN, else AWS_REGION.',
+    'Region of a key that is not named by its ARN; unset: AWS_REGION.',
   ),
   encryptionKmsEndpoint: encryptionRow(
     'encryption.kms',
@@ -1020,6 +1026,7 @@ type OptionalField =
   | 'encryptionVaultAddress'
   | 'encryptionVaultTokenFile'
   | 'encryptionVaultRoleId'
+  | 'encryptionVaultApproleMount'
   | 'encryptionVaultSecretIdFile'
   | 'encryptionVaultNamespace'
   | 'encryptionVaultCaFile'

@@ -16,5 +16,6 @@ export {
 export type { WrappedKey } from './wrapped-key.ts';
 export { FileMasterKey } from './master/file-master-key.ts';
 export { kmsMasterKey, vaultMasterKey } from './master/key-services.ts';
+export { regionOfArn } from './master/kms-arn.ts';
 export type { MasterKey } from './master/master-key.ts';
 export { RotatingKeyring } from './rotating-keyring.ts';

@@ -6,11 +6,14 @@ import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { Sha256 } from '@smithy/core/checksum';
 import { SignatureV4 } from '@smithy/signature-v4';
 import { KeyUnavailableError } from '../key-unavailable-error.ts';
+import { regionOfArn } from './kms-arn.ts';
 import type { MasterKey, Wrapping } from './master-key.ts';
-import { fieldOf, type KeyService, postJson } from './post-json.ts';
+import { fieldOf, type KeyService, requestJson } from './request-json.ts';
 
-export interface KmsSettings extends KeyService {
+export interface KmsSettings {
+  /** The region of a key that is not named by its ARN. */
   readonly region: string;
+  readonly serviceIn: (region: string) => KeyService;
 }
 
 const CONTEXT = { application: 'kvstore' };
@@ -48,10 +51,12 @@ export class KmsMasterKey implements MasterKey {
   }
 
   async #ask(action: string, key: string, fields: object, field: string) {
+    const region = regionOfArn(key) ?? this.#settings.region;
+    const service = this.#settings.serviceIn(region);
     try {
       const request = JSON.stringify({ KeyId: key, EncryptionContext: CONTEXT, ...fields });
-      const headers = await this.#signedHeaders(action, request);
-      const { status, body } = await postJson(this.#settings, '/', headers, request);
+      const headers = await this.#signedHeaders(service, region, action, request);
+      const { status, body } = await requestJson(service, { path: '/', headers, body: request });
       if (status !== 200) {
         const said = ['__type', 'message', 'Message']
           .map((name) => fieldOf(body, name))
@@ -66,22 +71,29 @@ export class KmsMasterKey implements MasterKey {
     } catch (error) {
       throw new KeyUnavailableError(
         `${this.prefix}${key}`,
-        `KMS at ${this.#settings.address} cannot ${action.toLowerCase()} with the master key ${this.prefix}${key}: ${(error as Error).message}`,
+        `KMS at ${service.address} cannot ${action.toLowerCase()} with the master key ${this.prefix}${key}: ${(error as Error).message}`,
         `Check that KMS is reachable, that the key is enabled, and that this process has AWS credentials that allow kms:${action}.`,
         error,
       );
     }
   }
 
-  async #signedHeaders(action: string, body: string): Promise<Record<string, string>> {
-    const { address, timeoutMs } = this.#settings;
+  async #signedHeaders(
+    { address, timeoutMs }: KeyService,
+    signingRegion: string,
+    action: string,
+    body: string,
+  ): Promise<Record<string, string>> {
     const { protocol, hostname, host, pathname: path } = new URL(`${address}/`);
     const headers = {
       host,
       'content-type': 'application/x-amz-json-1.1',
       'x-amz-target': `TrentService.${action}`,
     };
-    const signed = this.#signer.sign({ method: 'POST', protocol, hostname, path, headers, body });
+    const signed = this.#signer.sign(
+      { method: 'POST', protocol, hostname, path, headers, body },
+      { signingRegion },
+    );
     // Why: credentials may come from a service that has no time limit.
     const late = Promise.withResolvers<never>();
     const timer = setTimeout(

@@ -11,12 +11,17 @@ let time: VirtualTime;
 let server: Server;
 /** When each token expires. */
 let tokens: Map<unknown, number>;
+/** The statuses of the next answers, before it answers normally again. */
+let faults: number[];
 
 beforeEach(async () => {
   time = new VirtualTime();
   tokens = new Map();
+  faults = [];
   server = createServer(({ url = '', headers }, response) => {
     if (url.endsWith('/silent')) return;
+    const fault = faults.shift();
+    if (fault !== undefined) return void response.writeHead(fault, { location: url }).end();
     const isLogin = url.endsWith('/login');
     const token = isLogin ? `login-${tokens.size}` : headers['x-vault-token'];
     if (!isLogin && (tokens.get(token) ?? 0) <= time.nowMs) {
@@ -40,6 +45,7 @@ function clientOf(settings: Partial<VaultSettings>): VaultClient {
     timeoutMs: 60_000,
     clock: time,
     readSecret: () => 'given',
+    onExpiring: () => undefined,
     ...settings,
   });
 }
@@ -72,4 +78,35 @@ test('a refused token is one line, and its replacement is used at once', async (
 
 test('a request without an answer ends', async () => {
   await expect(clientOf({ timeoutMs: 20 }).post('silent', {})).rejects.toThrow('no answer within');
+});
+
+test('a redirect of a standby is followed, and its 412 is retried', async () => {
+  faults = [307, 412];
+  expect(await clientOf({ roleId: 'role' }).post('use', {})).toBe('login-0');
+});
+
+test('a second redirect is not followed', async () => {
+  faults = [307, 307];
+  await expect(clientOf({ roleId: 'role' }).post('use', {})).rejects.toThrow('status 307');
+});
+
+test.each([
+  [400, 3_600_000, 'failed logins lock the role'],
+  [403, 30_000, 'lockout'],
+])('a login that gets %d is repeated only after %d ms', async (status, pauseMs, advice) => {
+  const client = clientOf({ roleId: 'role' });
+  faults = [status];
+  await expect(client.post('use', {})).rejects.toThrow(advice);
+  time.nowMs += pauseMs - 1;
+  await expect(client.post('use', {})).rejects.toThrow(advice);
+  time.nowMs += 1;
+  expect(await client.post('use', {})).toBe('login-0');
+});
+
+test('a valid token is kept when a request is forbidden and the secret id has expired', async () => {
+  const client = clientOf({ roleId: 'role' });
+  await client.post('use', {});
+  faults = [403, 400];
+  await expect(client.post('use', {})).rejects.toThrow('status 400');
+  expect(await client.post('use', {})).toBe('login-0');
 });

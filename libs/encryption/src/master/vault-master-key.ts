@@ -2,7 +2,7 @@
 import { encodeUtf8 } from '@kvstore/std';
 import { KeyUnavailableError } from '../key-unavailable-error.ts';
 import type { MasterKey, Wrapping } from './master-key.ts';
-import { fieldOf } from './post-json.ts';
+import { fieldOf } from './request-json.ts';
 import { VaultClient, type VaultSettings } from './vault-client.ts';
 
 const CIPHERTEXT = /^vault:(v\d{1,9}):[\w+/=]{1,200}$/;

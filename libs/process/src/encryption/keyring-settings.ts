@@ -7,6 +7,7 @@ import {
   KeyUnavailableError,
   kmsMasterKey,
   type MasterKey,
+  regionOfArn,
   RotatingKeyring,
   vaultMasterKey,
 } from '@kvstore/encryption';
@@ -18,13 +19,13 @@ import { stopOn } from '../stop-on.ts';
 
 const TIMEOUT_MS = 10_000;
 const FILE_BYTES_MAX = 1024 * 1024;
-const VAULT_KEY = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
+const VAULT_PATH = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
 const MAKE_KEY = 'A new key is made with `openssl rand -base64 32 > FILE`.';
 
 export async function keyringOf(config: Config, log: EventLog): Promise<RotatingKeyring> {
-  const master = await currentMaster(config);
+  const master = await currentMaster(config, log);
   const previous = await Promise.all(
-    (config.encryptionPrevious ?? []).map((key) => previousMaster(config, key)),
+    (config.encryptionPrevious ?? []).map((key) => previousMaster(config, key, log)),
   );
   const { encryptionKeyFile: path, dataDir } = config;
   if (path !== undefined && resolve(path).startsWith(resolve(dataDir) + sep)) {
@@ -49,7 +50,7 @@ export async function keyringOf(config: Config, log: EventLog): Promise<Rotating
   });
 }
 
-function currentMaster(config: Config): MasterKey | Promise<MasterKey> {
+function currentMaster(config: Config, log: EventLog): MasterKey | Promise<MasterKey> {
   const { encryptionKeyFile: file, encryptionVaultKey: vault, encryptionKmsKey: kms } = config;
   const names = 'encryption.key_file, encryption.vault.key and encryption.kms.key';
   if ([file, vault, kms].filter((each) => each !== undefined).length > 1) {
@@ -59,13 +60,13 @@ function currentMaster(config: Config): MasterKey | Promise<MasterKey> {
     );
   }
   if (file !== undefined) return currentFileKey(file);
-  if (vault !== undefined) return vaultKey(config, vault);
+  if (vault !== undefined) return vaultKey(config, vault, log);
   if (kms !== undefined) return kmsKey(config, kms);
   throw refused('encryption options are set, but no master key', `Set one of ${names}.`);
 }
 
-async function previousMaster(config: Config, key: string): Promise<MasterKey> {
-  if (key.startsWith('vault:')) return vaultKey(config, key.slice('vault:'.length));
+async function previousMaster(config: Config, key: string, log: EventLog): Promise<MasterKey> {
+  if (key.startsWith('vault:')) return vaultKey(config, key.slice('vault:'.length), log);
   if (key.startsWith('kms:')) return kmsKey(config, key.slice('kms:'.length));
   const path = pathValue(key, 'encryption.previous', { env: process.env, exists: existsSync });
   if (typeof path !== 'string') throw refused(path.message, path.remedy);
@@ -105,11 +106,11 @@ function keyNameIn(path: string): string | undefined {
   }
 }
 
-function vaultKey(config: Config, key: string): Promise<MasterKey> {
+function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey> {
   const { encryptionVaultAddress: address, encryptionVaultRoleId: roleId } = config;
   const { encryptionVaultTokenFile: tokenFile, encryptionVaultSecretIdFile: idFile } = config;
   const { encryptionVaultCaFile: caFile, encryptionVaultNamespace: namespace } = config;
-  if (!VAULT_KEY.test(key)) {
+  if (!VAULT_PATH.test(key)) {
     throw refused(`${JSON.stringify(key)} is not a key of Vault`, 'Write NAME or MOUNT/NAME.');
   }
   if (address === undefined) {
@@ -131,23 +132,52 @@ function vaultKey(config: Config, key: string): Promise<MasterKey> {
     ca: caFile && readFile('encryption.vault.ca_file', caFile, decodeText),
   }));
   const service = serviceAt('encryption.vault.address', address);
+  const onExpiring = (cause: string): void =>
+    log.event('warn', 'the token for Vault will expire', {
+      cause,
+      remedy: `replace ${path} in time, or use an AppRole, or a periodic token that may update auth/token/renew-self`,
+    });
   return vaultMasterKey(
-    { ...service, tls, namespace, roleId, readSecret, clock: systemClock },
+    {
+      ...service,
+      tls,
+      namespace,
+      roleId,
+      approleMount: approleMountOf(config),
+      readSecret,
+      clock: systemClock,
+      onExpiring,
+    },
     key,
   );
 }
 
+function approleMountOf(config: Config): string | undefined {
+  const { encryptionVaultApproleMount: given, encryptionVaultRoleId: roleId } = config;
+  const option = 'encryption.vault.approle_mount';
+  if (given === undefined) return undefined;
+  if (roleId === undefined)
+    throw refused(`${option} has no effect without role_id`, 'Remove it, or use an AppRole.');
+  const mount = given.replace(/^auth\/|\/$/g, '');
+  if (VAULT_PATH.test(mount)) return mount;
+  throw refused(`${option} is not a path in Vault`, 'Write it as `vault auth list` shows it.');
+}
+
 function kmsKey(config: Config, key: string): Promise<MasterKey> {
   const { AWS_REGION, AWS_DEFAULT_REGION, AWS_ENDPOINT_URL_KMS, AWS_ENDPOINT_URL } = process.env;
-  const ofArn = /^arn:[^:]+:kms:([^:]+):/.exec(key)?.[1];
-  const region = config.encryptionKmsRegion ?? ofArn ?? (AWS_REGION || AWS_DEFAULT_REGION);
+  const region =
+    config.encryptionKmsRegion ?? regionOfArn(key) ?? (AWS_REGION || AWS_DEFAULT_REGION);
   if (region === undefined || !/^[a-z\d-]+$/.test(region)) {
     throw refused('KMS needs a region such as eu-west-1', 'Set encryption.kms.region.');
   }
-  const amazon = `https://kms.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
-  const address =
-    config.encryptionKmsEndpoint ?? (AWS_ENDPOINT_URL_KMS || AWS_ENDPOINT_URL || amazon);
-  return kmsMasterKey({ ...serviceAt('the endpoint of KMS', address), region }, key);
+  const endpoint = config.encryptionKmsEndpoint ?? (AWS_ENDPOINT_URL_KMS || AWS_ENDPOINT_URL);
+  const own = endpoint ? serviceAt('the endpoint of KMS', endpoint) : undefined;
+  return kmsMasterKey({ region, serviceIn: (each) => own ?? amazonKms(each) }, key);
+}
+
+function amazonKms(region: string) {
+  const address = `https://kms.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  return { address, timeoutMs: TIMEOUT_MS };
 }
 
 function serviceAt(what: string, address: string) {

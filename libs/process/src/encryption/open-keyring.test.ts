@@ -61,6 +61,11 @@ test.each([
   [{ ...VAULT, VAULT_TOKEN_FILE: key, VAULT_ROLE_ID: 'role' }, 'one way to log in'],
   [{ ...VAULT, VAULT_TOKEN_FILE: empty }, 'which is empty'],
   [{ ...VAULT, VAULT_TOKEN_FILE: key, VAULT_ADDRESS: 'vault' }, 'not a URL'],
+  [{ ...VAULT, VAULT_TOKEN_FILE: key, VAULT_APPROLE_MOUNT: 'apps' }, 'without role_id'],
+  [
+    { ...VAULT, VAULT_SECRET_ID_FILE: key, VAULT_ROLE_ID: 'r', VAULT_APPROLE_MOUNT: 'a b' },
+    'not a path',
+  ],
   [{ KMS_KEY: 'alias/a', KMS_REGION: 'EU', KMS_ENDPOINT: 'none' }, 'needs a region'],
 ])('incomplete or wrong options are refused: %#', async (options, why) => {
   await expect(keyringOf(options)).rejects.toMatchObject({

@@ -1,0 +1,4 @@
+/** A key of KMS can only be used in the region of its ARN. Undefined: `key` is an id or an alias. */
+export function regionOfArn(key: string): string | undefined {
+  return /^arn:[^:]+:kms:([a-z\d-]+):/.exec(key)?.[1];
+}

@@ -1,0 +1,209 @@
+/** Logins, proxies and transient failures of key services: a real Vault and its proxy, and a mock of KMS. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { loadConfig } from '@kvstore/config';
+import { openKeyring } from '@kvstore/process';
+import { assert } from '@kvstore/std';
+import { eventually } from '@kvstore/testing';
+import { Authority } from '../support/certificates.ts';
+import { expectMarkers, keysInUse, reseal, writeMarkers } from '../support/encrypted-data.ts';
+import { freePort } from '../support/free-port.ts';
+import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { hasVault, Vault } from '../support/vault.ts';
+
+const TEST_MS = 120_000;
+const directory = temporaryDirectory();
+const ends: (() => unknown)[] = [];
+
+afterAll(async () => {
+  killLeftovers();
+  for (const end of ends) await end();
+  directory.remove();
+});
+
+async function listen(server: Server): Promise<string> {
+  ends.push(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Opens the keyring as a start does. `use` asks the key service again. */
+async function start(env: Readonly<Record<string, string>>) {
+  const outcome = await loadConfig({
+    argv: [],
+    env,
+    readFile: () => undefined,
+    exists: () => false,
+  });
+  assert(outcome.kind === 'config', 'there are no flags');
+  const warnings: string[] = [];
+  const keyring = await openKeyring(outcome.config, {
+    event: (...line) => void warnings.push(JSON.stringify(line)),
+  });
+  assert(keyring !== undefined, 'a master key is set');
+  keyring.close();
+  return { warnings, use: () => keyring.rewrap(keyring.current().wrapped) };
+}
+
+(hasVault ? describe : describe.skip)('Vault', () => {
+  let vault: Vault;
+  beforeAll(async () => {
+    vault = await Vault.start(directory.path);
+    ends.push(() => vault.stop());
+  }, TEST_MS);
+
+  test(
+    'a secret id that is no longer valid does not lock the role for its successor',
+    async () => {
+      const env = await vault.appRole({ secret_id_num_uses: 1 });
+      const { use } = await start(env);
+      await vault.post('sys/leases/revoke-prefix/auth/approle/login');
+      for (let check = 0; check < 10; check++) await expect(use()).rejects.toThrow('status 40');
+      const { data } = await vault.post('auth/approle/role/kvstore/secret-id');
+      writeFileSync(join(directory.path, 'secret-id'), String(data['secret_id']));
+      await use();
+    },
+    TEST_MS,
+  );
+
+  test(
+    'an AppRole logs in at another mount, and its lockout is named',
+    async () => {
+      const role = await vault.appRole({ secret_id_num_uses: 1 }, 'team/apps');
+      const env = { ...role, KVSTORE_ENCRYPTION_VAULT_APPROLE_MOUNT: 'team/apps/' };
+      await start(env);
+      for (let starts = 0; starts < 5; starts++)
+        await expect(start(env)).rejects.toThrow('status 400');
+      await expect(start(env)).rejects.toThrow('lockout');
+    },
+    TEST_MS,
+  );
+
+  test.each([
+    [{ period: '1h' }, []],
+    [{ policies: ['root'] }, []],
+    [{ period: '1h', no_default_policy: true }, [/will expire.*status 403/]],
+    [{ ttl: '1h', renewable: false }, [/will expire.*status 400.*expires at/]],
+    [{ period: '1h', explicit_max_ttl: '30m' }, [/will expire.*maximum TTL.*expires at/]],
+  ])(
+    'a token with %j is reported once if it will expire',
+    async (settings, expected) => {
+      const { auth } = await vault.post('auth/token/create', {
+        policies: ['kvstore'],
+        ...settings,
+      });
+      const file = join(directory.path, 'other-token');
+      writeFileSync(file, auth.client_token);
+      const { warnings, use } = await start({
+        ...vault.variables,
+        KVSTORE_ENCRYPTION_VAULT_TOKEN_FILE: file,
+      });
+      await use();
+      expect(warnings).toEqual(expected.map((text) => expect.stringMatching(text) as unknown));
+    },
+    TEST_MS,
+  );
+
+  test(
+    'a redirect leads to a proxy that requires the header and has an intermediate authority',
+    async () => {
+      const root = new Authority(directory.path, 'root');
+      const authority = new Authority(directory.path, 'intermediate', { authority: root });
+      const { cert, key, certFile, keyFile } = authority.issue('proxy', {
+        name: 'proxy',
+        names: 'IP:127.0.0.1',
+      });
+      const plain = vault.variables['KVSTORE_ENCRYPTION_VAULT_ADDRESS'];
+      const address = `127.0.0.1:${await freePort()}`;
+      const file = join(directory.path, 'proxy.hcl');
+      writeFileSync(
+        file,
+        `vault { address = "${plain}" }
+        api_proxy {}
+        listener "tcp" {
+          address = "${address}"
+          tls_cert_file = "${certFile}"
+          tls_key_file = "${keyFile}"
+          require_request_header = true
+        }`,
+      );
+      const proxy = spawn('vault', ['proxy', `-config=${file}`], {
+        env: { PATH: process.env['PATH'], HOME: directory.path, CHECKPOINT_DISABLE: '1' },
+        stdio: 'ignore',
+      });
+      ends.push(() => proxy.kill('SIGKILL') && once(proxy, 'exit'));
+      await eventually(
+        'the proxy listens',
+        () => fetch(`http://${address}`).then(Boolean, () => false),
+        TEST_MS / 2,
+      );
+
+      let active: string | undefined = `https://${address}`;
+      const standby = createSecureServer({ cert, key }, ({ url }, response) =>
+        response.writeHead(307, { location: `${active}${url}` }).end(),
+      );
+      const env = {
+        ...vault.variables,
+        KVSTORE_ENCRYPTION_VAULT_ADDRESS: `https://${await listen(standby)}`,
+        KVSTORE_ENCRYPTION_VAULT_CA_FILE: authority.caFile,
+      };
+      const { use } = await start(env);
+      active = plain;
+      await expect(use()).rejects.toThrow('which has no TLS');
+    },
+    TEST_MS,
+  );
+});
+
+test(
+  'a store moves to a KMS key of another region, in spite of a 500 and of throttling',
+  async () => {
+    const faults: (readonly [number, string])[] = [];
+    const kms = createServer((request, response) => {
+      void json(request).then((body) => {
+        const { KeyId = '', Plaintext, CiphertextBlob } = body as Record<string, string>;
+        const isInRegion = request.headers.authorization?.includes(`/${KeyId.split(':')[3]}/kms/`);
+        const [status, type] = faults.shift() ?? (isInRegion ? [200] : [400, 'NotFoundException']);
+        const answer = {
+          __type: type,
+          KeyId,
+          Plaintext: CiphertextBlob,
+          CiphertextBlob: Plaintext,
+        };
+        response.writeHead(status).end(JSON.stringify(answer));
+      });
+    });
+    const env = {
+      AWS_EC2_METADATA_DISABLED: 'true',
+      AWS_ACCESS_KEY_ID: 'test',
+      AWS_SECRET_ACCESS_KEY: 'test',
+      KVSTORE_ENCRYPTION_KMS_ENDPOINT: `http://${await listen(kms)}`,
+    };
+    const arnIn = (region: string): string => `arn:aws:kms:${region}:123456789012:key/1`;
+    const startIn = (region: string, ...more: string[]) =>
+      NodeProcess.start({
+        dataDir: directory.path,
+        env,
+        args: ['--encryption-kms-key', arnIn(region), ...more],
+      });
+    let node = await startIn('eu-west-1');
+    await writeMarkers(node.rest, 'before');
+    await node.stop();
+    node = await startIn('us-east-2', '--encryption-previous', `kms:${arnIn('eu-west-1')}`);
+    await reseal(node.rest);
+    await node.stop();
+    faults.push([500, 'KMSInternalException'], [400, 'ThrottlingException']);
+    node = await startIn('us-east-2');
+    await expectMarkers(node.rest, 'before');
+    expect(await keysInUse(node.rest)).toEqual([`kms:${arnIn('us-east-2')}`]);
+    await node.stop();
+  },
+  TEST_MS,
+);
