@@ -13,7 +13,7 @@ export const CI_SUITES = [
   // Members, backups and recovery.
   'test/e2e/{join,membership,backup-copies,recover,restore,restore-files}',
   // Access, TLS, audit and encryption.
-  'test/e2e/{access,audit,cluster-tls,encryption,key-services,open-gateway}',
+  'test/e2e/{access,audit,cluster-tls,encryption*,key-services,open-gateway}',
   // Upgrades.
   'test/releases/*',
   'test/e2e/{released-cluster,released-data}',
