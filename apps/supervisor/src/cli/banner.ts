@@ -5,12 +5,17 @@ import { App, type GatewayEntry } from '../files/cluster-file.ts';
 import { clusterCommand } from './cluster-command.ts';
 import type { ClusterPlan } from '../cluster/topology.ts';
 
-export function banner(plan: ClusterPlan, { cluster }: ClusterOptions, seconds: number): string {
+export function banner(
+  plan: ClusterPlan,
+  { cluster, layout }: ClusterOptions,
+  seconds: number,
+): string {
   const { processes, gateways, nats, dataDir } = plan;
   const [first] = gateways;
   const nodes = processes.filter(({ app }) => app === App.consensus || app === App.node).length;
   const metricsOf = new Map(processes.map(({ name, metrics }) => [name, metrics]));
   const count = `${counted(nodes, 'node')}, ${counted(gateways.length, 'gateway')}`;
+  const addGateway = layout === 'services' ? 'add gateway, ' : '';
   return [
     `kvstore cluster ${cluster} is ready after ${seconds.toFixed(1)} s: ${count}, ` +
       `${nats.length === 0 ? '' : `${counted(nats.length, 'nats-server')}, `}data in ${dataDir}`,
@@ -21,7 +26,7 @@ export function banner(plan: ClusterPlan, { cluster }: ClusterOptions, seconds: 
     ...nats.map(({ name, url }) => `  ${name}     ${url}`),
     `  console    ${first?.http}/`,
     `  try        curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${certificateOption(first?.ca_file ?? first?.cert_file)}${clientOption(first?.client)}${tokenOption(first?.auth_token_file)}${shellWord(`${first?.http}/api/v1/keys/greeting`)}`,
-    `  processes  ${clusterCommand(dataDir, 'status')} (also: start NAME, stop NAME, members, add, remove NODE, add gateway, replace NODE, transfer NODE, priority NODE N)`,
+    `  processes  ${clusterCommand(dataDir, 'status')} (also: start NAME, stop NAME, members, add, remove NODE, ${addGateway}replace NODE, transfer NODE, priority NODE N)`,
     '  stop       Ctrl-C',
     '',
   ].join('\n');

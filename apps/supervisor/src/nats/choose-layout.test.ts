@@ -54,3 +54,9 @@ test.each(['--layout services', '--nats 1', '--gateways 2', '--layout nodes --na
     expect(() => choose(flags.split(' '))).toThrow(/these flags need it.*brew install/);
   },
 );
+
+test('a nats-server that appears later changes the layout with a notice', () => {
+  recordLastRun([]);
+  const { notices } = choose([], { KVSTORE_NATS_BIN: process.execPath });
+  expect(notices).toEqual([expect.stringContaining('pass `--layout nodes`')]);
+});

@@ -20,10 +20,18 @@ export function chooseLayout(
 ): ChosenLayout {
   if (options.nats === 0) return { options };
   const binary = findNatsServer(search);
-  if (binary.kind === 'found') return { options, natsServer: binary.path };
+  const lastRun = readClusterFile(options.dataDir);
+  if (binary.kind === 'found') {
+    if (!isLayoutGiven && lastRun?.nats.length === 0) {
+      search.notice(
+        'this cluster last ran in the layout `nodes`, and now starts as `services`: pass `--layout nodes` to keep a gateway on every node',
+      );
+    }
+    return { options, natsServer: binary.path };
+  }
 
   const missing = `nats-server is missing (${binary.cause})`;
-  const ranOnNats = (readClusterFile(options.dataDir)?.nats.length ?? 0) > 0;
+  const ranOnNats = lastRun !== undefined && lastRun.nats.length > 0;
   if (isLayoutGiven || ranOnNats) {
     const need = isLayoutGiven ? 'these flags need it' : 'this cluster last ran on it';
     throw new CommandError(

@@ -32,7 +32,7 @@ test('the order is KVSTORE_NATS_BIN, PATH, the directories of the system, the ca
   const named = script('named/nats-server');
   const onPath = script('path/nats-server');
   const system = script('system/nats-server');
-  script('cache/nats-server');
+  script('cache/nats-server', 'echo v2.9.10');
   const PATH = `/nonexistent:${onPath}`;
   const KVSTORE_NATS_BIN = join(named, 'nats-server');
   expect(find({ KVSTORE_NATS_BIN, PATH }, [system])).toEqual(foundIn(named));
@@ -74,6 +74,12 @@ describe('a missing server', () => {
     expect([find(environment), find(environment)]).toEqual([foundIn(cache), foundIn(cache)]);
     expect(aptCalls()).toEqual([expect.stringMatching(/ download nats-server$/)]);
     expect(readdirSync(cache)).toEqual(['nats-server']);
+  });
+
+  test('replaces a copy in the cache that does not run', () => {
+    script('cache/nats-server', 'exit 139');
+    expect(find(machine())).toEqual(foundIn(cache));
+    expect(readFileSync(join(cache, 'nats-server'), 'utf8')).toContain('v2.10.1');
   });
 
   test('is downloaded with package lists of its own where those of the system are outdated', () => {

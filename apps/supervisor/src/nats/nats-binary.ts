@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { pathValue } from '@kvstore/config';
 import { CommandError } from '../command-error.ts';
 import { directoriesOf, findExecutable, isExecutable } from '../processes/executables.ts';
-import { type NatsBinary, unpackNatsServer } from './nats-package.ts';
+import { isUsable, type NatsBinary, unpackNatsServer } from './nats-package.ts';
 
 export const HOW_TO_INSTALL_NATS =
   'install nats-server 2.9.10 or later (macOS: `brew install nats-server`; Debian, Ubuntu: `sudo apt-get install nats-server`; ' +
@@ -29,14 +29,15 @@ export function findNatsServer(search: NatsSearch): NatsBinary {
   const { environment, cache, notice, systemDirectories = SYSTEM_DIRECTORIES } = search;
   const onPath = directoriesOf(environment['PATH']);
   const path =
-    namedServer(environment) ??
-    findExecutable('nats-server', [...onPath, ...systemDirectories, cache]);
+    namedServer(environment) ?? findExecutable('nats-server', [...onPath, ...systemDirectories]);
   if (path !== undefined) return { kind: 'found', path };
+  const cached = join(cache, 'nats-server');
+  if (isUsable(cached, environment)) return { kind: 'found', path: cached };
 
   const tool = ['apt-get', 'dpkg'].find((name) => findExecutable(name, onPath) === undefined);
   if (tool !== undefined) return { kind: 'missing', cause: `PATH has no ${tool} to fetch it with` };
   notice(`nats-server is not installed: unpacking your distribution's package into ${cache}`);
-  return unpackNatsServer(join(cache, 'nats-server'), environment);
+  return unpackNatsServer(cached, environment);
 }
 
 function namedServer(env: NodeJS.ProcessEnv): string | undefined {

@@ -42,6 +42,16 @@ export function unpackNatsServer(target: string, env: NodeJS.ProcessEnv): NatsBi
   }
 }
 
+/** False for a cached server that is absent, damaged, or was copied from another kind of machine. */
+export function isUsable(server: string, env: NodeJS.ProcessEnv): boolean {
+  try {
+    checkVersion(run({ cwd: dirname(server), env }, server, '--version'));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 function download(place: Workplace): void {
   try {
     run(place, 'apt-get', ...APT_OPTIONS, 'download', 'nats-server');
