@@ -140,11 +140,13 @@ async function wait({ names, timeoutMs, dataDir }: WaitCommand): Promise<number>
 }
 
 async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
-  const [{ upgradeCluster }, { waitUntilReady }] = await Promise.all([
+  const [{ upgradeCluster }, { requireStatusAccess, waitUntilReady }] = await Promise.all([
     import('./commands/upgrade-command.ts'),
     import('./commands/wait.ts'),
   ]);
-  const { processes, gateways } = await ask(dataDir, { kind: 'status' });
+  const state = await ask(dataDir, { kind: 'status' });
+  await requireStatusAccess(state);
+  const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
   // It keeps no copy, and starts what is built in its checkout.

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ClusterState, ProcessEntry } from '../files/cluster-file.ts';
-import { waitUntilReady, type WaitOutcome } from './wait.ts';
+import { requireStatusAccess, waitUntilReady, type WaitOutcome } from './wait.ts';
 
 const healthy = {
   node: 'node-1',
@@ -102,4 +102,20 @@ test('a gateway that wants credentials is not called absent', async () => {
   server.on('request', (_request, response) => response.writeHead(401).end('{}'));
   const missing = [expect.stringMatching(/HTTP 401.*KVSTORE_CERT_FILE/)];
   expect(await wait(['storage-1'])).toEqual({ kind: 'late', missing });
+});
+
+test('without credentials, a cluster of nodes can be waited for, and an upgrade is refused at once', async () => {
+  await requireStatusAccess(state);
+  server.removeAllListeners('request');
+  server.on('request', ({ url }, response) =>
+    response.writeHead(url === '/readyz' ? 200 : 401).end('{}'),
+  );
+  state = {
+    ...state,
+    processes: [{ ...state.processes[0]!, app: 'node', name: 'node-1' }],
+    gateways: [{ ...state.gateways[0]!, node: 'node-1' }],
+  };
+  expect(await wait([])).toEqual({ kind: 'ready' });
+  expect(await wait(['node-1'])).toMatchObject({ kind: 'late' });
+  await expect(requireStatusAccess(state)).rejects.toThrow(/HTTP 401.*KVSTORE_USER/);
 });

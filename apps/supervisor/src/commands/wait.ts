@@ -32,6 +32,7 @@ export interface WaitRequest {
   readonly timeoutMs: number;
 }
 
+const REFUSED = 'the gateways refuse the status request';
 const POLL_MS = 100;
 const ANSWER_MS_MAX = 2_000;
 
@@ -55,6 +56,16 @@ export async function waitUntilReady(
   }
 }
 
+/** Rejects with `CommandError` if the gateways do not let this command read the status. */
+export async function requireStatusAccess(state: ClusterState): Promise<void> {
+  const status = await groupOf(state);
+  if (isRefusal(status)) throw new CommandError(status);
+}
+
+function isRefusal(status: Group | string | undefined): status is `${typeof REFUSED}${string}` {
+  return typeof status === 'string' && status.startsWith(REFUSED);
+}
+
 async function missingOf(
   state: ClusterState,
   names: readonly string[],
@@ -65,7 +76,9 @@ async function missingOf(
       ? state.processes.filter(({ app }) => app === App.gateway || app === App.node)
       : [...new Set(names.flatMap((name) => named(state, name)))];
   const isMember = ({ node }: ProcessEntry): boolean => node !== null;
-  const group = processes.some(isMember) ? await groupOf(state) : undefined;
+  const status = processes.some(isMember) ? await groupOf(state) : undefined;
+  // Without names, `/readyz` is enough, and that needs no credentials.
+  const group = names.length === 0 && isRefusal(status) ? undefined : status;
   const faults = await Promise.all(
     processes.map(async (each) => {
       if (each.state === 'exited') return `${each.name} does not run`;
@@ -125,7 +138,7 @@ async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
     const group = answer?.status === 200 ? groupIn(answer.body) : undefined;
     if (group !== undefined) return group;
     if (answer?.status === 401 || answer?.status === 403) {
-      why = `the gateways refuse the status request (HTTP ${answer.status}): ${CREDENTIALS}`;
+      why = `${REFUSED} (HTTP ${answer.status}): ${CREDENTIALS}`;
     }
   }
   return why;
