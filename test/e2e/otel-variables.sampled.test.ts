@@ -112,3 +112,20 @@ longTest()('OTEL_SDK_DISABLED turns tracing off', async () => {
   expect(await node.stop()).toBe(0);
   expect(receiver.requests).toEqual([]);
 });
+
+longTest()('spans that the receiver rejects count as lost', async () => {
+  receiver = await startReceiver(undefined, { partialSuccess: { rejectedSpans: '1' } });
+  const node = await startNode({ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' });
+  await fetch(node.url('a'));
+  await eventually('the loss is logged', () => node.output.includes('spans do not reach'));
+  expect(await (await fetch(node.metrics)).text()).toMatch(/spans_lost_total\{.*\} [1-9]$/m);
+});
+
+longTest()('headers that may be meant for an overridden endpoint get a warning', async () => {
+  receiver = await startReceiver();
+  const node = await startNode({
+    KVSTORE_TRACING_ENDPOINT: receiver.url,
+    OTEL_EXPORTER_OTLP_HEADERS: 'a=b',
+  });
+  await eventually('the warning', () => node.output.includes('are sent to tracing.endpoint'));
+});

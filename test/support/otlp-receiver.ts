@@ -49,8 +49,8 @@ interface ReceivedRequest {
 /** In PEM. A receiver with TLS requires a client certificate of `ca`. */
 type ReceiverTls = Readonly<Record<'ca' | 'cert' | 'key', string>>;
 
-/** A request in JSON is recorded, but not decoded into `spans`. */
-export async function startReceiver(tls?: ReceiverTls) {
+/** A request in JSON is recorded, but not decoded into `spans`. It gets `jsonAnswer`. */
+export async function startReceiver(tls?: ReceiverTls, jsonAnswer = {}) {
   const spans: ReceivedSpan[] = [];
   const requests: ReceivedRequest[] = [];
   const take: RequestListener = async (request, response) => {
@@ -59,7 +59,8 @@ export async function startReceiver(tls?: ReceiverTls) {
     const body = headers['content-encoding'] === 'gzip' ? gunzipSync(sent) : sent;
     requests.push({ path, headers, body });
     if (path !== '/v1/traces') return void response.writeHead(404).end();
-    if (headers['content-type'] === 'application/json') return void response.end('{}');
+    if (headers['content-type'] === 'application/json')
+      return void response.end(JSON.stringify(jsonAnswer));
     spans.push(...spansIn(body));
     response.writeHead(200, { 'content-type': 'application/x-protobuf' }).end();
   };

@@ -144,8 +144,12 @@ function counting(exporter: SpanExporter): SpanExporter {
 }
 
 function forwardWarnings(): void {
-  const warn = (...parts: readonly unknown[]): void =>
-    tell({ kind: 'warning', text: parts.join(' ') });
+  const warn = (...parts: readonly unknown[]): void => {
+    const text = parts.join(' ');
+    // The exporter reports a partial success only by a warning.
+    const lost = Number(/"rejectedSpans":"?(\d+)/.exec(text)?.[1] ?? 0);
+    tell(lost > 0 ? { kind: 'loss', lost, cause: text } : { kind: 'warning', text });
+  };
   const ignore = (): void => undefined;
   diag.setLogger(
     { error: warn, warn, info: ignore, debug: ignore, verbose: ignore },

@@ -107,6 +107,14 @@ function takeReceiver(
   if (tracingEndpoint !== undefined && endpoint !== undefined) {
     // Why the protocol, too: it describes the receiver that is not used.
     variables.reject([endpoint, protocol], 'tracing.endpoint takes precedence', KEEP_ONE);
+    if (variables.hasOtlp('HEADERS')) {
+      // Why they are not dropped: they are the only way to log in at tracing.endpoint.
+      variables.warnings.push({
+        message: 'the headers of the OTLP variables are sent to tracing.endpoint',
+        cause: `it takes precedence over ${endpoint.name}`,
+        remedy: 'unset them if they hold credentials for the other receiver',
+      });
+    }
     return { tracingEndpoint, tracingProtocol };
   }
   if (set.has('tracingProtocol')) {
