@@ -18,3 +18,7 @@ test.each([
 ])('docs %s is refused', (line, message) => {
   expect(() => docs(line.split(' '))).toThrow(message);
 });
+
+test.each(['changelog', 'CHANGELOG.md'])('docs %s prints the changelog', (page) => {
+  expect(docs([page])).toMatch(/^# Changelog\n/);
+});

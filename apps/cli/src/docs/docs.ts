@@ -11,6 +11,11 @@ const HELP = `Usage: kvstore docs [PAGE]
 Prints a page of the manual as Markdown. PAGE is a name, such as security, or the path that a message shows.
 Without PAGE, lists the pages and names their folder.
 `;
+/** Pages of the package that lie beside the manual's folder. The image does not have them. */
+const OUTER_PAGES = new Map([
+  ['readme', '../README'],
+  ['changelog', '../CHANGELOG'],
+]);
 const OPTIONS = { help: { short: 'h' } };
 
 /** Returns what the command prints. */
@@ -48,18 +53,25 @@ function findPage(folder: string, given: string): string {
   const name = given.replace(/^docs\//, '').replace(/(\.md)?(#.*)?$/, '');
   const names = pageNames(folder);
   if (names.includes(name)) return name;
+  if (names.includes(name.toLowerCase())) return name.toLowerCase();
   const nearest = names.find((each) => each.endsWith(`/${name}`)) ?? nearestName(name, names);
   const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
   throw new UsageError(`the manual has no page ${given}${hint}. kvstore docs lists them`);
 }
 
 function pageNames(folder: string): readonly string[] {
+  const outer = [...OUTER_PAGES.keys()].filter((name) => existsSync(pagePath(folder, name)));
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.md'))
     .map((path) => path.slice(0, -'.md'.length))
+    .concat(outer)
     .sort();
 }
 
 function readPage(folder: string, name: string): string {
-  return readFileSync(join(folder, `${name}.md`), 'utf8');
+  return readFileSync(pagePath(folder, name), 'utf8');
+}
+
+function pagePath(folder: string, name: string): string {
+  return join(folder, `${OUTER_PAGES.get(name) ?? name}.md`);
 }
