@@ -57,6 +57,8 @@ services:
     # It checks the settings first: all of `.env`, for misspelt names, and these also when the shell sets them.
     env_file: [{ path: .env, required: false }]
     environment:
+      # One in `.env` is meant for another program.
+      NODE_OPTIONS: ''
       KVSTORE_AUTH_TOKEN:
       KVSTORE_HTTP_PORT:
       KVSTORE_GRPC_PORT:

@@ -105,8 +105,11 @@ describe('the Compose files', () => {
   });
 
   test('a .env with other names still starts, with a warning', () => {
-    write('.env', `KVSTORE_OWN=1\nKVSTORE_AUTH_TOKEN='${TOKEN}'`);
-    const stderr = expect.stringContaining('KVSTORE_OWN in .env has no effect');
+    write(
+      '.env',
+      `KVSTORE_OWN=1\nOTEL_SERVICE_NAME=a\nNODE_OPTIONS=--require absent\nKVSTORE_AUTH_TOKEN='${TOKEN}'`,
+    );
+    const stderr = expect.stringMatching(/KVSTORE_OWN in .env has no effect.*OTEL_SERVICE_NAME/s);
     expect(runFirstService()).toEqual({ status: 0, stderr, token: TOKEN });
   });
 

@@ -23,7 +23,7 @@ export function unknownSettings(variables: Variables): readonly string[] {
   return Object.keys(variables).filter((name) => {
     const isSetByImage = name === 'KVSTORE_DATA_DIR' && variables[name] === '/data';
     const isKnown = isSetByImage || PORT_NAME.test(name) || OTHER_NAMES.includes(name);
-    return /^KVSTORE_/i.test(name) && !isKnown;
+    return /^(KVSTORE|OTEL)_/i.test(name) && !isKnown;
   });
 }
 
