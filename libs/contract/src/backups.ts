@@ -76,7 +76,7 @@ export interface RestoreState {
   readonly settings?: RestoredSettings | undefined;
   /** Sentences for the operator. */
   readonly warnings?: readonly string[] | undefined;
-  /** Of the error CHANGED: the first key that differs. Apart from the message, because not all may see it. */
+  /** The first key that differs (CHANGED) or was refused (REFUSED). Apart from the message, because not all may see it. */
   readonly changedKey?: { readonly namespace: string; readonly key: string } | undefined;
   /** That of the request, while the ticket is valid. */
   readonly ticketHash?: string | undefined;

@@ -17,6 +17,7 @@ import { ClusterTarget } from './cluster-target.ts';
 import { entryOf, ORIGIN, write } from './cluster-writes.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
+import { KeyRefusedError } from './restore-target.ts';
 import { Retrier } from './retry.ts';
 
 const KEYS = 600;
@@ -165,6 +166,12 @@ test('a definition of the cluster stays, and a cluster that is held at an older 
   });
   expect(await older.quotas()).toEqual([]);
   expect(await older.addDefinition(definition(1))).toBe('Upgrade node-2.');
+});
+
+test('a quota refuses a single key, small or large', async () => {
+  const put = (n: number) => target.put({ ...keyOf(n, 0), namespace: 'limited' });
+  await put(1);
+  for (const n of [2, 50]) await expect(put(n)).rejects.toBeInstanceOf(KeyRefusedError);
 });
 
 test('what a stopped service waits for ends', async () => {

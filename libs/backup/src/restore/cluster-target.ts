@@ -40,7 +40,7 @@ import {
   writeIf,
 } from './cluster-writes.ts';
 import type { Retrier } from './retry.ts';
-import { END_MS_MAX, type RestoreTarget, type Size } from './restore-target.ts';
+import { END_MS_MAX, type PresentKey, type RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
 export interface ClusterTargetOptions {
@@ -55,7 +55,7 @@ const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
 const PUT_TRIES_MAX = 10;
 /** What one transaction can compare and delete. */
 const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
-const SIZE_PAGE = { give: 'entries', limit: 1_000, bytesMax: 256 * 1024 } as const;
+const ENTRIES_PAGE = { give: 'entries', limit: 1_000, bytesMax: 256 * 1024 } as const;
 
 export class ClusterTarget implements RestoreTarget {
   readonly #client: ClusterCalls;
@@ -163,19 +163,14 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
-  async sizeOf(namespace: string, prefix: Uint8Array): Promise<Size> {
-    let [keys, bytes] = [0, 0];
-    let page: Partial<RangeResult> = {};
+  async *entries(namespace: string, prefix: Uint8Array): AsyncGenerator<PresentKey> {
+    let resumeAt: Uint8Array | undefined;
     do {
-      const query = { ...countQuery(namespace, prefix, page), ...SIZE_PAGE };
-      page = await this.#retrier.until(() => ask(this.#client, query));
-      for (const { key, record } of page.entries ?? []) {
-        if (record === undefined || record.lease !== undefined) continue;
-        keys += 1;
-        bytes += key.length + (record.chunks?.bytes ?? record.value.length);
-      }
-    } while (page.resumeAt !== undefined);
-    return { keys, bytes };
+      const query = { ...countQuery(namespace, prefix, { resumeAt }), ...ENTRIES_PAGE };
+      const page: RangeResult = await this.#retrier.until(() => ask(this.#client, query));
+      for (const { key, record } of page.entries) if (record !== undefined) yield { key, record };
+      ({ resumeAt } = page);
+    } while (resumeAt !== undefined);
   }
 
   addDefinition({ id, body }: FoundDefinition): Promise<string | undefined> {

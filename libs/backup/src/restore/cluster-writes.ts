@@ -19,6 +19,7 @@ import {
 } from '@kvstore/state-machine';
 import { crc32c, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import { KeyRefusedError } from './restore-target.ts';
 
 export interface ClusterCalls extends Pick<
   KvClient,
@@ -39,11 +40,15 @@ const CHUNK_CONCURRENCY = 4;
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
 const INDEX_REMEDY =
   'Remove that index with `kvstore index remove`, restore again with `replace`, and add it when the values fit.';
+const VERSION_REMEDY = 'Check that all its processes run the version of kvstore that restores.';
+/** The refusals that concern a single key. */
 const REMEDIES: Partial<Record<RejectCode, string>> = {
   [RejectCode.quotaExceeded]:
     'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',
   [RejectCode.uniqueViolation]: INDEX_REMEDY,
   [RejectCode.notIndexable]: INDEX_REMEDY,
+  [RejectCode.featureLevel]: VERSION_REMEDY,
+  [RejectCode.invalidArgument]: VERSION_REMEDY,
 };
 
 export const ORIGIN = { principal: PRINCIPAL, idempotencyKey: undefined } as const;
@@ -79,12 +84,10 @@ function expected<Kind extends OutcomeKind>(outcome: Outcome, kind: Kind): Decid
   if (outcome.kind === 'rejected' && PASSING.includes(outcome.code)) {
     throw new BackupError('NO_SOURCE', why, 'Restore again.');
   }
-  throw new BackupError(
-    'REFUSED',
-    `the cluster refuses a write of the restore: ${why}`,
-    (outcome.kind === 'rejected' ? REMEDIES[outcome.code] : undefined) ??
-      'Check that all its processes run the version of kvstore that restores.',
-  );
+  const message = `the cluster refuses a write of the restore: ${why}`;
+  const remedy = outcome.kind === 'rejected' ? REMEDIES[outcome.code] : undefined;
+  if (remedy !== undefined) throw new KeyRefusedError('REFUSED', message, remedy);
+  throw new BackupError('REFUSED', message, VERSION_REMEDY);
 }
 
 export async function ask<Asked extends Query>(

@@ -1,17 +1,26 @@
 /**
  * Copies the live keys of a scratch store into a cluster, in order. After an interruption it
  * resumes after the last acknowledged prefix. Some keys are written again then, with the same
- * values.
+ * values. A key that the cluster refuses does not stop the copy: the old keys are removed by then.
  */
 import type { LiveKey } from '../scratch/live-keys.ts';
 import { inOrder } from './in-order.ts';
-import type { RestoreTarget } from './restore-target.ts';
+import { KeyRefusedError, type RestoreTarget } from './restore-target.ts';
 
 export interface Copied {
   /** Keys that were written and acknowledged. */
   readonly restored: number;
   /** Keys whose time to live has passed. They are left out. */
   readonly expired: number;
+  readonly refused?: RefusedKeys | undefined;
+}
+
+/** The number of keys that the cluster has refused, and the first of them with its error. */
+export interface RefusedKeys {
+  readonly count: number;
+  readonly first: { readonly namespace: string; readonly key: string };
+  readonly message: string;
+  readonly remedy: string;
 }
 
 export interface CopyOptions {
@@ -29,19 +38,39 @@ export async function copyKeys(
   keys: AsyncIterable<LiveKey>,
   { target, before, held, nowMs, onCopied }: CopyOptions,
 ): Promise<Copied> {
-  /** The key itself, if a lease holds its name. */
-  const copy = async (key: LiveKey): Promise<keyof Copied | LiveKey> => {
-    if (hasEnded(key, nowMs())) return 'expired';
-    return (await target.put(key)) ? 'restored' : key;
-  };
+  const copy = async (key: LiveKey): Promise<[LiveKey, Outcome]> => [
+    key,
+    hasEnded(key, nowMs()) ? 'expired' : await put(target, key),
+  ];
   let copied = before;
-  const rest = without(keys, before.restored + before.expired + held.size);
-  for await (const done of inOrder(rest, copy)) {
-    if (typeof done === 'string') copied = { ...copied, [done]: copied[done] + 1 };
-    else held.add(idOf(done));
+  const done = before.restored + before.expired + (before.refused?.count ?? 0) + held.size;
+  for await (const [key, outcome] of inOrder(without(keys, done), copy)) {
+    if (outcome === 'held') held.add(idOf(key));
+    else if (typeof outcome === 'string') copied = { ...copied, [outcome]: copied[outcome] + 1 };
+    else copied = { ...copied, refused: withRefusal(copied.refused, key, outcome) };
     await onCopied(copied);
   }
   return copied;
+}
+
+type Outcome = 'restored' | 'expired' | 'held' | KeyRefusedError;
+
+async function put(target: CopyOptions['target'], key: LiveKey): Promise<Outcome> {
+  try {
+    return (await target.put(key)) ? 'restored' : 'held';
+  } catch (error) {
+    if (error instanceof KeyRefusedError) return error;
+    throw error;
+  }
+}
+
+function withRefusal(
+  before: RefusedKeys | undefined,
+  { namespace, key }: LiveKey,
+  { message, remedy }: KeyRefusedError,
+): RefusedKeys {
+  if (before !== undefined) return { ...before, count: before.count + 1 };
+  return { count: 1, first: { namespace, key: Buffer.from(key).toString() }, message, remedy };
 }
 
 export function idOf({ namespace, key }: Pick<LiveKey, 'namespace' | 'key'>): string {

@@ -22,7 +22,7 @@ import {
   wholeOf,
 } from '../scratch/history.test-support.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
-import type { RestoreTarget, Size } from './restore-target.ts';
+import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
 export class MemoryCluster implements RestoreTarget {
@@ -83,8 +83,8 @@ export class MemoryCluster implements RestoreTarget {
     return [];
   }
 
-  sizeOf(): Promise<Size> {
-    return Promise.reject(new Error('only a quota needs a size'));
+  entries(): never {
+    throw new Error('only quotas and indexes need the entries');
   }
 
   addDefinition({ id }: FoundDefinition): Promise<undefined> {

@@ -6,6 +6,7 @@ import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { RestoreRequest, RestoreState } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
+import type { RefusedKeys } from './copy-keys.ts';
 
 export interface RestoreCheckpoint {
   readonly request: RestoreRequest;
@@ -18,6 +19,9 @@ export interface RestoreCheckpoint {
   readonly isEmptied?: boolean;
   /** Keys of the backup that were not written, because a live lease had their name. */
   readonly held?: readonly string[];
+  readonly refused?: RefusedKeys | undefined;
+  /** The point of the cluster's own backups that undoes the restore. */
+  readonly undo?: { readonly history: string; readonly revision: number };
   /** Wall clock. */
   readonly savedMs: number;
 }

@@ -5,8 +5,7 @@
  *   1. A restore of everything adds those that the cluster lacks, without their claims. The cluster
  *      keeps its own. All sinks are paused, before a key is removed. A partial restore changes none.
  *   2. They are added after the keys, so that a namespace which was above its quota comes back whole.
- *   3. The quotas of the cluster apply to the restore. If the keys do not fit, nothing is changed.
- *   4. A warning names those that the cluster refuses, or has with other content.
+ *   3. A warning names those that the cluster refuses, or has with other content.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
@@ -14,25 +13,15 @@ import {
   type DefinitionId,
   type FoundDefinition,
   INDEX_KIND,
-  type Quota,
   QUOTA_KIND,
   restoredSink,
   SCHEMA_KIND,
   SINK_KIND,
 } from '@kvstore/state-machine';
-import { decodeUtf8, equalBytes, type Revision } from '@kvstore/std';
-import { BackupError } from '../backup-error.ts';
-import { type KeyChoice, LiveKeys } from '../scratch/live-keys.ts';
+import { decodeUtf8, equalBytes } from '@kvstore/std';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
-import type { RestoreTarget, Size } from './restore-target.ts';
+import type { RestoreTarget } from './restore-target.ts';
 import { outcomeOf } from './settings-plan.ts';
-
-export interface Restored {
-  readonly scratch: ScratchStore;
-  readonly at: Revision;
-  readonly range: KeyChoice;
-  readonly nowMs: number;
-}
 
 /** The kinds that a restore reports, by their names in `RestoredSettings`. */
 const KINDS = { quotas: QUOTA_KIND, indexes: INDEX_KIND, schemas: SCHEMA_KIND } as const;
@@ -42,19 +31,6 @@ export type DefinitionOutcomes = Pick<RestoredSettings, keyof typeof KINDS>;
 
 const WRITES_AT_ONCE = 64;
 const NAMED_MAX = 20;
-
-/** Throws `BackupError` REFUSED if the keys do not fit the quotas of the cluster. */
-export async function expectWithinQuotas(
-  restored: Restored,
-  cluster: RestoreTarget,
-): Promise<void> {
-  const { namespace } = restored.range;
-  for (const quota of await cluster.quotas()) {
-    if (namespace === undefined || namespace === quota.namespace) {
-      await expectRoom(restored, cluster, quota);
-    }
-  }
-}
 
 /** What will become of them, if the cluster takes all that it lacks. */
 export async function planDefinitions(
@@ -158,33 +134,6 @@ export function pausedSinkWarnings(sinks: readonly { readonly name: string }[]):
 
 function asRestored(found: FoundDefinition): FoundDefinition {
   return found.id.kind === SINK_KIND ? { ...found, body: restoredSink(found.body) } : found;
-}
-
-async function expectRoom(
-  { scratch, at, range, nowMs }: Restored,
-  cluster: RestoreTarget,
-  { namespace, limits, ...used }: Quota,
-): Promise<void> {
-  const within = { ...range, namespace };
-  const needed = { keys: 0, bytes: 0 };
-  for await (const { key, bytes, expiresAt = Infinity } of new LiveKeys(scratch, at, within)) {
-    if (expiresAt <= nowMs) continue;
-    needed.keys += 1;
-    needed.bytes += key.length + bytes;
-  }
-  if (needed.keys === 0) return;
-  const { prefix } = range;
-  const removed: Size = prefix === undefined ? used : await cluster.sizeOf(namespace, prefix);
-  for (const resource of ['keys', 'bytes'] as const) {
-    const after = used[resource] - removed[resource] + needed[resource];
-    const { [resource]: limit = Infinity } = limits;
-    if (after <= limit) continue;
-    throw new BackupError(
-      'REFUSED',
-      `the namespace ${namespace} would have ${after} ${resource}, and its quota allows ${limit}`,
-      'Raise the quota with `kvstore quota set`, or delete it, and restore again.',
-    );
-  }
 }
 
 function* pagesOf(

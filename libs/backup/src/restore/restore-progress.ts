@@ -32,7 +32,8 @@ export class RestoreProgress {
   }
 
   fail(error: BackupError): void {
-    const { code, remedy } = error;
+    const { code } = error;
+    const remedy = `${error.remedy}${undoAdvice(this.#note)}`;
     this.#failure = error;
     const message = `${this.refusal === undefined ? '' : 'Nothing was changed: '}${error.message}`;
     this.update({ phase: 'failed', trouble: { code, message, remedy } });
@@ -54,4 +55,10 @@ export class RestoreProgress {
   get isSaveDue(): boolean {
     return Math.abs(this.#clock.wallMs() - this.#note.savedMs) >= SAVE_MS;
   }
+}
+
+function undoAdvice({ undo, request }: RestoreCheckpoint): string {
+  if (undo === undefined || undo.revision === 0) return '';
+  const range = request.namespace === undefined ? 'everything' : 'the same range';
+  return ` To get back the keys from before this restore, restore ${range} with \`--from ${undo.history} --revision ${undo.revision} --replace\`.`;
 }

@@ -1,14 +1,24 @@
 /** The cluster that a restore writes to. */
-import type { DefinitionId, FoundDefinition, Quota, RetentionRule } from '@kvstore/state-machine';
+import type {
+  DefinitionId,
+  FoundDefinition,
+  Quota,
+  RetentionRule,
+  ValueRecord,
+} from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
 import type { Settings } from './settings-plan.ts';
 
-/** Of keys and their values, as a quota counts them. */
-export interface Size {
-  readonly keys: number;
-  readonly bytes: number;
+/** A key as the cluster has it now. */
+export interface PresentKey {
+  readonly key: Uint8Array;
+  readonly record: ValueRecord;
 }
+
+/** The cluster refuses one key, and may take the others. */
+export class KeyRefusedError extends BackupError {}
 
 /** Each method waits while the cluster does not answer, with a limit. Then it rejects with `BackupError`. */
 export interface RestoreTarget {
@@ -31,8 +41,7 @@ export interface RestoreTarget {
   setRetention(rule: RetentionRule): Promise<void>;
   definitions(kind: string): Promise<readonly FoundDefinition[]>;
   quotas(): Promise<readonly Quota[]>;
-  /** Of the keys with this prefix, except those of leases. */
-  sizeOf(namespace: string, prefix: Uint8Array): Promise<Size>;
+  entries(namespace: string, prefix: Uint8Array): AsyncIterable<PresentKey>;
   /** One of the same id stays as it is. Returns why the cluster cannot take it, if so. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;
   sinks(): Promise<readonly DefinitionId[]>;
@@ -42,7 +51,7 @@ export interface RestoreTarget {
   pauseSinks(): Promise<void>;
   /**
    * Writes the key with all that it has. It expires at its `expiresAt`, whenever it is written. False: a live
-   * lease has a key of this name, which stays.
+   * lease has a key of this name, which stays. Rejects with `KeyRefusedError` if the key breaks a rule.
    */
   put(key: LiveKey): Promise<boolean>;
   /** The key as it is now. */

@@ -17,6 +17,7 @@ import {
 import { archive, MemoryCluster } from './memory-cluster.test-support.ts';
 import { readCheckpoint, type RestoreCheckpoint } from './restore-checkpoint.ts';
 import { RestoreProgress } from './restore-progress.ts';
+import { KeyRefusedError } from './restore-target.ts';
 import { runRestore } from './run-restore.ts';
 
 const OLD = { id: '01234567-89ab-cdef-0123-456789abcdef', name: 'shop' };
@@ -102,6 +103,29 @@ test.each(some([1, 2, 3, 4, 5, 6], 1))(
     expect(cluster.present).toBeGreaterThan(revision + 1_000_000_000);
   },
 );
+
+test('a key that is refused midway is left out, and named with the way back', async () => {
+  cluster.present = 7;
+  cluster.onPut = (puts) => {
+    if (puts === 2) throw new KeyRefusedError('REFUSED', 'the quota is full', 'Raise it.');
+  };
+  const folder = temporaryFolder();
+  const error = await restore({ from: OLD.id }, folder).catch((thrown: unknown) => thrown);
+  const restored = await cluster.lines();
+  const missing = history.at(history.revision).filter((line) => !restored.includes(line));
+  const note = (await readCheckpoint(join(folder, 'restore.json')))!;
+  expect(missing).toEqual([expect.stringContaining(note.refused!.first.key)]);
+  const progress = new RestoreProgress('', note, realClock);
+  progress.fail(error as BackupError);
+  expect(progress.note.state.trouble).toEqual({
+    code: 'REFUSED',
+    message: expect.stringContaining(`except 1 of ${restored.length + 1} writes`),
+    remedy: expect.stringContaining(`--from ${NEW} --revision 7 --replace`),
+  });
+  // A resumed restore remembers the refusal, and writes nothing again.
+  await expect(restore({}, folder)).rejects.toEqual(error);
+  expect(cluster.puts).toBe(restored.length + 1);
+});
 
 test('the latest, a time and a backup alone are different points', async () => {
   await restore({});

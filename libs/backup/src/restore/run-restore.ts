@@ -4,7 +4,6 @@
  */
 import { rm } from 'node:fs/promises';
 import type { RestoreRequest } from '@kvstore/contract';
-import { INDEX_KIND } from '@kvstore/state-machine';
 import { encodeUtf8, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
@@ -15,14 +14,9 @@ import { copyKeys } from './copy-keys.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
-import {
-  copyDefinitions,
-  expectWithinQuotas,
-  pausedSinkWarnings,
-  planDefinitions,
-} from './restore-definitions.ts';
-import { expectIndexable } from './restore-indexes.ts';
+import { copyDefinitions, pausedSinkWarnings, planDefinitions } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
+import { expectWithinRules } from './restore-rules.ts';
 import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
 import type { RestoreTarget } from './restore-target.ts';
@@ -79,11 +73,13 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
     if (isEmptied !== true) await expectEmpty(options, range);
+    // Why not when it resumes: keys may be removed by then, and a refusal would leave it at that.
+    if (progress.note.isChanging !== true) {
+      const nowMs = scratchOptions.clock.wallMs();
+      await expectWithinRules({ cluster: options.cluster, scratch, at, range, nowMs });
+    }
     // Why before the keys: those of a store that had users must not be open for a moment.
     if (isEmptied !== true || state.settings === undefined) {
-      const restored = { scratch, at, range, nowMs: scratchOptions.clock.wallMs() };
-      await expectWithinQuotas(restored, options.cluster);
-      await expectIndexable(restored, await options.cluster.definitions(INDEX_KIND));
       const planned = await planDefinitions(
         scratch,
         options.cluster,
@@ -100,6 +96,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       progress.update({ settings: settings && { ...settings, ...copied.outcomes } });
       warnings.push(...copied.warnings, ...pausedSinkWarnings(await options.cluster.sinks()));
     }
+    expectNoneRefused(progress, warnings);
     await compare(options, scratch, at, range);
   } finally {
     await scratch.close();
@@ -164,7 +161,11 @@ async function expectEmpty({ cluster, progress }: RestoreOptions, range: KeyChoi
 async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision): Promise<void> {
   const { cluster, progress } = options;
   const { request } = progress.note;
-  await progress.save({ isChanging: true });
+  const undo = progress.note.undo ?? {
+    history: options.clusterId,
+    revision: await cluster.revision(),
+  };
+  await progress.save({ isChanging: true, undo });
   // Otherwise receivers and mirrors would get the removal of every key, and none of the restored ones.
   if (request.namespace === undefined) {
     await cluster.detachMirrors();
@@ -210,20 +211,35 @@ async function copy(
   const keys = new LiveKeys(scratch, at, range);
   const { keys: restored, expiredKeys: expired } = progress.note.state;
   const held = new Set(progress.note.held);
-  await copyKeys(keys, {
+  const { refused } = await copyKeys(keys, {
     target,
     held,
-    before: { restored, expired },
+    before: { restored, expired, refused: progress.note.refused },
     nowMs: () => clock.wallMs(),
     onCopied: async (copied) => {
       signal.throwIfAborted();
       const done = copied.restored + copied.expired + held.size + keys.leftOut.keys;
       progress.update({ keys: copied.restored, expiredKeys: copied.expired, done });
-      if (progress.isSaveDue) await progress.save({ held: [...held] });
+      if (progress.isSaveDue) await progress.save({ held: [...held], refused: copied.refused });
     },
   });
   progress.update({ leasedKeys: keys.leftOut.keys });
-  await progress.save({ held: [...held] });
+  await progress.save({ held: [...held], refused });
+}
+
+function expectNoneRefused(progress: RestoreProgress, warnings: readonly string[]): void {
+  const { refused, state } = progress.note;
+  if (refused === undefined) return;
+  // The gateway appends the key to the message, for users who may see it.
+  progress.update({
+    changedKey: refused.first,
+    warnings: warningsOf(progress.note).concat(warnings),
+  });
+  throw new BackupError(
+    'REFUSED',
+    `${refused.message}. Everything was restored except ${refused.count} of ${state.keys + refused.count} writes`,
+    refused.remedy,
+  );
 }
 
 async function compare(
