@@ -200,6 +200,15 @@ groups:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.'
           runbook: docs/runbook.md#kvstoreopenfiles
 
+      - alert: KVStoreBackupNotRestorable
+        expr: |
+          kvstore_backup_restorable == 0 or kvstore_backup_copy_restorable == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The newest backup or its log cannot be restored from one of the destinations.'
+          runbook: docs/runbook.md#kvstorebackupnotrestorable
+
       - alert: KVStoreBackupFails
         expr: |
           increase(kvstore_backup_failures_total[1h]) > 0

@@ -76,6 +76,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'kvstore_gateway_failover_serving',
       'kvstore_gateway_mirror_role',
       'kvstore_backup_archive_failing',
+      'kvstore_backup_restorable',
+      'kvstore_backup_copy_restorable',
       'kvstore_backup_copy_failing',
       'kvstore_backup_copy_lag_seconds',
       'kvstore_backup_fork_timestamp_seconds',
@@ -234,7 +236,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     strike: (_, folder) => void execFileSync('umount', ['-l', join(folder, 'backups')]),
   },
   'lost-backup-copy': {
-    ...{ causes: ['BackupCopyFails'], args: ONE, minutes: 2 },
+    causes: ['BackupCopyFails', 'BackupNotRestorable'],
+    args: ONE,
+    minutes: 3,
     prepare(folder) {
       mkdirSync(join(folder, 'copies'));
       return { ...withBackups(folder), KVSTORE_BACKUP_COPY_FOLDER: join(folder, 'copies') };

@@ -86,6 +86,18 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
         log.event('info', 'old backups were removed from the copy', { backups: notice.removed });
       }
       return;
+    case 'not-restorable':
+      log.event('error', 'the newest backup or its log cannot be restored', {
+        path: notice.target,
+        cause: notice.error.message,
+        code: notice.error.code,
+        remedy: notice.error.remedy,
+        consequence: 'no old backup is removed there until it is repaired',
+      });
+      return;
+    case 'repaired':
+      log.event('info', 'the backups can be restored again', { path: notice.target });
+      return;
     case 'copy-failed':
       log.event('warn', 'copying the backups failed', {
         cause: notice.error.message,

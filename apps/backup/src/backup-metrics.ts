@@ -1,5 +1,5 @@
 /** Metrics of the backup service. They are read at each scrape. */
-import type { BackupService } from '@kvstore/backup';
+import type { BackupService, HealthState } from '@kvstore/backup';
 import type { MetricRegistry } from '@kvstore/metrics';
 
 export function observeBackups(metrics: MetricRegistry, service: BackupService): void {
@@ -42,6 +42,11 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
   gauge('archive_failing', '1 while the log cannot be archived to the backup destination.', () =>
     Number(service.state.isArchiveFailing),
   );
+  gauge(
+    'restorable',
+    '1 if the newest backup and the log after it are proven restorable, 0 if not; absent before the first check, and without verification.',
+    () => restorable(service.state.health),
+  );
   counter('made', 'Backups that were made.', () => service.state.made);
   counter(
     'failures',
@@ -52,6 +57,11 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
   );
   counter('sent_bytes', 'Bytes of files that backups sent.', () => service.state.sentBytes);
   if (service.state.copy === undefined) return;
+  gauge(
+    'copy_restorable',
+    'Like `kvstore_backup_restorable`, for the copy in `backup.copy_to`.',
+    () => restorable(service.state.copy?.health),
+  );
   gauge('copy_failing', '1 while backups or the log cannot be copied to `backup.copy_to`.', () =>
     Number(service.state.copy?.error !== undefined),
   );
@@ -65,6 +75,10 @@ export function observeBackups(metrics: MetricRegistry, service: BackupService):
     'When the newest backup in the copy was made, as Unix time; absent while none is known.',
     () => seconds(service.state.copy?.newest?.time),
   );
+}
+
+function restorable(health: HealthState | undefined): number | undefined {
+  return health?.isRestorable === undefined ? undefined : Number(health.isRestorable);
 }
 
 function seconds(time: string | undefined): number | undefined {

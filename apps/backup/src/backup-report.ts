@@ -1,6 +1,12 @@
 /** Answers requests to the backup service. Long jobs continue after the reply. */
-import { BackupError, type BackupList, type BackupRecord } from '@kvstore/backup';
-import type { BackupEntry, BackupReport, BackupRequest, BackupTrouble } from '@kvstore/contract';
+import { BackupError, type BackupList, type BackupRecord, type HealthState } from '@kvstore/backup';
+import type {
+  BackupEntry,
+  BackupHealth,
+  BackupReport,
+  BackupRequest,
+  BackupTrouble,
+} from '@kvstore/contract';
 import type { OpenedService } from './open-service.ts';
 
 const ENTRIES_MAX = 1_000;
@@ -14,6 +20,7 @@ export async function answerBackupRequest(
   // Why ignored: the result is in the state and in the log.
   if (request.kind === 'make') service.make().catch(() => undefined);
   if (request.kind === 'verify') service.verify(request.id).catch(() => undefined);
+  if (request.kind === 'verify-all') void service.verifyAll();
   const refused =
     request.kind === 'restore'
       ? await restores.restore(request).then(() => undefined, troubleOf)
@@ -23,23 +30,35 @@ export async function answerBackupRequest(
   const { running: before } = service.state;
   const isOfRestore = request.kind === 'restore' || request.kind === 'restore-state';
   const listed = isOfRestore ? NOTHING : await service.list().catch(troubleOf);
-  const { running = before, nextAtMs, archived, lag, error, copy } = service.state;
+  const {
+    running = before,
+    nextAtMs,
+    archived,
+    lag,
+    error,
+    copy,
+    health,
+    isVerifyingAll,
+  } = service.state;
   // Why the last one: an empty list would say that there are no backups.
   const list = 'backups' in listed ? listed : service.lastList;
   return {
     kind: 'backups',
     target,
-    backups: (list?.backups ?? []).slice(0, ENTRIES_MAX).map(entryOf),
+    backups: (list?.backups ?? []).slice(0, ENTRIES_MAX).map((each) => entryOf(each, health)),
     running: running && { job: running.kind, since: iso(running.sinceMs) },
     nextAt: nextAtMs === undefined ? undefined : iso(nextAtMs),
     archiveLagMs: archived === undefined ? undefined : lag.ms,
     restore: restores.state,
     refused,
+    health: health && healthOf(health),
+    isVerifyingAll,
     copy: copy && {
       target: copy.target,
       lagMs: copy.lagMs,
       newest: copy.newest?.id,
       trouble: copy.error && troubleOf(copy.error),
+      health: copy.health && healthOf(copy.health),
     },
     trouble:
       'message' in listed
@@ -48,7 +67,10 @@ export async function answerBackupRequest(
   };
 }
 
-function entryOf({ id, time, revision, files, keyId, verified }: BackupRecord): BackupEntry {
+function entryOf(
+  { id, time, revision, files, keyId, verified }: BackupRecord,
+  health: HealthState | undefined,
+): BackupEntry {
   return {
     id,
     time,
@@ -57,6 +79,24 @@ function entryOf({ id, time, revision, files, keyId, verified }: BackupRecord): 
     isEncrypted: keyId !== undefined,
     verifiedAt: verified?.time,
     isVerifiedByFiles: verified?.how === 'read',
+    isDamaged: health?.damagedBackups.includes(id),
+  };
+}
+
+function healthOf({
+  isRestorable,
+  point,
+  verifiedAtMs,
+  error,
+  repaired,
+}: HealthState): BackupHealth {
+  const checked = isRestorable === true ? 'restorable' : 'failing';
+  return {
+    state: isRestorable === undefined ? 'unverified' : checked,
+    point: point && { timeMs: point.timeMs, backup: point.backup },
+    verifiedAtMs,
+    trouble: error && troubleOf(error),
+    repaired,
   };
 }
 

@@ -46,6 +46,7 @@ export class MemoryBackups {
       trouble,
       restore: this.#restore,
       refused,
+      isVerifyingAll: request.kind === 'verify-all',
     };
   }
 }

@@ -41,6 +41,7 @@ export type { BackupServiceOptions } from './service/backup-service.ts';
 export type { BackupState } from './service/backup-state.ts';
 export { clusterReader } from './scratch/cluster-reader.ts';
 export { withRestored } from './scratch/restored-backup.ts';
+export type { HealthState } from './health/destination-health.ts';
 export { Jobs } from './service/jobs.ts';
 export { RestoreService } from './service/restore-service.ts';
 export type { RestoreServiceOptions } from './service/restore-service.ts';

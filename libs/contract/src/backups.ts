@@ -8,6 +8,7 @@ export type BackupRequest =
   | { readonly kind: 'restore-state' }
   | { readonly kind: 'make' }
   | { readonly kind: 'verify'; readonly id: string }
+  | { readonly kind: 'verify-all' }
   | RestoreRequest;
 
 /** Makes a range of the cluster equal to what it was at a point. */
@@ -116,6 +117,7 @@ export interface BackupEntry {
   readonly verifiedAt: string | undefined;
   /** That verification read the files, and compared no key with the cluster. */
   readonly isVerifiedByFiles?: boolean | undefined;
+  readonly isDamaged?: boolean | undefined;
 }
 
 export interface BackupTrouble {
@@ -124,7 +126,19 @@ export interface BackupTrouble {
   readonly remedy: string;
 }
 
+/** Whether a destination can be restored from. Times are Unix times. */
+export interface BackupHealth {
+  readonly state: 'restorable' | 'failing' | 'unverified';
+  /** The newest point that is proven restorable, and the id of the backup that it begins with. */
+  readonly point: { readonly timeMs: number; readonly backup: string } | undefined;
+  /** When the files of the newest backup were last read. */
+  readonly verifiedAtMs: number | undefined;
+  readonly trouble: BackupTrouble | undefined;
+  readonly repaired: { readonly atMs: number; readonly message: string } | undefined;
+}
+
 interface BackupCopy {
+  readonly health?: BackupHealth | undefined;
   readonly target: string;
   /** The copy has what the first target had so long ago. */
   readonly lagMs: number;
@@ -152,6 +166,10 @@ export interface BackupReport {
   readonly refused?: BackupTrouble | undefined;
   /** Absent: backups are not copied to a second target. */
   readonly copy?: BackupCopy | undefined;
+  /** Absent: verification is off, or the service is of version 0.2 or older. */
+  readonly health?: BackupHealth | undefined;
+  /** A request `verify-all` has not ended. */
+  readonly isVerifyingAll?: boolean | undefined;
 }
 
 /** The form of a backup's id: its time, and the index of its last entry. */

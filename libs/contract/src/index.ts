@@ -15,6 +15,7 @@ export type {
 } from './answers.ts';
 export type {
   BackupEntry,
+  BackupHealth,
   BackupReport,
   BackupRequest,
   BackupTrouble,

@@ -1,11 +1,13 @@
 /** The backups, and what their service does. */
-import { KvError } from '@kvstore/client';
+import { KvError, type ReplyOf } from '@kvstore/client';
 import { Outcome, Problem, Table } from '../parts/controls.tsx';
 import { bytes, count, rounded, time } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { may } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { RestoreForm, RestoreProgress } from './restore.tsx';
+
+type Health = NonNullable<NonNullable<ReplyOf<'BackupList'>['backups']>['health']>;
 
 const EVERY_MS = 2_000;
 
@@ -25,6 +27,7 @@ export function BackupsView({ session }: { session: Session }) {
     trouble,
     restore,
     copy,
+    health,
   } = list.value.backups;
   const mayChange = may(standing, 'backup:write');
   const begin = (call: () => Promise<unknown>, notice: string): void =>
@@ -45,6 +48,7 @@ export function BackupsView({ session }: { session: Session }) {
         {next && `The next one is due at ${time(next)}.`}{' '}
         {typeof lagMs === 'number' && `The archived log is ${rounded(lagMs / 1_000)} s behind.`}
       </p>
+      {health && <Restorable of={health} />}
       {copy && (
         <p class={copy.trouble && 'notice critical'}>
           They are copied to <code>{copy.target}</code>.{' '}
@@ -54,6 +58,7 @@ export function BackupsView({ session }: { session: Session }) {
           {copy.trouble && `Copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`}
         </p>
       )}
+      {copy?.health && <Restorable of={copy.health} />}
       {running && (
         <p>
           Running since {time(running.since)}: {running.job}.
@@ -82,8 +87,10 @@ export function BackupsView({ session }: { session: Session }) {
           [
             'Verified',
             (backup) =>
-              backup.verified_at &&
-              `${time(backup.verified_at)}${backup.verified_files_only ? ' (files only)' : ''}`,
+              backup.damaged
+                ? 'damaged'
+                : backup.verified_at &&
+                  `${time(backup.verified_at)}${backup.verified_files_only ? ' (files only)' : ''}`,
           ],
           mayChange && [
             'Actions',
@@ -103,6 +110,17 @@ export function BackupsView({ session }: { session: Session }) {
       {mayChange && <RestoreForm session={session} backups={backups} onStarted={list.again} />}
       {restore && <RestoreProgress of={restore} />}
     </>
+  );
+}
+
+function Restorable({ of: { restorable_to: point, trouble } }: { of: Health }) {
+  return (
+    <p class={trouble && 'notice critical'}>
+      {trouble && `This destination is failing: ${trouble.message}. ${trouble.remedy} `}
+      {point
+        ? `It was proven restorable up to ${time(point)}.`
+        : 'Nothing is proven restorable there.'}
+    </p>
   );
 }
 

@@ -120,6 +120,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   EncryptionReseal: { request: {}, needs: ['cluster:write'] },
   BackupList: { request: {}, needs: ['backup:read'] },
   Backup: { request: {}, needs: ['backup:write'] },
+  BackupVerifyAll: { request: {}, needs: ['backup:write'] },
   BackupVerify: { request: { id: '20261223T020000Z-1042' }, needs: ['backup:write'] },
   Restore: { request: { prefix: 'own/' }, needs: ['backup:write', 'kvstore:write'] },
   WhoAmI: { request: {}, needs: [] },

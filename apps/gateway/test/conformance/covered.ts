@@ -2,7 +2,7 @@
 import type { OperationName } from '@kvstore/api';
 import type { OperationCases } from './case.ts';
 import { aggregate, usage } from './cases/analytics.ts';
-import { backup, backupList, backupVerify, restore } from './cases/backups.ts';
+import { backup, backupList, backupVerify, backupVerifyAll, restore } from './cases/backups.ts';
 import { batchDelete, batchGet, batchPut } from './cases/batch.ts';
 import { deleteRange } from './cases/delete-range.ts';
 import { history } from './cases/history.ts';
@@ -98,6 +98,7 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   BackupList: backupList,
   Backup: backup,
   BackupVerify: backupVerify,
+  BackupVerifyAll: backupVerifyAll,
   Restore: restore,
 };
 export const coveredOperations = Object.values(covered);

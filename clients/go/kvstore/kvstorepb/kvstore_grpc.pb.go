@@ -289,6 +289,10 @@ type KVStoreClient interface {
 	// Restores a backup into a folder of the backup service, and compares its keys with the cluster.
 	// Example: {"id": "20261223T020000Z-1042"}
 	BackupVerify(ctx context.Context, in *BackupVerifyRequest, opts ...grpc.CallOption) (*BackupVerifyResponse, error)
+	// Proves that the latest state can be restored from each destination, and repairs damage. The list of backups has the result in
+	// `health` once `verifying_all` is false.
+	// Example: {}
+	BackupVerifyAll(ctx context.Context, in *BackupVerifyAllRequest, opts ...grpc.CallOption) (*BackupVerifyAllResponse, error)
 	// Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
 	// backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and
 	// INVALID_ARGUMENT say why it cannot be; nothing was changed then.
@@ -1048,6 +1052,15 @@ func (c *kVStoreClient) BackupVerify(ctx context.Context, in *BackupVerifyReques
 	return out, nil
 }
 
+func (c *kVStoreClient) BackupVerifyAll(ctx context.Context, in *BackupVerifyAllRequest, opts ...grpc.CallOption) (*BackupVerifyAllResponse, error) {
+	out := new(BackupVerifyAllResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/BackupVerifyAll", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error) {
 	out := new(RestoreResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Restore", in, out, opts...)
@@ -1414,6 +1427,10 @@ type KVStoreServer interface {
 	// Restores a backup into a folder of the backup service, and compares its keys with the cluster.
 	// Example: {"id": "20261223T020000Z-1042"}
 	BackupVerify(context.Context, *BackupVerifyRequest) (*BackupVerifyResponse, error)
+	// Proves that the latest state can be restored from each destination, and repairs damage. The list of backups has the result in
+	// `health` once `verifying_all` is false.
+	// Example: {}
+	BackupVerifyAll(context.Context, *BackupVerifyAllRequest) (*BackupVerifyAllResponse, error)
 	// Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
 	// backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and
 	// INVALID_ARGUMENT say why it cannot be; nothing was changed then.
@@ -1684,6 +1701,9 @@ func (UnimplementedKVStoreServer) Backup(context.Context, *BackupRequest) (*Back
 }
 func (UnimplementedKVStoreServer) BackupVerify(context.Context, *BackupVerifyRequest) (*BackupVerifyResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method BackupVerify not implemented")
+}
+func (UnimplementedKVStoreServer) BackupVerifyAll(context.Context, *BackupVerifyAllRequest) (*BackupVerifyAllResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method BackupVerifyAll not implemented")
 }
 func (UnimplementedKVStoreServer) Restore(context.Context, *RestoreRequest) (*RestoreResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Restore not implemented")
@@ -3117,6 +3137,24 @@ func _KVStore_BackupVerify_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_BackupVerifyAll_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(BackupVerifyAllRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).BackupVerifyAll(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/BackupVerifyAll",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).BackupVerifyAll(ctx, req.(*BackupVerifyAllRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_Restore_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(RestoreRequest)
 	if err := dec(in); err != nil {
@@ -3604,6 +3642,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "BackupVerify",
 			Handler:    _KVStore_BackupVerify_Handler,
+		},
+		{
+			MethodName: "BackupVerifyAll",
+			Handler:    _KVStore_BackupVerifyAll_Handler,
 		},
 		{
 			MethodName: "Restore",

@@ -1840,6 +1840,8 @@ export interface BackupEntry {
   readonly verified_at?: string;
   /** That verification checked only the files. The cluster no longer had the backup's revision to compare with. */
   readonly verified_files_only?: boolean;
+  /** A file of it is missing or cannot be read, or it has failed its verification. */
+  readonly damaged?: boolean;
 }
 
 export interface BackupJob {
@@ -1919,6 +1921,23 @@ export interface RestoreState {
   readonly ticket?: string;
 }
 
+/** Whether a destination can be restored from. */
+export interface BackupHealth {
+  /** "restorable": its newest backup and the log after it are proven. Otherwise "failing", or "unverified" before the first check. */
+  readonly state?: string;
+  /** The newest point that is proven restorable. Absent: there is none. */
+  readonly restorable_to?: string;
+  /** The id of the backup that a restore of that point begins with. */
+  readonly backup?: string;
+  /** When the files of the newest backup were last read. */
+  readonly verified_at?: string;
+  /** Why it is failing. */
+  readonly trouble?: BackupTrouble;
+  /** The last damage that was repaired. Absent: there was none. */
+  readonly repaired?: string;
+  readonly repaired_at?: string;
+}
+
 export interface BackupCopy {
   /** A folder, or "s3://bucket/prefix". */
   readonly target?: string;
@@ -1928,6 +1947,8 @@ export interface BackupCopy {
   readonly newest?: string;
   /** The error, while copying fails. */
   readonly trouble?: BackupTrouble;
+  /** Absent: verification is off. */
+  readonly health?: BackupHealth;
 }
 
 export interface Backups {
@@ -1946,6 +1967,10 @@ export interface Backups {
   readonly restore?: RestoreState;
   /** Absent: backups are not copied to a second destination. */
   readonly copy?: BackupCopy;
+  /** Absent: verification is off. */
+  readonly health?: BackupHealth;
+  /** BackupVerifyAll is running. */
+  readonly verifying_all?: boolean;
 }
 
 export interface BackupListRequest {
@@ -1968,6 +1993,12 @@ export interface BackupVerifyRequest {
 }
 
 export interface BackupVerifyResponse {
+  readonly backups?: Backups;
+}
+
+export interface BackupVerifyAllRequest {}
+
+export interface BackupVerifyAllResponse {
   readonly backups?: Backups;
 }
 
@@ -2342,6 +2373,11 @@ export interface Operations {
   /** Restores a backup into a folder of the backup service, and compares its keys with the cluster. */
   readonly BackupVerify: { readonly request: BackupVerifyRequest; readonly reply: BackupVerifyResponse };
   /**
+   * Proves that the latest state can be restored from each destination, and repairs damage. The list of backups has the result in
+   * `health` once `verifying_all` is false.
+   */
+  readonly BackupVerifyAll: { readonly request: BackupVerifyAllRequest; readonly reply: BackupVerifyAllResponse };
+  /**
    * Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
    * backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and
    * INVALID_ARGUMENT say why it cannot be; nothing was changed then.
@@ -2447,6 +2483,7 @@ export const routes = {
   BackupList: {"method":"GET","path":"/api/v1/admin/backups","body":"","answer":"backups","once":false,"namespaced":false},
   Backup: {"method":"POST","path":"/api/v1/admin/backup","body":"","answer":"backups","once":false,"namespaced":false},
   BackupVerify: {"method":"POST","path":"/api/v1/admin/backups/{id}/verify","body":"","answer":"backups","once":false,"namespaced":false},
+  BackupVerifyAll: {"method":"POST","path":"/api/v1/admin/backups/verify","body":"","answer":"backups","once":false,"namespaced":false},
   Restore: {"method":"POST","path":"/api/v1/admin/restore","body":"*","answer":"restore","once":false,"namespaced":false},
   WhoAmI: {"method":"GET","path":"/api/v1/whoami","body":"","answer":"","once":false,"namespaced":false},
   RoleList: {"method":"GET","path":"/api/v1/admin/roles","body":"","answer":"","once":false,"namespaced":false},

@@ -80,6 +80,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "BackupList": "Lists the backups of the cluster.",
     "Backup": "Begins a backup, unless one is being made. It is there when the list has it.",
     "BackupVerify": "Restores a backup into a folder of the backup service, and compares its keys with the cluster.",
+    "BackupVerifyAll": "Proves that the latest state can be restored from each destination, and repairs damage. The list of backups has the result in `health` once `verifying_all` is false.",
     "Restore": "Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and INVALID_ARGUMENT say why it cannot be; nothing was changed then.",
     "WhoAmI": "Shows the caller's identity, and what its roles allow.",
     "RoleList": "Lists the roles.",
@@ -537,14 +538,25 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Backups.trouble": "The last error, if the last job or the archiving failed.",
     "Backups.restore": "The restore that runs, or the last one.",
     "Backups.copy": "Absent: backups are not copied to a second destination.",
+    "Backups.health": "Absent: verification is off.",
+    "Backups.verifying_all": "BackupVerifyAll is running.",
+    "BackupHealth": "Whether a destination can be restored from.",
+    "BackupHealth.state": "\"restorable\": its newest backup and the log after it are proven. Otherwise \"failing\", or \"unverified\" before the first check.",
+    "BackupHealth.restorable_to": "The newest point that is proven restorable. Absent: there is none.",
+    "BackupHealth.backup": "The id of the backup that a restore of that point begins with.",
+    "BackupHealth.verified_at": "When the files of the newest backup were last read.",
+    "BackupHealth.trouble": "Why it is failing.",
+    "BackupHealth.repaired": "The last damage that was repaired. Absent: there was none.",
     "BackupCopy.target": "A folder, or \"s3://bucket/prefix\".",
     "BackupCopy.lag_ms": "Time since the copy last had everything that the first destination had, or since the start of the service.",
     "BackupCopy.newest": "The id of its newest backup. Absent: it has none, or was not read yet.",
     "BackupCopy.trouble": "The error, while copying fails.",
+    "BackupCopy.health": "Absent: verification is off.",
     "BackupEntry.id": "Its time, and its revision.",
     "BackupEntry.bytes": "Of its files, before they were compressed. Backups have most of them in common.",
     "BackupEntry.verified_at": "When it was last verified: restored, and compared with the cluster.",
     "BackupEntry.verified_files_only": "That verification checked only the files. The cluster no longer had the backup's revision to compare with.",
+    "BackupEntry.damaged": "A file of it is missing or cannot be read, or it has failed its verification.",
     "BackupJob.job": "\"backup\", \"verification\", \"retention\" or \"restore\".",
     "BackupTrouble.remedy": "What to do.",
     "BackupListRequest.restore_ticket": "The ticket of a restore. With it the answer has only that restore, and REST needs no credentials. gRPC always needs them.",
@@ -1043,6 +1055,9 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "id": "20261223T020000Z-1042"
       }
+    ],
+    "BackupVerifyAll": [
+      {}
     ],
     "Restore": [
       {

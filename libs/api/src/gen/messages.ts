@@ -1842,6 +1842,8 @@ export interface BackupEntry {
   readonly verified_at: number | undefined;
   /** That verification checked only the files. The cluster no longer had the backup's revision to compare with. */
   readonly verified_files_only: boolean;
+  /** A file of it is missing or cannot be read, or it has failed its verification. */
+  readonly damaged: boolean;
 }
 
 export interface BackupJob {
@@ -1921,6 +1923,23 @@ export interface RestoreState {
   readonly ticket: string | undefined;
 }
 
+/** Whether a destination can be restored from. */
+export interface BackupHealth {
+  /** "restorable": its newest backup and the log after it are proven. Otherwise "failing", or "unverified" before the first check. */
+  readonly state: string;
+  /** The newest point that is proven restorable. Absent: there is none. */
+  readonly restorable_to: number | undefined;
+  /** The id of the backup that a restore of that point begins with. */
+  readonly backup: string | undefined;
+  /** When the files of the newest backup were last read. */
+  readonly verified_at: number | undefined;
+  /** Why it is failing. */
+  readonly trouble: BackupTrouble | undefined;
+  /** The last damage that was repaired. Absent: there was none. */
+  readonly repaired: string | undefined;
+  readonly repaired_at: number | undefined;
+}
+
 export interface BackupCopy {
   /** A folder, or "s3://bucket/prefix". */
   readonly target: string;
@@ -1930,6 +1949,8 @@ export interface BackupCopy {
   readonly newest: string | undefined;
   /** The error, while copying fails. */
   readonly trouble: BackupTrouble | undefined;
+  /** Absent: verification is off. */
+  readonly health: BackupHealth | undefined;
 }
 
 export interface Backups {
@@ -1948,6 +1969,10 @@ export interface Backups {
   readonly restore: RestoreState | undefined;
   /** Absent: backups are not copied to a second destination. */
   readonly copy: BackupCopy | undefined;
+  /** Absent: verification is off. */
+  readonly health: BackupHealth | undefined;
+  /** BackupVerifyAll is running. */
+  readonly verifying_all: boolean;
 }
 
 export interface BackupListRequest {
@@ -1970,6 +1995,12 @@ export interface BackupVerifyRequest {
 }
 
 export interface BackupVerifyResponse {
+  readonly backups: Backups | undefined;
+}
+
+export type BackupVerifyAllRequest = Readonly<Record<never, never>>;
+
+export interface BackupVerifyAllResponse {
   readonly backups: Backups | undefined;
 }
 

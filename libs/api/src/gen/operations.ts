@@ -1188,6 +1188,7 @@ const BackupEntry = message('BackupEntry', [
   ['encrypted', 5, 'bool', 'one'],
   ['verified_at', 6, 'time', 'optional'],
   ['verified_files_only', 7, 'bool', 'one'],
+  ['damaged', 8, 'bool', 'one'],
 ]);
 const BackupJob = message('BackupJob', [
   ['job', 1, 'text', 'one'],
@@ -1230,11 +1231,21 @@ const RestoreState = message('RestoreState', [
   ['warnings', 13, 'text', 'list'],
   ['ticket', 14, 'text', 'optional'],
 ]);
+const BackupHealth = message('BackupHealth', [
+  ['state', 1, 'text', 'one'],
+  ['restorable_to', 2, 'time', 'optional'],
+  ['backup', 3, 'text', 'optional'],
+  ['verified_at', 4, 'time', 'optional'],
+  ['trouble', 5, BackupTrouble, 'optional'],
+  ['repaired', 6, 'text', 'optional'],
+  ['repaired_at', 7, 'time', 'optional'],
+]);
 const BackupCopy = message('BackupCopy', [
   ['target', 1, 'text', 'one'],
   ['lag_ms', 2, 'uint64', 'one'],
   ['newest', 3, 'text', 'optional'],
   ['trouble', 4, BackupTrouble, 'optional'],
+  ['health', 5, BackupHealth, 'optional'],
 ]);
 const Backups = message('Backups', [
   ['target', 1, 'text', 'one'],
@@ -1245,6 +1256,8 @@ const Backups = message('Backups', [
   ['trouble', 6, BackupTrouble, 'optional'],
   ['restore', 7, RestoreState, 'optional'],
   ['copy', 8, BackupCopy, 'optional'],
+  ['health', 9, BackupHealth, 'optional'],
+  ['verifying_all', 10, 'bool', 'one'],
 ]);
 const BackupListRequest = message('BackupListRequest', [
   ['restore_ticket', 1, 'text', 'one'],
@@ -1260,6 +1273,10 @@ const BackupVerifyRequest = message('BackupVerifyRequest', [
   ['id', 1, 'text', 'required'],
 ]);
 const BackupVerifyResponse = message('BackupVerifyResponse', [
+  ['backups', 1, Backups, 'optional'],
+]);
+const BackupVerifyAllRequest = message('BackupVerifyAllRequest', []);
+const BackupVerifyAllResponse = message('BackupVerifyAllResponse', [
   ['backups', 1, Backups, 'optional'],
 ]);
 const RestoreRequest = message('RestoreRequest', [
@@ -2038,6 +2055,17 @@ export const operations = {
     request: BackupVerifyRequest,
     reply: BackupVerifyResponse,
   } as Operation<messages.BackupVerifyRequest, messages.BackupVerifyResponse>,
+  /**
+   * Proves that the latest state can be restored from each destination, and repairs damage. The list of backups has the result in
+   * `health` once `verifying_all` is false.
+   */
+  BackupVerifyAll: {
+    name: 'BackupVerifyAll',
+    path: '/kvstore.v1.KVStore/BackupVerifyAll',
+    routes: [{"method":"POST","path":"/api/v1/admin/backups/verify","body":"","answer":"backups"}],
+    request: BackupVerifyAllRequest,
+    reply: BackupVerifyAllResponse,
+  } as Operation<messages.BackupVerifyAllRequest, messages.BackupVerifyAllResponse>,
   /**
    * Restores all keys, or some, as they were at a point of the past: the latest that was archived, a time, a revision, or a
    * backup. It begins when the answer comes, and the list of backups says how far it is. CONDITION_FAILED and

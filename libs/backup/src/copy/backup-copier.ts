@@ -9,17 +9,20 @@
  *   1. Nothing is removed from the copy because the source lacks it.
  *   2. A history of the copy holds one log: it is claimed like one of the source, and only if its last
  *      entry is not of another log.
+ *   3. Unless verification is off, retention runs only while the newest backup of the copy is proven
+ *      restorable. What is damaged there is copied again.
  */
 import { randomUUID } from 'node:crypto';
 import type { Clock, Timer } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { ancestryOf, type OwnLogOptions } from '../capture/own-log.ts';
+import type { DestinationHealth, HealthState } from '../health/destination-health.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { type LogPiece, pieceName } from '../repository/log-archive.ts';
 import { Repository } from '../repository/repository.ts';
 import { readWriter, WriterClaim } from '../repository/writer-claim.ts';
 import type { RetentionRule } from '../retention/kept-backups.ts';
-import { prune, retainedBackups } from '../retention/prune.ts';
+import { prune, type Pruned, retainedBackups } from '../retention/prune.ts';
 import { unneededObjects } from '../retention/unneeded-objects.ts';
 import { lastEntryOf } from '../service/archive-end.ts';
 import { backoffMs } from '../service/backoff.ts';
@@ -36,6 +39,8 @@ export interface CopySettings {
 export interface BackupCopierOptions extends CopySettings, OwnLogOptions {
   /** Undefined: the service has no history or no backup yet. */
   readonly source: () => CopySource | undefined;
+  /** Undefined: verification is off. */
+  readonly health?: DestinationHealth | undefined;
   /** Host and data directory of this service. */
   readonly location: string;
   readonly clock: Clock;
@@ -47,6 +52,8 @@ export interface CopySource extends Pick<History, 'repository' | 'claim'> {
   readonly newest: BackupRecord;
   /** See `prune`. */
   readonly sharedTo: number;
+  /** Id of the backup that has passed verification. Undefined: the source is not restorable now. */
+  readonly proven?: string | undefined;
 }
 
 export interface CopyState {
@@ -57,6 +64,7 @@ export interface CopyState {
   /** The newest backup in the copy. Undefined: there is none, or the copy was not read yet. */
   readonly newest: BackupRecord | undefined;
   readonly error: BackupError | undefined;
+  readonly health: HealthState | undefined;
 }
 
 /** What a full round leaves for the rounds after it. */
@@ -74,6 +82,7 @@ const ROUND_MS = 5_000;
 /** While there is nothing to copy yet. */
 const WAIT_MS = 250;
 const FULL_ROUND_MS = 3_600_000;
+const NOTHING_PRUNED: Pruned = { backups: [], objects: 0, unreadable: [] };
 
 export class BackupCopier {
   readonly #options: BackupCopierOptions;
@@ -82,6 +91,8 @@ export class BackupCopier {
   #timer: Timer | undefined;
   #isStopped = false;
   #failures = 0;
+  /** The next round reads the copy again, and then resolves this. */
+  #verification: PromiseWithResolvers<void> | undefined;
   /** Monotonic clock: when the last round began that left nothing out. */
   #completeAtMs: number;
   #newest: BackupRecord | undefined;
@@ -93,15 +104,36 @@ export class BackupCopier {
   }
 
   get state(): CopyState {
-    const { target, clock } = this.#options;
+    const { target, clock, health } = this.#options;
     const lagMs = clock.monotonicMs() - this.#completeAtMs;
-    return { target: target.name, lagMs, newest: this.#newest, error: this.#error };
+    return {
+      target: target.name,
+      lagMs,
+      newest: this.#newest,
+      error: this.#error,
+      health: health?.state,
+    };
   }
 
   start(): void {
-    this.#round = this.#attempt().then((ms) => {
-      if (!this.#isStopped) this.#timer = this.#options.timers.after(ms, () => this.start());
+    const verification = this.#verification;
+    this.#timer = this.#verification = undefined;
+    this.#round = this.#attempt(verification !== undefined).then((ms) => {
+      verification?.resolve();
+      if (this.#isStopped) return;
+      this.#timer = this.#options.timers.after(this.#verification ? 0 : ms, () => this.start());
     }, this.#options.onFatal);
+  }
+
+  /** Resolves after a full round that has read the newest backup of the copy and its log. */
+  verify(): Promise<void> {
+    if (this.#isStopped) return Promise.resolve();
+    const { promise } = (this.#verification ??= Promise.withResolvers());
+    if (this.#timer !== undefined) {
+      this.#timer.cancel();
+      this.start();
+    }
+    return promise;
   }
 
   /** Copies what was archived since the last round. Takes as long as the targets do. */
@@ -113,19 +145,20 @@ export class BackupCopier {
   }
 
   /** Returns the time until the next one. */
-  async #attempt(): Promise<number> {
-    const { clock, onNotice } = this.#options;
+  async #attempt(isVerification = false): Promise<number> {
+    const { clock, health, onNotice } = this.#options;
     const source = this.#options.source();
     if (source === undefined) return WAIT_MS;
     const beganMs = clock.monotonicMs();
     const before = this.#error;
     let againInMs = ROUND_MS;
     try {
-      this.#error = await this.#copy(source);
+      this.#error = await this.#copy(source, isVerification);
       this.#failures = 0;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       [this.#error, this.#progress] = [error, undefined];
+      health?.fail(error);
       againInMs = backoffMs(this.#failures++);
     }
     const error = this.#error;
@@ -135,28 +168,39 @@ export class BackupCopier {
   }
 
   /** Returns why an object was left out. */
-  async #copy(source: CopySource): Promise<BackupError | undefined> {
+  async #copy(source: CopySource, isVerification: boolean): Promise<BackupError | undefined> {
+    const { health } = this.#options;
     const last = this.#progress;
     const isCurrent =
       last?.source.repository === source.repository &&
       last.source.newest === source.newest &&
+      last.source.proven === source.proven &&
       this.#options.clock.monotonicMs() - last.sinceMs < FULL_ROUND_MS;
-    if (!isCurrent) return (this.#progress = await this.#copyAll(source)).skipped;
+    if (!isCurrent || isVerification) {
+      this.#progress = await this.#copyAll(source, isVerification);
+      return this.#progress.skipped;
+    }
     await last.claim.check();
     const transfer = new Transfer(source.repository, last.copy);
     last.from = await transfer.log(last.from, last.isWanted);
+    if (health?.isCheckDue) {
+      const wasRestorable = health.state.isRestorable;
+      await health.check(last.copy);
+      // A full round repairs it.
+      if (wasRestorable && health.state.fault !== undefined) this.#progress = undefined;
+    }
     return last.skipped ?? transfer.skipped;
   }
 
-  async #copyAll(source: CopySource): Promise<Progress> {
-    const { retention, clock, onNotice } = this.#options;
+  async #copyAll(source: CopySource, isVerification: boolean): Promise<Progress> {
+    const { retention, clock, health, onNotice } = this.#options;
     const { repository, sharedTo } = source;
     // Why: a service that was replaced must not take the copy back from its successor.
     await source.claim.check();
     const { copy, claim } = await this.#claim(source);
-    const applyRetention = () => prune(copy, retention, () => clock.wallMs(), sharedTo);
+    await health?.load(copy);
     // Why: otherwise it would stay full, even after its retention was lowered.
-    if (this.#error?.code === 'TARGET_FULL') await applyRetention();
+    if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, sharedTo);
     const stored = (await copy.backups.list()).backups;
     this.#newest = stored[0];
     const lacking = (await repository.backups.list()).backups.filter(
@@ -171,13 +215,48 @@ export class BackupCopier {
     if (newest !== undefined) await transfer.backup(newest, clock.wallMs());
     const from = await transfer.log(0, isWanted);
     for (const backup of older) await transfer.backup(backup, clock.wallMs());
-    const pruned = await applyRetention();
+    await this.#checkAndRepair(copy, transfer, isVerification);
+    // Why: only the verification of the source shows a backup that differs from the cluster.
+    const isProven = health === undefined || source.proven === health.state.point?.backup;
+    const pruned = isProven ? await this.#prune(copy, sharedTo) : NOTHING_PRUNED;
     const now = (await copy.backups.list()).backups;
     this.#newest = now[0];
     const added = now.map(({ id }) => id).filter((id) => lacking.some((each) => each.id === id));
     onNotice({ kind: 'copied', added, removed: pruned.backups });
     const skipped = transfer.skipped ?? pruned.unreadable[0];
     return { source, copy, claim, isWanted, from, skipped, sinceMs: clock.monotonicMs() };
+  }
+
+  async #checkAndRepair(copy: Repository, transfer: Transfer, isFull: boolean): Promise<void> {
+    const { health, clock } = this.#options;
+    if (health === undefined) return;
+    await health.check(copy, { isFull });
+    const [newest] = (await copy.backups.list()).backups;
+    if (newest !== undefined && health.state.damagedBackups.includes(newest.id)) {
+      await transfer.backup(newest, clock.wallMs());
+      await health.check(copy, { isFull: true });
+    }
+    // The loop ends when a replaced piece does not move the proven point forward.
+    let replaced = 0;
+    while (health.state.fault !== undefined) {
+      const next = (health.state.point?.position.index ?? -1) + 1;
+      if (next <= replaced) return;
+      await transfer.replacePieces(next);
+      await health.check(copy);
+      replaced = next;
+    }
+  }
+
+  async #prune(copy: Repository, sharedTo: number): Promise<Pruned> {
+    const { retention, clock, health } = this.#options;
+    if (health !== undefined) {
+      const { backups } = await copy.backups.list();
+      const kept = retainedBackups(backups, retention, clock.wallMs(), sharedTo);
+      const isProofOld = clock.wallMs() - (health.state.verifiedAtMs ?? 0) > FULL_ROUND_MS;
+      await health.check(copy, { isFull: isProofOld && kept.size < backups.length });
+      if (health.state.isRestorable !== true) return NOTHING_PRUNED;
+    }
+    return prune(copy, retention, () => clock.wallMs(), sharedTo);
   }
 
   async #claim({ repository, newest }: CopySource): Promise<Pick<Progress, 'copy' | 'claim'>> {

@@ -77,6 +77,18 @@ export class Transfer {
     return pieces.at(-RECENT_PIECES)?.first ?? from;
   }
 
+  /** Copies the pieces that have this entry again. Throws `BackupError` if a target fails. */
+  async replacePieces(index: number): Promise<void> {
+    for await (const piece of this.#source.log.pieces()) {
+      if (piece.first > index) return;
+      if (piece.last < index) continue;
+      await this.#sealed(pieceName(piece)).catch((error: unknown) => {
+        // It was merged, and the next round copies the merged piece.
+        if (!isGone(error)) this.#skip(error);
+      });
+    }
+  }
+
   async #sealed(name: string, bytes?: number): Promise<void> {
     const { target, keys } = this.#source.folder;
     const path = this.#source.folder.pathOf(name);

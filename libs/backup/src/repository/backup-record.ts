@@ -47,15 +47,17 @@ const count = z.int().nonnegative();
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const time = z.iso.datetime();
 
+export const positionSchema: z.ZodType<LogPosition> = z.looseObject({
+  index: count.transform(logIndex),
+  term: count.transform(term),
+  chain: count.transform(chain),
+});
+
 export const recordSchema: z.ZodType<BackupRecord> = z.looseObject({
   id: z.string().regex(BACKUP_ID),
   cluster: z.looseObject({ id: z.string(), name: z.string() }),
   version: z.string(),
-  position: z.looseObject({
-    index: count.transform(logIndex),
-    term: count.transform(term),
-    chain: count.transform(chain),
-  }),
+  position: positionSchema,
   revision: count.transform(revision),
   time,
   keys: count.optional(),

@@ -85,13 +85,18 @@ export class LogArchive {
 
   /**
    * What to read for all entries from `first` to `last`, or to the end of the archive. Throws
-   * `BackupError` OUT_OF_RANGE where entries are missing, after the pieces before them.
+   * `BackupError` OUT_OF_RANGE where entries are missing, after the pieces before them. Pieces that begin
+   * before `listFrom` are not considered.
    */
-  async *steps(first: LogIndex, last?: LogIndex): AsyncGenerator<LogStep, void, undefined> {
+  async *steps(
+    first: LogIndex,
+    last?: LogIndex,
+    listFrom = 0,
+  ): AsyncGenerator<LogStep, void, undefined> {
     let from = first;
     // Of the pieces that have the entry `from`, the one that reaches furthest.
     let best: LogPiece | undefined;
-    for await (const piece of this.pieces()) {
+    for await (const piece of this.pieces(listFrom)) {
       if (piece.last < from) continue;
       if (piece.first > from && best !== undefined) {
         yield { ...best, from };
@@ -100,17 +105,18 @@ export class LogArchive {
         if (last !== undefined && from > last) return;
         if (piece.last < from) continue;
       }
-      if (piece.first > from) throw this.#gap(from, piece.first - 1);
+      if (piece.first > from) throw this.gap(from, piece.first - 1);
       if (best === undefined || piece.last > best.last) best = piece;
     }
     if (best !== undefined) {
       yield { ...best, from };
       from = logIndex(best.last + 1);
     }
-    if (last !== undefined && from <= last) throw this.#gap(from, last);
+    if (last !== undefined && from <= last) throw this.gap(from, last);
   }
 
-  #gap(first: number, last: number): BackupError {
+  /** The error for entries that are missing. */
+  gap(first: number, last: number): BackupError {
     return new BackupError(
       'OUT_OF_RANGE',
       `the log in ${this.#folder.target.name} does not have the entries ${first} to ${last}`,

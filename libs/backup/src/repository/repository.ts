@@ -3,6 +3,7 @@
  *
  *   about.json              which cluster it is
  *   writer.json             which service writes to it
+ *   health.json             what is proven restorable, and what is damaged
  *   backups/<id>.json       records, written last
  *   files/<sha256>          segments and manifests of snapshots, sealed
  *   log/<first>-<last>      committed entries, sealed

@@ -23,9 +23,21 @@ export function sha256OfName(name: string): string | undefined {
 
 export class StoredFiles {
   readonly #folder: ClusterFolder;
+  #distrusted: ReadonlySet<string> = new Set();
 
   constructor(folder: ClusterFolder) {
     this.#folder = folder;
+  }
+
+  /** These files are damaged, so they are replaced when a backup needs them. */
+  distrust(files: Iterable<string>): void {
+    this.#distrusted = new Set(files);
+  }
+
+  /** Reads the whole file. Throws `BackupError` like `get`. */
+  async verify(sha256: string): Promise<void> {
+    const path = this.#folder.pathOf(fileName(sha256));
+    for await (const _ of compared(this.getSegment(sha256, 0), sha256, path));
   }
 
   /**
@@ -33,6 +45,7 @@ export class StoredFiles {
    * the key, the next backup sends everything again, and needs the new key alone.
    */
   async has(sha256: string): Promise<boolean> {
+    if (this.#distrusted.has(sha256)) return false;
     const path = this.#folder.pathOf(fileName(sha256));
     try {
       return (await keyIdOf(this.#folder.target.get(path), path)) === this.#folder.key?.id;

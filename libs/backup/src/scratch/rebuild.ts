@@ -33,7 +33,8 @@ export interface RebuildOptions {
   readonly signal: AbortSignal;
 }
 
-const BACKUPS_MAX = 5;
+/** A restore tries so many backups. */
+export const BACKUPS_MAX = 5;
 /** Errors that an older backup may not have. */
 const OF_ONE_BACKUP = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
 

@@ -11,12 +11,14 @@ export interface RestoredBackupOptions extends ScratchStoreOptions {
   readonly backup: Pick<BackupRecord, 'manifest'>;
 }
 
-/** Throws `BackupError`. What an earlier call left in the folder is used again. */
+/** Throws `BackupError`. It reads every file, whatever an earlier call left in the folder. */
 export async function withRestored<Result>(
   options: RestoredBackupOptions,
   use: (scratch: ScratchStore) => Promise<Result>,
 ): Promise<Result> {
   const { files, folder } = options.repository;
+  // Why ignored: opening the store reports a folder that cannot be used.
+  await rm(options.folder, { recursive: true, force: true }).catch(() => undefined);
   const scratch = await ScratchStore.open({ ...options, backupKeys: folder.keys });
   try {
     await takeBackup(scratch, files, options.backup, (sha256, from) =>

@@ -35,5 +35,7 @@ export type BackupNotice =
       readonly added: readonly string[];
       readonly removed: readonly string[];
     }
+  | { readonly kind: 'not-restorable'; readonly target: string; readonly error: BackupError }
+  | { readonly kind: 'repaired'; readonly target: string }
   | { readonly kind: 'copy-failed'; readonly error: BackupError }
   | { readonly kind: 'archive-failed'; readonly error: Error; readonly againInMs: number };

@@ -133,7 +133,7 @@ test('the cluster keeps the log from where it is not archived yet', async () => 
   await eventually('it need not keep that', () => held.at(-1) === 4);
 });
 
-test('a backup that is found to be wrong is told also after old ones were removed', async () => {
+test('a backup that is found to be wrong is reported, replaced three times, and expires no other', async () => {
   const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
   begin({
     maker: {
@@ -145,7 +145,9 @@ test('a backup that is found to be wrong is told also after old ones were remove
     verify: () => Promise.resolve({ keys: 10, compared: 10, differing: 1, differences: [] }),
   });
   await service.make();
-  await eventually('old ones are removed', () => notices.some(({ kind }) => kind === 'removed'));
+  await service.verifyAll();
+  expect(service.state).toMatchObject({ made: 4, health: { isRestorable: false } });
+  expect(notices.map(({ kind }) => kind)).not.toContain('removed');
   expect(service.state.error).toMatchObject({ code: 'DAMAGED' });
 });
 

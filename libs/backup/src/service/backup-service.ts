@@ -2,13 +2,18 @@
  * Makes backups on schedule and when asked, verifies each and removes old ones, one job at a time. Beside them
  * it archives the log all the time, and copies both to a second target.
  *
- * A backup that was due while the service did not run is made when it starts.
+ * A backup that was due while the service did not run is made when it starts. Unless verification
+ * is off, old backups are removed only while the newest one is proven restorable.
  */
 import { type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupMaker } from '../capture/backup-maker.ts';
 import type { LogTailOptions } from '../capture/log-tail.ts';
 import { BackupCopier, type CopySettings, type CopySource } from '../copy/backup-copier.ts';
+import { DestinationHealth } from '../health/destination-health.ts';
+import { isFault } from '../health/health-record.ts';
+import type { CheckOptions } from '../health/inspection.ts';
+import { Repairer } from '../health/repairer.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { BackupList } from '../repository/backup-records.ts';
 import type { Fork } from '../repository/forks.ts';
@@ -47,7 +52,6 @@ export interface BackupServiceOptions
 /** The newest backup, if a target failure interrupted its verification. */
 interface Unverified {
   readonly backup: BackupRecord;
-  readonly before: BackupRecord | undefined;
   readonly failures: number;
   /** Monotonic clock: when it is verified again. */
   readonly atMs: number;
@@ -69,6 +73,12 @@ export class BackupService {
   readonly #copier: BackupCopier | undefined;
   readonly #lag: ArchiveLag;
   readonly #list: CachedList;
+  /** Both are undefined if verification is off. */
+  readonly #health: DestinationHealth | undefined;
+  readonly #repairer: Repairer | undefined;
+  #verifyingAll: Promise<void> | undefined;
+  /** Verification and retention after the last backup. */
+  #followUp: Promise<void> = Promise.resolve();
   #timers: readonly Timer[] = [];
   /** The last one that was chosen. */
   #history: History | undefined;
@@ -81,10 +91,10 @@ export class BackupService {
   #waiting: Promise<BackupRecord> | undefined;
   /** The last backup. Its time determines when the next is due. */
   #last: BackupRecord | undefined;
-  /** The newest backup that has not failed verification. */
-  #good: BackupRecord | undefined;
   #unverified: Unverified | undefined;
   #archived: LogIndex | undefined;
+  /** Unlike `#archived`, it does not fall when the archive resumes at a gap. */
+  #archivedMax = 0;
   /** Wall clock: not before. */
   #retryAtMs = 0;
   #isScanning = false;
@@ -122,15 +132,37 @@ export class BackupService {
       onFailure: (error, againInMs) => {
         const isOfTarget = error instanceof BackupError;
         if (isOfTarget) this.#errors.failed('archive', error);
+        // Why: no check runs before the backups are known.
+        if (isOfTarget && this.#last === undefined) this.#health?.fail(error);
         if (isOfTarget && error.code === 'TARGET_INVALID') this.#wasAway = true;
         // Why not transient errors: nothing is lost yet, and the lag shows if they persist.
         if (!isOfTarget || !error.retryable) this.#count(error);
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
     });
+    this.#health = options.verify && new DestinationHealth(options);
+    this.#repairer =
+      this.#health &&
+      new Repairer({
+        health: this.#health,
+        timers: options.timers,
+        check: () => this.#check(),
+        refill: () => this.#archive.restart(),
+        backUp: () => this.make().then(() => this.#followUp),
+      });
     this.#copier =
       options.copy &&
-      new BackupCopier({ ...options, ...options.copy, source: () => this.#copySource() });
+      new BackupCopier({
+        ...options,
+        ...options.copy,
+        source: () => this.#copySource(),
+        health: options.verify && new DestinationHealth(options),
+        onNotice: (notice) => {
+          options.onNotice(notice);
+          // The copier has met a bad object in the first destination.
+          if (notice.kind === 'copy-failed' && isFault(notice.error)) void this.#recheck();
+        },
+      });
   }
 
   start(): void {
@@ -150,6 +182,7 @@ export class BackupService {
    */
   async stop(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
+    this.#repairer?.stop();
     this.#archive.stop();
     const { timers } = this.#options;
     await withTimeout(this.#archiving, STOP_MS, timers);
@@ -173,6 +206,8 @@ export class BackupService {
       failed: this.#failed,
       sentBytes: this.#sentBytes,
       error: this.#errors.newest,
+      health: this.#health?.state,
+      isVerifyingAll: this.#verifyingAll !== undefined,
       copy: this.#copier?.state,
     };
   }
@@ -215,10 +250,64 @@ export class BackupService {
     return this.#run('verification', async () => {
       const { repository } = await this.#histories.checked();
       const backup = await repository.backups.read(id);
-      const compared = await verifyBackup(backup, repository, this.#options);
+      const compared = await verifyBackup(backup, repository, this.#options).catch(
+        async (error: unknown) => {
+          if (error instanceof BackupError && error.code !== 'TARGET_UNREACHABLE') {
+            await this.#check({ trial: { backup, error } });
+          }
+          throw error;
+        },
+      );
+      await this.#check({ trial: { backup } });
       this.#options.onNotice({ kind: 'verified', backup, compared });
       return compared;
     });
+  }
+
+  /** Proves that each destination can be restored from, and repairs it if not. `state` has the result. */
+  verifyAll(): Promise<void> {
+    this.#verifyingAll ??= this.#verifyAll()
+      .catch(this.#options.onFatal)
+      .finally(() => (this.#verifyingAll = undefined));
+    return this.#verifyingAll;
+  }
+
+  async #verifyAll(): Promise<void> {
+    if (this.#repairer === undefined) return;
+    this.#repairer.reset();
+    await this.#jobs.ended;
+    // Why ignored: the check of the repairer meets the same error, and stores it.
+    const [newest] = (await this.#backups().catch(ifBackupError)) ?? [];
+    if (newest !== undefined) await this.verify(newest.id).catch(ifBackupError);
+    await this.#repairer.run();
+    await this.#copier?.verify();
+  }
+
+  /** Throws `BackupError`. Starts a repair if it finds a fault. */
+  async #check(options: CheckOptions = {}): Promise<void> {
+    const health = this.#health;
+    if (health === undefined) return;
+    const { repository } = await this.#histories.checked().catch((error: unknown) => {
+      if (error instanceof BackupError) health.fail(error);
+      throw error;
+    });
+    await health.check(repository, { ...options, archived: this.#archivedMax });
+    if (health.state.fault === undefined) return;
+    this.#repairer?.run().catch(this.#options.onFatal);
+    await this.#list.whole();
+  }
+
+  #recheck(): Promise<void> {
+    return this.#check({ isFull: true }).catch(ifBackupError).catch(this.#options.onFatal);
+  }
+
+  /** The newest backup that is not known to be damaged. */
+  get #good(): BackupRecord | undefined {
+    if (this.#last === undefined) return undefined;
+    const damaged = this.#health?.state.damagedBackups ?? [];
+    return [this.#last, ...(this.#list.last?.backups ?? [])].find(
+      ({ id }) => !damaged.includes(id),
+    );
   }
 
   get #nextAtMs(): number | undefined {
@@ -232,7 +321,9 @@ export class BackupService {
   #copySource(): CopySource | undefined {
     if (this.#history === undefined || this.#last === undefined) return undefined;
     const sharedTo = sharedEnd(this.#histories.forks, this.#history.id);
-    return { ...this.#history, newest: this.#last, sharedTo };
+    const health = this.#health?.state;
+    const proven = health?.isRestorable === true ? health.point?.backup : undefined;
+    return { ...this.#history, newest: this.#last, sharedTo, proven };
   }
 
   #hearMark(): void {
@@ -244,8 +335,9 @@ export class BackupService {
   #onChosen(history: History, isEmpty: boolean): void {
     const isOther = isEmpty || history.id !== this.#history?.id;
     this.#history = history;
+    this.#archivedMax = 0;
     if (!isOther) return;
-    this.#last = this.#good = this.#unverified = this.#archived = undefined;
+    this.#last = this.#unverified = this.#archived = undefined;
     this.#lag.archived(logIndex(0), this.#options.clock.monotonicMs());
   }
 
@@ -254,6 +346,7 @@ export class BackupService {
     // Why: a target that can be read may still refuse what is written.
     const hasGoneOn = last > (this.#archived ?? 0) || this.#lag.entries === 0;
     this.#archived = last;
+    this.#archivedMax = Math.max(this.#archivedMax, last);
     if (!hasGoneOn) return;
     this.#errors.succeeded('archive');
     // Why ignored: the job has reported it.
@@ -288,14 +381,15 @@ export class BackupService {
     const again = this.#unverified;
     if (again !== undefined && clock.monotonicMs() >= again.atMs && this.#jobs.isIdle) {
       this.#unverified = undefined;
-      void this.#afterwards(again.backup, again.before, again.failures);
+      void this.#afterwards(again.backup, again.failures);
     }
+    const mayCheck = this.#last !== undefined && this.#jobs.isIdle && !this.#repairer?.isRunning;
+    if (mayCheck && this.#health?.isCheckDue) this.#repairer?.run().catch(this.#options.onFatal);
   }
 
   async #backups(): Promise<readonly BackupRecord[]> {
     const { backups } = await this.#list.whole();
     this.#last ??= backups[0];
-    this.#good ??= backups[0];
     return backups;
   }
 
@@ -303,33 +397,27 @@ export class BackupService {
     const { maker, clock, onNotice } = this.#options;
     const beganMs = clock.monotonicMs();
     const { repository } = await this.#histories.checked();
+    await this.#health?.load(repository);
     const { record, sentBytes } = await maker.make(repository);
     this.#wasAway = false;
     this.#made += 1;
     this.#sentBytes += sentBytes;
-    const before = this.#good;
     this.#last = record;
-    this.#good = record;
     this.#unverified = undefined;
     onNotice({ kind: 'made', backup: record, sentBytes, ms: clock.monotonicMs() - beganMs });
-    void this.#afterwards(record, before);
+    this.#followUp = this.#afterwards(record);
     return record;
   }
 
   /** Runs in the background; failures are already reported. */
-  async #afterwards(
-    backup: BackupRecord,
-    before: BackupRecord | undefined,
-    failures = 0,
-  ): Promise<void> {
+  async #afterwards(backup: BackupRecord, failures = 0): Promise<void> {
     if (this.#options.verify !== undefined) {
       await this.verify(backup.id).catch((error: unknown) => {
         const code = error instanceof BackupError ? error.code : undefined;
-        if (code === 'DAMAGED' && this.#good === backup) this.#good = before;
         if (code !== 'TARGET_UNREACHABLE' || this.#last !== backup) return;
         // Why back off: each attempt may read the whole backup.
         const atMs = this.#options.clock.monotonicMs() + FIRST_AGAIN_MS * 2 ** failures;
-        this.#unverified = { backup, before, failures: failures + 1, atMs };
+        this.#unverified = { backup, failures: failures + 1, atMs };
       });
     }
     // Why: the target does not answer, and this is retried.
@@ -339,6 +427,8 @@ export class BackupService {
 
   async #prune(): Promise<void> {
     const { retention, clock, onNotice } = this.#options;
+    await this.#check();
+    if (this.#health?.state.isRestorable === false) return;
     const { id, repository } = await this.#histories.checked();
     const sharedTo = sharedEnd(await this.#histories.readForks(), id);
     const pruned = await prune(repository, retention, () => clock.wallMs(), sharedTo);

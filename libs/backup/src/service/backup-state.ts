@@ -2,6 +2,7 @@
 import type { LogIndex } from '@kvstore/std';
 import type { BackupError } from '../backup-error.ts';
 import type { CopyState } from '../copy/backup-copier.ts';
+import type { HealthState } from '../health/destination-health.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Job } from './jobs.ts';
 
@@ -26,6 +27,10 @@ export interface BackupState {
   readonly sentBytes: number;
   /** The newest error that a later success of the same job has not cleared. */
   readonly error: BackupError | undefined;
+  /** Undefined: verification is off. */
+  readonly health: HealthState | undefined;
+  /** A call of `verifyAll` has not ended. */
+  readonly isVerifyingAll: boolean;
   /** Undefined: there is no second target. */
   readonly copy: CopyState | undefined;
 }

@@ -74,7 +74,7 @@ export class ContinuousArchive {
     this.#endPause();
   }
 
-  /** The current history was lost: continues with the next one chosen. */
+  /** Begins another round: with the next history if this one was lost, and at the first gap. */
   restart(): void {
     this.#tail?.stop();
   }

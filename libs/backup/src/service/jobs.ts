@@ -24,6 +24,11 @@ export class Jobs {
     return this.#waiting === 0;
   }
 
+  /** Resolves when the jobs that run or wait now have ended. */
+  get ended(): Promise<unknown> {
+    return this.#last;
+  }
+
   run<Result>(kind: JobKind, work: () => Promise<Result>): Promise<Result> {
     this.#waiting += 1;
     const done = this.#last.then(async () => {

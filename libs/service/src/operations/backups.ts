@@ -1,6 +1,6 @@
 /** The backup methods. The backup service begins long work, and answers at once with what it has and does. */
 import type { Backups, Draft } from '@kvstore/api';
-import type { BackupReport, BackupRequest, Failure } from '@kvstore/contract';
+import type { BackupHealth, BackupReport, BackupRequest, Failure } from '@kvstore/contract';
 import type { Handlers, OperationContext } from './operation.ts';
 import { backupIdOf, restore, restoreDocument } from './restore.ts';
 
@@ -24,6 +24,7 @@ export const backupHandlers = {
   Backup: (_request, context) => ask({ kind: 'make' }, context),
   BackupVerify: async ({ id }, context) =>
     ask({ kind: 'verify', id: backupIdOf(id, 'id') }, context),
+  BackupVerifyAll: (_request, context) => ask({ kind: 'verify-all' }, context),
   Restore: restore,
 } satisfies Partial<Handlers>;
 
@@ -39,6 +40,7 @@ function documentOf(report: BackupReport): Draft<Backups> {
       encrypted: isEncrypted,
       verified_at: verifiedAt === undefined ? undefined : Date.parse(verifiedAt),
       verified_files_only: more.isVerifiedByFiles === true,
+      damaged: more.isDamaged === true,
     })),
     running: running && { job: running.job, since: Date.parse(running.since) },
     next_at: nextAt === undefined ? undefined : Date.parse(nextAt),
@@ -50,6 +52,21 @@ function documentOf(report: BackupReport): Draft<Backups> {
       lag_ms: Math.round(copy.lagMs),
       newest: copy.newest,
       trouble: copy.trouble,
+      health: copy.health && healthDocument(copy.health),
     },
+    health: report.health && healthDocument(report.health),
+    verifying_all: report.isVerifyingAll === true,
+  };
+}
+
+function healthDocument({ state, point, verifiedAtMs, trouble, repaired }: BackupHealth) {
+  return {
+    state,
+    restorable_to: point?.timeMs,
+    backup: point?.backup,
+    verified_at: verifiedAtMs,
+    trouble,
+    repaired: repaired?.message,
+    repaired_at: repaired?.atMs,
   };
 }

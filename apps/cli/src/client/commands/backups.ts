@@ -11,6 +11,11 @@ import { shownProgress } from './restore.ts';
 const POLL_MS = 100;
 /** Consecutive answers that report neither progress nor a result. */
 const QUIET_MAX = 10;
+const UNEXPLAINED = {
+  code: 'UNAVAILABLE',
+  message: 'it failed: the log of the backup service says why',
+  remedy: 'Retry the command',
+};
 
 async function backupsOf({ kv }: Session) {
   const { backups: { backups: entries = [], ...state } = {} } = await kv.call('BackupList', {});
@@ -19,19 +24,22 @@ async function backupsOf({ kv }: Session) {
 
 type Backups = Awaited<ReturnType<typeof backupsOf>>;
 type Entry = Backups['entries'][number];
+type Destination = ReturnType<typeof destinationsOf>[number];
 
 const list: ClientCommand = {
   name: 'backup list',
   usage: '',
   operations: ['BackupList'],
   async run(session) {
-    const { entries, running, trouble, restore, copy } = await backupsOf(session);
+    const backups = await backupsOf(session);
+    const { entries, running, trouble, restore, copy } = backups;
     await session.output.rows(entries.map(rowOf));
     if (running) {
       const progress = running.job === 'restore' && restore ? `: ${shownProgress(restore)}` : '';
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
     }
     if (copy) process.stderr.write(`copy: ${shownCopy(copy)}\n`);
+    for (const each of destinationsOf(backups)) process.stderr.write(`${shownHealth(each)}\n`);
     if (trouble) notice(`${trouble.message}. ${trouble.remedy}`);
     if (copy?.trouble) notice(`copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`);
   },
@@ -62,14 +70,19 @@ const now: ClientCommand = {
 
 const verify: ClientCommand = {
   name: 'backup verify',
-  usage: 'ID',
-  operations: ['BackupVerify'],
-  async run(session, { words: [id = ''] }) {
-    const { entries: before } = await backupsOf(session);
+  usage: '[ID]',
+  operations: ['BackupVerify', 'BackupVerifyAll'],
+  summary:
+    'Proves that the latest state can be restored from each destination, or verifies one backup',
+  async run(session, { words: [id] }) {
+    if (id === undefined) return verifyAll(session);
+    const { entries: before, health } = await backupsOf(session);
     const last = before.find((each) => each.id === id)?.verified_at;
     await session.kv.call('BackupVerify', { id });
-    const verified = await untilDone(session, (entries) =>
-      entries.find((each) => each.id === id && each.verified_at !== last),
+    const verified = await untilDone(
+      session,
+      (entries) => entries.find((each) => each.id === id && each.verified_at !== last),
+      (after) => repairSince(health, after),
     );
     await session.output.rows([rowOf(verified)]);
     if (verified.verified_files_only === true) {
@@ -82,25 +95,75 @@ const verify: ClientCommand = {
 
 export const backupCommands: readonly ClientCommand[] = [list, now, verify];
 
-/** `find` returns the result once the work is done. */
+/** Fails unless every destination was read after the request, and is restorable. */
+async function verifyAll(session: Session): Promise<void> {
+  const before = destinationsOf(await backupsOf(session));
+  if (before.length === 0) {
+    throw new CommandError(
+      'the backup service does not verify its destinations. Set backup_verify to true, and upgrade it if it is older than this command',
+      ExitCode.failed,
+      'INVALID_SETTINGS',
+    );
+  }
+  await session.kv.call('BackupVerifyAll', {});
+  let backups: Backups;
+  do {
+    await sleep(POLL_MS);
+    backups = await backupsOf(session);
+  } while (backups.verifying_all);
+  const destinations = destinationsOf(backups);
+  await session.output.rows(
+    destinations.map(({ target, state, restorable_to = '', backup = '' }) => ({
+      destination: target,
+      state,
+      restorable_to,
+      backup,
+    })),
+  );
+  for (const [place, old] of before.entries()) {
+    const found = destinations[place] ?? old;
+    if (found.repaired_at !== old.repaired_at)
+      notice(`${found.target} was repaired: ${found.repaired}`);
+    if (found.trouble) throw errorOf(found.trouble);
+    if (found.verified_at === old.verified_at) throw errorOf(backups.trouble ?? UNEXPLAINED);
+  }
+  const trouble = backups.trouble ?? backups.copy?.trouble;
+  if (trouble) notice(`warning: ${trouble.message}. ${trouble.remedy}`);
+}
+
+/** A failed verification starts a repair, which clears its error. */
+function repairSince(before: Backups['health'], after: Backups['health']): Backups['trouble'] {
+  if (!after?.repaired || after.repaired_at === before?.repaired_at) return undefined;
+  const remedy = 'A new backup was made. Verify this one again to see whether it is repaired, too.';
+  return { code: 'DAMAGED', message: after.repaired, remedy };
+}
+
+function destinationsOf(backups: Backups) {
+  return [backups, backups.copy].flatMap((each) =>
+    each?.health ? [{ target: each.target, ...each.health }] : [],
+  );
+}
+
+function shownHealth({ target, restorable_to: time, backup, trouble }: Destination): string {
+  const point = time ? `restorable up to ${time}, from ${backup}` : 'nothing is proven restorable';
+  if (!trouble) return `${target}: ${point}`;
+  return `${target}: FAILING: ${trouble.message}. At the last check: ${point}. ${trouble.remedy}`;
+}
+
+/** `find` returns the result once the work is done. `explain` may know an error that is cleared already. */
 async function untilDone(
   session: Session,
   find: (entries: readonly Entry[]) => Entry | undefined,
+  explain: (health: Backups['health']) => Backups['trouble'] = () => undefined,
 ): Promise<Entry> {
   for (let quiet = 0; ;) {
-    const { entries, running, trouble } = await backupsOf(session);
+    const { entries, running, trouble, health } = await backupsOf(session);
     const done = find(entries);
     if (done !== undefined) return done;
     if (!running && trouble) throw errorOf(trouble);
     // The error may have been cleared before it was seen.
     quiet = running ? 0 : quiet + 1;
-    if (quiet === QUIET_MAX) {
-      throw new CommandError(
-        'it failed: the log of the backup service says why. Retry the command',
-        ExitCode.failed,
-        'UNAVAILABLE',
-      );
-    }
+    if (quiet === QUIET_MAX) throw errorOf(explain(health) ?? UNEXPLAINED);
     await sleep(POLL_MS);
   }
 }
@@ -122,6 +185,7 @@ function rowOf({
   encrypted,
   verified_at,
   verified_files_only,
+  damaged,
 }: Entry): Row {
   return {
     id,
@@ -131,5 +195,6 @@ function rowOf({
     encrypted,
     verified: verified_at ?? '',
     files_only: verified_files_only === true,
+    damaged: damaged === true,
   };
 }

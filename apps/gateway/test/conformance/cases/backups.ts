@@ -51,6 +51,16 @@ export const backupVerify: OperationCases = {
   },
 };
 
+export const backupVerifyAll: OperationCases = {
+  method: 'BackupVerifyAll',
+  route: 'POST /api/v1/admin/backups/verify',
+  answer: 'backups',
+  isInGraphql: false,
+  cases: {
+    'the answer says that it has begun': [{ ask: {}, reply: { backups: { verifying_all: true } } }],
+  },
+};
+
 export const restore: OperationCases = {
   method: 'Restore',
   route: 'POST /api/v1/admin/restore',

@@ -1,0 +1,134 @@
+/**
+ * Whether one destination can be restored from. It runs one check at a time, stores the result in the
+ * destination, and tells the repository which files it must not reuse.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Clock } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import type { Repository } from '../repository/repository.ts';
+import type { BackupNotice } from '../service/backup-notice.ts';
+import {
+  type Fault,
+  type HealthRecord,
+  isOfSetup,
+  readHealth,
+  UNCHECKED,
+  writeHealth,
+} from './health-record.ts';
+import { type CheckOptions, Inspection } from './inspection.ts';
+
+export interface HealthOptions {
+  readonly clock: Clock;
+  readonly onNotice: (notice: BackupNotice) => void;
+}
+
+export interface HealthState extends HealthRecord {
+  /** Undefined: it was never checked. */
+  readonly isRestorable: boolean | undefined;
+  /** The fault, or the reason why the destination cannot be checked. */
+  readonly error: BackupError | undefined;
+}
+
+/** The time between two checks that read only what is new. */
+const CHECK_MS = 60_000;
+
+export class DestinationHealth {
+  readonly #options: HealthOptions;
+  #repository: Repository | undefined;
+  #record = UNCHECKED;
+  #stored = UNCHECKED;
+  #outage: BackupError | undefined;
+  #last: Promise<unknown> = Promise.resolve();
+  /** Monotonic clock. */
+  #checkedAtMs = -Infinity;
+
+  constructor(options: HealthOptions) {
+    this.#options = options;
+  }
+
+  get state(): HealthState {
+    const { fault, point } = this.#record;
+    const error = this.#outage ?? (fault && errorOf(fault));
+    const isChecked = error !== undefined || point !== undefined;
+    return { ...this.#record, isRestorable: isChecked ? error === undefined : undefined, error };
+  }
+
+  get isCheckDue(): boolean {
+    return this.#options.clock.monotonicMs() - this.#checkedAtMs >= CHECK_MS;
+  }
+
+  /** Call it before files are sent to the repository. Throws `BackupError`. */
+  async load(repository: Repository): Promise<void> {
+    if (repository !== this.#repository) await this.#inTurn(() => this.#load(repository));
+  }
+
+  /** Throws `BackupError` if the target cannot be read. */
+  check(repository: Repository, options: CheckOptions = {}): Promise<void> {
+    const { clock } = this.#options;
+    return this.#inTurn(async () => {
+      await this.#load(repository);
+      const record = await new Inspection(repository, this.#record).run(options, clock.wallMs());
+      this.#report(repository.folder.target.name, record);
+      this.#adopt(repository, record);
+      this.#outage = undefined;
+      this.#checkedAtMs = clock.monotonicMs();
+      await this.#store(repository);
+    });
+  }
+
+  /** The destination cannot be used. It is not restorable until the next check says so. */
+  fail(error: BackupError): void {
+    this.#outage = error;
+    this.#checkedAtMs = this.#options.clock.monotonicMs();
+  }
+
+  async #load(repository: Repository): Promise<void> {
+    if (repository === this.#repository) return;
+    const isSameHistory = repository.folder.clusterId === this.#repository?.folder.clusterId;
+    const isNewer = isSameHistory && !isDeepStrictEqual(this.#record, this.#stored);
+    this.#stored = await readHealth(repository.folder);
+    this.#adopt(repository, isNewer ? this.#record : this.#stored);
+    this.#checkedAtMs = -Infinity;
+  }
+
+  #adopt(repository: Repository, record: HealthRecord): void {
+    this.#repository = repository;
+    this.#record = record;
+    repository.files.distrust(Object.keys(record.damage));
+  }
+
+  async #store({ folder }: Repository): Promise<void> {
+    if (isDeepStrictEqual(this.#record, this.#stored)) return;
+    try {
+      await writeHealth(folder, this.#record);
+      this.#stored = this.#record;
+    } catch (error) {
+      // Why ignored: a full destination needs its proof for retention. The next check stores it.
+      if (!(error instanceof BackupError)) throw error;
+    }
+  }
+
+  #report(target: string, { fault }: HealthRecord): void {
+    if (fault?.message === this.#record.fault?.message) return;
+    this.#options.onNotice(
+      fault
+        ? { kind: 'not-restorable', target, error: errorOf(fault) }
+        : { kind: 'repaired', target },
+    );
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(work);
+    this.#last = done.catch((error: unknown) => {
+      if (error instanceof BackupError) this.fail(error);
+    });
+    return done;
+  }
+}
+
+function errorOf(fault: Fault): BackupError {
+  const remedy = isOfSetup(fault)
+    ? 'Start the service with the backup key and the version that wrote it, or run `kvstore backup now`.'
+    : 'The service tries to repair it. If it persists, check the disk or bucket, and run `kvstore backup verify`.';
+  return new BackupError(fault.code, fault.message, remedy);
+}

@@ -1,0 +1,82 @@
+/**
+ * The result of the last check of a destination, in its `health.json`. It is stored there and not in
+ * a data directory, so that it also outlives the node that made the backups.
+ */
+import * as z from 'zod';
+import { BackupError } from '../backup-error.ts';
+import { positionSchema } from '../repository/backup-record.ts';
+import type { ClusterFolder } from '../repository/cluster-folder.ts';
+
+const NAME = 'health.json';
+/** These errors concern one object, and not the destination as a whole. */
+const FAULT_CODES = [
+  'DAMAGED',
+  'NOT_FOUND',
+  'OUT_OF_RANGE',
+  'FOREIGN_LOG',
+  'WRONG_KEY',
+  'NEWER_FORMAT',
+] as const;
+
+const faultSchema = z.object({ code: z.enum(FAULT_CODES), message: z.string() });
+
+const pointSchema = z.object({
+  /** Id of a backup whose files were read. */
+  backup: z.string(),
+  /** The log after that backup was read up to this entry. */
+  position: positionSchema,
+  timeMs: z.number(),
+  /** The first entry of the piece that continues the backup. Later listings begin there. */
+  listFrom: z.number(),
+});
+
+const recordSchema = z.object({
+  /** When the files of the newest backup were last read. */
+  verifiedAtMs: z.number().optional(),
+  /** The proof holds for these backup keys. */
+  keyIds: z.array(z.string()),
+  /** The newest point that is proven restorable. */
+  point: pointSchema.optional(),
+  /** Why a restore of the latest state would fail, or would skip the newest backup. */
+  fault: faultSchema.optional(),
+  /** By the SHA-256 of a file, or by the id of a backup that failed although its files are intact. */
+  damage: z.record(z.string(), faultSchema),
+  damagedBackups: z.array(z.string()),
+  /** The last fault that has ended. */
+  repaired: z.object({ atMs: z.number(), message: z.string() }).optional(),
+});
+
+export type Fault = z.infer<typeof faultSchema>;
+export type ProvenPoint = z.infer<typeof pointSchema>;
+export type HealthRecord = z.infer<typeof recordSchema>;
+
+export const UNCHECKED: HealthRecord = { keyIds: [], damage: {}, damagedBackups: [] };
+
+/** A record that is missing or damaged proves nothing. Throws `BackupError` if the target fails. */
+export async function readHealth(folder: ClusterFolder): Promise<HealthRecord> {
+  try {
+    return await folder.readJson(NAME, recordSchema);
+  } catch (error) {
+    if (isFault(error)) return UNCHECKED;
+    throw error;
+  }
+}
+
+export function writeHealth(folder: ClusterFolder, record: HealthRecord): Promise<void> {
+  return folder.writeJson(NAME, record, folder.key);
+}
+
+export function isFault(error: unknown): error is BackupError & Fault {
+  return error instanceof BackupError && FAULT_CODES.some((code) => code === error.code);
+}
+
+/** Throws `error` again if it is not about an object. */
+export function faultOf(error: unknown): Fault {
+  if (!isFault(error)) throw error;
+  return { code: error.code, message: error.message };
+}
+
+/** The object may be intact, and the service may have the wrong key or version. */
+export function isOfSetup({ code }: Fault): boolean {
+  return code === 'WRONG_KEY' || code === 'NEWER_FORMAT';
+}

@@ -1,0 +1,139 @@
+/**
+ * One check of a destination. It finds the backup that a restore would take, and proves it and the
+ * log after it. It changes nothing.
+ *
+ * Invariants
+ *   1. A point is reported only if its files and its log were read with the present keys, and are
+ *      still listed.
+ *   2. A file counts as damaged until it is read intact, or until no backup needs it.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { BackupError } from '../backup-error.ts';
+import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import type { Repository } from '../repository/repository.ts';
+import { fileName } from '../repository/stored-files.ts';
+import { BACKUPS_MAX } from '../scratch/rebuild.ts';
+import { type Fault, faultOf, type HealthRecord, isOfSetup } from './health-record.ts';
+import { proveLog } from './prove-log.ts';
+
+export interface CheckOptions {
+  /** Reads the newest backup and its log again, also what was proven before. */
+  readonly isFull?: boolean;
+  /** The log must reach this entry. */
+  readonly archived?: number | undefined;
+  /** The result of a trial restore that has just ended. */
+  readonly trial?: Trial;
+}
+
+interface Trial {
+  readonly backup: BackupRecord;
+  readonly error?: BackupError;
+}
+
+const NO_BACKUP: Fault = { code: 'NOT_FOUND', message: 'there is no backup that can be read' };
+
+export class Inspection {
+  readonly #repository: Repository;
+  readonly #before: HealthRecord;
+  readonly #damage: Map<string, Fault>;
+  /** The files that this check has read. */
+  readonly #read = new Set<string>();
+  #missing: ReadonlySet<string> = new Set();
+
+  constructor(repository: Repository, before: HealthRecord) {
+    this.#repository = repository;
+    this.#before = forKeys(
+      before,
+      repository.folder.keys.map(({ id }) => id),
+    );
+    this.#damage = new Map(Object.entries(this.#before.damage));
+  }
+
+  /** Throws `BackupError` if the target fails. */
+  async run(
+    { isFull = false, archived = 0, trial }: CheckOptions,
+    nowMs: number,
+  ): Promise<HealthRecord> {
+    const { files, log } = this.#repository;
+    const { backups } = await this.#repository.backups.list();
+    const [newest] = backups;
+    this.#missing = new Set(await files.missing(backups.flatMap(filesOf)));
+    if (trial !== undefined) await this.#learnFrom(trial);
+    if (isFull && newest !== undefined) await this.#readFiles(newest);
+    const known = this.#hasRead(newest) ? undefined : this.#before.point;
+    const base = await this.#firstIntact(backups, known?.backup);
+    const proof =
+      base && (await proveLog(log, base, archived, known?.backup === base.id ? known : undefined));
+    const fault = newest === undefined ? NO_BACKUP : (this.#faultOf(newest) ?? proof?.fault);
+    const needed = new Set(backups.flatMap(partsOf));
+    const ended = fault === undefined ? this.#before.fault : undefined;
+    return {
+      verifiedAtMs: this.#hasRead(newest) ? nowMs : this.#before.verifiedAtMs,
+      keyIds: this.#before.keyIds,
+      point: proof?.point,
+      fault,
+      damage: Object.fromEntries([...this.#damage].filter(([part]) => needed.has(part))),
+      damagedBackups: backups.filter((each) => this.#faultOf(each)).map(({ id }) => id),
+      repaired: ended ? { atMs: nowMs, message: ended.message } : this.#before.repaired,
+    };
+  }
+
+  async #learnFrom({ backup, error }: Trial): Promise<void> {
+    if (error === undefined) {
+      for (const part of partsOf(backup)) this.#damage.delete(part);
+      for (const sha256 of filesOf(backup)) this.#read.add(sha256);
+      return;
+    }
+    // Why: a trial stops at the first damaged file, and all of them have to be sent again.
+    await this.#readFiles(backup);
+    if (error.code === 'DAMAGED' && this.#faultOf(backup) === undefined) {
+      this.#damage.set(backup.id, faultOf(error));
+    }
+  }
+
+  async #firstIntact(
+    backups: readonly BackupRecord[],
+    provenId: string | undefined,
+  ): Promise<BackupRecord | undefined> {
+    for (const backup of backups.slice(0, BACKUPS_MAX)) {
+      if (this.#faultOf(backup) !== undefined) continue;
+      if (backup.id !== provenId) await this.#readFiles(backup);
+      if (this.#faultOf(backup) === undefined) return backup;
+    }
+    return undefined;
+  }
+
+  async #readFiles(backup: BackupRecord): Promise<void> {
+    for (const sha256 of filesOf(backup)) {
+      if (this.#read.has(sha256)) continue;
+      this.#read.add(sha256);
+      await this.#repository.files.verify(sha256).then(
+        () => this.#damage.delete(sha256),
+        (error: unknown) => this.#damage.set(sha256, faultOf(error)),
+      );
+    }
+  }
+
+  #hasRead(backup: BackupRecord | undefined): boolean {
+    return backup !== undefined && filesOf(backup).every((sha256) => this.#read.has(sha256));
+  }
+
+  #faultOf(backup: BackupRecord): Fault | undefined {
+    const bad = partsOf(backup).find((part) => this.#damage.has(part) || this.#missing.has(part));
+    if (bad === undefined) return undefined;
+    const path = this.#repository.folder.pathOf(fileName(bad));
+    return this.#damage.get(bad) ?? { code: 'NOT_FOUND', message: `${path} is missing` };
+  }
+}
+
+/** The keys of `HealthRecord.damage` that concern a backup. */
+function partsOf(backup: BackupRecord): readonly string[] {
+  return [backup.id, ...filesOf(backup)];
+}
+
+/** Drops the findings that depend on other backup keys. */
+function forKeys(record: HealthRecord, keyIds: string[]): HealthRecord {
+  if (isDeepStrictEqual(record.keyIds, keyIds)) return record;
+  const damage = Object.entries(record.damage).filter(([, fault]) => !isOfSetup(fault));
+  return { ...record, keyIds, point: undefined, damage: Object.fromEntries(damage) };
+}

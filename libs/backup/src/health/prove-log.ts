@@ -1,0 +1,71 @@
+/**
+ * Proves that the archived log continues a backup: it has no gap, the keys open it, and each entry
+ * continues the chain. Pieces that an earlier proof has read are only looked up in the listing.
+ */
+import { decodeEntryHeader } from '@kvstore/contract';
+import { logIndex, nextChain } from '@kvstore/std';
+import { damaged } from '../objects/damage.ts';
+import type { BackupRecord } from '../repository/backup-record.ts';
+import { type LogArchive, type LogPiece, pieceName } from '../repository/log-archive.ts';
+import { decodeEntries } from '../repository/log-entries.ts';
+import { type Fault, faultOf, type ProvenPoint } from './health-record.ts';
+
+export interface LogProof {
+  readonly point: ProvenPoint;
+  /** Why the log cannot be restored beyond the point. */
+  readonly fault?: Fault;
+}
+
+/** The archiver merges pieces meanwhile, so one listing may show a gap that does not exist. */
+const TRIES = 3;
+
+/** The log must reach the entry `archived`. Throws `BackupError` if the target fails. */
+export async function proveLog(
+  log: LogArchive,
+  backup: BackupRecord,
+  archived: number,
+  known?: ProvenPoint,
+): Promise<LogProof> {
+  const { id, position, time } = backup;
+  let point = known ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
+  const first = logIndex(position.index + 1);
+  for (let tries = 1; ; tries++) {
+    let reached = position.index;
+    try {
+      for await (const step of log.steps(first, undefined, tries === 1 ? point.listFrom : 0)) {
+        if (step.from === first) point = { ...point, listFrom: step.first };
+        if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
+        reached = step.last;
+      }
+      const end = Math.max(archived, point.position.index);
+      if (reached < end) throw log.gap(reached + 1, end);
+      return { point };
+    } catch (error) {
+      const fault = faultOf(error);
+      if (tries < TRIES) continue;
+      const isKnownLost = known !== undefined && reached < point.position.index;
+      return isKnownLost ? proveLog(log, backup, archived) : { point, fault };
+    }
+  }
+}
+
+async function readPiece(
+  log: LogArchive,
+  piece: LogPiece,
+  { keyId }: BackupRecord,
+  before: ProvenPoint,
+): Promise<ProvenPoint> {
+  const name = pieceName(piece);
+  const entries = decodeEntries(log.read(piece, keyId !== undefined), name);
+  let { position, timeMs } = before;
+  for await (const { index, term, kind, body, chain } of entries) {
+    if (index <= position.index) continue;
+    if (nextChain(position.chain, index, term, kind, body) !== chain) {
+      throw damaged(name, `does not continue the log at entry ${index}`);
+    }
+    position = { index, term, chain };
+    timeMs = decodeEntryHeader(body).stamp;
+  }
+  if (position.index < piece.last) throw damaged(name, `does not have entry ${position.index + 1}`);
+  return { ...before, position, timeMs };
+}

@@ -1,0 +1,82 @@
+/**
+ * Checks the first destination regularly, and repairs it from the cluster. A gap in the log is
+ * archived again. Any other fault, and a gap that stays, gets a new backup, which sends the damaged
+ * files again.
+ *
+ * A wrong key is not repaired: that would encrypt the files of older backups with it.
+ */
+import type { Timers } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import type { DestinationHealth } from './destination-health.ts';
+import { isOfSetup } from './health-record.ts';
+
+/** The functions throw `BackupError`, and have reported it. */
+export interface RepairerOptions {
+  readonly health: DestinationHealth;
+  readonly timers: Timers;
+  readonly check: () => Promise<void>;
+  /** Makes the archiver resume at the first gap. */
+  readonly refill: () => void;
+  /** Resolves when the new backup has been verified. */
+  readonly backUp: () => Promise<void>;
+}
+
+/** A destination that damages whatever it gets must not be filled with backups. */
+const BACKUPS_MAX = 3;
+/** The archiver writes a piece after one second. */
+const REFILL_MS = 3_000;
+
+export class Repairer {
+  readonly #options: RepairerOptions;
+  #running: Promise<void> | undefined;
+  #backups = 0;
+  #isStopped = false;
+
+  constructor(options: RepairerOptions) {
+    this.#options = options;
+  }
+
+  /** Checks and repairs, or joins the run in progress. Rejects for bugs only. */
+  run(): Promise<void> {
+    this.#running ??= this.#repair()
+      .catch((error: unknown) => {
+        if (!(error instanceof BackupError)) throw error;
+      })
+      .finally(() => (this.#running = undefined));
+    return this.#running;
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /** Allows further backups, because the operator may have fixed the cause. */
+  reset(): void {
+    this.#backups = 0;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  get #isDue(): boolean {
+    const { fault } = this.#options.health.state;
+    if (fault === undefined || isOfSetup(fault)) return false;
+    return this.#backups < BACKUPS_MAX && !this.#isStopped;
+  }
+
+  async #repair(): Promise<void> {
+    const { health, timers, check, refill, backUp } = this.#options;
+    await check();
+    if (this.#isDue && health.state.fault?.code === 'OUT_OF_RANGE') {
+      refill();
+      await new Promise<void>((resolve) => void timers.after(REFILL_MS, resolve));
+      if (this.#isDue) await check();
+    }
+    while (this.#isDue) {
+      await backUp();
+      this.#backups += 1;
+    }
+    if (health.state.isRestorable === true) this.reset();
+  }
+}
