@@ -11,7 +11,7 @@ export const CI_SUITES = [
   'test/integration/{forced-faults,snapshot-kills}',
   'test/e2e/{disk-full,durability,older-copy,transfers}',
   // Members, backups and recovery.
-  'test/e2e/{join,membership,backup-copies,recover,restore,restore-files}',
+  'test/e2e/{join,membership,backup-copies,backup-damage,recover,restore*}',
   // Access, TLS, audit and encryption.
   'test/e2e/{access,audit,cluster-tls,encryption*,key-services,open-gateway}',
   // Upgrades.
