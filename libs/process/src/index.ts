@@ -48,5 +48,6 @@ export { version } from './version.ts';
 export { logTornTail } from './monitoring/torn-log.ts';
 export { monitorDisk } from './monitoring/disk-monitor.ts';
 export { monitorFrames } from './monitoring/frame-monitor.ts';
+export { OtherStoreAlarm } from './monitoring/other-store-alarm.ts';
 export { monitorStalls } from './monitoring/stall-monitor.ts';
 export { storedSecrets } from './files/stored-secrets.ts';

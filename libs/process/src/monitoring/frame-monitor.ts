@@ -1,4 +1,5 @@
 /** Metrics and log lines about the frames that a process receives. */
+import { OtherStoreAlarm } from './other-store-alarm.ts';
 import { type RefusedFramesOptions, monitorRefusedFrames } from './refused-frames.ts';
 import { type SecondSecretOptions, monitorSecondSecret } from './second-secret.ts';
 
@@ -7,4 +8,6 @@ export type FramesOptions = RefusedFramesOptions & SecondSecretOptions;
 export function monitorFrames(options: FramesOptions): void {
   monitorRefusedFrames(options);
   monitorSecondSecret(options);
+  // Why: an alert needs the series before the first alarm.
+  OtherStoreAlarm.of(options.metrics, options.log);
 }

@@ -1,0 +1,58 @@
+/**
+ * The alarm for two stores that hear each other although they have one name: a gauge, and an error
+ * in the log at most once a minute. It only reports. Neither store gives up its data for it.
+ */
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
+
+const RAISED_MS = 60_000;
+const LOG_INTERVAL_MS = 60_000;
+const REMEDY =
+  'Keep the data directories of both stores. Stop the one that was started by mistake, ' +
+  'and export what was written to it before you reuse its machine.';
+
+export class OtherStoreAlarm {
+  static readonly #byRegistry = new WeakMap<MetricRegistry, OtherStoreAlarm>();
+  readonly #log: EventLog;
+  readonly #nowMs: () => number;
+  #raisedUntilMs = Number.NEGATIVE_INFINITY;
+  #quietUntilMs = Number.NEGATIVE_INFINITY;
+
+  /** The alarm whose gauge is in `metrics`. As with a counter, asking again returns the same object. */
+  static of(
+    metrics: MetricRegistry,
+    log: EventLog,
+    nowMs: () => number = () => performance.now(),
+  ): OtherStoreAlarm {
+    const alarm = this.#byRegistry.get(metrics) ?? new OtherStoreAlarm(metrics, log, nowMs);
+    this.#byRegistry.set(metrics, alarm);
+    return alarm;
+  }
+
+  private constructor(metrics: MetricRegistry, log: EventLog, nowMs: () => number) {
+    this.#log = log;
+    this.#nowMs = nowMs;
+    metrics.gauge(
+      'kvstore_other_store_seen',
+      '1 if another store with the same cluster name was heard within the last minute.',
+      () => Number(this.isRaised),
+    );
+  }
+
+  get isRaised(): boolean {
+    return this.#nowMs() < this.#raisedUntilMs;
+  }
+
+  /** Call it whenever the other store is heard. `detail` says who was heard, and becomes the cause in the log. */
+  raise(detail: string, remedy = REMEDY): void {
+    const nowMs = this.#nowMs();
+    this.#raisedUntilMs = nowMs + RAISED_MS;
+    if (nowMs < this.#quietUntilMs) return;
+    this.#quietUntilMs = nowMs + LOG_INTERVAL_MS;
+    this.#log.event('error', 'another store with the same cluster name is running', {
+      code: 'OTHER_STORE',
+      cause: detail,
+      remedy,
+    });
+  }
+}
