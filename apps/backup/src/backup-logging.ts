@@ -76,7 +76,7 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
         cause: `a copy of the data directory, or one that was put back, has begun the history ${notice.history}`,
         consequence: 'a restore asks for `--from`, and backups from before that are not removed',
         remedy:
-          'Give a copy its own backup destination, and remove the folder of a history that you do not need.',
+          'Give a copy its own backup destination. Keep both histories until you know which one has the writes that you need.',
       });
       return;
     case 'copied':

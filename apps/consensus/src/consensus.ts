@@ -219,11 +219,14 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
 }
 
 function remedyOf({ code }: LogError, isAlone: boolean): string {
-  if (code === 'LOG_FOREIGN') return 'Give this member its own data directory back.';
+  if (code === 'LOG_FOREIGN')
+    return 'Keep these files, and start this member with its own data directory.';
   if (code === 'FSYNC_FAILED') return 'Look at what is wrong with the disk, then start again.';
-  if (isAlone) return 'Restore the data directory from a copy: what was written since is lost.';
+  if (isAlone)
+    return 'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.';
   return (
     'This node must not vote with it, nor with an older copy, which has forgotten what it promised: ' +
-    'start a node with an empty disk under a name that was never used, add it and remove this one.'
+    'start a node with an empty disk under a name that was never used, add it and remove this member. ' +
+    'Keep this data directory until the new node has caught up.'
   );
 }

@@ -129,7 +129,10 @@ function logDecision(
         'error',
         `the data directory of ${node} is of a cluster that ${founders.join(', ')} founded, and ` +
           `${decision.reporter} is of another one: this member does not take part`,
-        { remedy: 'give it its own data directory back, or move the directory away' },
+        {
+          remedy:
+            'keep the data directories of both: start this member with its own directory and initial_cluster, or stop the node that was started by mistake',
+        },
       );
       return;
     case 'not-a-member':

@@ -44,7 +44,7 @@ export function monitorRemoval(options: RemovalMonitorOptions): void {
         `${reporter} says that ${node} was removed: this member takes part no more`,
         {
           remedy:
-            'stop its processes; to have it back, start it empty under a name that was never used',
+            'stop its processes; to use the machine again, start a node with another data_dir under a name that was never used',
         },
       );
     });

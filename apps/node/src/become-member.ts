@@ -45,7 +45,7 @@ export async function becomeMember(
 function logRefusal(log: EventLog, node: NodeId, cause: string, isFinal: boolean): void {
   if (!isFinal) log.event('info', `${node} is not added yet`, { cause });
   else {
-    const remedy = 'start it with an empty data directory, and --join';
+    const remedy = 'keep this data directory, and start a node with another --data-dir and --join';
     log.event('error', `${node} cannot be added`, { cause, remedy });
   }
 }

@@ -56,7 +56,7 @@ export function doneText(dataDir: string, note: RecoveryNote): string {
   const { node, cluster_id: id, folder, aside } = note;
   return [
     `${join(dataDir, folder)} is now ${node} of a new cluster of one node (${id})`,
-    `  old data        ${join(dataDir, aside)}: delete it when you no longer need it`,
+    `  old data        ${join(dataDir, aside)}: keep it until you have checked the new cluster and backed it up`,
     ...(folder === STANDALONE
       ? startLines(dataDir, note)
       : [`  start it        with initial_cluster ${node}`]),

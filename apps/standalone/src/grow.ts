@@ -14,7 +14,10 @@ import { ownEndpoint } from './own-endpoint.ts';
 export function obstacleTo(config: Config): string | undefined {
   const dataDir = resolve(config.dataDir);
   const other = ['cluster', nodeIdOf(config)].find((name) => existsSync(join(dataDir, name)));
-  return other && `${dataDir} also has the data of a cluster (${other}): move that one elsewhere`;
+  return (
+    other &&
+    `${dataDir} also has the data of a cluster (${other}): keep both, and move that one to a data_dir of its own`
+  );
 }
 
 /** Idempotent. Rejects before anything has changed, or with a system error. */

@@ -210,7 +210,7 @@ async function startServices(
       'DATA_DIR_DAMAGED',
       `the log ends at entry ${last.index}, but storage has applied entry ${appliedIndex}: ` +
         'acknowledged entries are missing from the log',
-      'Restore the log from a copy, or move the data directory away and start this member empty.',
+      'Keep this data directory: it may be the last copy. Restore the log from a copy, or restore a backup into another data_dir.',
     );
   }
   const begin = base?.position.index ?? 0;
@@ -219,7 +219,7 @@ async function startServices(
       'DATA_DIR_DAMAGED',
       `the log begins after entry ${begin}, but storage has applied entry ${appliedIndex} only: ` +
         'what was written before is missing from storage',
-      'Restore the whole data directory from a copy, or move it away and start this member empty.',
+      'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.',
     );
   }
   await directory.establish();

@@ -178,7 +178,7 @@ async function openReplica(
     throw new StartError(
       'DATA_DIR_DAMAGED',
       error.message,
-      'Restore the file from a copy, or move the data directory away and let the member start empty.',
+      'Keep this data directory: it may be the last copy. Restore the file from a copy, restore a backup into another data_dir, or replace this member if a majority of its cluster serves.',
       error,
     );
   }
@@ -242,7 +242,10 @@ function handleNotice(
       log.event(
         'error',
         `the data of ${node} is of another cluster than the one that ${notice.leader} leads: it serves nothing`,
-        { remedy: 'give the member its own data directory back, or move the directory away' },
+        {
+          remedy:
+            'keep the data directories of both clusters, and stop the node that was started with an empty or a wrong one',
+        },
       );
       return;
     case 'fenced':

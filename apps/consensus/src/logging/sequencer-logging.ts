@@ -45,7 +45,10 @@ export function logSequencerNotice(
       log.event(
         'error',
         `${notice.node} is a member of another cluster of this name: its messages are refused`,
-        { remedy: 'give it its own data directory back, or move the directory away' },
+        {
+          remedy:
+            'keep the data directories of both clusters, and stop the node that was started with an empty or a wrong one',
+        },
       );
       return;
     case 'commit-stalled':

@@ -277,7 +277,7 @@ export class BackupCopier {
       throw new BackupError(
         'FOREIGN_LOG',
         `the history ${history} in ${target.name} ends with entry ${last.index} of another log: the data directory was put back, or a copy of it runs`,
-        'Move that folder elsewhere, or set backup.copy_to to another place.',
+        'Keep that folder under another path, or set backup.copy_to to another place.',
       );
     }
     const claim = new WriterClaim(found.folder, { token: randomUUID(), location }, () => undefined);

@@ -247,8 +247,9 @@ async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | 
     throw new StartError(
       'DATA_DIR_DAMAGED',
       `${path}/${IDENTITY} cannot be read`,
-      `Restore the file. Without a copy, replace this member by a new one (${programLine(process.env, 'cluster', 'replace NODE')}); ` +
-        'a storage, and a node alone, may start empty when the directory is moved away.',
+      'Keep the data directory: it may be the last copy. Restore the file. Without a copy of it, ' +
+        `replace this member if a majority of its cluster serves (${programLine(process.env, 'cluster', 'replace NODE')}), ` +
+        'or restore a backup into another data_dir.',
       error,
     );
   }

@@ -188,7 +188,7 @@ export class MemberRequests {
     if (hello.clusterId === undefined) return hello.disk;
     return failure(
       'INVALID_ARGUMENT',
-      `The disk of ${node} has been a member's already: start it with an empty data directory.`,
+      `The disk of ${node} has been a member's already: keep its data directory, and start the node with another, empty one.`,
     );
   }
 
