@@ -91,7 +91,7 @@ import { OperatedRelease } from './operated-release.ts';
       // An election may have made the transfer unnecessary.
       killedAfter.delete('transfer');
       expect([...killedAfter].toSorted().join(' ')).toBe(
-        'add delete-claim delete-pod record remove scale',
+        'add delete-claim delete-pod evict-pod record remove scale',
       );
     });
   },

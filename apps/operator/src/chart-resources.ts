@@ -85,6 +85,11 @@ export class ChartResources implements Resources {
     });
   }
 
+  async evictPod(pod: ObjectState): Promise<void> {
+    // Why: the Role of the released chart allows only deletion, and it may run a newer image.
+    if ((await this.#api.evict(pod)) === 'forbidden') await this.deletePod(pod);
+  }
+
   deletePod(pod: ObjectState): Promise<void> {
     return this.#api.delete('pods', pod);
   }

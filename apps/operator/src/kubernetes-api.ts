@@ -5,7 +5,8 @@
 import type { RequestOptions } from 'node:https';
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import { StartError } from '@kvstore/lifecycle';
-import { ConflictError, messageOf } from './reconcile.ts';
+import type { ObjectState } from './observation.ts';
+import { BudgetError, ConflictError, messageOf } from './reconcile.ts';
 import { send } from './send.ts';
 
 const GROUPS = {
@@ -20,6 +21,16 @@ type Resource = keyof typeof GROUPS;
 
 const TIMEOUT_MS = 15_000;
 const CONFIG_REMEDY = 'Name one valid file by --kubeconfig, or run the operator in a pod.';
+
+class StatusError extends Error {
+  override readonly name = 'StatusError';
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
 
 export class KubernetesApi {
   readonly #config = new KubeConfig();
@@ -71,6 +82,24 @@ export class KubernetesApi {
     await this.#request('DELETE', resource, name, { preconditions: { uid, resourceVersion } });
   }
 
+  /** Deletes the pod if its disruption budget allows that. Rejects with `BudgetError` or `ConflictError`. */
+  async evict({ name, uid, resourceVersion }: ObjectState): Promise<'evicted' | 'forbidden'> {
+    try {
+      await this.#request('POST', 'pods', `${name}/eviction`, {
+        apiVersion: 'policy/v1',
+        kind: 'Eviction',
+        metadata: { name },
+        deleteOptions: { preconditions: { uid, resourceVersion } },
+      });
+      return 'evicted';
+    } catch (error) {
+      const status = error instanceof StatusError ? error.status : undefined;
+      if (status === 403) return 'forbidden';
+      if (status !== 429) throw error;
+      throw new BudgetError(`Waiting until the disruption budget allows a restart of ${name}.`);
+    }
+  }
+
   async #request(
     method: string,
     resource: Resource,
@@ -104,7 +133,10 @@ export class KubernetesApi {
       status === 401 || status === 403
         ? " Check spec.statefulSet, and the operator's service account and Role."
         : '';
-    throw new Error(`${what} failed with ${status}: ${causeIn(await answer.text())}.${remedy}`);
+    throw new StatusError(
+      status,
+      `${what} failed with ${status}: ${causeIn(await answer.text())}.${remedy}`,
+    );
   }
 }
 

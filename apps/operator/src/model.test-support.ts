@@ -11,7 +11,7 @@ import {
   waiting,
   type Workload,
 } from './observation.ts';
-import { ConflictError, type StoredRoster } from './reconcile.ts';
+import { BudgetError, ConflictError, type StoredRoster } from './reconcile.ts';
 import { firstRoster, type Roster } from './roster.ts';
 
 type Stored = { -readonly [Field in keyof ObjectState]: ObjectState[Field] };
@@ -42,6 +42,8 @@ export class Model {
   /** Set while an effect arrives that was decided before the latest fault or election, which no operator can foresee. */
   isOvertaken = false;
   faults = 0;
+  /** A drain has used up the disruption budget. */
+  isDraining = false;
   stored: StoredRoster;
   readonly pods: (Pod | undefined)[] = [];
   readonly claims: (Stored | undefined)[] = [];
@@ -143,12 +145,14 @@ export class Model {
     this.effects.push(`scale ${replicas}`);
   }
 
+  evictPod(target: ObjectState): void {
+    if (this.isDraining) throw new BudgetError();
+    this.#endPod('evict-pod', target);
+  }
+
   deletePod(target: ObjectState): void {
-    const pod = this.#find(this.pods, target);
-    const node = this.voters.find((each) => this.#podOf(each) === pod);
-    if (node !== undefined) this.#checkDisruption(node);
-    this.#change(pod, { isDeleting: true });
-    this.effects.push(`delete-pod ${pod.name}`);
+    const node = this.#endPod('delete-pod', target);
+    this.#check(node === undefined || this.isOvertaken, `${node} is stopped past the budget`);
   }
 
   deleteClaim(target: ObjectState): void {
@@ -193,6 +197,16 @@ export class Model {
     if (node === this.leader) return;
     this.leader = node;
     this.effects.push(`transfer ${node}`);
+  }
+
+  /** Returns the voter that it ran. */
+  #endPod(effect: string, target: ObjectState): string | undefined {
+    const pod = this.#find(this.pods, target);
+    const node = this.voters.find((each) => this.#podOf(each) === pod);
+    if (node !== undefined) this.#checkDisruption(node);
+    this.#change(pod, { isDeleting: true });
+    this.effects.push(`${effect} ${pod.name}`);
+    return node;
   }
 
   #runPod(ordinal: number, pod: Pod, claim: Stored): void {

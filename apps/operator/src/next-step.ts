@@ -4,7 +4,8 @@
  * Invariants
  *   1. A member is removed before its pod, and its claim goes last.
  *   2. A running voter is disrupted only when all others have caught up, and one at a time. The leader is upgraded last, and
- *      hands over first. Removing or restarting a node that is down is no disruption.
+ *      hands over first. Removing or restarting a node that is down is no disruption. The pod of a running member is evicted,
+ *      never deleted, so the disruption budget also holds against a drain at the same moment.
  *   3. Without a majority it only reports, and keeps a pod for every node.
  *   4. A change is in the roster before it has any effect, and ends before a new spec counts. Only a new node whose pod has not
  *      started can be called off.
@@ -29,7 +30,7 @@ export type Action =
   /** `ifRefused` is recorded if the cluster will never accept this name. */
   | { readonly kind: 'add'; readonly node: string; readonly ifRefused: Roster }
   | { readonly kind: 'remove' | 'transfer'; readonly node: string }
-  | { readonly kind: 'delete-pod' | 'delete-claim'; readonly target: ObjectState };
+  | { readonly kind: 'evict-pod' | 'delete-pod' | 'delete-claim'; readonly target: ObjectState };
 
 export type Step = Action | Waiting | { readonly kind: 'done' };
 
@@ -149,11 +150,13 @@ function repair(cluster: Cluster, replica: Replica): Step | undefined {
 }
 
 function restart(cluster: Cluster, replica: Replica): Step {
-  const { slot, pod } = replica;
+  const { slot, pod, member } = replica;
   if (pod === undefined || pod.uid !== slot.pod)
     return update(cluster, replica, { phase: 'member', pod: undefined });
   if (pod.isDeleting) return waitForPod(cluster, replica, 'stop');
-  return beforeDisruption(cluster, replica) ?? { kind: 'delete-pod', target: pod };
+  // Why not evicted: with two nodes down, the budget would refuse the restart that repairs one.
+  if (!member?.isUp) return { kind: 'delete-pod', target: pod };
+  return beforeDisruption(cluster, replica) ?? { kind: 'evict-pod', target: pod };
 }
 
 function leave(cluster: Cluster, replica: Replica): Step {

@@ -110,7 +110,7 @@ test('three operators that stall and crash keep the invariants under faults and 
     for (const pod of model.pods.slice(0, replicas)) expect(pod?.image).toBe(model.image);
     for (const effect of model.effects) kinds.add(effect.split(' ')[0]!);
   });
-  expect(kinds.size).toBe(6);
+  expect(kinds.size).toBe(7);
 });
 
 test('an upgrade takes the leader last, after a transfer', async () => {
@@ -118,11 +118,20 @@ test('an upgrade takes the leader last, after a transfer', async () => {
   Object.assign(model, { leader: 'node-3', image: 1 });
   await settle(model);
   expect(model.effects).toEqual([
-    'delete-pod kv-1',
-    'delete-pod kv-0',
+    'evict-pod kv-1',
+    'evict-pod kv-0',
     'transfer node-1',
-    'delete-pod kv-2',
+    'evict-pod kv-2',
   ]);
+});
+
+test('an upgrade waits while a drain has used up the disruption budget', async () => {
+  const model = await clusterOf(3);
+  Object.assign(model, { isDraining: true, image: 1 });
+  expect(await settle(model)).toMatchObject({ reason: 'Progressing' });
+  expect(model.effects).toEqual([]);
+  model.isDraining = false;
+  expect(await settle(model)).toEqual({ kind: 'done' });
 });
 
 test('a removal that has begun ends before a new spec counts', async () => {
@@ -146,7 +155,7 @@ test('a bad image stops at one pod, and correcting it is enough', async () => {
   model.crash(3);
   model.machines = 3;
   await settle(model);
-  expect(model.effects).toEqual(['delete-pod kv-4']);
+  expect(model.effects).toEqual(['evict-pod kv-4']);
   Object.assign(model, { image: 1, machines: 5 });
   expect(await settle(model)).toEqual({ kind: 'done' });
 });

@@ -19,6 +19,8 @@ export interface Resources {
   /** With the first `count` pods and claims. */
   readWorkload(count: number): Promise<Workload | Waiting>;
   scale(replicas: number, resourceVersion: string): Promise<void>;
+  /** Rejects with `BudgetError`. */
+  evictPod(pod: ObjectState): Promise<void>;
   deletePod(pod: ObjectState): Promise<void>;
   deleteClaim(claim: ObjectState): Promise<void>;
 }
@@ -41,6 +43,11 @@ export interface Store {
 
 export class ConflictError extends Error {
   override readonly name = 'ConflictError';
+}
+
+/** A disruption budget does not allow an eviction now. */
+export class BudgetError extends Error {
+  override readonly name = 'BudgetError';
 }
 
 export interface Round {
@@ -71,7 +78,8 @@ export async function reconcile(
     return { step, seen };
   } catch (error) {
     if (error instanceof ConflictError) return undefined;
-    return { step: waiting('RequestFailed', messageOf(error)), seen };
+    const reason = error instanceof BudgetError ? 'Progressing' : 'RequestFailed';
+    return { step: waiting(reason, messageOf(error)), seen };
   }
 }
 
@@ -94,6 +102,8 @@ async function carryOut(
       return store.remove(action.node);
     case 'transfer':
       return store.transfer(action.node);
+    case 'evict-pod':
+      return resources.evictPod(action.target);
     case 'delete-pod':
       return resources.deletePod(action.target);
     case 'delete-claim':

@@ -84,6 +84,8 @@ export function describe(step: Step): string {
       return `Removed ${step.node}.`;
     case 'transfer':
       return `Transferred the leadership to ${step.node}.`;
+    case 'evict-pod':
+      return `Evicted the pod ${step.target.name}.`;
     case 'delete-pod':
       return `Deleted the pod ${step.target.name}.`;
     case 'delete-claim':

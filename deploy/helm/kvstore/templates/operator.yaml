@@ -38,6 +38,7 @@ rules:
   - { apiGroups: [apps], resources: [statefulsets/scale], verbs: [patch], resourceNames: [{{ $name }}] }
   - { apiGroups: [''], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $name }}-members] }
   - { apiGroups: [''], resources: [pods], verbs: [get, delete], resourceNames: {{ toJson $pods }} }
+  - { apiGroups: [''], resources: [pods/eviction], verbs: [create], resourceNames: {{ toJson $pods }} }
   - { apiGroups: [''], resources: [persistentvolumeclaims], verbs: [get, delete], resourceNames: {{ toJson $claims }} }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
