@@ -101,7 +101,7 @@ function followPeers(
   { peers, lanes, endpoint }: MeshConnection,
   sequencer: Members,
 ): void {
-  const kept = { cluster: config.cluster, peers, own: endpoint };
+  const kept = { cluster: config.cluster, peers, own: endpoint, linkAddress: config.linkAddress };
   keepPeers(kept, new NodeDisk(join(resolve(config.dataDir), nodeIdOf(config))), log);
   const follow = (): void => {
     const { voters, outgoing } = sequencer.configuration;

@@ -21,6 +21,7 @@ import {
 } from '@kvstore/lifecycle';
 import { compileEarly } from './compile-early.ts';
 import { openKeyring } from './encryption/open-keyring.ts';
+import { withHeldMember } from './files/held-member.ts';
 import { tuneHeaps } from './memory/heap.ts';
 import { reExecForLowMemory } from './memory/re-exec.ts';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory/memory-budget.ts';
@@ -68,15 +69,14 @@ export function runService(
       return;
     }
     const isNode = parts.includes('gateway') && parts.includes('consensus');
-    const isUnnamed = isNode && !outcome.set.has('gatewayName');
-    const config = isUnnamed ? withGatewayOfNode(outcome.config) : outcome.config;
-    const memory = memoryOf(config, outcome.set, parts);
+    const memory = memoryOf(outcome.config, outcome.set, parts);
     if (memory.isShort) reExecForLowMemory();
     const ownLog = process.env[OWN_LOG_VARIABLE];
     if (ownLog !== undefined) void rotateOwnLog(ownLog);
-    const log = new KvLogger(config.logLevel);
+    const log = new KvLogger(outcome.config.logLevel);
     // Why: otherwise Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));
+    const config = isNode ? await withNames(outcome.config, outcome.set, log) : outcome.config;
     const { systemFile } = outcome;
     if (systemFile !== undefined) log.event('info', `the configuration is that of ${systemFile}`);
     const odd = oddFolderNotice(config.dataDir);
@@ -95,6 +95,16 @@ export function runService(
     // Why not a consensus process: its pause would delay heartbeats.
     if (isNode || !parts.includes('consensus')) shrinkAfterStart();
   });
+}
+
+/** Fills in the names of a node and of its gateway, where they are not set. */
+async function withNames(
+  given: Config,
+  set: ReadonlySet<ConfigField>,
+  log: KvLogger,
+): Promise<Config> {
+  const config = set.has('nodeId') ? given : await withHeldMember(given, log);
+  return set.has('gatewayName') ? config : withGatewayOfNode(config);
 }
 
 function memoryOf(

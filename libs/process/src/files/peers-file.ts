@@ -25,24 +25,37 @@ const BYTES_MAX = 64 * 1024;
 export interface KnownPeers {
   readonly cluster: string | undefined;
   readonly endpoints: ReadonlyMap<string, LinkEndpoint>;
+  /** The `link_address` with which the node last ran. */
+  readonly linkAddress?: string | undefined;
 }
 
 export async function readPeers(disk: Disk): Promise<KnownPeers> {
-  const { cluster, nodes } = await stored(disk);
+  const { cluster, nodes, link_address: linkAddress } = await stored(disk);
   const endpoints = new Map<string, LinkEndpoint>();
   for (const [name, text] of Object.entries(nodes ?? {})) {
     const endpoint = typeof text === 'string' ? parseHostPort(text) : undefined;
     if (isNodeId(name) && endpoint !== undefined) endpoints.set(name, endpoint);
   }
-  return { cluster: typeof cluster === 'string' ? cluster : undefined, endpoints };
+  return {
+    cluster: typeof cluster === 'string' ? cluster : undefined,
+    endpoints,
+    linkAddress: typeof linkAddress === 'string' ? linkAddress : undefined,
+  };
 }
 
 /** `disk` has to belong to this process, or to none. */
-export async function writePeers(disk: Disk, { cluster, endpoints }: KnownPeers): Promise<void> {
+export async function writePeers(
+  disk: Disk,
+  { cluster, endpoints, linkAddress }: KnownPeers,
+): Promise<void> {
   const nodes = [...endpoints].map(
     ([name, { host, port }]) => [name, hostPort(host, port)] as const,
   );
-  const text = JSON.stringify({ cluster, nodes: Object.fromEntries(nodes) });
+  const text = JSON.stringify({
+    cluster,
+    nodes: Object.fromEntries(nodes),
+    link_address: linkAddress,
+  });
   await new AtomicFile(disk, NAME).write(encodeUtf8(`${text}\n`));
 }
 
@@ -51,10 +64,15 @@ export interface KeptPeers {
   readonly peers: MeshPeers;
   /** Where this node listens. */
   readonly own: LinkEndpoint;
+  readonly linkAddress?: string | undefined;
 }
 
 /** Writes the file after each change from now on. */
-export function keepPeers({ cluster, peers, own }: KeptPeers, disk: Disk, log: EventLog): void {
+export function keepPeers(
+  { cluster, peers, own, linkAddress }: KeptPeers,
+  disk: Disk,
+  log: EventLog,
+): void {
   let isWriting = false;
   let hasChanged = true;
   const write = async (): Promise<void> => {
@@ -63,7 +81,7 @@ export function keepPeers({ cluster, peers, own }: KeptPeers, disk: Disk, log: E
     while (hasChanged) {
       hasChanged = false;
       const endpoints = new Map([[peers.own, own] as const, ...peers.endpoints]);
-      await writePeers(disk, { cluster, endpoints });
+      await writePeers(disk, { cluster, endpoints, linkAddress });
     }
     isWriting = false;
   };
@@ -81,7 +99,9 @@ export function keepPeers({ cluster, peers, own }: KeptPeers, disk: Disk, log: E
   keep();
 }
 
-async function stored(disk: Disk): Promise<{ cluster?: unknown; nodes?: object }> {
+async function stored(
+  disk: Disk,
+): Promise<{ cluster?: unknown; nodes?: object; link_address?: unknown }> {
   try {
     const file = await disk.open(NAME);
     try {

@@ -1,0 +1,79 @@
+/**
+ * Decides which member a node runs as when its name comes from `peers` and `link_address`. That list can be older than the data
+ * directory, as after `helm rollback`. The directory then wins, so that no empty folder begins beside a member's data.
+ *
+ * Several nodes may share one data directory. So a member is another node's if `peers` has it at another address, unless it last ran
+ * at this one.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { type Config, STANDALONE } from '@kvstore/config';
+import { NodeDisk } from '@kvstore/disk';
+import { StartError } from '@kvstore/lifecycle';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { DataDirectory } from './data-directory.ts';
+import { readPeers } from './peers-file.ts';
+
+type Named = Pick<Config, 'nodeId' | 'peers' | 'linkAddress' | 'dataDir'>;
+
+/** For a configuration without `node_id`. Changes nothing on disk. Throws `StartError`. */
+export async function withHeldMember<Given extends Named>(
+  config: Given,
+  log: EventLog,
+): Promise<Given> {
+  const { nodeId: listed, peers, linkAddress } = config;
+  if (peers === undefined || linkAddress === undefined) return config;
+  const dataDir = resolve(config.dataDir);
+  if (await isMemberIn(dataDir, listed)) return config;
+  const held = await membersIn(dataDir);
+  for (const member of held) {
+    if (!peers.some((peer) => peer.startsWith(`${member}=`))) continue;
+    const last = await readPeers(new NodeDisk(join(dataDir, member)));
+    if (last.linkAddress !== linkAddress) return config;
+  }
+  const [member] = held;
+  if (member === undefined) return config;
+  if (held.length > 1) {
+    throw new StartError(
+      'CONFIGURATION',
+      `peers has ${listed} at link_address ${linkAddress}, but ${dataDir} holds the members ${held.join(', ')}`,
+      'Name the current member in peers, or set node_id.',
+    );
+  }
+  log.event('warn', `this node runs as ${member}, whose data it holds, and not as ${listed}`, {
+    cause: `peers has ${listed} at link_address ${linkAddress}`,
+    remedy: `name ${member} there. If \`kvstore member list\` no longer has ${member}, give ${listed} an empty data directory`,
+  });
+  return {
+    ...config,
+    nodeId: member,
+    peers: peers
+      .filter((peer) => !peer.startsWith(`${member}=`))
+      .map((peer) => (peer.startsWith(`${listed}=`) ? member + peer.slice(listed.length) : peer)),
+  };
+}
+
+async function membersIn(dataDir: string): Promise<readonly string[]> {
+  const members: string[] = [];
+  for (const name of namesIn(dataDir)) {
+    if (name !== STANDALONE && (await isMemberIn(dataDir, name))) members.push(name);
+  }
+  return members;
+}
+
+/** A folder whose node never belonged to a cluster does not count, nor does a copy under another name. */
+async function isMemberIn(dataDir: string, name: string): Promise<boolean> {
+  const path = join(dataDir, name, 'consensus');
+  if (!existsSync(path)) return false;
+  const owner = await DataDirectory.ownerOf(new NodeDisk(path), path);
+  return owner?.node === name && owner.clusterId !== undefined;
+}
+
+function namesIn(dataDir: string): readonly string[] {
+  try {
+    return readdirSync(dataDir).toSorted();
+  } catch {
+    // Why: a directory that cannot be listed is reported when it is opened.
+    return [];
+  }
+}
