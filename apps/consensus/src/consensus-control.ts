@@ -12,7 +12,7 @@ import { systemClock } from '@kvstore/lifecycle';
 import { Self } from '@kvstore/nest-kit';
 import { dataKeyText, type NodeContext, storedSecrets } from '@kvstore/process';
 import { GatewayBoard } from '@kvstore/sequencer';
-import { logIndex } from '@kvstore/std';
+import { type Clock, logIndex } from '@kvstore/std';
 import type { Consensus } from './consensus.ts';
 import { ProtectionBoard } from './protection-board.ts';
 
@@ -20,6 +20,7 @@ export class ConsensusControl {
   readonly self: Self;
   readonly consensus: Consensus;
   readonly #dataPath: string;
+  readonly #clock: Clock;
   readonly #board = new GatewayBoard();
   readonly #protections = new ProtectionBoard(systemClock);
 
@@ -27,6 +28,7 @@ export class ConsensusControl {
   constructor(consensus: Consensus, context: NodeContext, link?: string) {
     this.consensus = consensus;
     this.#dataPath = context.dataPath;
+    this.#clock = context.clock;
     this.self = selfOf(context, consensus, link);
   }
 
@@ -39,9 +41,10 @@ export class ConsensusControl {
 
   status(request: StatusRequest): ConsensusStatus {
     const { sequencer, usage, onFeatureLevel, plainTraffic } = this.consensus;
-    const { timesOf, encryption, protection, flushTo, featureLevel } = request;
+    const { timesOf, encryption, protection, flushTo, featureLevel, init } = request;
     if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
     const status = this.consensus.status();
+    if (init !== undefined) this.consensus.init = { id: init, atMs: this.#clock.monotonicMs() };
     if (flushTo !== undefined) {
       sequencer?.flushStorages(logIndex(flushTo));
       return status;
@@ -55,6 +58,9 @@ export class ConsensusControl {
       return { ...status, protections: this.#protections.exchange(protection) };
     return {
       ...this.#board.answer(request, status),
+      founding: this.consensus.founding,
+      foundedBy: this.consensus.foundedBy,
+      foundsWith: this.consensus.foundsWith,
       usage: usage?.(),
       plainTraffic: plainTraffic?.(),
     };

@@ -8,7 +8,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Config } from '@kvstore/config';
-import type { ConsensusStatus, ConsensusUsage, DiskStart, StartMark } from '@kvstore/contract';
+import type {
+  ConsensusStatus,
+  ConsensusUsage,
+  DiskStart,
+  FoundingStatus,
+  StartMark,
+} from '@kvstore/contract';
 import { openHardState, openSegmentedLog, openStarts, type SegmentedLog } from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -44,6 +50,12 @@ export class Consensus {
   plainTraffic: (() => readonly string[]) | undefined;
   /** No member has answered it yet, so its master key is not checked. */
   isAskingMembers = true;
+  /** Set until it belongs to a cluster. */
+  founding: FoundingStatus | undefined;
+  foundsWith: readonly string[] | undefined;
+  foundedBy: string | undefined;
+  /** The last request of `kvstore init`, and when it came by the monotonic clock. */
+  init: { readonly id: string; readonly atMs: number } | undefined;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;

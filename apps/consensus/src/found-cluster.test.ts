@@ -18,7 +18,7 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { Self } from '@kvstore/nest-kit';
 import { DataDirectory, dataKeyText, type NodeContext } from '@kvstore/process';
 import { nodeId, SeededRandom, term } from '@kvstore/std';
-import { realClock, realTimers } from '@kvstore/testing';
+import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { Consensus } from './consensus.ts';
 import { foundCluster } from './found-cluster.ts';
 
@@ -68,10 +68,12 @@ async function open(
 const found = (
   { context, consensus }: Awaited<ReturnType<typeof open>>,
   known = context.nodes,
+  waitsForInit = false,
 ): Promise<string> =>
   foundCluster({
     context,
     known,
+    waitsForInit,
     consensus,
     bus,
     subjects,
@@ -216,4 +218,39 @@ test('a new node without the master key of a member is refused, and joins with i
   const joining = await open(n4!, [n1!], right);
   expect(await found(joining)).toBe(clusterIdOf(founders));
   expect(joining.consensus.stores.log.isEncrypting).toBe(true);
+});
+
+describe('with wait_for_init', () => {
+  const empty = (disk: string): MemberHello => ({
+    disk,
+    clusterId: undefined,
+    founders: undefined,
+  });
+
+  test('empty disks found a cluster only while kvstore init asks for it', async () => {
+    const opened = await open(n1!, [n1!, n2!]);
+    const { consensus, context } = opened;
+    answer(n2!, empty('disk-2'));
+    consensus.init = { id: 'given up', atMs: context.clock.monotonicMs() - 60_000 };
+    const founded = found(opened, context.nodes, true);
+    await eventually('all have answered', () => consensus.founding?.missing.length === 0);
+    expect(context.directory.identity.clusterId).toBeUndefined();
+
+    consensus.init = { id: 'running', atMs: Number.POSITIVE_INFINITY };
+    await founded;
+    expect(consensus).toMatchObject({ foundedBy: 'running', founding: undefined });
+  });
+
+  test('kvstore init founds nothing while a peer is silent, however long', async () => {
+    const { consensus, context } = await open(n1!, [n1!]);
+    let nowMs = 0;
+    const clock = { ...realClock, monotonicMs: () => (nowMs += 60_000) };
+    consensus.init = { id: 'running', atMs: Number.POSITIVE_INFINITY };
+    const founded = found({ consensus, context: { ...context, clock } }, [n1!, n2!], true);
+    await eventually('ten minutes have passed', () => nowMs > 600_000);
+    expect(consensus.founding).toEqual({ missing: [n2] });
+
+    answer(n2!, empty('disk-2'));
+    await founded;
+  });
 });

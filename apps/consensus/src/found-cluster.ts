@@ -6,11 +6,14 @@
  * It never times out. A member that votes too early could break the promises of another disk with
  * the same name. Founders also wait for the other known nodes, which may hold the cluster. If none has
  * reported one after a while, silent ones count as not started yet.
+ *
+ * With `wait_for_init` silence never counts, and empty disks found a cluster only while `kvstore init` asks for it.
  */
 import {
   type Bus,
   clusterIdOf,
   ControlOperation,
+  type FoundingStatus,
   type FrameCodec,
   requestHello,
   type MemberHello,
@@ -27,12 +30,16 @@ export interface FoundingOptions {
   readonly context: NodeContext;
   /** The nodes that an empty disk asks: those of `initial_cluster` and of `peers`. */
   readonly known: readonly NodeId[];
+  readonly waitsForInit: boolean;
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly self: Self;
   readonly log: EventLog;
-  readonly consensus: Pick<Consensus, 'isAskingMembers' | 'sealedData'>;
+  readonly consensus: Pick<
+    Consensus,
+    'isAskingMembers' | 'sealedData' | 'founding' | 'foundedBy' | 'init'
+  >;
 }
 
 const ANSWER_MS = 500;
@@ -41,6 +48,8 @@ const PAUSE_MS = 100;
 const NOTICE_MS = 10_000;
 /** How long founders wait for other known nodes, which may be started only once the cluster serves. */
 const PEERS_WAIT_MS = 30_000;
+/** `kvstore init` repeats its request. One that has given up must not found a cluster later. */
+const INIT_VALID_MS = 2_000;
 
 /** Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if it lacks the master key. */
 export async function foundCluster(options: FoundingOptions): Promise<string> {
@@ -49,7 +58,7 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   const { identity } = directory;
   let noticeAtMs = clock.monotonicMs() + NOTICE_MS;
   let logged: string | undefined;
-  let requireAllUntilMs = clock.monotonicMs() + PEERS_WAIT_MS;
+  let requireAllUntilMs = options.waitsForInit ? Infinity : clock.monotonicMs() + PEERS_WAIT_MS;
   for (;;) {
     const decision = await decide(options, clock.monotonicMs() < requireAllUntilMs ? known : nodes);
     if (decision.kind !== 'wait') {
@@ -62,9 +71,11 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
         await directory.found(clusterIdOf(decision.founders), decision.founders);
       }
       await directory.establish();
+      options.consensus.founding = undefined;
       assert(directory.identity.clusterId !== undefined, 'who belongs to a cluster knows its id');
       return directory.identity.clusterId;
     }
+    options.consensus.founding = statusOf(decision);
     const late = clock.monotonicMs() >= noticeAtMs;
     if (late) noticeAtMs += NOTICE_MS;
     if (decision.kind !== logged && (late || decision.kind !== 'wait')) {
@@ -84,11 +95,21 @@ async function decide(
   if (identity.clusterId === undefined) {
     const answers = await askOthers(options, options.known);
     await requireKeysOf(answers, options.context);
-    return decideFounding(node, identity.disk, nodes, answers, required);
+    const init = runningInit(options);
+    const mayFound = !options.waitsForInit || init !== undefined;
+    const decision = decideFounding(node, identity.disk, nodes, answers, required, mayFound);
+    if (decision.kind === 'found') options.consensus.foundedBy = init;
+    return decision;
   }
   const alone = decideReturn(node, identity, nodes, new Map());
   if (alone.kind === 'ours') return alone;
   return decideReturn(node, identity, nodes, await askOthers(options, nodes));
+}
+
+/** The id of a `kvstore init` that still waits for its answer. */
+function runningInit({ consensus: { init }, context }: FoundingOptions): string | undefined {
+  if (init === undefined) return undefined;
+  return context.clock.monotonicMs() - init.atMs < INIT_VALID_MS ? init.id : undefined;
 }
 
 async function askOthers(
@@ -107,10 +128,18 @@ async function askOthers(
   return answers;
 }
 
+type Undecided = Exclude<Founding | Return, { kind: 'found' | 'admitted' | 'ours' }>;
+
+function statusOf(decision: Undecided): FoundingStatus {
+  if (decision.kind === 'wait') return { missing: decision.missing };
+  if (decision.kind === 'needs-init') return { missing: [] };
+  return { missing: [], clusterAt: decision.reporter };
+}
+
 function logDecision(
   log: EventLog,
   node: NodeId,
-  decision: Exclude<Founding | Return, { kind: 'found' | 'admitted' | 'ours' }>,
+  decision: Undecided,
   founders: readonly string[],
 ): void {
   switch (decision.kind) {
@@ -124,6 +153,12 @@ function logDecision(
       });
       return;
     }
+    case 'needs-init':
+      log.event('warn', 'waiting for kvstore init: no node has data', {
+        remedy:
+          'run kvstore init once to found a new, empty store; if there was one before, give the nodes their data directories back',
+      });
+      return;
     case 'foreign':
       log.event(
         'error',

@@ -24,6 +24,7 @@ import { Consensus, foundersOf, sequencerConfig } from './consensus.ts';
 import { ConsensusControl } from './consensus-control.ts';
 import { observeConsensus } from './consensus-metrics.ts';
 import { foundCluster } from './found-cluster.ts';
+import { foundsWith } from './founds-with.ts';
 import { monitorRemoval } from './removal-monitor.ts';
 import { logStartNotice } from './logging/start-logging.ts';
 
@@ -114,7 +115,9 @@ export async function serveConsensus(
   await claimName(connection.lanes.control, frames, subjects, self);
   const known = nats === undefined ? [...new Set([...nodes, ...peerNodes(config)])] : nodes;
   const asking = { bus, frames, subjects, self, log };
-  const clusterId = await foundCluster({ ...asking, context, known, consensus });
+  const waitsForInit = config.waitForInit === 'true';
+  consensus.foundsWith = foundsWith(config, name, nodes);
+  const clusterId = await foundCluster({ ...asking, context, known, waitsForInit, consensus });
   const { log: files, hardStates, starts } = consensus.stores;
   const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
   await takePart({

@@ -8,6 +8,7 @@ import {
   type GetResult,
   type KvClient,
   type NextChanges,
+  type InitResult,
   type NodeStatus,
   type QueryAnswer,
   type QueryOptions,
@@ -181,6 +182,12 @@ export class MemoryKvClient implements KvClient {
     };
     const storage = { encryption } as unknown as NodeStatus['storage'];
     return (await this.status(timeoutMs)).map((node) => ({ ...node, storage }));
+  }
+
+  async init(timeoutMs: number): Promise<InitResult> {
+    await Promise.resolve();
+    this.lastTimeoutMs = timeoutMs;
+    return this.failing ?? { kind: 'initialized', founded: false };
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {

@@ -42,6 +42,7 @@ import type {
   GetRequest,
   GetResult,
   KvClient,
+  InitResult,
   NodeStatus,
   QueryAnswer,
   QueryOptions,
@@ -49,6 +50,7 @@ import type {
 } from './kv-client.ts';
 import { Features } from './features.ts';
 import type { PreferredHome } from './home-choice.ts';
+import { InitClient } from './init-client.ts';
 import { MemberClient } from './member-client.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
@@ -118,6 +120,7 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
   readonly #members: MemberClient;
+  readonly #init: InitClient;
   readonly #backups: BackupClient;
   readonly #features: Features;
   readonly #changes: ChangeRequests;
@@ -203,6 +206,12 @@ export class ClusterClient implements KvClient, FeedSource {
       onFatal,
     });
     this.#members = new MemberClient({ ...shared, bus: lanes.control });
+    this.#init = new InitClient({
+      process: `${gateway}/${options.incarnation}`,
+      ask: (node, request, timeoutMs) => this.#ask(SenderRole.consensus, node, request, timeoutMs),
+      clock,
+      timers,
+    });
     const { backup = BACKUP, isAlone = false, isBackupStandby = false } = options;
     this.#backups = new BackupClient({
       ...shared,
@@ -396,6 +405,10 @@ export class ClusterClient implements KvClient, FeedSource {
       this.#ask<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
     );
     return (await Promise.all(asked)).flatMap((status) => status?.protections ?? []);
+  }
+
+  init(timeoutMs: number): Promise<InitResult> {
+    return this.#init.run(this.#routing.members, timeoutMs);
   }
 
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {

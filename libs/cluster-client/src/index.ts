@@ -23,6 +23,7 @@ export type {
   GetResult,
   KvClient,
   KvEntry,
+  InitResult,
   NodeStatus,
   PutRequest,
   QueryAnswer,

@@ -117,6 +117,9 @@ export interface NodeStatus {
   readonly storage: StorageStatus | undefined;
 }
 
+/** `founded`: false if a cluster existed before. */
+export type InitResult = { readonly kind: 'initialized'; readonly founded: boolean } | Failure;
+
 export interface KvClient {
   /** Called after each write that was decided, with its times by the client's monotonic clock. */
   onDecided?: (request: WriteRequest, sentMs: number, answeredMs: number) => void;
@@ -144,6 +147,8 @@ export interface KvClient {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure>;
+  /** Lets nodes that wait for `kvstore init` found their cluster, if all are empty. */
+  init(timeoutMs: number): Promise<InitResult>;
   /** Brings about the requested state, and answers with the members as they are then. */
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure>;
   /** Asks the backup service, which begins long work and answers at once. */

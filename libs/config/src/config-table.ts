@@ -100,6 +100,12 @@ export const configTable = {
     'node-1,node-2,node-3',
     'The members that found the cluster, comma-separated, the same on each; a node that is not listed asks them and its `peers`, and waits to be added. A founder keeps this list forever: with another one it asks the others before it takes part again. One node alone ignores it.',
   ),
+  waitForInit: row(
+    'wait_for_init',
+    oneOf(['true', 'false']),
+    'false',
+    'With `true`, an empty data directory never founds a store by itself: the node joins the cluster that exists, or waits for `kvstore init`. A node that has data starts as always.',
+  ),
   natsUrl: row(
     'nats_url',
     natsUrls,

@@ -169,6 +169,7 @@ export type { SnapshotReply, SnapshotRequest } from './snapshot.ts';
 export { faultsOf, FEATURE_LEVEL } from './status.ts';
 export type {
   ConsensusStatus,
+  FoundingStatus,
   GatewayClaim,
   LiveSession,
   Protection,

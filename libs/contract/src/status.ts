@@ -50,6 +50,16 @@ export interface StatusRequest {
   readonly timesOf?: readonly number[];
   /** To the leader: the storages should flush up to this entry, so that the sender can cut its log there. */
   readonly flushTo?: number;
+  /** The id of a running `kvstore init`: a consensus that waits for it may found the cluster. */
+  readonly init?: string;
+}
+
+/** What a consensus that belongs to no cluster yet has found out about the other nodes. */
+export interface FoundingStatus {
+  /** The nodes whose answer it waits for. */
+  readonly missing: readonly string[];
+  /** A node that belongs to a cluster already. */
+  readonly clusterAt?: string;
 }
 
 export interface ConsensusStatus {
@@ -61,6 +71,14 @@ export interface ConsensusStatus {
   readonly protections?: readonly ReportedProtection[];
   /** Undefined until the cluster is founded. */
   readonly clusterId: string | undefined;
+  readonly founding?: FoundingStatus | undefined;
+  /** The id of the `kvstore init` for which this process has founded the cluster. */
+  readonly foundedBy?: string | undefined;
+  /**
+   * With an empty disk it would found a new cluster without `kvstore init`, if these nodes, itself
+   * included, were empty too. Absent: it never would, or it is too old to say.
+   */
+  readonly foundsWith?: readonly string[] | undefined;
   readonly term: number;
   readonly role: string;
   readonly leader: string | undefined;

@@ -27,6 +27,7 @@ const LATE = failure(
 export class FencedClient implements KvClient {
   readonly status: KvClient['status'];
   readonly encryption: KvClient['encryption'];
+  readonly init: KvClient['init'];
   readonly members: KvClient['members'];
   readonly backups: KvClient['backups'];
   readonly #client: KvClient;
@@ -39,6 +40,7 @@ export class FencedClient implements KvClient {
     this.#refusal = refusal;
     this.status = client.status.bind(client);
     this.encryption = client.encryption.bind(client);
+    this.init = client.init.bind(client);
     this.members = client.members.bind(client);
     this.backups = client.backups.bind(client);
   }

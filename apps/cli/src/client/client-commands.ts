@@ -9,6 +9,7 @@ import { callCommands } from './commands/calls.ts';
 import { declaredCommand } from './commands/declared.ts';
 import { encryptionCommands } from './commands/encryption.ts';
 import { indexCommands } from './commands/indexes.ts';
+import { init } from './commands/init.ts';
 import { keyCommands } from './commands/keys.ts';
 import { listingCommands } from './commands/listings.ts';
 import { mirrorCommands } from './commands/mirrors.ts';
@@ -35,6 +36,7 @@ const written: readonly ClientCommand[] = [
   ...transferCommands,
   ...overviewCommands,
   advise,
+  init,
   ...backupCommands,
   restore,
   ...encryptionCommands,

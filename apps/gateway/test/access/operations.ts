@@ -111,6 +111,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   },
   MemberList: { request: {}, needs: ['cluster:read'] },
   MemberAdd: ofMembers('cluster:write'),
+  Init: { request: {}, needs: ['cluster:write'] },
   Invite: { request: { public_key: 'none' }, needs: ['cluster:access'] },
   MemberRemove: ofMembers('cluster:write'),
   MemberPromote: ofMembers('cluster:write'),

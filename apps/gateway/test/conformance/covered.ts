@@ -43,6 +43,7 @@ type Elsewhere =
   | 'LeaderTransfer'
   | 'AuditAnchors'
   | 'FailoverStatus'
+  | 'Init'
   | 'Invite'
   | 'WhoAmI'
   | `${'Active' | 'Encryption' | 'Member' | 'Mirror' | 'Role' | 'User' | 'Limit'}${string}`;

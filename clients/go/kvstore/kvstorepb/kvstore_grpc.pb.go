@@ -254,6 +254,10 @@ type KVStoreClient interface {
 	// Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.
 	// Example: {"node": "node-4"}
 	MemberAdd(ctx context.Context, in *MemberAddRequest, opts ...grpc.CallOption) (*MemberAddResponse, error)
+	// Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
+	// It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+	// Example: {}
+	Init(ctx context.Context, in *InitRequest, opts ...grpc.CallOption) (*InitResponse, error)
 	// Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
 	// A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.
 	// CONDITION_FAILED: the cluster has nats-servers.
@@ -962,6 +966,15 @@ func (c *kVStoreClient) MemberAdd(ctx context.Context, in *MemberAddRequest, opt
 	return out, nil
 }
 
+func (c *kVStoreClient) Init(ctx context.Context, in *InitRequest, opts ...grpc.CallOption) (*InitResponse, error) {
+	out := new(InitResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Init", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) Invite(ctx context.Context, in *InviteRequest, opts ...grpc.CallOption) (*InviteResponse, error) {
 	out := new(InviteResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Invite", in, out, opts...)
@@ -1392,6 +1405,10 @@ type KVStoreServer interface {
 	// Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.
 	// Example: {"node": "node-4"}
 	MemberAdd(context.Context, *MemberAddRequest) (*MemberAddResponse, error)
+	// Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
+	// It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+	// Example: {}
+	Init(context.Context, *InitRequest) (*InitResponse, error)
 	// Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
 	// A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.
 	// CONDITION_FAILED: the cluster has nats-servers.
@@ -1671,6 +1688,9 @@ func (UnimplementedKVStoreServer) MemberList(context.Context, *MemberListRequest
 }
 func (UnimplementedKVStoreServer) MemberAdd(context.Context, *MemberAddRequest) (*MemberAddResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method MemberAdd not implemented")
+}
+func (UnimplementedKVStoreServer) Init(context.Context, *InitRequest) (*InitResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Init not implemented")
 }
 func (UnimplementedKVStoreServer) Invite(context.Context, *InviteRequest) (*InviteResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Invite not implemented")
@@ -2957,6 +2977,24 @@ func _KVStore_MemberAdd_Handler(srv interface{}, ctx context.Context, dec func(i
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_Init_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(InitRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Init(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Init",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Init(ctx, req.(*InitRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_Invite_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(InviteRequest)
 	if err := dec(in); err != nil {
@@ -3602,6 +3640,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "MemberAdd",
 			Handler:    _KVStore_MemberAdd_Handler,
+		},
+		{
+			MethodName: "Init",
+			Handler:    _KVStore_Init_Handler,
 		},
 		{
 			MethodName: "Invite",

@@ -1733,6 +1733,13 @@ export interface MemberAddResponse {
   readonly members?: Members;
 }
 
+export interface InitRequest {}
+
+export interface InitResponse {
+  /** False: a store existed already, and nothing was changed. */
+  readonly founded?: boolean;
+}
+
 export interface InviteRequest {
   /** Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is encrypted for it. */
   readonly public_key: string;
@@ -2340,6 +2347,11 @@ export interface Operations {
   /** Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already. */
   readonly MemberAdd: { readonly request: MemberAddRequest; readonly reply: MemberAddResponse };
   /**
+   * Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
+   * It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+   */
+  readonly Init: { readonly request: InitRequest; readonly reply: InitResponse };
+  /**
    * Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
    * A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.
    * CONDITION_FAILED: the cluster has nats-servers.
@@ -2473,6 +2485,7 @@ export const routes = {
   ActiveRead: {"method":"GET","path":"/api/v1/active/page","body":"","answer":"","once":false,"namespaced":true},
   MemberList: {"method":"GET","path":"/api/v1/admin/members","body":"","answer":"members","once":false,"namespaced":false},
   MemberAdd: {"method":"POST","path":"/api/v1/admin/members","body":"*","answer":"members","once":false,"namespaced":false},
+  Init: {"method":"POST","path":"/api/v1/admin/init","body":"*","answer":"","once":false,"namespaced":false},
   Invite: {"method":"POST","path":"/api/v1/admin/invitations","body":"*","answer":"","once":false,"namespaced":false},
   MemberRemove: {"method":"DELETE","path":"/api/v1/admin/members/{node}","body":"","answer":"members","once":false,"namespaced":false},
   MemberPromote: {"method":"POST","path":"/api/v1/admin/members/{node}/promote","body":"","answer":"members","once":false,"namespaced":false},

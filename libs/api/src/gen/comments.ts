@@ -70,6 +70,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "ActiveRead": "Reads the next writes of an active-active namespace. Stores call it; programs use `Changes`.",
     "MemberList": "Lists the members of the cluster.",
     "MemberAdd": "Adds a member. It is a learner, which votes by itself once it has caught up; its processes run already.",
+    "Init": "Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data. It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.",
     "Invite": "Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this. A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds. CONDITION_FAILED: the cluster has nats-servers.",
     "MemberRemove": "Removes a member. It may be the leader, or dead; its name is never reused.",
     "MemberPromote": "Makes a learner a voter now. CONDITION_FAILED says what it lacks.",
@@ -518,6 +519,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Member.leads_in_seconds": "Its priority is higher than the leader's, and leadership goes to it after so long if it keeps up until then.",
     "Member.held_back": "Why it does not lead, although its priority is higher than the leader's: \"silent\" (it does not answer), \"lags\", \"disk-full\" or \"learner\".",
     "Member.address": "Where it accepts links from other nodes, as host:port. Unset in a cluster with nats-servers, and for a node alone.",
+    "InitResponse.founded": "False: a store existed already, and nothing was changed.",
     "InviteRequest.public_key": "Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is encrypted for it.",
     "InviteResponse.node": "Nothing else has had this name.",
     "InviteResponse.inviter": "The node that answers.",
@@ -1012,6 +1014,9 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "node": "node-4"
       }
+    ],
+    "Init": [
+      {}
     ],
     "Invite": [
       {

@@ -1735,6 +1735,13 @@ export interface MemberAddResponse {
   readonly members: Members | undefined;
 }
 
+export type InitRequest = Readonly<Record<never, never>>;
+
+export interface InitResponse {
+  /** False: a store existed already, and nothing was changed. */
+  readonly founded: boolean;
+}
+
 export interface InviteRequest {
   /** Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is encrypted for it. */
   readonly public_key: string;

@@ -1115,6 +1115,10 @@ const MemberAddRequest = message('MemberAddRequest', [
 const MemberAddResponse = message('MemberAddResponse', [
   ['members', 1, Members, 'optional'],
 ]);
+const InitRequest = message('InitRequest', []);
+const InitResponse = message('InitResponse', [
+  ['founded', 1, 'bool', 'one'],
+]);
 const InviteRequest = message('InviteRequest', [
   ['public_key', 1, 'text', 'required'],
 ]);
@@ -1962,6 +1966,17 @@ export const operations = {
     request: MemberAddRequest,
     reply: MemberAddResponse,
   } as Operation<messages.MemberAddRequest, messages.MemberAddResponse>,
+  /**
+   * Founds a new store on nodes that have `wait_for_init`. It does so only if every node that they know answers that it has no data.
+   * It is safe to repeat: if a store exists, nothing changes. UNAVAILABLE names the nodes that do not answer.
+   */
+  Init: {
+    name: 'Init',
+    path: '/kvstore.v1.KVStore/Init',
+    routes: [{"method":"POST","path":"/api/v1/admin/init","body":"*","answer":""}],
+    request: InitRequest,
+    reply: InitResponse,
+  } as Operation<messages.InitRequest, messages.InitResponse>,
   /**
    * Invites a new node: returns a name for it, and what it needs to connect. `kvstore start --join` calls this.
    * A node that runs alone becomes one of a cluster first: it answers UNAVAILABLE, and is unavailable for some seconds.

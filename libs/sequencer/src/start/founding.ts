@@ -29,24 +29,31 @@ export type Founding =
   | { readonly kind: 'admitted'; readonly founders: Founders }
   /** Nodes have not answered yet. */
   | { readonly kind: 'wait'; readonly missing: readonly NodeId[] }
+  /** All nodes are empty, and nobody has asked for a new cluster. */
+  | { readonly kind: 'needs-init' }
   /** The cluster exists and has no member of this name. It can be added. */
   | { readonly kind: 'not-a-member'; readonly reporter: NodeId }
   /** The cluster knows another disk under this name, or has removed it. The name cannot be used again. */
   | { readonly kind: 'name-is-taken'; readonly reporter: NodeId };
 
-/** Only the nodes of `initial` found a cluster, and only once all of `required`, which includes them, have answered. */
+/**
+ * Only the nodes of `initial` found a cluster, only once all of `required`, which includes them, have
+ * answered, and only if they `mayFound`. A disk that a begun member names as a founder needs no permission.
+ */
 export function decideFounding(
   self: NodeId,
   disk: string,
   initial: readonly NodeId[],
   answers: ReadonlyMap<NodeId, MemberHello>,
   required: readonly NodeId[] = initial,
+  mayFound = true,
 ): Founding {
   const begun = [...answers].flatMap(([node, hello]) => decideByMember(self, disk, node, hello));
   const decided = begun.find(({ kind }) => kind !== 'not-a-member') ?? begun[0];
   if (decided !== undefined) return decided;
   const missing = required.filter((node) => node !== self && !answers.has(node));
   if (missing.length > 0 || !initial.includes(self)) return { kind: 'wait', missing };
+  if (!mayFound) return { kind: 'needs-init' };
   const founders: Record<NodeId, string> = { [self]: disk };
   for (const [node, hello] of answers) {
     if (initial.includes(node)) founders[node] = hello.disk;

@@ -10,6 +10,7 @@
 import {
   type GetRequest,
   type GetResult,
+  type InitResult,
   type KvClient,
   type NodeStatus,
   type QueryAnswer,
@@ -52,6 +53,7 @@ import {
   needsOfEncryption,
   needsOfGet,
   needsOfIndex,
+  needsOfInit,
   needsOfMembers,
   needsOfQuery,
   needsOfSinks,
@@ -293,6 +295,11 @@ export class GuardedClient implements KvClient {
     const ask = () => this.#client.encryption(request, timeoutMs);
     if (request === 'status') return this.#report(needsOfEncryption, request, ask);
     return (await this.#judgeNow(needsOfEncryption, request, timeoutMs)) ?? ask();
+  }
+
+  /** Why by the known rules: without a cluster there are no others to ask for, and with one it changes nothing. */
+  async init(timeoutMs: number): Promise<InitResult> {
+    return this.#report(needsOfInit, undefined, () => this.#client.init(timeoutMs));
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {

@@ -210,6 +210,10 @@ export function needsOfWatch({ range }: Pick<WatchRequest, 'range'>): readonly N
   return ofChanges(namespace, { from, to });
 }
 
+export function needsOfInit(): readonly Need[] {
+  return [CLUSTER_WRITE];
+}
+
 export function needsOfMembers({ kind }: MemberRequest): readonly Need[] {
   return [kind === 'list' ? CLUSTER_READ : CLUSTER_WRITE];
 }

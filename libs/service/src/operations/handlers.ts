@@ -10,6 +10,7 @@ import { encryptionHandlers } from './encryption.ts';
 import { failoverStatus } from './failover.ts';
 import { history } from './history.ts';
 import { indexHandlers } from './indexes.ts';
+import { init } from './init.ts';
 import { invite } from './invite.ts';
 import { deleteKey, get, put } from './key.ts';
 import { leaseHandlers } from './leases.ts';
@@ -64,6 +65,7 @@ export const handlers: Handlers = {
   FailoverStatus: failoverStatus,
   ...activeHandlers,
   ...memberHandlers,
+  Init: init,
   Invite: invite,
   ...encryptionHandlers,
   ...backupHandlers,

@@ -1,0 +1,14 @@
+/** Tells `kvstore advise` what this node would do with its present options if it lost its disk. */
+import type { Config } from '@kvstore/config';
+import { isStarted, type NodeId } from '@kvstore/std';
+
+/** See `ConsensusStatus.foundsWith`. `initial`: the nodes of `initial_cluster`. */
+export function foundsWith(
+  { waitForInit, join }: Pick<Config, 'waitForInit' | 'join'>,
+  node: NodeId,
+  initial: readonly NodeId[],
+): readonly NodeId[] | undefined {
+  if (waitForInit === 'true') return undefined;
+  if (isStarted(process.env)) return join === undefined ? [node] : undefined;
+  return initial.includes(node) ? initial : undefined;
+}

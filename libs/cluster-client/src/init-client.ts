@@ -1,0 +1,67 @@
+/**
+ * The gateway's part of `kvstore init`: it tells the initial members that they may found the cluster,
+ * until one has done so. Each of them checks for itself that all known nodes are empty.
+ */
+import { type ConsensusStatus, failure, type Failure, type StatusRequest } from '@kvstore/contract';
+import type { Clock, NodeId, Timers } from '@kvstore/std';
+import type { InitResult } from './kv-client.ts';
+
+export interface InitClientOptions {
+  /** Names this start of this gateway. */
+  readonly process: string;
+  /** Resolves with undefined if the consensus of that node does not answer in time. */
+  readonly ask: (
+    node: NodeId,
+    request: StatusRequest,
+    timeoutMs: number,
+  ) => Promise<ConsensusStatus | undefined>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+const ANSWER_MS = 500;
+const PAUSE_MS = 100;
+/** Then the caller learns which nodes are missing, and asks again. */
+const ATTEMPT_MS_MAX = 3_000;
+const RETRY_AFTER_MS = 500;
+
+export class InitClient {
+  readonly #options: InitClientOptions;
+  /** Part of the id, which stays until a caller has a result: the nodes may found between two attempts. */
+  #results = 0;
+
+  constructor(options: InitClientOptions) {
+    this.#options = options;
+  }
+
+  async run(nodes: readonly NodeId[], timeoutMs: number): Promise<InitResult> {
+    const { ask, clock, timers } = this.#options;
+    const lastRoundMs = clock.monotonicMs() + Math.min(timeoutMs - 2 * ANSWER_MS, ATTEMPT_MS_MAX);
+    const id = `${this.#options.process}/${this.#results}`;
+    for (;;) {
+      const answers = await Promise.all(nodes.map((node) => ask(node, { init: id }, ANSWER_MS)));
+      if (answers.some(knowsCluster)) {
+        this.#results++;
+        return { kind: 'initialized', founded: answers.some((each) => each?.foundedBy === id) };
+      }
+      if (clock.monotonicMs() >= lastRoundMs) {
+        const silent = nodes.filter((_, i) => answers[i] === undefined);
+        const unheard = answers.flatMap((answer) => answer?.founding?.missing ?? []);
+        return notYet([...new Set([...silent, ...unheard])]);
+      }
+      await new Promise<void>((resolve) => timers.after(PAUSE_MS, resolve));
+    }
+  }
+}
+
+function knowsCluster(answer: ConsensusStatus | undefined): boolean {
+  return answer?.clusterId !== undefined || answer?.founding?.clusterAt !== undefined;
+}
+
+function notYet(missing: readonly string[]): Failure {
+  const detail =
+    missing.length === 0
+      ? 'The nodes are still starting. Ask again.'
+      : `No store is founded while ${missing.toSorted().join(', ')} may have the data of one. Start every node, and ask again.`;
+  return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+}
