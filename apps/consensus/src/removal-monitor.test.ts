@@ -28,7 +28,7 @@ afterEach(async () => {
 function watch(leader: string | undefined, voters = [n1!, n2!, n3!]): void {
   const sequencer = {
     configuration: configurationOf(voters),
-    status: () => ({ leader }),
+    status: () => ({ leader, clusterId: 'c' }),
   } as unknown as RemovalMonitorOptions['sequencer'];
   monitorRemoval({
     sequencer,
@@ -45,11 +45,11 @@ function watch(leader: string | undefined, voters = [n1!, n2!, n3!]): void {
 }
 
 /** Answers as a member that knows the removed ones. Returns a function that counts the requests. */
-function member(name: string, removed: readonly string[]): () => number {
+function member(name: string, removed: readonly string[], clusterId = 'c'): () => number {
   let asked = 0;
   bus.subscribe(subjects.control('consensus', name, 'hello'), (message) => {
     asked += 1;
-    const known = { disk: 'd', clusterId: 'c', founders: {}, removed };
+    const known = { disk: 'd', clusterId, founders: {}, removed };
     const hello = { role: 'consensus', name, process: 'p', running: true, member: known };
     message.respond(framesOf(name).seal(FrameKind.controlReply, term(0), encodeControl(hello)));
   });
@@ -71,6 +71,13 @@ test('one that has no configuration yet asks whom it asked at its start', async 
   member('node-2', ['node-3']);
   watch(undefined, []);
   await eventually('it is told', () => logged.length > 0);
+});
+
+test('a removal in another store with the same name does not count', async () => {
+  const asked = member('node-1', ['node-3'], 'another');
+  watch(undefined);
+  await eventually('it asks', () => asked() > 2);
+  expect(logged).toEqual([]);
 });
 
 test('one that is a member asks and says nothing, and one that hears a leader does not ask', async () => {

@@ -60,6 +60,8 @@ async function whoRemoved(options: RemovalMonitorOptions): Promise<NodeId | unde
     others.map(async (other) => {
       const subject = subjects.control('consensus', other, ControlOperation.hello);
       const hello = await requestHello(bus, frames, subject, self.process, ANSWER_MS);
+      // Why: another store with the same name may have removed a node of this name.
+      if (hello?.member?.clusterId !== sequencer.status().clusterId) return undefined;
       return hello?.member?.removed?.includes(node) === true ? other : undefined;
     }),
   );

@@ -7,7 +7,7 @@ import { LinkListener } from '../links/link-listener.ts';
 import type { LinkEvent } from '../links/peer-link.ts';
 import { MemoryBus } from '../memory/memory-bus.ts';
 import { MeshBus } from './mesh-bus.ts';
-import { MeshPeers } from './mesh-peers.ts';
+import { MeshPeers, VISIT_MS } from './mesh-peers.ts';
 
 const X = Buffer.from('x');
 
@@ -134,13 +134,25 @@ test('one that has left for good is dialled no more, whatever others tell', asyn
   const second = await start('node-2', [first]);
   const third = await start('node-3', [first, second]);
   await eventually('all are joined', () => open.every(({ bus }) => bus.links === 2));
-  first.peers.leave('node-3');
+  await stop(third);
+  first.peers.leave('node-3', performance.now() + VISIT_MS);
   await settle(first.bus, second.bus);
   second.bus.subscribe('news', () => undefined);
   await settle(first.bus, second.bus);
   expect([...first.peers.endpoints.keys()]).toEqual(['node-2']);
   expect(first.bus.links).toBe(1);
-  expect(third.bus.status).toBe('connected');
+  expect(second.peers.endpoints.has('node-3')).toBe(true);
+});
+
+test('one that has left and calls by itself gets answers, and is forgotten again afterwards', async () => {
+  const first = await start('node-1');
+  first.peers.leave('node-2');
+  first.peers.onChange(() => first.peers.leave('node-2'));
+  const removed = await start('node-2', [first]);
+  await settle(removed.bus, first.bus);
+  await stop(removed);
+  first.peers.leave('node-2', performance.now() + VISIT_MS);
+  expect([...first.peers.endpoints.keys()]).toEqual([]);
 });
 
 test('a process that is no member does not count', async () => {

@@ -284,7 +284,7 @@ export class MeshBus implements Bus {
     }
     this.#processes.set(from, process);
     this.#interests.set(from, new Set(subjects));
-    peers.learn(from, { ...endpoint, host: endpoint.host || address });
+    peers.visit(from, { ...endpoint, host: endpoint.host || address });
     for (const [name, where] of announced) peers.hear(name, where);
     // The peer is up: skip the backoff.
     if (!this.reaches(from)) this.#links.get(from)?.dialNow(performance.now());

@@ -1,11 +1,14 @@
 /**
  * The processes of a mesh and their link addresses. Both lanes of a process share one list.
  *
- * Invariant: a process that has left permanently never comes back, whatever others still report
- * about it. Its name is not reused.
+ * Invariant: a process that has left permanently is not dialled, whatever others still report about
+ * it. Only when it calls by itself is it called back, so that it can be told that it was removed.
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkEndpoint } from '../links/dial-link.ts';
+
+/** How long a process that has left is called back after its own call. */
+export const VISIT_MS = 10_000;
 
 export class MeshPeers {
   readonly own: string;
@@ -18,6 +21,8 @@ export class MeshPeers {
    */
   readonly #reportedEndpoints = new Map<string, LinkEndpoint>();
   readonly #gone = new Set<string>();
+  /** Until when each process that has called is kept, even if it has left. */
+  readonly #visitsUntilMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #members: ReadonlySet<string> | undefined;
   #triesReported = false;
@@ -33,9 +38,19 @@ export class MeshPeers {
     return this.#endpoints;
   }
 
-  /** Records an address that the process itself announced, or at which it was reached. */
+  /** Records an address at which the process was reached. */
   learn(name: string, endpoint: LinkEndpoint): void {
-    if (name === this.own || this.#gone.has(name)) return;
+    if (!this.#gone.has(name)) this.#record(name, endpoint);
+  }
+
+  /** Records an address that the process itself announced. Answers need a link to it, also if it has left. */
+  visit(name: string, endpoint: LinkEndpoint, nowMs = performance.now()): void {
+    this.#visitsUntilMs.set(name, nowMs + VISIT_MS);
+    this.#record(name, endpoint);
+  }
+
+  #record(name: string, endpoint: LinkEndpoint): void {
+    if (name === this.own) return;
     this.#reportedEndpoints.delete(name);
     const known = this.#endpoints.get(name);
     if (known !== undefined && isSame(known, endpoint)) return;
@@ -59,7 +74,10 @@ export class MeshPeers {
     return this.#triesReported ? elsewhere : this.#endpoints.get(name);
   }
 
-  leave(name: string): void {
+  /** Forgets the address. That has no effect shortly after a visit, while the link back may not be open yet. */
+  leave(name: string, nowMs = performance.now()): void {
+    if (nowMs < (this.#visitsUntilMs.get(name) ?? nowMs)) return;
+    this.#visitsUntilMs.delete(name);
     this.#gone.add(name);
     this.#reportedEndpoints.delete(name);
     if (this.#endpoints.delete(name)) this.#notify();
