@@ -20,7 +20,7 @@ export async function serveInThread(): Promise<void> {
   const main = parentPort;
   const post = (message: FromBackupThread | ThreadAnswer): void => main.postMessage(message, []);
   const data = workerData as BackupThreadData;
-  const { ports, secret, localTag, nodes, clusterId, dataPath } = data;
+  const { ports, secret, localTag, nodes, clusterId, clusterTag, dataPath } = data;
   const start = await threadStart(data);
   const { cluster, backupName: name } = start.config;
   const metrics = new MetricRegistry();
@@ -48,6 +48,7 @@ export async function serveInThread(): Promise<void> {
     outside: new PortBus(ports.outside),
     nodes,
     clusterId,
+    clusterTag,
     dataPath,
     opened: () => {
       post({ kind: 'opened' });

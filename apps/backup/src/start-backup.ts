@@ -5,6 +5,7 @@ import {
   askControl,
   type Bus,
   type ConsensusStatus,
+  clusterTagOf,
   decodeMark,
   type FrameCodec,
   FrameKind,
@@ -75,6 +76,8 @@ interface BackupOptions {
   readonly nodes: readonly NodeId[];
   /** Absent: they are asked for it. */
   readonly clusterId?: string | undefined;
+  /** Set beside a storage: only the cluster of its data is backed up. */
+  readonly clusterTag?: number | undefined;
   /** Called when it takes requests. Its work begins when this resolves. */
   readonly opened: () => Promise<unknown>;
   readonly dataPath: string;
@@ -105,13 +108,15 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   const client = new ClusterClient({
     ...{ ...shared, gateway: name, cluster: config.cluster, group: GROUP, incarnation, secret },
     ...{ localTag, nodes, home, lanes },
+    diskTag: () => options.clusterTag,
   });
   const archive = options.archive?.(frames);
   const open = async (): Promise<OpenedService> =>
     openService(settings, {
       ...{ ...shared, frames, subjects, nodes, archive, client, version, log, shutdown },
       cluster: config.cluster,
-      clusterId: options.clusterId ?? (await clusterIdFrom(connection, frames, nodes)),
+      clusterId:
+        options.clusterId ?? (await clusterIdFrom(connection, frames, nodes, options.clusterTag)),
       lanes,
       keyring: start.keyring,
       dataPath,
@@ -140,17 +145,21 @@ async function clusterIdFrom(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,
   frames: FrameCodec,
   founders: readonly NodeId[],
+  ownTag: number | undefined,
 ): Promise<string> {
+  const isOurs = (tag: number): boolean => tag === (ownTag ?? tag);
   let nodes = founders;
   const marks = lanes.control.subscribe(subjects.mark, ({ payload }) => {
-    nodes = frames.receive(payload, FrameKind.mark, decodeMark)?.body.members ?? nodes;
+    const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
+    if (mark !== undefined && isOurs(mark.clusterTag)) nodes = mark.members;
   });
   try {
     for (let at = 0; ; at++) {
       const node = nodes[at % nodes.length] as NodeId;
       const subject = subjects.control('consensus', node, 'status');
       const status = await askControl<ConsensusStatus>(lanes.control, frames, subject, {}, ASK_MS);
-      if (status?.clusterId !== undefined) return status.clusterId;
+      const id = status?.clusterId;
+      if (id !== undefined && isOurs(clusterTagOf(id))) return id;
       await new Promise((done) => setTimeout(done, PAUSE_MS));
     }
   } finally {

@@ -12,6 +12,7 @@ import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/
 import {
   HealthRegistry,
   logPlainTraffic,
+  OtherStoreAlarm,
   plainAtGateway,
   plainToBackups,
   type ServiceStart,
@@ -72,6 +73,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const client = new ClusterClient({
     ...host.cluster,
     access,
+    onOtherStore: (detail) => OtherStoreAlarm.of(metrics, log).raise(detail),
     heldBytesMax: memory.requestBytes,
     sentBytesMax: memory.sentBytes,
     batchLimits: {

@@ -2,6 +2,7 @@
  * Starts a gateway process: bus, client of the cluster, public ports. It has no data, so it can
  * start wherever its name is free. Parts are stopped in the reverse order.
  */
+import { MARKS_HEARD_MS } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
   initialNodes,
@@ -28,6 +29,7 @@ export async function startGateway(start: ServiceStart): Promise<void> {
       // Why the time: a gateway stores nothing, so it cannot count its starts.
       incarnation: Date.now(),
       home: numberOf(name),
+      listenMs: MARKS_HEARD_MS,
       clock: systemClock,
       timers: systemTimers,
       random: systemRandom(),

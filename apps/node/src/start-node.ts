@@ -80,6 +80,7 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
       gateway: gatewayName,
       incarnation,
       home: node,
+      diskTag: () => context.directory.clusterTag,
       lease: () => consensus.leases.read(),
       isBackupStandby: hasPeers && hasBackups(config),
     },

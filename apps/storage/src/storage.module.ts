@@ -4,7 +4,6 @@
  */
 import { join } from 'node:path';
 import { type DynamicModule, Module } from '@nestjs/common';
-import { clusterTagOf } from '@kvstore/contract';
 import { KeyUnavailableError, type SealedData } from '@kvstore/encryption';
 import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
 import { collectConcurrently, StartError } from '@kvstore/lifecycle';
@@ -146,7 +145,7 @@ async function openReplica(
     const open = (): Replica =>
       new Replica({
         ...context,
-        clusterTag: clusterTagFrom(context),
+        clusterTag: context.directory.clusterTag,
         consensusNodes: [node, ...nodes.filter((other) => other !== node)],
         store,
         aheadBytesMax: memory.aheadBytes,
@@ -221,12 +220,6 @@ function refuseRelease({ directory }: NodeContext, replica: Replica | undefined)
   if (replica === undefined || replica.status().featureLevel === RELEASED_LEVEL) return;
   // Why no failure: the data is as safe without it, and the next start tries again.
   directory.refuseRelease().catch(() => undefined);
-}
-
-/** Learned from a mark, or known from the consensus service in the same directory. */
-function clusterTagFrom({ directory }: NodeContext): number | undefined {
-  const { clusterTag, clusterId } = directory.identity;
-  return clusterTag ?? (clusterId === undefined ? undefined : clusterTagOf(clusterId));
 }
 
 function handleNotice(

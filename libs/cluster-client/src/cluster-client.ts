@@ -38,6 +38,7 @@ import { advanceRevision } from './advance-revision.ts';
 import { BackupClient } from './backup-client.ts';
 import { BATCH_LIMITS, type BatchLimits } from './batch-limits.ts';
 import type { CallTracer, WriteRoute } from './call-tracer.ts';
+import type { ClusterChoiceOptions } from './cluster-choice.ts';
 import type {
   GetRequest,
   GetResult,
@@ -61,7 +62,7 @@ import type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
 import { WriteTimings } from './write-timings.ts';
 import { Writer } from './writer.ts';
 
-export interface ClusterClientOptions {
+export interface ClusterClientOptions extends ClusterChoiceOptions {
   /** Name of the gateway. Its outcomes arrive on a subject of this name. */
   readonly gateway: string;
   readonly cluster: string;
@@ -145,6 +146,10 @@ export class ClusterClient implements KvClient, FeedSource {
       subjects: this.#subjects,
       home: options.home,
       nodes: options.nodes,
+      diskTag: options.diskTag,
+      listenMs: options.listenMs,
+      onOtherStore: options.onOtherStore,
+      onNewCluster: () => this.#writer.onNewCluster(),
       onNewTerm: () => {
         this.#writer.onNewTerm();
         this.#reader.onNewTerm();
@@ -295,7 +300,9 @@ export class ClusterClient implements KvClient, FeedSource {
     if (data.status !== 'connected' || control.status !== 'connected') {
       return 'not connected to the bus';
     }
-    if (this.#routing.leader === undefined) return 'no leader has been heard of';
+    if (this.#routing.leader === undefined) {
+      return this.#routing.conflict ?? 'no leader has been heard of';
+    }
     if (this.#routing.home === undefined) return 'no healthy storage has been heard of';
     if (this.#writer.session !== undefined) return undefined;
     return this.#writer.refusal ?? 'the session is not registered yet';

@@ -127,7 +127,8 @@ export class Reader {
   #late(): Failure {
     const { routing } = this.#options;
     if (routing.leader === undefined) {
-      return failure('NO_LEADER', 'no leader was found in time', { retryAfterMs: RETRY_AFTER_MS });
+      const detail = routing.conflict ?? 'no leader was found in time';
+      return failure('NO_LEADER', detail, { retryAfterMs: RETRY_AFTER_MS });
     }
     return failure('DEADLINE_EXCEEDED', 'the time ran out before the read could be served');
   }

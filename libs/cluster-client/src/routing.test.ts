@@ -11,6 +11,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
+import { CLUSTER_SILENT_MS } from './cluster-choice.ts';
 import { Routing } from './routing.ts';
 
 const [n1, n2, n3] = ['node-1', 'node-2', 'node-3'].map(nodeId) as [NodeId, NodeId, NodeId];
@@ -20,10 +21,15 @@ const codec = (role: 'consensus' | 'storage' | 'gateway', name: string): FrameCo
   new FrameCodec({ ...identity, sender: { role, name, incarnation: 1 } });
 const delivered = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
+const LISTEN_MS = 1_500;
+
 class Scene {
   readonly bus = new MemoryBus();
   readonly time = { ms: 10_000 };
+  readonly otherStores: string[] = [];
+  diskTag: number | undefined;
   newTerms = 0;
+  newClusters = 0;
   readonly routing = new Routing({
     lanes: { data: this.bus, control: this.bus },
     frames: codec('gateway', 'gateway-1'),
@@ -31,6 +37,12 @@ class Scene {
     clock: { monotonicMs: () => this.time.ms, wallMs: () => 0 },
     home: n2,
     nodes: [n1, n2, n3],
+    listenMs: LISTEN_MS,
+    diskTag: () => this.diskTag,
+    onOtherStore: (detail) => this.otherStores.push(detail),
+    onNewCluster: () => {
+      this.newClusters += 1;
+    },
     onNewTerm: () => {
       this.newTerms += 1;
     },
@@ -40,7 +52,13 @@ class Scene {
     this.routing.start();
   }
 
-  async mark(leader: NodeId, atTerm: number, restMs = 0, clusterTag = 1): Promise<void> {
+  async mark(
+    leader: NodeId,
+    atTerm: number,
+    restMs = 0,
+    clusterTag = 1,
+    members = [n1, n2, n3],
+  ): Promise<void> {
     const body = encodeMark({
       clusterTag,
       commitIndex: logIndex(1),
@@ -50,7 +68,7 @@ class Scene {
       archiveFrom: logIndex(2),
       restMs,
       epoch: 0,
-      members: [n1, n2, n3],
+      members,
     });
     this.bus.publish(
       subjects.mark,
@@ -202,7 +220,69 @@ describe('routing', () => {
     scene.time.ms += 1;
     await scene.mark(n2, 2, 0, 2);
     expect(scene.routing).toMatchObject({ leader: n2, term: 2 });
-    expect(scene.newTerms).toBe(2);
+    expect([scene.newTerms, scene.newClusters, scene.otherStores]).toEqual([2, 1, []]);
+  });
+
+  describe('when node-1 has founded a second cluster', () => {
+    const markOfSecond = (): Promise<void> => scene.mark(n1, 1, 0, 2, [n1]);
+
+    test('a gateway beside a disk never follows it, however long its own cluster is silent', async () => {
+      scene.diskTag = 1;
+      for (let round = 0; round < 2; round++) {
+        scene.time.ms += 2 * CLUSTER_FORGOTTEN_MS;
+        await scene.beacons({ [n1]: 5 }, true, 2);
+        await markOfSecond();
+        expect([scene.routing.leader, scene.routing.home]).toEqual([undefined, undefined]);
+        await scene.mark(n2, 5);
+        expect(scene.routing.leader).toBe(n2);
+      }
+      expect(scene.otherStores).toHaveLength(2);
+    });
+
+    test('one without a disk listens first, and stays with the larger cluster', async () => {
+      await markOfSecond();
+      expect(scene.routing.leader).toBeUndefined();
+      for (let round = 0; round < 2; round++) {
+        await scene.mark(n2, 5);
+        await markOfSecond();
+        expect(scene.routing.leader).toBe(n2);
+        scene.time.ms += LISTEN_MS;
+      }
+      expect(scene.otherStores).toEqual([expect.stringContaining('another on node-1')]);
+    });
+
+    test.each([
+      ['is a member of it', [n1, n2, n3]],
+      ['was removed from it', [n2, n3]],
+    ])(
+      'one that follows it serves nothing while it hears the first, if node-1 %s',
+      async (_, members) => {
+        scene.time.ms += LISTEN_MS;
+        await markOfSecond();
+        await scene.beacons({ [n1]: 5 }, true, 2);
+        expect([scene.routing.leader, scene.routing.home]).toEqual([n1, n1]);
+        await scene.mark(n2, 5, 0, 1, members);
+        await markOfSecond();
+        expect([scene.routing.leader, scene.routing.home]).toEqual([undefined, undefined]);
+        expect(scene.routing.conflict).toMatch(
+          /on node-1 and on .*node-3; .*keep the data of both/,
+        );
+
+        scene.time.ms += CLUSTER_SILENT_MS;
+        await scene.mark(n2, 5, 0, 1, members);
+        expect(scene.routing).toMatchObject({ leader: n2, conflict: undefined });
+        expect(scene.newClusters).toBe(1);
+      },
+    );
+
+    test('it serves the second again when the first has been stopped', async () => {
+      scene.time.ms += LISTEN_MS;
+      await markOfSecond();
+      await scene.mark(n2, 5);
+      scene.time.ms += CLUSTER_FORGOTTEN_MS;
+      await markOfSecond();
+      expect([scene.routing.leader, scene.newClusters]).toEqual([n1, 0]);
+    });
   });
 
   test('a storage that does not answer goes to the end of the line until its breaker closes', async () => {

@@ -5,15 +5,14 @@
  * those that are heard, healthy, not too far behind, and answer.
  *
  * Invariants
- *   1. The term never goes back: marks of older leaders are ignored. So are those of another cluster with the same name,
- *      while the own cluster was heard lately.
+ *   1. The term never goes back: marks of older leaders are ignored. So are those of another cluster with the same name
+ *      (`cluster-choice.ts`).
  *   2. A storage whose breaker is open is asked only when there is no other.
- *   3. A storage is never asked if its node is not a member, or if its data belongs to another cluster than the newest mark.
+ *   3. A storage is never asked if its node is not a member, or if its data belongs to another cluster than the followed one.
  */
 import {
   type Beacon,
   type BusSubscription,
-  CLUSTER_FORGOTTEN_MS,
   ConsensusOperation,
   decodeBeacon,
   decodeMark,
@@ -27,9 +26,10 @@ import {
 } from '@kvstore/contract';
 import { type Clock, isNodeId, type NodeId, term, type Term } from '@kvstore/std';
 import { CircuitBreaker } from './circuit-breaker.ts';
+import { ClusterChoice, type ClusterChoiceOptions } from './cluster-choice.ts';
 import { HomeChoice, type PreferredHome } from './home-choice.ts';
 
-export interface RoutingOptions {
+export interface RoutingOptions extends ClusterChoiceOptions {
   readonly lanes: Lanes;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
@@ -39,6 +39,8 @@ export interface RoutingOptions {
   readonly nodes: readonly NodeId[];
   /** A mark of a newer term came. Requests to the old leader may be sent again at once. */
   readonly onNewTerm: () => void;
+  /** Another cluster is followed from now on. Nothing that was sent to the former one may be sent again. */
+  readonly onNewCluster: () => void;
 }
 
 /** The leader counts as unknown after this time without a mark, plus twice the rest that it announced. */
@@ -61,10 +63,8 @@ export class Routing {
   readonly #subscriptions: BusSubscription[] = [];
   readonly #storages = new Map<NodeId, KnownStorage>();
   readonly #home: HomeChoice;
+  readonly #cluster: ClusterChoice;
   #members: readonly NodeId[];
-  /** Cluster of the newest mark. */
-  #clusterTag: number | undefined;
-  #markedAtMs = Number.NEGATIVE_INFINITY;
   #leader: NodeId | undefined;
   #term: Term = term(0);
   #silentAtMs = Number.NEGATIVE_INFINITY;
@@ -76,11 +76,13 @@ export class Routing {
   constructor(options: RoutingOptions) {
     this.#options = options;
     this.#home = new HomeChoice(options.home, options.clock);
+    this.#cluster = new ClusterChoice(options, options.clock);
     this.#members = options.nodes;
   }
 
   start(): void {
     const { lanes, subjects } = this.#options;
+    this.#cluster.start();
     this.#subscriptions.push(
       lanes.control.subscribe(subjects.mark, (message) => this.#onMark(message.payload)),
       lanes.control.subscribe(subjects.beacon, (message) => this.#onBeacon(message.payload)),
@@ -97,7 +99,12 @@ export class Routing {
   }
 
   get clusterTag(): number | undefined {
-    return this.#clusterTag;
+    return this.#cluster.tag;
+  }
+
+  /** Set while two stores are heard and neither may be served. There is no leader and no storage then. */
+  get conflict(): string | undefined {
+    return this.#cluster.conflict;
   }
 
   get term(): Term {
@@ -105,6 +112,7 @@ export class Routing {
   }
 
   get leader(): NodeId | undefined {
+    if (this.conflict !== undefined) return undefined;
     return this.#options.clock.monotonicMs() > this.#silentAtMs ? undefined : this.#leader;
   }
 
@@ -187,6 +195,7 @@ export class Routing {
   }
 
   #healthy(): (KnownStorage & { readonly node: NodeId })[] {
+    if (this.conflict !== undefined) return [];
     const oldest = this.#options.clock.monotonicMs() - STORAGE_SILENT_MS;
     const healthy: (KnownStorage & { readonly node: NodeId })[] = [];
     for (const [node, storage] of this.#storages) {
@@ -214,17 +223,13 @@ export class Routing {
     if (newer) this.#options.onNewTerm();
   }
 
-  #follows({ clusterTag }: Mark): boolean {
-    const nowMs = this.#options.clock.monotonicMs();
-    if (clusterTag !== this.#clusterTag) {
-      if (nowMs - this.#markedAtMs < CLUSTER_FORGOTTEN_MS) {
-        this.#options.frames.refuse(FrameRefusal.foreign);
-        return false;
-      }
-      this.#clusterTag = clusterTag;
-      this.#term = term(0);
-    }
-    this.#markedAtMs = nowMs;
+  #follows(mark: Mark): boolean {
+    const choice = this.#cluster.hear(mark);
+    if (choice === 'foreign') this.#options.frames.refuse(FrameRefusal.foreign);
+    if (choice !== 'changed') return choice === 'followed';
+    this.#term = term(0);
+    this.#leader = undefined;
+    this.#options.onNewCluster();
     return true;
   }
 
@@ -251,9 +256,8 @@ export class Routing {
     this.#home.heard(name, this.#members, this.#byState().good);
   }
 
-  /** Whether the beacon is from this cluster. Before the first mark every beacon is accepted. */
   #isOurs({ clusterTag }: Beacon): boolean {
-    return this.#clusterTag === undefined || clusterTag === this.#clusterTag;
+    return this.#cluster.admits(clusterTag);
   }
 
   /** Drops former members, so that the map stays bounded. */

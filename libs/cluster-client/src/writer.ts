@@ -205,6 +205,11 @@ export class Writer {
     this.#sweeper.wake();
   }
 
+  /** The id of the session means nothing in another cluster, or is that of another gateway there. */
+  onNewCluster(): void {
+    this.#sessionLost();
+  }
+
   // --- from requests to batches -----------------------------------------------------------------
 
   #flush(): void {
@@ -584,8 +589,9 @@ export class Writer {
   }
 
   #notSent(): Failure {
-    return this.#options.routing.leader === undefined
-      ? failure('NO_LEADER', 'no leader was found in time: nothing was written', {
+    const { leader, conflict = 'no leader was found in time' } = this.#options.routing;
+    return leader === undefined
+      ? failure('NO_LEADER', `${conflict}: nothing was written`, {
           retryAfterMs: RETRY_AFTER_MS,
         })
       : failure(

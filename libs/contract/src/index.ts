@@ -119,7 +119,7 @@ export type {
   MemberReply,
   MemberRequest,
 } from './members.ts';
-export { CLUSTER_FORGOTTEN_MS, decodeMark, encodeMark } from './mark.ts';
+export { CLUSTER_FORGOTTEN_MS, decodeMark, encodeMark, MARKS_HEARD_MS } from './mark.ts';
 export type { Mark } from './mark.ts';
 export { natsAccounts, natsConfig, natsUserName, quote } from './nats-config.ts';
 export type { NatsClusterConfig } from './nats-config.ts';

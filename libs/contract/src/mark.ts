@@ -20,10 +20,13 @@ import {
 } from '@kvstore/std';
 
 /**
- * While a process has heard its own cluster within this time, it does not follow marks of another one with the same name. They
- * come from a node that was started by mistake with the directory or the founders of another cluster.
+ * While a process without a disk has heard its cluster within this time, it does not follow marks of another one with the same
+ * name. They come from a node that was started by mistake with the directory or the founders of another cluster.
  */
 export const CLUSTER_FORGOTTEN_MS = 30_000;
+
+/** A process that listens for this long hears a mark of every leader that it can reach, also of an idle one. */
+export const MARKS_HEARD_MS = 1_500;
 
 export interface Mark {
   /** Distinguishes founded clusters that share a name. The data of a storage belongs to one tag forever. */

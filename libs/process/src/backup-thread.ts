@@ -23,6 +23,8 @@ export interface BackupThreadData extends ThreadData {
   readonly nodes: readonly NodeId[];
   /** Undefined: the members are asked for it. */
   readonly clusterId: string | undefined;
+  /** The cluster of the node's own data. Members of any other one are not believed. */
+  readonly clusterTag: number | undefined;
   readonly dataPath: string;
 }
 
@@ -31,7 +33,7 @@ export type FromBackupThread = { readonly kind: 'opened' | 'serves' };
 
 export interface BackupHost extends Pick<
   NodeContext,
-  'secret' | 'localTag' | 'nodes' | 'lanes' | 'dataPath'
+  'secret' | 'localTag' | 'nodes' | 'lanes' | 'dataPath' | 'directory'
 > {
   readonly clusterId: string | undefined;
   /** Reaches only other processes, to detect one with the service's name. */
@@ -70,6 +72,7 @@ export class BackupThread {
       localTag,
       nodes,
       clusterId,
+      clusterTag: host.directory.clusterTag,
       dataPath,
     };
     const program = new URL('../../../dist/backup/main.js', import.meta.url);

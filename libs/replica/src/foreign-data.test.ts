@@ -126,6 +126,14 @@ describe('a storage', () => {
     expect(notices).toEqual([]);
   });
 
+  test('goes on beside another cluster of which its node is no member, also before it hears its own', async () => {
+    start(OURS);
+    mark(THEIRS, [nodeId('node-2')]);
+    await eventually('it has heard that one', () => replica.frames.refused.get('foreign') === 1);
+    expect(await read()).toBe(ReadStatus.served);
+    expect(notices).toEqual([]);
+  });
+
   test('under the marks of another cluster answers no read and no question for an outcome', async () => {
     start(OURS);
     expect(await outcome()).toBe(OutcomeStatus.unknownSession);

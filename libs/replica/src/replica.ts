@@ -12,7 +12,7 @@
  *   3. A replica whose chain differs from the leader's, or whose store is damaged, serves nothing until it is rebuilt from
  *      the others. If there are no others, it stops.
  *   4. The data belongs to one founded cluster. Before the replica knows which one, it accepts no entries. Under the marks
- *      of another cluster it serves nothing.
+ *      of another cluster that has its node as a member, it serves nothing.
  */
 import {
   type ApplyTimes,
@@ -379,7 +379,7 @@ export class Replica {
     const mark = received.body;
     // Why: a node that is refused, as one without the master key is, must not have fetched the data.
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
-    if (!this.#isOurs(mark.clusterTag, received.frame.sender.name)) return;
+    if (!this.#isOurs(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
     this.#mark = mark;
     this.#catchUp.heardEpoch(mark.epoch);
@@ -440,7 +440,7 @@ export class Replica {
     return this.#serves && this.#options.lanes.data.status === 'connected';
   }
 
-  #isOurs(clusterTag: number, leader: string): boolean {
+  #isOurs({ clusterTag, members }: Mark, leader: string): boolean {
     if (this.#clusterTag === undefined) {
       this.#clusterTag = clusterTag;
       this.#options.onNotice?.({ kind: 'cluster-learned', clusterTag });
@@ -453,6 +453,8 @@ export class Replica {
       return true;
     }
     this.#frames.refuse(FrameRefusal.foreign);
+    // Why: gateways ask only the members of their cluster, so this storage is no danger to another one.
+    if (!members.includes(this.#options.node)) return false;
     if (nowMs - this.#markedAtMs < CLUSTER_FORGOTTEN_MS) return false;
     if (!this.#foreign) this.#options.onNotice?.({ kind: 'foreign-data', leader });
     this.#foreign = true;

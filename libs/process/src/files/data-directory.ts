@@ -3,13 +3,14 @@
  * incarnation that grows durably with every start. The caller holds the directory's lock.
  *
  *   identity.json   {format, cluster, node, incarnation, disk, established,
- *                    cluster_id?, founders?, cluster_tag?, checksum?}
+ *                    cluster_id?, founders?, cluster_tag?, yielded_to?, checksum?}
  *
  * `disk` is random and made with the directory: it distinguishes this directory from a later one
  * under the same name. `cluster_id` and `founders` are set once the cluster is founded
  * (`cluster_tag` in a storage, which learns the cluster from its first mark). `established` is set
  * before the member first takes part: from then on its log and its term and vote must exist, and a
- * directory without them is damaged, not new.
+ * directory without them is damaged, not new. `yielded_to` names the node for whose older cluster
+ * an empty store has stopped for good.
  *
  * `checksum` is the CRC-32C of all other fields: a flipped bit in the name of one that may be
  * missing would make the member forget its cluster.
@@ -23,7 +24,7 @@
  * anything of the new incarnation leaves the process.
  */
 import { randomBytes } from 'node:crypto';
-import type { FrameSecret, MemberHello } from '@kvstore/contract';
+import { clusterTagOf, type FrameSecret, type MemberHello } from '@kvstore/contract';
 import {
   crc32c,
   type Disk,
@@ -49,6 +50,7 @@ export interface NodeIdentity {
   readonly clusterId: string | undefined;
   readonly founders: MemberHello['founders'];
   readonly clusterTag: number | undefined;
+  readonly yieldedTo: string | undefined;
   /** 1: the release can open the directory. */
   readonly format: number;
 }
@@ -102,6 +104,7 @@ export class DataDirectory {
       clusterId: stored?.cluster_id,
       founders: stored?.founders,
       clusterTag: stored?.cluster_tag,
+      yieldedTo: stored?.yielded_to,
       format: stored?.format ?? FORMAT_OF_RELEASE,
     });
     await directory.#write();
@@ -123,6 +126,12 @@ export class DataDirectory {
     return this.#identity;
   }
 
+  /** The cluster of the data here: learned from a mark, or known to a consensus in the same directory. */
+  get clusterTag(): number | undefined {
+    const { clusterTag, clusterId } = this.#identity;
+    return clusterTag ?? (clusterId === undefined ? undefined : clusterTagOf(clusterId));
+  }
+
   /** The cluster is founded, and this disk is one of its founders. */
   async found(clusterId: string, founders: NonNullable<NodeIdentity['founders']>): Promise<void> {
     this.#identity = { ...this.#identity, clusterId, founders };
@@ -139,6 +148,12 @@ export class DataDirectory {
   /** The cluster that what is stored here belongs to. */
   async learnCluster(clusterTag: number): Promise<void> {
     this.#identity = { ...this.#identity, clusterTag };
+    await this.#write();
+  }
+
+  /** The store here is empty, and `node` is of an older cluster that had a member of this name. */
+  async yieldTo(node: NodeId): Promise<void> {
+    this.#identity = { ...this.#identity, yieldedTo: node };
     await this.#write();
   }
 
@@ -180,6 +195,7 @@ export class DataDirectory {
       cluster_id: identity.clusterId,
       founders: identity.founders,
       cluster_tag: identity.clusterTag,
+      yielded_to: identity.yieldedTo,
     };
     const text = JSON.stringify({ ...stored, checksum: checksumOf(stored) });
     await this.#file.write(encodeUtf8(`${text}\n`));

@@ -12,6 +12,7 @@ export interface StoredIdentity {
   readonly cluster_id?: string | undefined;
   readonly founders?: Readonly<Record<string, string>> | undefined;
   readonly cluster_tag?: number | undefined;
+  readonly yielded_to?: string | undefined;
   /** Absent in what was written before there was one. */
   readonly checksum?: number | undefined;
 }
@@ -36,6 +37,7 @@ const CHECKS: Readonly<Record<keyof StoredIdentity, Check>> = {
   cluster_id: optional(isText),
   founders: optional((value) => isMapping(value) && Object.values(value).every(isText)),
   cluster_tag: optional(isCount),
+  yielded_to: optional(isText),
   checksum: optional(Number.isFinite),
 };
 

@@ -1,0 +1,123 @@
+/**
+ * Decides which cluster a gateway follows when it hears several with one name. That happens when a
+ * founder has lost its disk and founded again, and after a recovery or a restore into a new cluster.
+ *
+ * Invariants
+ *   1. A gateway beside a disk follows only the cluster of that disk.
+ *   2. A gateway without a disk leaves its cluster only after that has been silent.
+ *   3. It serves nothing from a cluster while it hears one that this cluster may have split from. It does not change
+ *      sides either, because both may hold acknowledged writes.
+ */
+import { CLUSTER_FORGOTTEN_MS, type Mark } from '@kvstore/contract';
+import type { Clock, NodeId } from '@kvstore/std';
+
+export interface ClusterChoiceOptions {
+  /** The cluster of the data in this process. Undefined, or the result is: there is no such data yet. */
+  readonly diskTag?: (() => number | undefined) | undefined;
+  /** For this long after its start it follows no cluster of one node, so that a larger one is heard first. */
+  readonly listenMs?: number | undefined;
+  /** Called for each mark of another store. `detail` says what was heard. */
+  readonly onOtherStore?: ((detail: string) => void) | undefined;
+}
+
+/** `changed`: the mark is of the cluster that is followed from now on, in place of another one. */
+export type Choice = 'followed' | 'changed' | 'foreign' | 'too-early';
+
+interface HeardCluster {
+  readonly tag: number;
+  readonly members: readonly NodeId[];
+  readonly heardAtMs: number;
+}
+
+/** Several times the longest pause between two marks of a leader. */
+export const CLUSTER_SILENT_MS = 5_000;
+
+export class ClusterChoice {
+  readonly #options: ClusterChoiceOptions;
+  readonly #clock: Clock;
+  #listensUntilMs = Number.NEGATIVE_INFINITY;
+  #followed: HeardCluster | undefined;
+  /** A cluster that the followed one may have split from. */
+  #rival: HeardCluster | undefined;
+  #foreignAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: ClusterChoiceOptions, clock: Clock) {
+    this.#options = options;
+    this.#clock = clock;
+  }
+
+  start(): void {
+    this.#listensUntilMs = this.#clock.monotonicMs() + (this.#options.listenMs ?? 0);
+  }
+
+  /** Undefined until a mark was followed. */
+  get tag(): number | undefined {
+    return this.#followed?.tag;
+  }
+
+  /** Why nothing is served now, with the remedy. Undefined while there is no doubt about the cluster. */
+  get conflict(): string | undefined {
+    const rival = this.#rival;
+    const followed = this.#followed;
+    if (rival === undefined || followed === undefined) return undefined;
+    if (this.#clock.monotonicMs() - rival.heardAtMs >= CLUSTER_FORGOTTEN_MS) return undefined;
+    return (
+      `two stores with one name are running, on ${followed.members.join(', ')} and on ` +
+      `${rival.members.join(', ')}; stop the one that was started by mistake, and keep the data of both`
+    );
+  }
+
+  /** Whether data of this cluster may be served. Without a disk, any may be before the first mark. */
+  admits(tag: number): boolean {
+    return tag === (this.#options.diskTag?.() ?? this.tag ?? tag);
+  }
+
+  hear({ clusterTag: tag, members }: Mark): Choice {
+    const heard = { tag, members, heardAtMs: this.#clock.monotonicMs() };
+    const diskTag = this.#options.diskTag?.();
+    if (diskTag === undefined) return this.#hearWithoutDisk(heard);
+    this.#rival = undefined;
+    if (tag === diskTag) return this.#follow(heard);
+    this.#options.onOtherStore?.(
+      `the store on ${members.join(', ')} is not the one whose data this node holds`,
+    );
+    return 'foreign';
+  }
+
+  #hearWithoutDisk(heard: HeardCluster): Choice {
+    const followed = this.#followed;
+    if (followed === undefined) {
+      const isEarly = heard.members.length === 1 && heard.heardAtMs < this.#listensUntilMs;
+      return isEarly ? 'too-early' : this.#follow(heard);
+    }
+    if (heard.tag === followed.tag) return this.#follow(heard);
+    const isRival = mayHaveSplit(followed, heard);
+    const silentMs = heard.heardAtMs - followed.heardAtMs;
+    if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS))
+      return this.#follow(heard);
+    if (isRival) this.#rival = heard;
+    // Why only when their marks alternate: a recovered cluster follows the old one in time, which is no fault.
+    const isRecent = heard.heardAtMs - this.#foreignAtMs < CLUSTER_SILENT_MS;
+    if (isRecent && followed.heardAtMs >= this.#foreignAtMs) {
+      this.#options.onOtherStore?.(
+        `one store runs on ${followed.members.join(', ')}, and another on ${heard.members.join(', ')}`,
+      );
+    }
+    this.#foreignAtMs = heard.heardAtMs;
+    return 'foreign';
+  }
+
+  #follow(heard: HeardCluster): Choice {
+    const isChange = this.#followed !== undefined && this.#followed.tag !== heard.tag;
+    this.#followed = heard;
+    if (!isChange) return 'followed';
+    this.#rival = undefined;
+    return 'changed';
+  }
+}
+
+/** Whether `part` may consist of nodes that `whole` has lost. A single node may also be one that `whole` has removed. */
+function mayHaveSplit(part: HeardCluster, whole: HeardCluster): boolean {
+  if (part.members.length >= whole.members.length) return false;
+  return part.members.length === 1 || part.members.every((node) => whole.members.includes(node));
+}
