@@ -48,6 +48,8 @@ export class Consensus {
   /** These two are set if it has connections to other processes. */
   onFeatureLevel: ((level: number) => void) | undefined;
   plainTraffic: (() => readonly string[]) | undefined;
+  /** Called for each frame of a member of another store. */
+  onOtherStore: ((sender: string) => void) | undefined;
   /** No member has answered it yet, so its master key is not checked. */
   isAskingMembers = true;
   /** Set until it belongs to a cluster. */
@@ -118,6 +120,7 @@ export class Consensus {
       log,
       hardStates,
       onNotice: (notice) => logSequencerNotice(this.#logger, notice, this.#context),
+      onOtherStore: (sender) => this.onOtherStore?.(sender),
       onFatal: (error) => void this.#stop(error),
     });
     this.sealedData.start(this.#sequencer);

@@ -31,6 +31,8 @@ export interface FoundingOptions {
   /** The nodes that an empty disk asks: those of `initial_cluster` and of `peers`. */
   readonly known: readonly NodeId[];
   readonly waitsForInit: boolean;
+  /** Further nodes to ask, which may become known at any time. */
+  readonly heard?: { readonly nodes: readonly NodeId[] } | undefined;
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
@@ -93,7 +95,8 @@ async function decide(
   const { directory, node, nodes } = options.context;
   const { identity } = directory;
   if (identity.clusterId === undefined) {
-    const answers = await askOthers(options, options.known);
+    const asked = new Set([...options.known, ...(options.heard?.nodes ?? [])]);
+    const answers = await askOthers(options, [...asked]);
     await requireKeysOf(answers, options.context);
     const init = runningInit(options);
     const mayFound = !options.waitsForInit || init !== undefined;

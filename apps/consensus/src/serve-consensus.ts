@@ -2,7 +2,8 @@
  * Starts the consensus of a member: data directory, control plane, name, founding. The
  * sequencer comes last, because it may vote. Parts are stopped in the reverse order.
  */
-import type { Lanes, LeaseBoard, StorageLanes } from '@kvstore/contract';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Lanes, type LeaseBoard, MARKS_HEARD_MS, type StorageLanes } from '@kvstore/contract';
 import { claimName, type ControlServerOptions } from '@kvstore/nest-kit';
 import {
   initialNodes,
@@ -10,6 +11,7 @@ import {
   nodeIdOf,
   openLinks,
   openMember,
+  OtherStoreAlarm,
   peerNodes,
   PlainLinks,
   plainToNats,
@@ -25,6 +27,8 @@ import { ConsensusControl } from './consensus-control.ts';
 import { observeConsensus } from './consensus-metrics.ts';
 import { foundCluster } from './found-cluster.ts';
 import { foundsWith } from './founds-with.ts';
+import { HeardNodes } from './heard-nodes.ts';
+import { logYielded, OtherStoreMonitor } from './other-store-monitor.ts';
 import { monitorRemoval } from './removal-monitor.ts';
 import { logStartNotice } from './logging/start-logging.ts';
 
@@ -113,11 +117,30 @@ export async function serveConsensus(
   await opened?.();
 
   await claimName(connection.lanes.control, frames, subjects, self);
-  const known = nats === undefined ? [...new Set([...nodes, ...peerNodes(config)])] : nodes;
   const asking = { bus, frames, subjects, self, log };
   const waitsForInit = config.waitForInit === 'true';
   consensus.foundsWith = foundsWith(config, name, nodes);
-  const clusterId = await foundCluster({ ...asking, context, known, waitsForInit, consensus });
+  const { clusterId: storedId, yieldedTo } = context.directory.identity;
+  if (yieldedTo !== undefined) {
+    logYielded(log, name, yieldedTo);
+    // Why no exit: like every member that may not take part, it goes on answering for its status.
+    await new Promise<never>(() => undefined);
+  }
+  const heard =
+    nats && storedId === undefined ? new HeardNodes({ ...asking, node: name }) : undefined;
+  // A sole founder waits for no answer, so it has to listen first.
+  if (heard !== undefined && nodes.every((each) => each === name)) await pause(MARKS_HEARD_MS);
+  const known = [...new Set([...nodes, ...(nats ? (heard?.nodes ?? []) : peerNodes(config))])];
+  const clusterId = await foundCluster({
+    ...asking,
+    context,
+    known,
+    heard,
+    waitsForInit,
+    consensus,
+  });
+  heard?.stop();
+  const alarm = OtherStoreAlarm.of(metrics, log);
   const { log: files, hardStates, starts } = consensus.stores;
   const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
   await takePart({
@@ -126,7 +149,11 @@ export async function serveConsensus(
     nodes,
     hardStates,
     timers: context.timers,
-    onNotice: (notice) => logStartNotice(log, notice),
+    onNotice: (notice) => {
+      logStartNotice(log, notice);
+      if (notice.kind === 'foreign-member')
+        alarm.raise(`${notice.node} is a member of another store than ${name}`);
+    },
   });
   const sequencer = consensus.begin();
   // Why only now: the sequencer receives nothing before it starts.
@@ -137,8 +164,12 @@ export async function serveConsensus(
   monitorDisk({ path: context.dataPath, writers, metrics, log, shutdown });
   const { cut } = sequencer.log.recovered;
   if (cut !== undefined) logTornTail(log, cut);
+  let stopping: Promise<void> | undefined;
+  const stop = (): Promise<void> => (stopping ??= sequencer.stop());
+  const otherStores = new OtherStoreMonitor({ ...asking, context, sequencer, stop, alarm });
+  consensus.onOtherStore = (sender) => otherStores.heard(sender);
   await sequencer.start(clusterId);
-  shutdown.add(ROLE, () => sequencer.stop());
+  shutdown.add(ROLE, stop);
   const renewing = context.timers.every(RENEW_MS, () => {
     renewStart(starting, sequencer.configuration).catch(context.onFatal);
   });

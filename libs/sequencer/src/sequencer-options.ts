@@ -33,6 +33,8 @@ export interface SequencerOptions {
   readonly storageLanes?: StorageLanes;
   /** The disk failed or an invariant broke. Nothing more is acknowledged, and the process must stop. */
   readonly onFatal: (error: unknown) => void;
+  /** Called for each frame that `sender` has sent as a member of another cluster with this name. */
+  readonly onOtherStore?: (sender: string) => void;
   /** Events for an operator, once per cause. */
   readonly onNotice?: (notice: SequencerNotice) => void;
 }

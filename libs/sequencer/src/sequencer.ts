@@ -744,8 +744,9 @@ export class Sequencer {
     }
   }
 
-  /** Called for a process of another cluster that has a member's name. Warns once for each. */
+  /** Called for a process of another cluster. Warns once for each that has a member's name. */
   hearForeign(node: string): void {
+    this.#options.onOtherStore?.(node);
     if (this.#foreign.has(node) || !this.#members.all.some((each) => each === node)) return;
     this.#foreign.add(node);
     this.#options.onNotice?.({ kind: 'foreign-member', node });

@@ -223,8 +223,10 @@ export class Wire {
   }
 
   #onMark(message: BusMessage, listener: WireListener): void {
-    const mark = this.frames.receive(message.payload, FrameKind.mark, decodeMark)?.body;
-    if (mark !== undefined && this.#isOurs(mark)) listener.mark(mark);
+    const received = this.frames.receive(message.payload, FrameKind.mark, decodeMark);
+    if (received === undefined) return;
+    if (this.#isOurs(received.body)) listener.mark(received.body);
+    else listener.foreign(received.frame.sender.name);
   }
 
   #onRaft(message: BusMessage, listener: WireListener): void {

@@ -1,0 +1,117 @@
+/**
+ * Reacts when this member hears another store with the same name. It always raises the alarm. A
+ * sole founder also yields, if the other store knew its name before: then it has lost its disk, and
+ * has founded again while the other members were silent.
+ *
+ * Invariants
+ *   1. A store yields only if it has one member, holds no key, and has not been in use.
+ *   2. Nothing is acknowledged between that check and the stop.
+ *   3. A store that has yielded never takes part again, and nothing of it is deleted.
+ */
+import {
+  askControl,
+  type Bus,
+  ControlOperation,
+  type FrameCodec,
+  type MemberHello,
+  requestHello,
+  SenderRole,
+  type StorageStatus,
+  type Subjects,
+} from '@kvstore/contract';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { Self } from '@kvstore/nest-kit';
+import type { NodeContext, OtherStoreAlarm } from '@kvstore/process';
+import { replicasOf } from '@kvstore/raft';
+import type { Sequencer } from '@kvstore/sequencer';
+import { isNodeId, type NodeId } from '@kvstore/std';
+
+export interface OtherStoreMonitorOptions {
+  readonly context: Pick<NodeContext, 'node' | 'directory' | 'clock' | 'onFatal'>;
+  readonly sequencer: Pick<Sequencer, 'configuration' | 'status'>;
+  /** Stops the sequencer. From the call on it acknowledges nothing. */
+  readonly stop: () => Promise<void>;
+  readonly alarm: Pick<OtherStoreAlarm, 'raise'>;
+  readonly bus: Bus;
+  readonly frames: FrameCodec;
+  readonly subjects: Subjects;
+  readonly self: Pick<Self, 'process'>;
+  readonly log: EventLog;
+}
+
+const ANSWER_MS = 500;
+const CHECK_INTERVAL_MS = 250;
+/** The etcd port puts and deletes one key by itself. */
+const UNUSED_REVISION_MAX = 2;
+
+export class OtherStoreMonitor {
+  readonly #options: OtherStoreMonitorOptions;
+  #nextCheckMs = Number.NEGATIVE_INFINITY;
+  #isChecking = false;
+  /** The store has been in use, or has yielded. Neither is ever undone. */
+  #isDecided = false;
+
+  constructor(options: OtherStoreMonitorOptions) {
+    this.#options = options;
+  }
+
+  /** Called for each frame that `sender` has sent as a member of another store. */
+  heard(sender: string): void {
+    const { context, alarm } = this.#options;
+    alarm.raise(`${sender} is a member of another store than ${context.node}`);
+    if (this.#isChecking || this.#isDecided || !this.#isAlone || !isNodeId(sender)) return;
+    if (context.clock.monotonicMs() < this.#nextCheckMs) return;
+    this.#isChecking = true;
+    this.#check(sender).then(() => {
+      this.#isChecking = false;
+      this.#nextCheckMs = context.clock.monotonicMs() + CHECK_INTERVAL_MS;
+    }, context.onFatal);
+  }
+
+  get #isAlone(): boolean {
+    const { context, sequencer } = this.#options;
+    const members = replicasOf(sequencer.configuration);
+    return members.length === 1 && members[0] === context.node;
+  }
+
+  async #check(other: NodeId): Promise<void> {
+    const { context, sequencer, bus, frames, subjects, self, log } = this.#options;
+    const { node, directory } = context;
+    const hello = subjects.control(SenderRole.consensus, other, ControlOperation.hello);
+    const member = (await requestHello(bus, frames, hello, self.process, ANSWER_MS))?.member;
+    if (member === undefined || member.clusterId === directory.identity.clusterId) return;
+    if (!knowsAnotherDisk(member, node, directory.identity.disk)) return;
+    const status = subjects.control(SenderRole.storage, node, ControlOperation.status);
+    const storage = await askControl<StorageStatus>(bus, frames, status, {}, ANSWER_MS);
+    // Why: the data of a storage that is not healthy may be that of the other store.
+    if (storage?.healthy !== true) return;
+    this.#isDecided = storage.revision > UNUSED_REVISION_MAX;
+    // An entry that the storage has not applied may be a write.
+    const isCurrent = storage.appliedIndex === sequencer.status().lastIndex;
+    if (this.#isDecided || storage.keys > 0 || !isCurrent || !this.#isAlone) return;
+    this.#isDecided = true;
+    await Promise.all([this.#options.stop(), directory.yieldTo(other)]);
+    logYielded(log, node, other);
+  }
+}
+
+export function logYielded(log: EventLog, node: NodeId, other: string): void {
+  log.event(
+    'error',
+    `${node} founded an empty store, but ${other} knows an older cluster in which another disk had this name, or it was removed: this member does not take part`,
+    {
+      consequence: 'the empty store holds no key, and accepts no request',
+      remedy:
+        'give the member its own data directory back, or start a node with another data_dir under a name that was never used, and add it',
+    },
+  );
+}
+
+function knowsAnotherDisk(
+  { founders, admitted, removed = [] }: MemberHello,
+  node: NodeId,
+  disk: string,
+): boolean {
+  const known = admitted?.[node] ?? founders?.[node];
+  return removed.includes(node) || (known !== undefined && known !== disk);
+}
