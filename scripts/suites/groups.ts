@@ -12,6 +12,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'apps/supervisor/**',
       'test/e2e/{adopt,advice,bad-input,faults,gateways,join,links,membership}',
       'test/e2e/{nodes-layout,observed,operating,otel-variables,several-machines,start-errors}',
+      'test/e2e/second-store',
     ],
     backups: [
       'libs/backup/**',

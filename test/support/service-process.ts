@@ -11,7 +11,7 @@ import type { ClusterProcess } from './cluster-process.ts';
 import { root } from './node-process.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
-export type ServiceApp = 'consensus' | 'storage' | 'gateway';
+export type ServiceApp = 'consensus' | 'storage' | 'gateway' | 'node';
 
 const running = new Set<ChildProcess>();
 
@@ -51,6 +51,13 @@ export class ServiceProcess {
 
   get isRunning(): boolean {
     return this.#child.exitCode === null && this.#child.signalCode === null;
+  }
+
+  async kill(): Promise<void> {
+    if (!this.isRunning) return;
+    const exit = once(this.#child, 'exit');
+    this.#child.kill('SIGKILL');
+    await exit;
   }
 
   /** Everything it wrote, once it has ended by itself with exit code 1. */

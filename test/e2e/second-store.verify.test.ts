@@ -1,0 +1,111 @@
+/** A sole founder that has lost its disk, beside the cluster that it once founded. */
+import { NatsServer } from '@kvstore/testing';
+import { EACH_LAYOUT } from '../support/cluster-process.ts';
+import { killLeftoverServices } from '../support/service-process.ts';
+import { SingleFounderCluster } from '../support/single-founder-cluster.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const TEST_MS = 240_000;
+
+describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
+  let directory: ReturnType<typeof temporaryDirectory>;
+  let cluster: SingleFounderCluster;
+
+  const put = (number: number, key: string) => cluster.call(number, 'PUT', `keys/${key}`, 'value');
+  const get = (number: number, key: string) => cluster.call(number, 'GET', `keys/${key}`);
+  const untilLogged = (number: number, text: string) =>
+    cluster.until(`node-${number} logs "${text}"`, () => cluster.log(number).includes(text));
+  const untilServed = (number: number, key: string) =>
+    cluster.until(`node-${number} has ${key}`, async () => (await get(number, key)).isOk);
+
+  async function foundAgainInSilence(): Promise<void> {
+    await cluster.kill(1, 2, 3);
+    cluster.wipe(1);
+    cluster.start(1);
+    await cluster.until('node-1 serves', async () => (await get(1, 'old')).status === 404);
+  }
+
+  async function expectIntactMajority(): Promise<void> {
+    for (const number of [2, 3]) {
+      await cluster.until('it writes', async () => (await put(number, `new-${number}`)).isOk);
+      expect((await get(number, 'old')).isOk).toBe(true);
+      expect(cluster.log(number)).not.toMatch(/directory away|serves nothing/);
+    }
+    await untilServed(2, 'new-3');
+  }
+
+  beforeEach(async () => {
+    directory = temporaryDirectory();
+    cluster = await SingleFounderCluster.start(layout, directory.path);
+    await cluster.until('it writes', async () => (await put(1, 'old')).isOk);
+  }, TEST_MS);
+
+  afterEach(async () => {
+    await killLeftoverServices();
+    await NatsServer.endAll();
+    directory.remove();
+  });
+
+  test(
+    'an empty second store yields for good when the first returns',
+    async () => {
+      await foundAgainInSilence();
+      cluster.start(2, 3);
+      await expectIntactMajority();
+      await untilLogged(1, 'founded an empty store');
+      // A gateway without a disk goes over to the first store.
+      if (layout === 'services') await untilServed(1, 'old');
+      else expect((await put(1, 'lost')).isOk).toBe(false);
+
+      await cluster.kill(1, 2, 3);
+      cluster.start(1);
+      await untilLogged(1, 'founded an empty store');
+      await cluster.until('it refuses', async () => (await put(1, 'lost')).status === 503);
+    },
+    TEST_MS,
+  );
+
+  test(
+    'a second store with keys keeps them, as does the first, and both raise the alarm',
+    async () => {
+      await foundAgainInSilence();
+      expect((await put(1, 'second')).isOk).toBe(true);
+      cluster.start(2, 3);
+      await expectIntactMajority();
+      for (const number of [1, 2, 3]) {
+        await cluster.until(`node-${number} is alarmed`, () => cluster.isAlarmed(number));
+      }
+      if (layout === 'nodes') expect((await put(1, 'more')).isOk).toBe(true);
+      else expect((await put(1, 'more')).text).toContain('two stores with one name');
+
+      await cluster.kill(2, 3);
+      await untilServed(1, 'second');
+    },
+    TEST_MS,
+  );
+
+  test(
+    'a removed founder is told so, with its disk and with an empty one',
+    async () => {
+      await cluster.kill(1);
+      await cluster.until('node-1 is removed', async () => {
+        return (await cluster.call(2, 'DELETE', 'admin/members/node-1')).isOk;
+      });
+      // They forget its address at their start.
+      await cluster.kill(2, 3);
+      cluster.start(2, 3);
+      await expectIntactMajority();
+      cluster.start(1);
+      await untilLogged(1, 'says that node-1 was removed');
+
+      await cluster.kill(1, 2, 3);
+      cluster.start(2, 3);
+      await expectIntactMajority();
+      cluster.wipe(1);
+      cluster.start(1);
+      await untilLogged(1, 'was removed');
+      expect(cluster.log(1)).not.toMatch(/consensus serves|founded an empty store/);
+    },
+    TEST_MS,
+  );
+});
