@@ -7,6 +7,12 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
 import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
 import { refusalBeforeRoute } from './http/authentication.ts';
+import {
+  storeFields,
+  storeRefusalOf,
+  storeRefusalOfSocket,
+  withStoreCheck,
+} from './http/expected-store.ts';
 import type { EtcdServer } from './etcd/etcd-server.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
 import { originOfSocket } from './http/websocket/socket-credentials.ts';
@@ -51,7 +57,8 @@ export class Gateway {
     this.http = http;
     this.#options = options;
     this.#openGateways = openGateways;
-    http.serveHot(withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls));
+    const hotRoutes = withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls);
+    http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
     this.#sockets = serveSockets(http, service, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
     if (proxies !== undefined) http.onConnection((socket) => proxies.inspect(socket));
@@ -75,7 +82,9 @@ export class Gateway {
       rawBodyMethods: ['PUT', 'DELETE'],
       limits: { ...(bodiesBytesMax && { bodiesBytesMax }), ...options.httpLimits },
       refusalOf: (request, route, id) =>
-        authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id),
+        storeRefusalOf(request, service.storeIdentity) ??
+        (authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id)),
+      routeFields: new Map([['/livez', () => storeFields(service.storeIdentity)]]),
     });
     const gateway = new Gateway(options, service, http, open);
     if (options.etcd !== undefined) {
@@ -170,7 +179,10 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
     ) => SocketHandlerFactory | Promise<SocketHandlerFactory>,
   ): void =>
     http.serveWebSocket(target, (request, socket, head) => {
-      sockets.take(request, socket, head, handlerFactory(request)).catch((error: unknown) => {
+      const refusal = storeRefusalOfSocket(request, service.storeIdentity);
+      const factory: ReturnType<typeof handlerFactory> =
+        refusal === undefined ? handlerFactory(request) : (opened) => refuseSocket(opened, refusal);
+      sockets.take(request, socket, head, factory).catch((error: unknown) => {
         log.event('error', 'a WebSocket could not be opened', { err: error });
       });
     });

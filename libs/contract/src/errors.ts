@@ -134,6 +134,13 @@ const rows = {
     'Unique violation',
     'Use another value, or change or delete the key that has this one.',
   ),
+  WRONG_STORE: row(
+    409,
+    GrpcStatus.failedPrecondition,
+    false,
+    'Wrong store',
+    'Nothing was done: give the client only the addresses of one store and its regions.',
+  ),
   REVISION_COMPACTED: row(
     410,
     GrpcStatus.outOfRange,

@@ -51,6 +51,7 @@ export class Follower {
   #problem = '';
   /** The peer last answered as a primary, and nothing says which of the two has to yield. */
   #hasRival = false;
+  #hasPolled = false;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
@@ -97,6 +98,12 @@ export class Follower {
     const { client } = this.#parts;
     if (this.#state === undefined || client.clusterTag === undefined) return undefined;
     return mirrorDocument(this.withProblem(this.#state), clusterOf(client));
+  }
+
+  /** The ids of the store that this one copies or has copied, and of its active-active peer. Undefined: not read yet. */
+  get relatedStores(): readonly string[] | undefined {
+    if (this.#state === undefined || !this.#hasPolled) return undefined;
+    return [...new Set([this.#state.source, ...this.active.peers])].filter((id) => id !== '');
   }
 
   get ageMs(): number | undefined {
@@ -155,6 +162,7 @@ export class Follower {
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#work = undefined));
         await this.active.poll(state.role === 'primary');
+        this.#hasPolled = true;
       }
       await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
     }

@@ -10,6 +10,7 @@ import { observeValues } from './monitoring/client-metrics.ts';
 import { clusterTracer } from './monitoring/cluster-spans.ts';
 import type { RequestMonitor } from './monitoring/request-monitor.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
+import { StoreIdentity } from './status/store-identity.ts';
 import { Watches } from './watch/watches.ts';
 
 export interface ServiceParts
@@ -27,6 +28,7 @@ export class Service {
   /** Without access checks: for the health of the gateway, never for a request. */
   readonly kv: KvApi;
   readonly identity: GatewayIdentity;
+  readonly storeIdentity: StoreIdentity;
   readonly monitor: RequestMonitor;
   /** For requests that a protocol refuses before they become calls. */
   readonly audit: RequestAudit | undefined;
@@ -36,6 +38,7 @@ export class Service {
     const { client, access, authenticator, identity, monitor, metrics } = parts;
     if (monitor.tracer !== undefined) client.tracer = clusterTracer(monitor.tracer);
     this.identity = identity;
+    this.storeIdentity = new StoreIdentity(client, identity.mirror?.follower);
     this.monitor = monitor;
     this.audit = parts.audit;
     this.kv = new KvApi(client);

@@ -10,7 +10,7 @@ import { type Metadata, RpcServer, type Status } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
-import type { Service } from '@kvstore/service';
+import { type Service, STORE_ID_HEADER } from '@kvstore/service';
 import type { TlsListener } from '@kvstore/tls';
 import type { TrustedProxies } from '../proxy/trusted-proxies.ts';
 import { originOfCall } from '../tls/client-certificate.ts';
@@ -46,7 +46,8 @@ export class GrpcServer {
     this.#proxies = proxies;
     this.#service = service;
     this.#server = new RpcServer({
-      refusalOf: (metadata, socket) => this.#refusalOf(metadata, socket),
+      refusalOf: (metadata, socket) =>
+        this.#storeRefusalOf(metadata) ?? this.#refusalOf(metadata, socket),
       limits,
       messageBytesMax: MESSAGE_BYTES_MAX,
       bufferedBytesMax: Math.min(BUFFERED_BYTES_MAX, bodiesBytesMax),
@@ -64,7 +65,10 @@ export class GrpcServer {
       );
     }
     this.#server.serverStream(streamOf('Watch').path, watchMethod(service));
-    this.#health.addTo(this.#server);
+    this.#health.addTo(this.#server, () => {
+      const { ids } = service.storeIdentity;
+      return ids === undefined ? undefined : { [STORE_ID_HEADER]: ids };
+    });
     serveReflection(this.#server, [SERVICE_NAME, HEALTH_SERVICE]);
   }
 
@@ -89,6 +93,15 @@ export class GrpcServer {
   async close(graceMs: number): Promise<void> {
     await this.#server.close(graceMs);
     this.#listener?.cut();
+  }
+
+  #storeRefusalOf(metadata: Metadata): Status | undefined {
+    const refusal = this.#service.storeIdentity.refusalOf(metadata.get(STORE_ID_HEADER));
+    if (refusal === undefined) return undefined;
+    const status = grpcFailure(refusal, requestIdOf(metadata.get(REQUEST_ID_HEADER)));
+    const { ids } = this.#service.storeIdentity;
+    if (ids === undefined) return status;
+    return { ...status, metadata: { ...status.metadata, [STORE_ID_HEADER]: ids } };
   }
 
   /**

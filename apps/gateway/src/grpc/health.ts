@@ -4,7 +4,7 @@
  */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { GrpcStatus } from '@kvstore/contract';
-import type { RpcServer, StreamCall } from '@kvstore/grpc';
+import type { RpcServer, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { readRequest } from './read-request.ts';
 
 export const HEALTH_SERVICE = 'grpc.health.v1.Health';
@@ -24,10 +24,12 @@ export class HealthService {
     this.#services = ['', ...services];
   }
 
-  addTo(server: RpcServer): void {
+  /** `trailersOfCheck` supplies the metadata that `Check` answers with. */
+  addTo(server: RpcServer, trailersOfCheck?: () => UnaryCall['trailing']): void {
     server.unary(`${HEALTH_PATHS}Check`, (message, call) => {
       const service = readRequest(message, readService, (status) => call.fail(status));
       if (service === undefined) return;
+      call.trailing = trailersOfCheck?.();
       if (this.#services.includes(service)) return call.respond(encode(this.#status));
       const text = `Health status unknown for service ${service}`;
       call.fail({ code: GrpcStatus.notFound, message: text });

@@ -66,6 +66,11 @@ export class Exchange {
     return this.#seen.map(({ state }) => activeDocument(state));
   }
 
+  /** The ids of the other regions. */
+  get peers(): readonly string[] {
+    return this.#seen.map(({ state }) => state.peer);
+  }
+
   /** Of the namespace that is most behind. 0: there is none. */
   get ageMs(): number {
     const ages = this.#seen.map(({ state, firstAt }) => Date.now() - (state.syncedAt || firstAt));

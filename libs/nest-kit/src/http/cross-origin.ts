@@ -19,9 +19,9 @@ const ADMIN = '/api/v1/admin';
 const METHODS = 'GET, HEAD, PUT, POST, PATCH, DELETE';
 // Why names beside the `*`: it does not cover Authorization, and older browsers do not know it.
 const REQUEST_FIELDS =
-  '*, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, KV-Retry-Age, Last-Event-ID, X-Request-Id';
+  '*, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, KV-Retry-Age, KV-Store-Id, Last-Event-ID, X-Request-Id';
 const ANSWER_FIELDS =
-  '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, KV-Mirror-Age, Retry-After, X-Request-Id';
+  '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, KV-Mirror-Age, KV-Store-Id, Retry-After, X-Request-Id';
 const PREFLIGHT_SECONDS = '600';
 
 /** Names and values in turn. */

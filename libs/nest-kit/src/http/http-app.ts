@@ -47,6 +47,8 @@ export interface HttpAppOptions {
     route: string | undefined,
     requestId: string,
   ) => Failure | undefined | Promise<Failure | undefined>;
+  /** Further header fields for the answers of routes, by their declared path. */
+  readonly routeFields?: ReadonlyMap<string, () => Readonly<Record<string, string>>>;
   /** Serves the message patterns of the application's controllers. */
   readonly control?: ControlTransport;
 }
@@ -96,6 +98,7 @@ export class HttpApp {
     configure(adapter, routes, limits, options.rawBodyMethods ?? []);
     checkOrigins(adapter, crossOrigin, sockets);
     if (options.refusalOf !== undefined) refuseBefore(adapter, options.refusalOf);
+    if (options.routeFields !== undefined) addRouteFields(adapter, options.routeFields);
     const app = await NestFactory.create<NestFastifyApplication>(root, adapter, {
       logger: options.log,
       bodyParser: false,
@@ -280,6 +283,17 @@ function refuseBefore(
   adapter.getInstance().addHook('onRequest', async (request) => {
     const refusal = await refusalOf(request.raw, request.routeOptions.url, request.id);
     if (refusal !== undefined) throw new FailureException(refusal);
+  });
+}
+
+function addRouteFields(
+  adapter: FastifyAdapter,
+  routeFields: NonNullable<HttpAppOptions['routeFields']>,
+): void {
+  adapter.getInstance().addHook('onRequest', (request, reply, done) => {
+    const fieldsOf = routeFields.get(request.routeOptions.url ?? '');
+    if (fieldsOf !== undefined) reply.headers(fieldsOf());
+    done();
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * A connection without valid credentials. It is opened, told why, and closed, because a page learns
+ * A connection without valid credentials, or for another store. It is opened, told why, and closed, because a page learns
  * nothing of a handshake that is refused.
  */
 import type { Failure } from '@kvstore/contract';
@@ -8,6 +8,7 @@ import type { OpenSocket, SocketHandler } from '../websocket/open-socket.ts';
 
 /** As the protocols of GraphQL have it; codes from 4000 on are free. */
 const UNAUTHORIZED = 4401;
+const OTHER_STORE = 4421;
 
 const IGNORING: SocketHandler = {
   isIdle: true,
@@ -18,6 +19,6 @@ const IGNORING: SocketHandler = {
 
 export function refuseSocket(socket: OpenSocket, why: Failure): SocketHandler {
   socket.send(JSON.stringify({ op: 'error', ...problemOf(why, socket.requestId) }));
-  socket.close(UNAUTHORIZED, why.code);
+  socket.close(why.code === 'WRONG_STORE' ? OTHER_STORE : UNAUTHORIZED, why.code);
   return IGNORING;
 }

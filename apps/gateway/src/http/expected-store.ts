@@ -1,0 +1,43 @@
+/** `KV-Store-Id` at each edge of the HTTP port. `StoreIdentity` decides. */
+import type { IncomingMessage } from 'node:http';
+import type { Failure } from '@kvstore/contract';
+import type { HotRoutes } from '@kvstore/nest-kit';
+import { STORE_ID_HEADER, type StoreIdentity } from '@kvstore/service';
+import { HotExchange } from './keys/key-exchange.ts';
+import { answerProblem } from './keys/key-replies.ts';
+
+/** A page cannot add a header to a WebSocket, so it offers a protocol: this prefix, and ids separated by dots. */
+const PROTOCOL = 'kvstore.store.';
+
+export function withStoreCheck(routes: HotRoutes, store: StoreIdentity): HotRoutes {
+  return {
+    ...routes,
+    fields: [...routes.fields, STORE_ID_HEADER],
+    handler: (request) => {
+      const refusal = store.refusalOf(request.field(STORE_ID_HEADER));
+      if (refusal === undefined) routes.handler(request);
+      else answerProblem(new HotExchange(request), refusal);
+    },
+  };
+}
+
+export function storeRefusalOf(
+  { headers }: IncomingMessage,
+  store: StoreIdentity,
+): Failure | undefined {
+  return store.refusalOf(headers[STORE_ID_HEADER]?.toString());
+}
+
+export function storeRefusalOfSocket(
+  request: IncomingMessage,
+  store: StoreIdentity,
+): Failure | undefined {
+  const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim());
+  const expected = offered?.find((name) => name.startsWith(PROTOCOL))?.slice(PROTOCOL.length);
+  return storeRefusalOf(request, store) ?? store.refusalOf(expected?.replaceAll('.', ','));
+}
+
+/** What `/livez` adds to its answer. Clients ask it before their first request. */
+export function storeFields({ ids }: StoreIdentity): Readonly<Record<string, string>> {
+  return { 'cache-control': 'no-store', ...(ids !== undefined && { [STORE_ID_HEADER]: ids }) };
+}

@@ -1,0 +1,75 @@
+/**
+ * Which store this gateway serves, for clients that must not mix up two stores (`KV-Store-Id`).
+ * The id of a store is the first 13 hex digits of its `cluster_id`, as in the status of mirrors.
+ *
+ * Invariant: a request that names stores is served only by one of them. The protocols ask before
+ * authentication, because another store has other users.
+ *
+ * The gateway only reports its relatives. The client decides whether it accepts them, and so learns
+ * the id of each region that it uses.
+ */
+import type { FeedSource } from '@kvstore/cluster-client';
+import { type Failure, failure } from '@kvstore/contract';
+import type { Follower } from '@kvstore/mirrors';
+
+export const STORE_ID_HEADER = 'kv-store-id';
+
+/** Sent by a client that has learned no id yet. Released gateways ignore it. */
+const NONE = 'none';
+const ID_LIST = /^[\da-f]{13}(?:, ?[\da-f]{13})*$/;
+
+type Cluster = Pick<FeedSource, 'clusterTag'>;
+type Relatives = Pick<Follower, 'relatedStores'>;
+
+export class StoreIdentity {
+  readonly #cluster: Cluster;
+  readonly #mirror: Relatives | undefined;
+  /** The last accepted header. Clients repeat theirs, so most requests cost two comparisons. */
+  #accepted: { readonly expected: string; readonly clusterTag: number } | undefined;
+
+  constructor(cluster: Cluster, mirror: Relatives | undefined) {
+    this.#cluster = cluster;
+    this.#mirror = mirror;
+  }
+
+  /** Its own id, then those of its relatives, separated by commas. Undefined: not known yet. */
+  get ids(): string | undefined {
+    const { clusterTag } = this.#cluster;
+    const related = this.#mirror === undefined ? [] : this.#mirror.relatedStores;
+    if (clusterTag === undefined || related === undefined) return undefined;
+    return [idOf(clusterTag), ...related].join(',');
+  }
+
+  /** `expected` is the header of a request. Undefined: the request may be served. */
+  refusalOf(expected: string | undefined): Failure | undefined {
+    if (expected === undefined) return undefined;
+    const { clusterTag } = this.#cluster;
+    if (expected === this.#accepted?.expected && clusterTag === this.#accepted.clusterTag) {
+      return undefined;
+    }
+    if (expected !== NONE && !ID_LIST.test(expected)) {
+      const detail = 'KV-Store-Id must be ids of 13 lower-case hex digits, separated by commas.';
+      return failure('INVALID_ARGUMENT', detail);
+    }
+    if (clusterTag === undefined || !expected.includes(idOf(clusterTag))) {
+      return this.#mismatch(expected);
+    }
+    this.#accepted = { expected, clusterTag };
+    return undefined;
+  }
+
+  #mismatch(expected: string): Failure | undefined {
+    const { ids } = this;
+    if (ids === undefined) {
+      // Why served: the status of a cluster that has never had a leader must be readable.
+      if (expected === NONE) return undefined;
+      return failure('UNAVAILABLE', 'This gateway does not know yet which store it serves.');
+    }
+    const detail = `Nothing was done: this gateway serves the store ${ids.slice(0, 13)}, and the request expects ${expected}. Check the address.`;
+    return failure('WRONG_STORE', detail, { extra: { store_ids: ids } });
+  }
+}
+
+function idOf(clusterTag: number): string {
+  return clusterTag.toString(16).padStart(13, '0');
+}
