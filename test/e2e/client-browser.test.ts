@@ -44,7 +44,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await browser.open(origin);
     await browser.evaluate(outputFiles[0]?.text ?? '');
     const told = await browser.evaluate(`(async () => {
-      const kv = new kvstore.KvClient('${node.rest}');
+      const kv = new kvstore.KvClient(['${node.rest}', '${node.rest.replace('127.0.0.1', 'localhost')}']);
       const changes = kv.watch('page/');
       await changes.ready;
       await Promise.all([kv.put('page/a', { x: 'é' }), kv.put('page/b', new Uint8Array([0, 255]))]);

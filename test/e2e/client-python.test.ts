@@ -1,5 +1,6 @@
 /** The client for Python: the programs of its manual, and its own tests, on a real node. */
 import { execFile } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -13,10 +14,13 @@ const withPython = python === '' ? test.skip : test;
 const sources = join(root, 'clients/python');
 let directory: ReturnType<typeof temporaryDirectory>;
 let node: NodeProcess;
+let unrelated: NodeProcess;
 
 beforeAll(async () => {
   directory = temporaryDirectory();
-  node = await NodeProcess.start({ dataDir: directory.path });
+  const start = (name: string) =>
+    NodeProcess.start({ dataDir: mkdtempSync(join(directory.path, name)) });
+  [node, unrelated] = await Promise.all([start('node'), start('unrelated')]);
 });
 afterAll(() => {
   killLeftovers();
@@ -28,6 +32,7 @@ const environment = () => ({
   PYTHONPATH: sources,
   PYTHONDONTWRITEBYTECODE: '1',
   KVSTORE_REST: node.rest,
+  KVSTORE_REST_UNRELATED: unrelated.rest,
 });
 
 withPython('the program of the manual', async () => {
@@ -52,7 +57,7 @@ withPython.each(['Updates, history and listings in Python', 'Locks and leases in
 );
 
 withPython('the tests of the module', async () => {
-  const words = ['-m', 'unittest', 'test_kvstore'];
+  const words = ['-m', 'unittest', 'test_kvstore', 'test_store'];
   const { stderr } = await run(python, words, { env: environment() });
   expect(stderr).toMatch(/\nOK\s*$/);
 });

@@ -1,7 +1,7 @@
 /** `kvstore` against a real node, as scripts and people use it. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -626,6 +626,19 @@ longTest()('a watch goes on when the store was killed', async () => {
     'before',
     'after',
   ]);
+});
+
+test('a command sends nothing to endpoints of unrelated stores, whichever is first', async () => {
+  const other = await NodeProcess.start({ dataDir: mkdtempSync(file('unrelated')) });
+  const [wrongFirst, wrongLast] = [`${other.rest},${node.rest}`, `${node.rest},${other.rest}`];
+  expect(codeOf(`put k v --endpoints ${wrongFirst}`)).toBe('WRONG_STORE');
+  expect(codeOf(`top --endpoints ${wrongLast}`)).toBe('WRONG_STORE');
+  expect([await kv.get('k'), await new KvClient(other.rest).get('k')]).toEqual([
+    undefined,
+    undefined,
+  ]);
+  await other.kill();
+  expect(kvstore(`put k v --endpoints ${wrongFirst}`).code).toBe(0);
 });
 
 longTest()('a program that may have lost its lock is ended', async () => {

@@ -43,6 +43,8 @@ type gateways struct {
 	connections []*grpc.ClientConn
 	// Counts up when one fails.
 	current uint32
+	// Nil with one gateway.
+	store *expectedStore
 }
 
 // NewClient takes the gRPC addresses of one or more gateways. Without options, or with WithToken alone, the
@@ -64,6 +66,9 @@ func NewClient(endpoints []string, options ...grpc.DialOption) (*Client, error) 
 			return nil, err
 		}
 		client.gateways.connections = append(client.gateways.connections, connection)
+	}
+	if len(endpoints) > 1 {
+		client.gateways.store = newExpectedStore(client.gateways.connections)
 	}
 	return client, nil
 }
@@ -245,6 +250,13 @@ func (c *Client) call(
 	// When the first try began that may have been applied. Later ones say their age, because regions do not share
 	// idempotency keys: one that was promoted since then refuses the write.
 	var unknownSince time.Time
+	var wrongStore *Error
+	if store := c.gateways.store; store != nil {
+		// Why not within the first try: that has only a part of the time.
+		if err := store.survey(ctx); err != nil {
+			return err
+		}
+	}
 	for pause := pauseMin; ; pause = longer(pause) {
 		api, gateway := c.gateways.pick()
 		tryContext, cancel := context.WithTimeout(ctx, c.gateways.timeOfTry(ctx))
@@ -265,6 +277,9 @@ func (c *Client) call(
 			return err
 		}
 		c.gateways.failed(gateway)
+		if err.isOfOneGateway {
+			wrongStore = err
+		}
 		if writes && err.isUnknown && unknownSince.IsZero() {
 			unknownSince = triedAt
 		}
@@ -276,14 +291,20 @@ func (c *Client) call(
 		if !unknownSince.IsZero() {
 			return &Error{Code: "COMMIT_UNKNOWN", Message: "it may have been applied; at last: " + err.Message}
 		}
+		// A gateway that is down must not hide why another one is not used.
+		if wrongStore != nil && (err.Code == "UNAVAILABLE" || err.Code == "DEADLINE_EXCEEDED") {
+			return wrongStore
+		}
 		return err
 	}
 }
 
 func (g *gateways) pick() (kvstorepb.KVStoreClient, uint32) {
 	current := atomic.LoadUint32(&g.current)
-	connection := g.connections[int(current)%len(g.connections)]
-	return kvstorepb.NewKVStoreClient(connection), current
+	if g.store == nil {
+		return kvstorepb.NewKVStoreClient(g.connections[0]), current
+	}
+	return kvstorepb.NewKVStoreClient(checkedConnection{g.store, int(current) % len(g.connections)}), current
 }
 
 func (g *gateways) failed(gateway uint32) {

@@ -14,7 +14,9 @@ type Error struct {
 	Message string
 	// The store may have done what it was asked.
 	isUnknown bool
-	cause     error
+	// One gateway serves another store. The others may serve the right one.
+	isOfOneGateway bool
+	cause          error
 }
 
 // To compare with, by errors.Is.
@@ -23,6 +25,7 @@ var (
 	ErrConditionFailed = &Error{Code: "CONDITION_FAILED"}
 	ErrQuotaExceeded   = &Error{Code: "QUOTA_EXCEEDED"}
 	ErrUniqueViolation = &Error{Code: "UNIQUE_VIOLATION"}
+	ErrWrongStore      = &Error{Code: "WRONG_STORE"}
 	errCompacted       = &Error{Code: "REVISION_COMPACTED"}
 	errInvalid         = &Error{Code: "INVALID_ARGUMENT"}
 )
@@ -48,7 +51,7 @@ func (e *Error) Retryable() bool {
 	case "NO_LEADER", "NOT_PRIMARY", "UNAVAILABLE", "OVERLOADED", "RATE_LIMITED", "DEADLINE_EXCEEDED", "COMMIT_UNKNOWN":
 		return true
 	}
-	return false
+	return e.isOfOneGateway
 }
 
 func errorOf(err error) *Error {

@@ -11,12 +11,13 @@ import re
 import ssl
 import threading
 import time
-from contextlib import suppress
+from contextlib import closing, suppress
 from typing import Any, Callable, Optional, Union
 from urllib.parse import SplitResult, urlsplit
 
 from ._checks import check_text
 from ._errors import KvError, invalid
+from ._store import STORE_ID_HEADER, ExpectedStore
 
 _PAUSE_MIN = 0.01
 _PAUSE_MAX = 0.5
@@ -47,10 +48,11 @@ class Gateways:
         self._tls = tls
         self._current = 0
         self._own = threading.local()
+        self._store = ExpectedStore([url.netloc for url in self._urls]) if len(self._urls) > 1 else None
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """A client that is pickled for another process leaves its connections behind."""
-        return Gateways, ([url.geturl() for url in self._urls], self._token, self._tls)
+        """A client that is pickled for another process leaves its connections behind, and keeps its store."""
+        return Gateways, ([url.geturl() for url in self._urls], self._token, self._tls), {'_store': self._store}
 
     def ask(
         self,
@@ -71,7 +73,9 @@ class Gateways:
         ends_at = time.monotonic() + timeout + waits + len(body or b'') // _BYTES_PER_SECOND
         pause = _PAUSE_MIN
         first: Optional[KvError] = None
+        wrong_store: Optional[KvError] = None
         while True:
+            headers = {**headers, **self._store_header(ends_at - time.monotonic())}
             tried_at = time.monotonic()
             left = max(ends_at - tried_at, 0.001)
             if unknown_since is not None:
@@ -85,10 +89,15 @@ class Gateways:
                 if writes and is_unknown and unknown_since is None:
                     unknown_since = tried_at
                 first = first or error
+                if error.code == 'WRONG_STORE':
+                    wrong_store = error
                 if time.monotonic() + pause >= ends_at:
                     if unknown_since is not None and not is_unknown:
                         message = f'it may have been applied; at last: {error}'
                         raise KvError('COMMIT_UNKNOWN', message) from error
+                    # A gateway that is down must not hide why another one is not used.
+                    if wrong_store is not None and error.code in ('UNAVAILABLE', 'WRONG_STORE'):
+                        raise wrong_store from None
                     # The last try has little time, and its timeout must not hide the cause.
                     if str(first) != str(error):
                         raise KvError(error.code, f'{error._message}; first try: {first}', error.retryable) from error
@@ -127,8 +136,10 @@ class Gateways:
             raise KvError(code, f'no answer from {address} ({cause})', not is_unknown) from cause
         open_connections[current] = connection
         if response.status < 400:
+            if self._store is not None:
+                self._store.served()
             return response, answer
-        error = _error(response, answer, 'idempotency-key' in headers)
+        error = self._refusal(current, response, answer, 'idempotency-key' in headers)
         if error.retryable:
             self._failed(current)
         raise error
@@ -137,21 +148,40 @@ class Gateways:
         self, path: str, silence: float, connected: Callable[[http.client.HTTPConnection], None]
     ) -> http.client.HTTPResponse:
         """`connected` gets the connection before the request is sent, so that the wait for the answer can be interrupted."""
+        headers = {'accept': 'text/event-stream', **self._store_header(silence)}
         current = self._current
         connection = self._connection(current)
         connection.timeout = silence
         try:
             connection.connect()
             connected(connection)
-            response = self._send(connection, 'GET', path, {'accept': 'text/event-stream'}, None)
+            response = self._send(connection, 'GET', path, headers, None)
             if response.status < 400:
                 return response
-            error = _error(response, response.read(), False)
+            error = self._refusal(current, response, response.read(), False)
         except (OSError, http.client.HTTPException) as cause:
             error = KvError('UNAVAILABLE', f'no answer from {self._urls[current].netloc} ({cause})', True)
         connection.close()
         self._failed(current)
         raise error
+
+    def _store_header(self, call_time: float) -> dict[str, str]:
+        return {} if self._store is None else {STORE_ID_HEADER: self._store.header(self._ask_store, call_time)}
+
+    def _ask_store(self, gateway: int, timeout: float) -> Optional[str]:
+        with closing(self._connection(gateway)) as connection, suppress(OSError, http.client.HTTPException):
+            connection.timeout = timeout
+            connection.request('GET', '/livez')
+            with connection.getresponse() as response:
+                return response.getheader(STORE_ID_HEADER)
+        return None
+
+    def _refusal(self, current: int, response: http.client.HTTPResponse, answer: bytes, writes: bool) -> KvError:
+        error = _error(response, answer, writes)
+        if error.code != 'WRONG_STORE' or self._store is None:
+            return error
+        learned = KvError('UNAVAILABLE', f'the store of {self._urls[current].netloc} was not known yet', True)
+        return self._store.refused(current, json.loads(answer)['store_ids']) or learned
 
     def _open_connections(self) -> dict[int, http.client.HTTPConnection]:
         own = self._own

@@ -12,8 +12,9 @@ import {
 } from './checks.ts';
 import { checkTimeout, type Duration, millisecondsOf } from './duration.ts';
 import { KvError } from './errors.ts';
+import type { Fetch } from './http/fetch.ts';
 import { checkedToken, type Token, type User, userToken } from './http/token.ts';
-import { type Fetch, Transport } from './http/transport.ts';
+import { Transport } from './http/transport.ts';
 import { LargeValues } from './large-values.ts';
 import type { Lease } from './lease.ts';
 import { type GetItem, gets, type WriteItem, writes } from './single-keys.ts';

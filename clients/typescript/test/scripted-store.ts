@@ -44,6 +44,8 @@ export class ScriptedStore {
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const { method = '', url = '', headers } = request;
     const [path = ''] = url.split('?');
+    // As a released gateway, which names no store.
+    if (path === '/livez') return void response.end();
     const asked = { method, path, headers, body: Buffer.concat(chunks).toString() };
     this.asked.push(asked);
     const answer = this.#answer(asked, this.asked.length - 1);

@@ -6,6 +6,7 @@ import {
   type Fetch,
   KvClient,
   type KvClientOptions,
+  KvError,
   millisecondsOf,
 } from '@kvstore/client';
 import { ExitCode } from './exit-codes.ts';
@@ -68,6 +69,14 @@ export class Session {
       ...(timeout !== undefined && { timeout: durationOf(timeout) }),
     };
     this.kv = new KvClient(endpoints, this.#options);
+  }
+
+  /** For commands that do not use `kv`, which checks this by itself. Other failures are left to their own requests. */
+  async refuseUnrelatedEndpoints(): Promise<void> {
+    if (this.#endpoints.length === 1) return;
+    await this.kv.call('WhoAmI', {}, { retry: false }).catch((error: unknown) => {
+      if (KvError.is(error, 'WRONG_STORE')) throw error;
+    });
   }
 
   /** For what each gateway knows only of itself. Of several, none is retried: the others should not wait. */

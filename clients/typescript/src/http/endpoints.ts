@@ -87,8 +87,8 @@ export class Endpoints {
     endpoint.avoidedUntil = nowMs() + AVOID_MS;
   }
 
-  /** Its region is not the primary. That seldom changes, so every other gateway is tried before it. */
-  notPrimary(endpoint: Endpoint): void {
+  /** Its region is not the primary, or it serves another store. That seldom changes, so every other gateway is tried before it. */
+  setAside(endpoint: Endpoint): void {
     endpoint.restsUntil = nowMs() + PAUSE_MAX_MS;
   }
 }

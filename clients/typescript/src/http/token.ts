@@ -51,13 +51,10 @@ export function authorizationOf(token: string): Readonly<Record<string, string>>
   return { authorization: token.startsWith(BASIC) ? token : `Bearer ${token}` };
 }
 
-/**
- * Protocols of a WebSocket, which can have no header fields in a browser. The store chooses the first
- * one.
- */
-export function protocolsWith(token: string): string[] {
+/** As the protocol of a WebSocket, which can have no header fields in a browser. */
+export function protocolOf(token: string): string {
   const isUser = token.startsWith(BASIC);
   const text = isUser ? token.slice(BASIC.length) : btoa(token);
   const value = text.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
-  return ['kvstore', `kvstore.${isUser ? 'basic' : 'bearer'}.${value}`];
+  return `kvstore.${isUser ? 'basic' : 'bearer'}.${value}`;
 }

@@ -7,6 +7,8 @@ import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { type Duration, millisecondsOf } from '../duration.ts';
 import { errorOf, KvError, type Problem } from '../errors.ts';
 import { type Endpoint, Endpoints } from './endpoints.ts';
+import { ExpectedStore, STORE_ID_HEADER } from './expected-store.ts';
+import type { Fetch, FetchAnswer, FetchRequest } from './fetch.ts';
 import { idempotencyKey } from './idempotency-key.ts';
 import { sleep, Timer } from './timer.ts';
 import { authorizationOf, currentToken, type Token } from './token.ts';
@@ -36,29 +38,11 @@ export interface HttpCall {
 
 export interface Answer {
   readonly status: number;
-  readonly headers: { get(name: string): string | null };
+  readonly headers: FetchAnswer['headers'];
   /** Empty if the answer is streamed. */
   readonly text: string;
   /** If the answer is streamed. */
   readonly body?: FetchAnswer['body'];
-}
-
-/** What is used of `fetch`: a program may bring one that does no more. */
-export type Fetch = (url: string, request: FetchRequest) => Promise<FetchAnswer>;
-
-export interface FetchRequest {
-  readonly method: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly signal: AbortSignal;
-  readonly body?: string | Uint8Array<ArrayBuffer>;
-}
-
-export interface FetchAnswer {
-  readonly status: number;
-  readonly headers: Answer['headers'];
-  text(): Promise<string>;
-  /** For large values. */
-  readonly body?: ReadableStream<Uint8Array> | AsyncIterable<Uint8Array> | null;
 }
 
 export interface TransportOptions {
@@ -74,17 +58,24 @@ const PAUSE_MAX_MS = 500;
 /** A try at one of several gateways takes no more of the time: one that is paused does not answer. */
 const SHARE_OF_TRY = 3;
 const TRY_MIN_MS = 500;
+/** A refusal of the expected store can lead to a survey, and the next one to a region that the survey has missed. */
+const RESENDS_MAX = 2;
 /** A client that sends less in a second needs a time of its own. */
 const BYTES_PER_SECOND = 256 * 1_024;
 
 export class Transport {
   readonly endpoints: Endpoints;
+  /** Undefined: there is one endpoint, or the program sends `KV-Store-Id` itself. */
+  readonly store: ExpectedStore | undefined;
   readonly #options: TransportOptions;
   #progressAt = 0;
 
   constructor(addresses: readonly string[], options: TransportOptions) {
     this.endpoints = new Endpoints(addresses);
     this.#options = options;
+    const names = Object.keys(options.headers ?? {}).map((name) => name.toLowerCase());
+    const isChecked = this.endpoints.all.length > 1 && !names.includes(STORE_ID_HEADER);
+    this.store = isChecked ? new ExpectedStore(this.endpoints, options) : undefined;
   }
 
   /** Of calls without their own. */
@@ -116,6 +107,7 @@ export class Transport {
     let pauseMs = PAUSE_MIN_MS;
     let endpoint: Endpoint | undefined;
     for (;;) {
+      if (this.store?.needsSurvey === true) await this.#survey(this.store, endsAt, signal);
       const leftMs = Math.max(endsAt - nowMs(), 1);
       const tryMs =
         retry && hasOthers ? Math.min(leftMs, Math.max(leftMs / SHARE_OF_TRY, TRY_MIN_MS)) : leftMs;
@@ -126,14 +118,14 @@ export class Transport {
         if (unknownSince !== undefined) {
           headers['kv-retry-age'] = String(Math.ceil(nowMs() - unknownSince));
         }
-        const answer = await this.#try(endpoint, { ...call, headers }, tryMs, signal);
+        const answer = await this.#tryInStore(endpoint, { ...call, headers }, tryMs, signal);
         const result = readAnswer(read, answer, endpoint);
         this.#progress();
         return result;
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
-        if (thrown.details.code !== undefined) lastAnswer = thrown;
+        if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE') lastAnswer = thrown;
         const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
         if (isUnknown) unknownSince ??= triedAt;
         if (!thrown.retryable && !isUnknown) this.#progress();
@@ -185,6 +177,36 @@ export class Transport {
     return timeout === undefined ? this.#options.timeoutMs : millisecondsOf(timeout);
   }
 
+  #survey(store: ExpectedStore, endsAt: number, signal: AbortSignal | undefined): Promise<void> {
+    const leftMs = Math.max(Math.ceil(endsAt - nowMs()), 1);
+    return this.within(store.survey(leftMs), { timeout: `${leftMs}ms`, ...(signal && { signal }) });
+  }
+
+  /** A request that is refused for its `KV-Store-Id` was not executed, so sending it again is no retry. */
+  async #tryInStore(
+    endpoint: Endpoint,
+    call: HttpCall,
+    tryMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<Answer> {
+    const { store } = this;
+    if (store === undefined) return this.#try(endpoint, call, tryMs, signal);
+    const endsAt = nowMs() + tryMs;
+    for (let resends = 0; ; resends++) {
+      try {
+        const named = { ...call, headers: { ...call.headers, [STORE_ID_HEADER]: store.header } };
+        const answer = await this.#try(endpoint, named, Math.max(endsAt - nowMs(), 1), signal);
+        store.served();
+        return answer;
+      } catch (thrown) {
+        if (!KvError.is(thrown, 'WRONG_STORE') || resends === RESENDS_MAX) throw thrown;
+        const refusal = store.refused(endpoint, thrown.details['store_ids']);
+        if (refusal !== undefined) throw refusal;
+      }
+      if (store.needsSurvey) await this.#survey(store, endsAt, signal);
+    }
+  }
+
   async #try(
     endpoint: Endpoint,
     call: HttpCall,
@@ -218,7 +240,7 @@ export class Transport {
       return answer;
     } catch (thrown) {
       if (thrown instanceof KvError) {
-        if (thrown.code === 'NOT_PRIMARY') this.endpoints.notPrimary(endpoint);
+        if (thrown.code === 'NOT_PRIMARY') this.endpoints.setAside(endpoint);
         else if (thrown.retryable) this.endpoints.failed(endpoint);
         throw thrown;
       }
@@ -304,6 +326,7 @@ function retryAfterMs({ details }: KvError): number {
 /** A gateway that is down must not hide why the others refuse. */
 function withAnswer(last: KvError, answer: KvError | undefined): KvError {
   if (answer === undefined || answer === last) return last;
+  if (answer.code === 'WRONG_STORE' && last.retryable) return answer;
   return new KvError(
     last.code,
     `${last.message}; the store's last answer: ${answer.message}`,

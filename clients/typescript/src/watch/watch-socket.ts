@@ -7,7 +7,7 @@ import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from '../http/endpoints.ts';
 import { unref } from '../http/timer.ts';
-import { currentToken, protocolsWith, type Token } from '../http/token.ts';
+import { currentToken, protocolOf, type Token } from '../http/token.ts';
 import type { Transport } from '../http/transport.ts';
 import type { Range } from '../range.ts';
 import type { JsonEvent } from './events.ts';
@@ -36,6 +36,7 @@ interface Message {
   readonly oldest?: number;
   readonly code?: string;
   readonly detail?: string;
+  readonly store_ids?: string;
 }
 
 const PROGRESS_MS = 5_000;
@@ -88,11 +89,13 @@ export class WatchSocket {
   }
 
   #open(): void {
-    if (this.#token === undefined) return this.#connect();
+    const { store, timeoutMs } = this.#transport;
+    const needsSurvey = store?.needsSurvey === true;
+    if (this.#token === undefined && !needsSurvey) return this.#connect();
     if (this.#isOpening) return;
     this.#isOpening = true;
-    this.#readToken()
-      .then((token) => {
+    Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
+      .then(([token]) => {
         this.#isOpening = false;
         this.#sent = token;
         // The watches may have ended in the meantime.
@@ -112,8 +115,7 @@ export class WatchSocket {
     const endpoint = this.#endpoints.pick(this.#endpoint);
     const startedAt = nowMs();
     const url = `${endpoint.url.replace(/^http/, 'ws')}/api/v1/watch`;
-    const protocols = this.#sent === undefined ? [] : protocolsWith(this.#sent);
-    const socket = new this.#WebSocket(url, protocols);
+    const socket = new this.#WebSocket(url, this.#protocols());
     this.#socket = socket;
     this.#endpoint = endpoint;
     this.#expect(socket);
@@ -128,7 +130,11 @@ export class WatchSocket {
       if (socket !== this.#socket) return;
       const message = JSON.parse(String(data)) as Message;
       if (message.code === 'NOT_PRIMARY') {
-        this.#endpoints.notPrimary(endpoint);
+        this.#endpoints.setAside(endpoint);
+        return this.#reopen();
+      }
+      if (message.code === 'WRONG_STORE') {
+        this.#transport.store?.refused(endpoint, message.store_ids);
         return this.#reopen();
       }
       this.#pauseMs = PAUSE_MIN_MS;
@@ -141,6 +147,16 @@ export class WatchSocket {
       this.#lost(endpoint, code === POLICY_VIOLATION);
       if (!this.#hasOpened) void this.#explain();
     });
+  }
+
+  /** The store chooses the first one. */
+  #protocols(): string[] {
+    const { store } = this.#transport;
+    const offered = [
+      ...(this.#sent === undefined ? [] : [protocolOf(this.#sent)]),
+      ...(store === undefined ? [] : [`kvstore.store.${store.header.replaceAll(',', '.')}`]),
+    ];
+    return offered.length === 0 ? [] : ['kvstore', ...offered];
   }
 
   async #explain(): Promise<void> {

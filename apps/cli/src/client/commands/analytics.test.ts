@@ -8,6 +8,7 @@ test('top adds up the figures of all gateways', async () => {
   const answers = [first, first, { gateway: 'two', keys: [hot('b', 2), hot('c', 1)] }];
   let printed: unknown;
   const session = {
+    refuseUnrelatedEndpoints: () => Promise.resolve(),
     clientOfEachEndpoint: () => answers.map((it) => ['', { call: () => Promise.resolve(it) }]),
     output: { isJson: true, json: (value: unknown) => (printed = value) },
   };

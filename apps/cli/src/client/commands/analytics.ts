@@ -84,6 +84,7 @@ const top: ClientCommand = {
   async run(session, given) {
     const limit = given.number('limit', 1) ?? ROWS_DEFAULT;
     const request = { limit, only_namespace: given.text('namespace') ?? '' };
+    await session.refuseUnrelatedEndpoints();
     const clients = session.clientOfEachEndpoint();
     const asked = await Promise.allSettled(clients.map(([, kv]) => kv.call('HotKeys', request)));
     const answers = asked.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));

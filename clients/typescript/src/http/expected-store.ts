@@ -1,0 +1,155 @@
+/**
+ * Keeps a client with several endpoints in one store. Before the first request it asks all endpoints
+ * for their store. Each request then names that store, and a gateway of another one refuses it.
+ *
+ * A gateway reports the id of its store, then those of the regions that it mirrors or has mirrored.
+ * Two reports that share an id are related. Released gateways report nothing and serve every request.
+ * The clients for Go and Python follow the same rules (`docs/client.md`).
+ */
+import { KvError } from '../errors.ts';
+import type { Endpoint, Endpoints } from './endpoints.ts';
+import { Timer } from './timer.ts';
+import type { Fetch } from './fetch.ts';
+
+export const STORE_ID_HEADER = 'kv-store-id';
+
+/** An endpoint that does not answer delays the first call by this time, or by half of the call's. */
+const SURVEY_MS_MAX = 1_000;
+const IDS_MAX = 16;
+
+type Ids = readonly string[];
+type Reports = ReadonlyMap<Endpoint, Ids>;
+
+interface SurveyOptions {
+  readonly fetch: Fetch;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+export class ExpectedStore {
+  needsSurvey = true;
+  /** For `KV-Store-Id`. Only a gateway that cannot name its store serves `none`. */
+  header = 'none';
+  readonly #endpoints: Endpoints;
+  readonly #options: SurveyOptions;
+  #ids: Ids = [];
+  #survey: Promise<void> | undefined;
+  /** What gateways of other stores have reported since the last request was served. */
+  readonly #refusals = new Map<Endpoint, Ids>();
+  readonly #warnings = new Map<Endpoint, string>();
+
+  constructor(endpoints: Endpoints, options: SurveyOptions) {
+    this.#endpoints = endpoints;
+    this.#options = options;
+  }
+
+  /** Rejects with `WRONG_STORE` if the endpoints disagree. The next call then asks them again. */
+  survey(callMs: number): Promise<void> {
+    this.#survey ??= this.#askAll(Math.min(callMs / 2, SURVEY_MS_MAX)).finally(() => {
+      this.#survey = undefined;
+    });
+    return this.#survey;
+  }
+
+  served(): void {
+    if (this.#refusals.size > 0) this.#refusals.clear();
+  }
+
+  /** `reported` is `store_ids` of a refusal. Undefined: the request may be sent there again at once. */
+  refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
+    const ids = String(reported).split(',');
+    if (areRelated(ids, this.#ids)) {
+      this.#expect([...ids, ...this.#ids]);
+      return undefined;
+    }
+    this.#refusals.set(endpoint, ids);
+    if (this.#ids.length === 0) {
+      this.needsSurvey = true;
+      return undefined;
+    }
+    const [before] = this.#ids;
+    const isEverywhere = this.#refusals.size === this.#endpoints.all.length;
+    const successor = isEverywhere ? commonStore(this.#refusals) : undefined;
+    if (successor !== undefined) {
+      this.#warn(endpoint, `all endpoints now serve the store ${ids[0]} in place of ${before}`);
+      this.#expect(successor);
+      return undefined;
+    }
+    const message = `${endpoint.url} serves the store ${ids[0]}, which is unrelated to ${before}, and is not used. Correct the endpoints, or restart this program if the store was replaced`;
+    this.#warn(endpoint, message);
+    this.#endpoints.setAside(endpoint);
+    return new KvError('WRONG_STORE', message, { retryable: true });
+  }
+
+  async #askAll(limitMs: number): Promise<void> {
+    const { all } = this.#endpoints;
+    const answers = await Promise.all(all.map((endpoint) => this.#ask(endpoint, limitMs)));
+    const reports = new Map<Endpoint, Ids>();
+    for (const [i, endpoint] of all.entries()) {
+      // Why also refusals: a proxy may not pass `/livez` on.
+      const ids = answers[i] ?? this.#refusals.get(endpoint);
+      if (ids !== undefined) reports.set(endpoint, ids);
+    }
+    this.#refusals.clear();
+    const ids = commonStore(reports);
+    if (ids === undefined) throw unrelatedStores(reports);
+    if (ids.length > 0) this.#expect(ids);
+    this.needsSurvey = false;
+  }
+
+  async #ask(endpoint: Endpoint, limitMs: number): Promise<Ids | undefined> {
+    const { fetch } = this.#options;
+    const timer = new Timer(limitMs, undefined);
+    try {
+      const request = {
+        method: 'GET',
+        headers: { ...this.#options.headers },
+        signal: timer.signal,
+      };
+      const answer = await fetch(`${endpoint.url}/livez`, request);
+      await answer.text();
+      return answer.headers.get(STORE_ID_HEADER)?.split(',');
+    } catch {
+      this.#endpoints.failed(endpoint);
+      return undefined;
+    } finally {
+      timer.stop();
+    }
+  }
+
+  #expect(ids: Ids): void {
+    this.#ids = [...new Set(ids)].slice(0, IDS_MAX);
+    this.header = this.#ids.join(',');
+    this.#refusals.clear();
+  }
+
+  #warn(endpoint: Endpoint, message: string): void {
+    if (this.#warnings.get(endpoint) === message) return;
+    this.#warnings.set(endpoint, message);
+    // oxlint-disable-next-line no-console -- the call goes on, and the client has no logger
+    console.warn(`kvstore: ${message}`);
+  }
+}
+
+function areRelated(some: Ids, others: Ids): boolean {
+  return some.some((id) => others.includes(id));
+}
+
+/** All ids of the reports. Undefined: some are not related, directly or through others. */
+function commonStore(reports: Reports): Ids | undefined {
+  const [first = [], ...rest] = reports.values();
+  const ids = [...first];
+  while (rest.length > 0) {
+    const related = rest.findIndex((each) => areRelated(each, ids));
+    if (related === -1) return undefined;
+    ids.push(...rest.splice(related, 1).flat());
+  }
+  return ids;
+}
+
+function unrelatedStores(reports: Reports): KvError {
+  const stores = [...reports].map(([{ url }, [id]]) => `${url} serves ${id}`).join(', ');
+  return new KvError(
+    'WRONG_STORE',
+    `the endpoints belong to unrelated stores: ${stores}. Name only the gateways of one store. \`kvstore status\` with one endpoint shows what each holds`,
+  );
+}
