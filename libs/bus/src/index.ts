@@ -7,7 +7,7 @@
 export { JoinedBus } from './joined-bus.ts';
 export type { LinkEndpoint } from './links/dial-link.ts';
 export type { LinkIdentity } from './links/handshake.ts';
-export type { LinkFault } from './links/link-error.ts';
+export type { LinkCall, LinkFault } from './links/link-error.ts';
 export { LinkListener } from './links/link-listener.ts';
 export type { LinkRefusal } from './links/link-listener.ts';
 export { LinkedBus } from './links/linked-bus.ts';

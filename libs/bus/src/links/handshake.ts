@@ -11,6 +11,7 @@
  *      test guesses of the secret against.
  *   2. It ends within `HANDSHAKE_MS`, and buffers at most one short piece from an unauthenticated peer.
  *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
+ *   4. A wrong proof is answered, so that both sides learn that they have different secrets.
  */
 import {
   createHmac,
@@ -26,7 +27,7 @@ import type { FrameSecret } from '@kvstore/contract';
 import { DecodeError } from '@kvstore/std';
 import type { ReadTls } from '../nats/nats-tls.ts';
 import { encryptAccepted, encryptDialled } from './link-encryption.ts';
-import { LinkError } from './link-error.ts';
+import { LinkError, RefusedCallError } from './link-error.ts';
 import {
   decodeGreeting,
   encodeGreeting,
@@ -48,6 +49,8 @@ export interface LinkIdentity {
   readonly tls: ReadTls | undefined;
   /** Whether a peer that cannot encrypt is refused: true once no member can be that old. */
   readonly refusesPlain: () => boolean;
+  /** While true, a wrong proof gets no answer: the dialer would take this process for another store. */
+  readonly hasNoStore?: () => boolean;
 }
 
 /** An authenticated link. */
@@ -61,6 +64,8 @@ const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-kvstore-link';
 /** How the nonce of a side that can encrypt begins. 24 random bytes follow. */
 const OFFER = Buffer.from('KVLINKTL', 'latin1');
+/** Sent in place of the listener's proof. */
+const NO_PROOF = new Uint8Array(1);
 
 /** The dialer's side of the handshake. Resolves with the socket to use. Rejects with `LinkError`. */
 export function greet(
@@ -77,7 +82,7 @@ export function greet(
     const proofs = new Proofs(secret, [greeting, challenge, bindingOf(socket)]);
     const own = proofs.own('dials');
     talk.say(own.proof);
-    proofs.check('was dialled', await talk.hear());
+    if (proofs.keyOf('was dialled', await talk.hear()) === undefined) throw new LinkError('secret');
     if (!needsEncryption(socket, identity, challenge)) return socket;
     return encryptDialled(socket, proofs.sessionKey(own.key), talk.closed);
   });
@@ -94,11 +99,18 @@ export function welcome(
     const bytes = await talk.hear();
     const greeting = decodeGreeting(bytes);
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
-    if (greeting.to !== name || !isServed(greeting.lane)) throw new LinkError('name');
+    const isMeant = greeting.to === name;
+    if (isMeant && !isServed(greeting.lane)) throw new LinkError('name');
     const challenge = newNonce();
     talk.say(challenge);
     const proofs = new Proofs(secret, [bytes, challenge, bindingOf(socket)]);
-    const key = proofs.check('dials', await talk.hear());
+    const key = proofs.keyOf('dials', await talk.hear());
+    if (key === undefined) {
+      if (identity.hasNoStore?.() !== true) talk.say(NO_PROOF);
+      throw new RefusedCallError('secret', greeting);
+    }
+    // Why after the proof: a node may replace the member that was meant, and must know that a member asks.
+    if (!isMeant) throw new RefusedCallError('name', greeting);
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
     talk.say(proofs.own('was dialled').proof);
     if (!encrypts) return { ...greeting, socket };
@@ -139,14 +151,12 @@ class Proofs {
     return { key, proof: this.#mac(key, `the side that ${side}`) };
   }
 
-  /** Returns the secret that the peer has used. */
-  check(side: Side, proof: Uint8Array): KeyObject {
-    const used = this.#keys.find((key) => {
+  /** The secret that the peer has used. Undefined: it is none of this side's. */
+  keyOf(side: Side, proof: Uint8Array): KeyObject | undefined {
+    return this.#keys.find((key) => {
       const right = this.#mac(key, `the side that ${side}`);
       return right.length === proof.length && timingSafeEqual(right, proof);
     });
-    if (used === undefined) throw new LinkError('secret');
-    return used;
   }
 
   /** `key`: the secret of the dialer's proof, which both sides have. */

@@ -124,7 +124,7 @@ test.each([['dialer'], ['listener'], ['dialer', 'listener']])(
       const at = chunk.indexOf('KVLINKTL');
       if (at >= 0 && sides.includes(from)) chunk.fill(0, at, at + 8);
     });
-    await expect(dial(port)).rejects.toMatchObject({ code: 'hung-up' });
+    await expect(dial(port)).rejects.toMatchObject({ code: 'secret' });
     expect(b.refusals).toMatchObject([{ why: 'secret' }]);
   },
 );

@@ -29,3 +29,19 @@ export class LinkError extends Error {
     this.code = code;
   }
 }
+
+/** Who has dialled, and which process it has asked for. */
+export interface LinkCall {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** `name`: the dialer has proved that it is of this cluster. `secret`: it has not, and its names are only claims. */
+export class RefusedCallError extends LinkError {
+  readonly call: LinkCall;
+
+  constructor(code: 'name' | 'secret', { from, to }: LinkCall) {
+    super(code);
+    this.call = { from, to };
+  }
+}

@@ -61,15 +61,15 @@ async function send(...chunks: readonly Uint8Array[]): Promise<void> {
   await closed;
 }
 
-test.each<[string, Partial<LinkIdentity>, LinkFault]>([
-  ['with another secret', { secret: OTHER }, 'secret'],
-  ['of another cluster', { cluster: 'prod' }, 'cluster'],
-  ['of another group', { group: 'g1' }, 'cluster'],
-])('a process %s gets no link, and its messages take the bus', async (_, identity, why) => {
+test.each<[string, Partial<LinkIdentity>, LinkFault, LinkFault]>([
+  ['with another secret', { secret: OTHER }, 'secret', 'secret'],
+  ['of another cluster', { cluster: 'prod' }, 'cluster', 'hung-up'],
+  ['of another group', { group: 'g1' }, 'cluster', 'hung-up'],
+])('a process %s gets no link, and its messages take the bus', async (_, identity, why, heard) => {
   const a = await processes.start('a', identity);
   a.bus.publish(subjectOf('b'), Buffer.from('over the bus'));
   await eventually('it is told', () => a.events.length > 0);
-  expect(a.events).toMatchObject([{ kind: 'failed', peer: 'b', why: 'hung-up' }]);
+  expect(a.events).toMatchObject([{ kind: 'failed', peer: 'b', why: heard }]);
   expect(b.refusals).toMatchObject([{ why, address: HOST }]);
   expect(b.texts).toEqual(['over the bus']);
   expect(b.listener.links).toBe(0);
@@ -83,6 +83,19 @@ test('a process that dials another one than it means gets no link, and neither d
   await expect(dial(identityOf('a'), 'bulk')).rejects.toMatchObject({ code: 'hung-up' });
   expect(b.refusals.map(({ why }) => why)).toEqual(['name', 'name']);
   expect(b.texts).toEqual([]);
+});
+
+test('a call for another process counts as that of a member only with the secret', async () => {
+  const target = { lane: LANE, to: 'c', endpoint: { host: HOST, port: b.listener.port } };
+  const call = (identity: LinkIdentity) => dialLink(identity, target, new AbortController().signal);
+  await expect(call(identityOf('a'))).rejects.toMatchObject({ code: 'hung-up' });
+  await expect(call({ ...identityOf('a'), secret: OTHER })).rejects.toMatchObject({
+    code: 'secret',
+  });
+  expect(b.refusals).toMatchObject([
+    { why: 'name', call: { from: 'a', to: 'c' } },
+    { why: 'secret', call: { from: 'a', to: 'c' } },
+  ]);
 });
 
 test('while the secret is changed, either one of the two is enough', async () => {
@@ -172,13 +185,9 @@ test('strangers are disconnected whatever they send, and do not keep peers out',
   // Nothing may follow before the challenge.
   await send(Buffer.concat([greeting(), encodePiece(randomBytes(32))]));
   await send(greeting({ cluster: 'prod' }));
-  await send(greeting({ to: 'c' }));
   await send(greeting({ lane: 'bulk' }));
   const faults = b.refusals.map(({ why }) => why);
-  expect(faults).toEqual([
-    ...Array.from({ length: 5 }, () => 'malformed'),
-    ...['cluster', 'name', 'name'],
-  ]);
+  expect(faults).toEqual([...Array.from({ length: 5 }, () => 'malformed'), 'cluster', 'name']);
   expect([b.texts, b.listener.links]).toEqual([[], 0]);
   const a = await processes.start('a');
   await untilLinked(a.bus, 'b');

@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createSecureServer, TLSSocket } from 'node:tls';
 import { HANDSHAKE_MS, type LinkIdentity, welcome } from './handshake.ts';
-import { LinkError, type LinkFault } from './link-error.ts';
+import { type LinkCall, LinkError, type LinkFault, RefusedCallError } from './link-error.ts';
 import { linkTlsOptions } from './link-tls.ts';
 import type { LinkMessage } from './link-wire.ts';
 import { ReceivingLink, type Taken } from './receiving-link.ts';
@@ -18,6 +18,8 @@ import type { NatsTls } from '../nats/nats-tls.ts';
 export interface LinkRefusal {
   readonly why: LinkFault;
   readonly address: string | undefined;
+  /** See `RefusedCallError`. */
+  readonly call?: LinkCall | undefined;
 }
 
 export interface LinkListenerOptions {
@@ -155,7 +157,11 @@ export class LinkListener {
       link.listen();
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
-      this.#refuse(accepted, error.code);
+      this.#refuse(
+        accepted,
+        error.code,
+        error instanceof RefusedCallError ? error.call : undefined,
+      );
     }
   }
 
@@ -167,9 +173,9 @@ export class LinkListener {
     });
   }
 
-  #refuse(socket: Socket, why: LinkFault): void {
+  #refuse(socket: Socket, why: LinkFault, call?: LinkCall): void {
     const address = socket.remoteAddress;
     socket.destroy();
-    this.#onRefused({ why, address });
+    this.#onRefused({ why, address, call });
   }
 }

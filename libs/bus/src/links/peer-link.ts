@@ -16,7 +16,7 @@ export type LinkEvent =
   | { readonly kind: 'lost'; readonly peer: string; readonly why: LinkFault }
   /**
    * The peer answers on the bus but cannot be reached directly. Reported once while the cause stays
-   * the same.
+   * the same, except for another secret, which is reported every `STRANGER_MS`.
    */
   | {
       readonly kind: 'failed';
@@ -33,6 +33,8 @@ export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | '
   readonly lane: string;
   readonly locate: (peer: string) => Promise<Located>;
   readonly onEvent: (event: LinkEvent) => void;
+  /** The longest pause between two attempts at this address. */
+  readonly pauseMsMax?: (endpoint: LinkEndpoint) => number;
 }
 
 const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
@@ -40,6 +42,8 @@ const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 const NONE_PAUSE_MS = 30_000;
 /** A link that stayed open this long counts as stable. */
 const STABLE_MS = 10_000;
+/** Often enough to keep the alarm of another store raised. */
+const STRANGER_MS = 30_000;
 
 export class PeerLink {
   /** When there was something to send last. */
@@ -54,6 +58,7 @@ export class PeerLink {
   #pausesUntilMs = Number.NEGATIVE_INFINITY;
   #openedAtMs = 0;
   #reported: LinkFault | undefined;
+  #reportedAtMs = 0;
   #isClosed = false;
 
   constructor(peer: string, options: PeerLinkOptions) {
@@ -123,10 +128,16 @@ export class PeerLink {
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
       this.#pause();
-      if (!isThere || signal.aborted || this.#reported === error.code) return;
+      if (!isThere || signal.aborted || !this.#isNews(error.code)) return;
       this.#reported = error.code;
+      this.#reportedAtMs = performance.now();
       onEvent({ kind: 'failed', peer, endpoint, why: error.code });
     }
+  }
+
+  #isNews(why: LinkFault): boolean {
+    if (why !== this.#reported) return true;
+    return why === 'secret' && performance.now() - this.#reportedAtMs >= STRANGER_MS;
   }
 
   #lost(why: LinkFault): void {
@@ -139,6 +150,8 @@ export class PeerLink {
 
   /** With jitter, so that peers do not all dial a restarted process at once. */
   #pause(): void {
-    this.#pausesUntilMs = performance.now() + this.#backoff.nextMs() * (0.5 + Math.random() / 2);
+    const limitMs = this.#endpoint && this.#options.pauseMsMax?.(this.#endpoint);
+    const pauseMs = Math.min(this.#backoff.nextMs(), limitMs ?? Infinity);
+    this.#pausesUntilMs = performance.now() + pauseMs * (0.5 + Math.random() / 2);
   }
 }

@@ -18,7 +18,7 @@ import {
   type BusSubscription,
   Limits,
 } from '@kvstore/contract';
-import { assert, DecodeError } from '@kvstore/std';
+import { assert, DecodeError, isLoopback } from '@kvstore/std';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 import type { LinkListener } from '../links/link-listener.ts';
 import type { LinkMessage } from '../links/link-wire.ts';
@@ -52,6 +52,11 @@ const ACK_TIMEOUT_MS = 1_000;
 /** Each receipt wakes the sender. */
 const RECEIPT_MS = 250;
 const DIAL_AGAIN_MS = 250;
+/**
+ * A member that is down is called at least this often. If it has lost its disk, these calls tell the
+ * process at its address that a cluster exists, before it serves an empty store.
+ */
+const CALL_MS = { sameMachine: 100, otherMachine: 1_000 };
 
 export class MeshBus implements Bus {
   readonly #options: MeshBusOptions;
@@ -195,6 +200,7 @@ export class MeshBus implements Bus {
     return new PeerLink(peer, {
       ...{ identity: listener.identity, lane, ackTimeoutMs: ACK_TIMEOUT_MS },
       locate: async () => peers.nextEndpoint(peer),
+      pauseMsMax: ({ host }) => (isLoopback(host) ? CALL_MS.sameMachine : CALL_MS.otherMachine),
       // Messages may be lost on a bus.
       onDoubt: () => undefined,
       onEvent: (event) => {

@@ -1,5 +1,5 @@
 /** Logs the events of direct links. Without a link, NATS carries a consensus process's messages. */
-import type { LinkEvent, LinkFault, LinkRefusal } from '@kvstore/bus';
+import type { LinkCall, LinkEvent, LinkFault, LinkRefusal } from '@kvstore/bus';
 import type { Lanes } from '@kvstore/contract';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { assertNever, hostPort } from '@kvstore/std';
@@ -100,14 +100,22 @@ export function refusalLogger(log: EventLog): (refusal: LinkRefusal) => void {
   let latest: LinkRefusal | undefined;
   const logRefusal = rarely(() => {
     if (latest === undefined) return;
-    const { why, address = 'an unknown address' } = latest;
-    log.event('warn', `refused a direct link from ${address}`, { code: why, ...EXPLAINED[why] });
+    const { why, call, address = 'an unknown address' } = latest;
+    const explained = why === 'name' && call !== undefined ? calledHere(call) : EXPLAINED[why];
+    log.event('warn', `refused a direct link from ${address}`, { code: why, ...explained });
   });
   return (refusal) => {
     // Such a connection may be just a port probe.
     if (refusal.why === 'hung-up') return;
     latest = refusal;
     logRefusal();
+  };
+}
+
+function calledHere({ from, to }: LinkCall): Explained {
+  return {
+    cause: `${from} expects ${to} at the address of this process`,
+    remedy: `if ${to} has lost its disk, run kvstore member remove ${to}; otherwise ${EXPLAINED.name.remedy}`,
   };
 }
 

@@ -3,7 +3,13 @@
  * of the other nodes, and carries the messages of all its services.
  */
 import { join, resolve } from 'node:path';
-import { type LinkEndpoint, MeshBus, MeshPeers, type ReadTls } from '@kvstore/bus';
+import {
+  type LinkEndpoint,
+  type LinkRefusal,
+  MeshBus,
+  MeshPeers,
+  type ReadTls,
+} from '@kvstore/bus';
 import type { Config } from '@kvstore/config';
 import { FrameCodec, type Lanes, SenderRole, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
@@ -20,6 +26,7 @@ import {
 import { clusterSecrets } from '../files/data-directory.ts';
 import type { ClusterConnection } from '../join-cluster.ts';
 import { openNatsTls } from './nats-tls.ts';
+import { OtherStoreAlarm } from '../monitoring/other-store-alarm.ts';
 import { BUS_CONNECTED } from '../monitoring/process-metrics.ts';
 import { LINKS_OPEN, listen } from './open-links.ts';
 import { readPeers } from '../files/peers-file.ts';
@@ -31,6 +38,7 @@ import { PlainLinks } from './plain-links.ts';
 const PORTS_MAX = 100;
 const NAME_CONFLICT_MS = 5_000;
 const NAME_FORGOTTEN_MS = 15_000;
+const OF_ANOTHER_STORE = 'and belongs to another store or has another cluster_secret';
 
 export interface MeshConnection extends ClusterConnection {
   readonly lanes: Readonly<Record<keyof Lanes, MeshBus>> & { readonly tls: ReadTls | undefined };
@@ -38,6 +46,8 @@ export interface MeshConnection extends ClusterConnection {
   readonly plainLinks: PlainLinks;
   /** Where it listens. */
   readonly endpoint: LinkEndpoint;
+  /** Other nodes that members of this cluster have called at this address. */
+  readonly calledHere: ReadonlySet<string>;
 }
 
 export interface MeshConnectionOptions {
@@ -68,8 +78,15 @@ export async function connectToMesh(
   // Another process may have taken the port of a node begun by `start`. The new port is announced.
   const isFixed = first === 0 || Boolean(config.linkPort) || !isStarted(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
+  const alarm = OtherStoreAlarm.of(metrics, log);
+  const calledHere = new Set<string>();
+  const onRefused = ({ why, call, address = 'an unknown address' }: LinkRefusal): void => {
+    if (call === undefined) return;
+    if (why === 'name') calledHere.add(call.to);
+    else alarm.raise(`a node at ${address} calls this one, ${OF_ANOTHER_STORE}`);
+  };
   const listener = await listen(
-    { config, group, node, secret, tls, plainLinks, metrics, log },
+    { config, group, node, secret, tls, plainLinks, metrics, log, onRefused },
     host,
     first,
     isFixed ? first : first + PORTS_MAX,
@@ -86,6 +103,12 @@ export async function connectToMesh(
       onEvent: (event) => {
         logMeshEvent(log, lane, event);
         if (event.kind === 'lost' && event.why === 'taken') names.refused();
+        if (event.kind === 'failed' && event.why === 'secret') {
+          const address = hostPort(event.endpoint.host, event.endpoint.port);
+          alarm.raise(
+            `a node answers at ${address} in place of ${event.peer}, ${OF_ANOTHER_STORE}`,
+          );
+        }
       },
     });
   const lanes = { data: meshLane('data'), control: meshLane('control') };
@@ -99,6 +122,7 @@ export async function connectToMesh(
   return {
     ...{ secret, metrics, peers, plainLinks },
     endpoint: { host, port },
+    calledHere,
     lanes: { ...lanes, tls },
     subjects: new Subjects(cluster, group),
     frames: (incarnation) =>

@@ -7,7 +7,13 @@
  * dial. So no list of members is needed, and processes without links still work.
  */
 import { hostname } from 'node:os';
-import { LinkedBus, LinkListener, type Located, type ReadTls } from '@kvstore/bus';
+import {
+  LinkedBus,
+  LinkListener,
+  type LinkRefusal,
+  type Located,
+  type ReadTls,
+} from '@kvstore/bus';
 import type { Config } from '@kvstore/config';
 import {
   ConsensusOperation,
@@ -74,7 +80,9 @@ export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
 
 /** At the first port that is free, up to `last`. Throws `StartError`. */
 export async function listen(
-  options: Omit<LinksOptions, 'lanes' | 'frames' | 'shutdown'>,
+  options: Omit<LinksOptions, 'lanes' | 'frames' | 'shutdown'> & {
+    readonly onRefused?: (refusal: LinkRefusal) => void;
+  },
   host: string,
   first: number,
   last = first,
@@ -98,6 +106,7 @@ export async function listen(
         onRefused: (refusal) => {
           refused.add();
           logRefusal(refusal);
+          options.onRefused?.(refusal);
         },
       });
       plainLinks.peers = () => listener.plainPeers;
