@@ -114,3 +114,27 @@ test('nodes that are too old or silent have no findings, and are named as unchec
     'down: its storage does not answer',
   ]);
 });
+
+test.each<[string, readonly (readonly string[] | undefined)[], readonly string[]]>([
+  ['a first node that others have joined', [['node-1'], undefined], ['node-1']],
+  ['a node that is alone', [['node-1']], []],
+  ['nodes that wait for init', [undefined, undefined], []],
+  [
+    'founders that are all of the members',
+    [
+      ['node-1', 'node-2'],
+      ['node-1', 'node-2'],
+    ],
+    [],
+  ],
+])('who could found a second store: %s', (_, founders, named) => {
+  const nodes = founders.map(
+    (foundsWith, i) => ({ node: `node-${i + 1}`, consensus: { foundsWith } }) as NodeStatus,
+  );
+  const expected = named.map((name) => ({
+    rule: 'second-store',
+    node: name,
+    option: 'wait_for_init',
+  }));
+  expect(found(nodes)).toMatchObject(expected);
+});

@@ -53,6 +53,7 @@ const HOT_KEYS_MAX = 3;
 
 /** The most urgent first. */
 const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>> = {
+  'second-store': secondStore,
   'memory-limit': ofEachNode(lowMemoryLimit),
   'slow-fsync': ofEachNode(slowFsync),
   'cache-misses': ofEachNode(cacheMisses),
@@ -84,6 +85,24 @@ function ofEachNode(rule: (status: NodeStatus) => Advice | undefined) {
       const advice = rule(status);
       return advice === undefined ? [] : { node: status.node, ...advice };
     });
+}
+
+/** Founders that are all of the members lose the store together, so theirs would not be a second one. */
+function secondStore({ nodes }: Observed): readonly Advice[] {
+  return nodes.flatMap(({ node, consensus }) => {
+    const founders = consensus?.foundsWith;
+    if (founders === undefined) return [];
+    const others = nodes.map((each) => each.node).filter((name) => !founders.includes(name));
+    if (others.length === 0) return [];
+    return {
+      node,
+      evidence: `if ${founders.join(', ')} started with an empty data directory while ${others.join(', ')} could not be reached, it would serve a second, empty store`,
+      option: 'wait_for_init',
+      value: 'true',
+      remedy:
+        'Set it on every node, and with kvstore start name all nodes in join. It takes effect at the next start.',
+    };
+  });
 }
 
 function lowMemoryLimit({ storage }: NodeStatus): Advice | undefined {
