@@ -1,6 +1,6 @@
 /**
- * `join` on a node that is already a member: while it cannot reach all other nodes, it asks that
- * gateway for their addresses. The status lists them even without a leader, so a cluster whose
+ * `join` on a node that is already a member: while it cannot reach all other nodes, it asks those
+ * gateways in turn for their addresses. The status lists them even without a leader, so a cluster whose
  * nodes have all moved can reconnect.
  *
  * The start does not wait for this: the gateway may start later, or never. Its addresses are only
@@ -18,19 +18,20 @@ import type { ConsensusProcess } from './consensus-process.ts';
 const ROUTE = '/api/v1/admin/status';
 /** Exponential backoff between attempts. */
 const RETRY = { pauseMsMin: 500, pauseMsMax: 10_000 };
+const LINES_MAX = 50;
 const REMEDY = 'name a node of this cluster that runs by --join, or the addresses by --peers';
 
 /** Resolves when all nodes are reached. */
 export async function findMovedNodes(
   config: Config,
-  join: string,
+  gateways: readonly string[],
   consensus: Pick<ConsensusProcess, 'nodes' | 'moved'>,
   log: EventLog,
 ): Promise<void> {
-  let logged: string | undefined;
+  const logged = new Set<string>();
   const logOnce = (level: 'info' | 'warn', text: string): void => {
-    if (text === logged) return;
-    logged = text;
+    if (logged.has(text) || logged.size >= LINES_MAX) return;
+    logged.add(text);
     if (level === 'warn') log.event(level, text, { remedy: REMEDY });
     else log.event(level, text);
   };
@@ -39,7 +40,11 @@ export async function findMovedNodes(
     const unreached = (await consensus.nodes())?.unreached;
     if (unreached === undefined) continue;
     if (unreached.length === 0)
-      return logOnce('info', `all nodes are reached, so ${join} is not asked for addresses`);
+      return logOnce(
+        'info',
+        `all nodes are reached, so ${gateways.join(', ')} is not asked for addresses`,
+      );
+    const join = gateways[attempts % gateways.length] as string;
     const endpoints = await fetchEndpoints(config, join);
     const question = `asked ${join} where to find ${unreached.join(', ')}`;
     if (typeof endpoints === 'string') {

@@ -32,7 +32,7 @@ function joinWith(tokens: string | undefined): Promise<void> {
   if (tokens !== undefined) writeFileSync(authTokenFile, tokens);
   const config = { dataDir, authTokenFile, host: '127.0.0.1' } as Config;
   const { port } = inviter.address() as AddressInfo;
-  return acceptInvitation({ config, log }, `http://127.0.0.1:${port}`);
+  return acceptInvitation({ config, log }, [`http://127.0.0.1:${port}`]);
 }
 
 test.each([

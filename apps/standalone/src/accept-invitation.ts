@@ -5,11 +5,11 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { LinkEndpoint } from '@kvstore/bus';
 import { type Config, STANDALONE } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { askGateway } from '@kvstore/gateway';
 import { StartError } from '@kvstore/lifecycle';
-import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { requireMasterKey, secretReceiver, type ServiceStart, writePeers } from '@kvstore/process';
 import { isLoopback, isNodeId, parseHostPort, reachableHost, withoutBrackets } from '@kvstore/std';
 import { ownEndpoint } from './own-endpoint.ts';
@@ -36,18 +36,56 @@ const QUIET_MS = 3_000;
 const NAME_A_NODE = 'Name a node that runs, or a gateway of its cluster, by --join.';
 const NAME_THE_TOKEN = 'Name the file with the token of the cluster by --auth-token-file.';
 
-/** Throws `StartError`. */
+/** Why a gateway has not let this node in yet. */
+interface NotYet {
+  readonly isSilent: boolean;
+  readonly problem: string;
+}
+
+/** Asks the gateways in turn, for a limited time. Throws `StartError`. */
 export async function acceptInvitation(
-  { config, log, keyring }: Joining,
-  address: string,
+  start: Joining,
+  addresses: readonly string[],
 ): Promise<void> {
+  const { config, log } = start;
+  log.event('info', `asks ${addresses.join(', ')} to let this node in`);
+  const beganMs = performance.now();
+  const logged = new Set<string>();
+  for (;;) {
+    for (const address of addresses) {
+      const notYet = await tryToJoin(start, address, () => ownEndpoint(config));
+      if (notYet === undefined) return;
+      const waitedMs = performance.now() - beganMs;
+      if (notYet.isSilent && waitedMs > QUIET_MS && !logged.has(address)) {
+        logged.add(address);
+        log.event('warn', `no answer from ${address} yet: ${notYet.problem}`, {
+          remedy: 'start that node, with --host and an address that this machine reaches',
+        });
+      }
+      if (waitedMs > JOIN_TIMEOUT_MS) throw refused(address, notYet.problem);
+    }
+    await pause(PAUSE_MS);
+  }
+}
+
+/**
+ * One attempt. Resolves with undefined when the node has joined. `linkEndpoint` chooses its link address.
+ * Throws `StartError` if another attempt would not help.
+ */
+export async function tryToJoin(
+  { config, keyring }: Joining,
+  address: string,
+  linkEndpoint: () => Promise<LinkEndpoint>,
+): Promise<NotYet | undefined> {
   const dataDir = resolve(config.dataDir);
-  refuseOtherData(dataDir);
-  refuseLoopback(config, address);
   await refuseOtherKey(config, address, keyring);
   const receiver = secretReceiver();
-  log.event('info', `asks ${address} to let this node in`);
-  const invitation = await invitationFrom(config, address, receiver.publicKey, log);
+  const { status, body, problem } = await askGateway(config, new URL(ROUTE, address), {
+    public_key: receiver.publicKey,
+  });
+  if (RETRIED.has(status)) return { isSilent: status === 0, problem };
+  if (status !== 200) throw refusedWith(status, address, problem);
+  const invitation = JSON.parse(body) as Invitation;
   const { node, cluster, inviter, peers, sealed_secret: sealed } = invitation;
   const secret = receiver.open(sealed);
   if (secret === undefined || !isNodeId(node)) throw refused(address, 'its answer is damaged');
@@ -60,21 +98,31 @@ export async function acceptInvitation(
       return [name, { ...endpoint, host: reachableHost(endpoint.host, via) }] as const;
     }),
   );
-  endpoints.set(node, await ownEndpoint(config));
+  endpoints.set(node, await linkEndpoint());
   mkdirSync(join(dataDir, node), { recursive: true, mode: 0o700 });
   if (config.clusterSecret === undefined) {
     writeFileSync(join(dataDir, 'cluster-secret'), secret, { mode: 0o600, flush: true });
   }
   // Why last: this file marks the join as complete for the next start.
   await writePeers(new NodeDisk(join(dataDir, node)), { cluster, endpoints });
+  return undefined;
+}
+
+/** Throws `StartError` if this node cannot join whatever the gateways of `join` answer. */
+export function checkJoin(config: Config): void {
+  if (config.join === undefined) return;
+  refuseOtherData(resolve(config.dataDir));
+  for (const address of config.join) refuseLoopback(config, address);
 }
 
 function refuseOtherData(dataDir: string): void {
-  if (!existsSync(join(dataDir, STANDALONE)) && !existsSync(join(dataDir, 'cluster'))) return;
+  const marks = [join(dataDir, STANDALONE, 'identity.json'), join(dataDir, 'cluster')];
+  if (!marks.some((path) => existsSync(path))) return;
   throw new StartError(
     'CONFIGURATION',
     `join is set, and ${dataDir} has data already`,
-    'Start the new node with a data directory of its own: --data-dir DIR.',
+    'To serve that data, as after kvstore recover, remove `join` (--join, KVSTORE_JOIN). ' +
+      'To join the cluster instead, keep that data, and give the new node a data directory of its own: --data-dir DIR.',
   );
 }
 
@@ -114,31 +162,8 @@ function processesIn(body: string): readonly { node: string; master_key?: string
   }
 }
 
-async function invitationFrom(
-  config: Config,
-  address: string,
-  publicKey: string,
-  log: KvLogger,
-): Promise<Invitation> {
-  const beganMs = performance.now();
-  let isLogged = false;
-  for (;;) {
-    const { status, body, problem } = await askGateway(config, new URL(ROUTE, address), {
-      public_key: publicKey,
-    });
-    if (status === 200) return JSON.parse(body) as Invitation;
-    if (status === UNAUTHENTICATED) throw refused(address, problem, NAME_THE_TOKEN);
-    if (!RETRIED.has(status)) throw refused(address, problem);
-    const waitedMs = performance.now() - beganMs;
-    if (status === 0 && waitedMs > QUIET_MS && !isLogged) {
-      isLogged = true;
-      log.event('warn', `no answer from ${address} yet: ${problem}`, {
-        remedy: 'start that node, with --host and an address that this machine reaches',
-      });
-    }
-    if (waitedMs > JOIN_TIMEOUT_MS) throw refused(address, problem);
-    await pause(PAUSE_MS);
-  }
+export function refusedWith(status: number, address: string, problem: string): StartError {
+  return refused(address, problem, status === UNAUTHENTICATED ? NAME_THE_TOKEN : NAME_A_NODE);
 }
 
 function refused(address: string, cause: string, remedy = NAME_A_NODE): StartError {

@@ -3,45 +3,42 @@
  * itself as the `node` program, with the same options.
  */
 import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Config } from '@kvstore/config';
-import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { gatewayNameOf } from '@kvstore/process';
-import { hostPort, parseHostPort, STARTED_VARIABLES } from '@kvstore/std';
-import { acceptInvitation, type Joining } from './accept-invitation.ts';
+import { gatewayNameOf, type ServiceStart } from '@kvstore/process';
+import { assert, hostPort, parseHostPort, STARTED_VARIABLES } from '@kvstore/std';
+import { type Alone, findStore } from './founding/find-store.ts';
 import { grow } from './grow.ts';
 import { type NodeData, nodeDataIn } from './node-data.ts';
+import { GROWS, replaceBy, restartAtExit, wordsOf } from './replace-process.ts';
 import { withOptions } from './with-options.ts';
 
-/**
- * Set by a standalone node that restarts because another node asked to join. Not an option: those
- * begin with KVSTORE_.
- */
-const GROWS = 'KV_GROWS';
-
 /** Returns if this node is alone. Throws `StartError`. */
-export async function runMember(start: Joining): Promise<void> {
+export async function runMember(start: ServiceStart): Promise<Alone> {
   const { config, log } = start;
   const dataDir = resolve(config.dataDir);
   if (process.env[GROWS] !== undefined) await tryToGrow(config, log);
   let data = await nodeDataIn(dataDir);
-  if (data === undefined && config.join !== undefined) {
-    await acceptInvitation(start, config.join);
-    data = await nodeDataIn(dataDir);
-  }
   if (data === undefined) {
-    if (config.peers !== undefined) {
-      log.event('warn', 'peers has no effect: this node is alone', {
-        remedy: 'add it to a cluster with --join, or found one with kvstore node',
-      });
+    const alone = await findStore(start);
+    if (alone !== undefined) {
+      warnOfPeers(start);
+      return alone;
     }
-    return;
+    data = await nodeDataIn(dataDir);
+    assert(data !== undefined, 'a node that has joined knows its peers');
   }
   // What the cluster has decided overrides the options of earlier starts.
   const decided = ['node-id', 'gateway-name', 'cluster', 'peers', 'initial-cluster'];
   const none = Object.fromEntries(decided.map((name) => [name, undefined]));
-  replaceBy('node', variablesOf(data, config), withOptions(wordsOf(process), none));
+  return replaceBy('node', variablesOf(data, config), withOptions(wordsOf(process), none));
+}
+
+function warnOfPeers({ config, log }: ServiceStart): void {
+  if (config.peers === undefined) return;
+  log.event('warn', 'peers has no effect: this node is alone', {
+    remedy: 'add it to a cluster with --join, or found one with kvstore node',
+  });
 }
 
 /** Before the data is moved nothing has changed, and the node goes on alone. */
@@ -55,9 +52,6 @@ async function tryToGrow(config: Config, log: KvLogger): Promise<void> {
   }
 }
 
-/** Whether `growAtExit` works here. */
-export const canGrow = process.execve !== undefined;
-
 export interface Ports {
   readonly http: number;
   readonly grpc: number;
@@ -70,10 +64,6 @@ export interface Ports {
  * its clients know. A stop signal in the meantime cancels that.
  */
 export function growAtExit({ http, grpc, etcd, metrics }: Ports): void {
-  let isToEnd = false;
-  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
-    process.once(signal, () => (isToEnd = true));
-  }
   const ports = {
     'http-port': http,
     'grpc-port': grpc,
@@ -81,11 +71,7 @@ export function growAtExit({ http, grpc, etcd, metrics }: Ports): void {
     ...(etcd && { 'etcd-port': etcd }),
   };
   const options = Object.entries(ports).map(([name, port]) => [name, String(port)]);
-  process.once('exit', () => {
-    if (isToEnd) return;
-    const words = withOptions(wordsOf(process), Object.fromEntries(options));
-    replaceBy('standalone', { [GROWS]: '1' }, words);
-  });
+  restartAtExit({ [GROWS]: '1' }, withOptions(wordsOf(process), Object.fromEntries(options)));
 }
 
 function variablesOf(
@@ -118,23 +104,4 @@ function withOwnHost(peer: string, node: string, host: string): string {
   return name !== node || endpoint === undefined
     ? peer
     : `${name}=${hostPort(host, endpoint.port)}`;
-}
-
-const wordsOf = ({ argv }: NodeJS.Process): readonly string[] => argv.slice(2);
-
-function replaceBy(
-  app: string,
-  variables: Readonly<Record<string, string>>,
-  options = wordsOf(process),
-): void {
-  if (process.execve === undefined) {
-    const remedy = `Set ${Object.entries(variables)
-      .map((pair) => pair.join('='))
-      .join(' ')}, and run kvstore ${app}.`;
-    throw new StartError('CANNOT_START', 'this system cannot replace a program that runs', remedy);
-  }
-  const program = fileURLToPath(new URL(`../../../dist/${app}/main.js`, import.meta.url));
-  const words = [process.execPath, ...process.execArgv, program, ...options];
-  const { [GROWS]: _, ...inherited } = process.env;
-  process.execve(process.execPath, words, { ...inherited, ...variables });
 }

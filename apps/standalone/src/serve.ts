@@ -13,11 +13,11 @@ const kept = keptByNpm(process.env, 'npm start', flags);
 if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 
 await runService('npm start --', ['gateway', 'consensus', 'storage'], async (start) => {
-  await runMember(start);
+  const alone = await runMember(start);
   refuseClusterFlags(process.argv);
   const unused = unusedAlone(process.argv);
   if (unused !== undefined) start.log.event('warn', unused);
-  const addresses = await startStandalone(start);
+  const addresses = await startStandalone(start, alone);
   process.stdout.write(startBanner(addresses, start.config));
   // Why: Node writes the cache only at a regular exit, and a node may never have one.
   flushCompileCache();

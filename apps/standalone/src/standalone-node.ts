@@ -36,6 +36,7 @@ import {
   nodeIdOf,
   observeProcess,
   openMember,
+  OtherStoreAlarm,
   serveMetrics,
   type ServiceStart,
   STANDALONE,
@@ -46,8 +47,11 @@ import {
 import type { Replica } from '@kvstore/replica';
 import type { Sequencer } from '@kvstore/sequencer';
 import { assert } from '@kvstore/std';
+import type { Alone } from './founding/find-store.ts';
+import { NewStoreGuard, type StoreUse } from './founding/new-store-guard.ts';
 import { obstacleTo } from './grow.ts';
-import { canGrow, growAtExit, type Ports } from './member.ts';
+import { growAtExit, type Ports } from './member.ts';
+import { canRestart } from './replace-process.ts';
 import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/storage';
 
 const GROUP = 'g0';
@@ -62,8 +66,9 @@ const RETRY_AFTER_MS = 2_000;
  * Resolves when the node serves. Throws `StartError`. The steps for stopping it are registered with
  * `shutdown`.
  */
-export async function startStandalone(start: ServiceStart): Promise<Addresses> {
+export async function startStandalone(start: ServiceStart, alone: Alone): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
+  const guard = alone.calls && new NewStoreGuard(start, alone.calls);
   const context = await openNode(start);
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node: context.node });
@@ -73,7 +78,7 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
       nats: () => null,
-      ...(canGrow && { invite: inviter(config, shutdown, () => ports) }),
+      ...(canRestart && { invite: inviter(config, shutdown, () => ports) }),
     },
     metrics,
     imports: [
@@ -101,10 +106,13 @@ export async function startStandalone(start: ServiceStart): Promise<Addresses> {
   for (const [part, { frames }] of Object.entries({ consensus: sequencer, storage: replica })) {
     monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
   }
+  guard?.watch(() => useOf(sequencer, replica), OtherStoreAlarm.of(metrics, log));
+  await guard?.untilSafeToServe();
   if (config.follow !== undefined) {
     await untilReady(client);
     await gateway.service.identity.mirror?.follower.prepareEdge();
   }
+  await alone.onFounded?.();
   await gateway.listen();
   shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
   const source = {
@@ -151,6 +159,12 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
     await directory.found(clusterId ?? clusterIdOf(self), self);
   }
   return context;
+}
+
+function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
+  const { revision, appliedIndex } = replica.status();
+  if (revision > 0) return 'used';
+  return appliedIndex < sequencer.log.recovered.last.index ? 'replaying' : 'unused';
 }
 
 /** The first request of a new node makes this one the first member of a cluster. */

@@ -105,6 +105,7 @@ test('defaults apply when nothing is given', async () => {
     grpcPort: 9090,
     keepAliveTime: 60_000,
     keepAliveTimeout: 20_000,
+    waitForInit: 'false',
     writeBatchSize: 512,
     writeBatchBytes: 256 * 1024,
     readBatchSize: 512,

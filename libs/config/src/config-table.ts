@@ -18,7 +18,6 @@ import {
   masterKeys,
   name,
   names,
-  gatewayUrl,
   gatewayUrls,
   keyPrefix,
   namespace,
@@ -114,8 +113,13 @@ export const configTable = {
   ),
   join: optionalRow(
     'join',
-    gatewayUrl,
-    'A running node, or a gateway of its cluster, through which this node joins. Later starts need it only when the other nodes have moved: it is then asked for their addresses. Only `kvstore start` joins a cluster with it.',
+    gatewayUrls,
+    'Running nodes, or gateways of their cluster, through which this node joins, comma-separated. With `wait_for_init` it names every node, and is the same on each. Later starts need it only when the other nodes have moved: it is then asked for their addresses. Only `kvstore start` joins a cluster with it.',
+  ),
+  replaceMember: optionalRow(
+    'replace_member',
+    name,
+    'A member that has lost its disk. This node removes it once it votes itself, unless that member answers. `auto`: the member that the others call at the address of this node when it joins. For `kvstore start` and `kvstore node`.',
   ),
   peers: optionalRow(
     'peers',
@@ -982,6 +986,7 @@ type OptionalField =
   | 'clusterSecret'
   | 'clusterSecretAlso'
   | 'join'
+  | 'replaceMember'
   | 'peers'
   | 'natsUser'
   | 'natsPassword'

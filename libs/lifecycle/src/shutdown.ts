@@ -39,6 +39,10 @@ export class Shutdown {
     this.#exit = options.exit ?? ((code) => process.exit(code));
   }
 
+  get hasBegun(): boolean {
+    return this.#running !== undefined;
+  }
+
   /** `close` may fail; the steps below it run all the same. */
   add(name: string, close: () => Promise<void>): void {
     this.#steps.push({ name, close });

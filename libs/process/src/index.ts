@@ -35,6 +35,7 @@ export {
   plainToBackups,
   plainToNats,
 } from './network/plain-traffic.ts';
+export { openNatsTls } from './network/nats-tls.ts';
 export { openLinks } from './network/open-links.ts';
 export type { LinkedLanes, LinksOptions } from './network/open-links.ts';
 export { openMember } from './open-member.ts';

@@ -1,0 +1,121 @@
+/**
+ * The HTTP port of a node that has no store yet. It is live and not ready, carries out `kvstore init`,
+ * and refuses every other request with the reason. It has the TLS and the token of the gateway that follows it.
+ */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { type AddressInfo, createServer as createPort, type Server, type Socket } from 'node:net';
+import type { InitResult } from '@kvstore/cluster-client';
+import { failure, type Failure } from '@kvstore/contract';
+import { listenError, Shutdown } from '@kvstore/lifecycle';
+import { MetricRegistry } from '@kvstore/metrics';
+import { REQUEST_ID_HEADER, requestIdOf, writeProblem } from '@kvstore/nest-kit';
+import { HealthRegistry, type ServiceStart } from '@kvstore/process';
+import { readTokens, TokenAuthenticator } from '@kvstore/service';
+import { GatewayTls } from './tls/gateway-tls.ts';
+
+export interface Waiting {
+  /** Why the node serves nothing. */
+  readonly refusal: () => Failure;
+  readonly init: () => Promise<InitResult>;
+}
+
+const INIT_ROUTE = '/api/v1/admin/init';
+const CONNECTIONS_MAX = 256;
+/** A connection carries one short request. */
+const SILENCE_MS = 30_000;
+/** For answers that are on their way when it closes. */
+const CLOSE_MS = 200;
+
+export class WaitingServer {
+  readonly #waiting: Waiting;
+  readonly #tokens: TokenAuthenticator | undefined;
+  readonly #port: Server = createPort();
+  readonly #sockets = new Set<Socket>();
+  /** Ends what follows the files of TLS, and leaves the process running. */
+  readonly #parts = new Shutdown({ log: { event: () => undefined }, exit: () => undefined });
+
+  private constructor(waiting: Waiting, tokens: TokenAuthenticator | undefined) {
+    this.#waiting = waiting;
+    this.#tokens = tokens;
+  }
+
+  /** Throws `StartError`. */
+  static async open(start: ServiceStart, waiting: Waiting): Promise<WaitingServer> {
+    const { authTokenFile } = start.config;
+    const tokens = authTokenFile && new TokenAuthenticator(await readTokens(authTokenFile));
+    const server = new WaitingServer(waiting, tokens || undefined);
+    await server.#listen(start);
+    return server;
+  }
+
+  async close(): Promise<void> {
+    const closed = once(this.#port, 'close');
+    this.#port.close();
+    const late = setTimeout(() => {
+      for (const socket of this.#sockets) socket.destroy();
+    }, CLOSE_MS);
+    await Promise.all([closed, this.#parts.run('the node has a store', 0)]);
+    clearTimeout(late);
+  }
+
+  async #listen({ config, log }: ServiceStart): Promise<void> {
+    const unused = { metrics: new MetricRegistry(), health: new HealthRegistry() };
+    const tls = await GatewayTls.open(config, { ...unused, log, shutdown: this.#parts });
+    const http = createServer((request, response) => void this.#answer(request, response));
+    const serve = (socket: Socket): void => void http.emit('connection', socket);
+    const secure = tls?.listener(['http/1.1'], serve);
+    this.#port.maxConnections = CONNECTIONS_MAX;
+    this.#port.on('connection', (socket: Socket) => {
+      this.#sockets.add(socket);
+      const late = setTimeout(() => socket.destroy(), SILENCE_MS);
+      socket.once('close', () => {
+        clearTimeout(late);
+        this.#sockets.delete(socket);
+      });
+      if (secure === undefined) serve(socket);
+      else secure.accept(socket);
+    });
+    try {
+      await once(this.#port.listen(config.httpPort, config.host), 'listening');
+    } catch (error) {
+      throw listenError(error, 'http_port', config.host, config.httpPort);
+    }
+    const { port } = this.#port.address() as AddressInfo;
+    log.event('info', 'the node waits for a store', { http_port: port });
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    request.resume();
+    response.setHeader('connection', 'close');
+    const [path] = (request.url ?? '').split('?');
+    const result = await this.#resultOf(request, path);
+    if ('code' in result) {
+      const given = request.headers[REQUEST_ID_HEADER];
+      writeProblem(response, result, requestIdOf(typeof given === 'string' ? given : undefined));
+      return;
+    }
+    response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(result));
+  }
+
+  async #resultOf(
+    { method, headers }: IncomingMessage,
+    path: string | undefined,
+  ): Promise<Failure | { readonly status: 'ok' } | { readonly founded: boolean }> {
+    if (path === '/livez') return { status: 'ok' };
+    // The reason names other nodes, and this route needs no token.
+    if (path === '/readyz') return failure('UNAVAILABLE', 'This node has no store: see its log.');
+    const caller = this.#tokens?.admit(headers.authorization);
+    if (caller?.kind === 'failure') return caller;
+    if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();
+    // A page of another site can send a POST without being asked.
+    if (headers.origin !== undefined) {
+      return failure(
+        'PERMISSION_DENIED',
+        'A store is not founded from a browser: run kvstore init.',
+      );
+    }
+    const result = await this.#waiting.init();
+    return result.kind === 'failure' ? result : { founded: result.founded };
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Listens at the link port of a node that belongs to no cluster. Members keep calling a member that
+ * is down, so a call here means that a cluster expects one of its nodes at this address.
+ *
+ * A call cannot be authenticated, because the secret of the cluster may have been lost with the disk.
+ * So it may keep an unused store from serving, but never stops one that has data.
+ */
+import { randomBytes } from 'node:crypto';
+import { type LinkEndpoint, LinkListener, type LinkRefusal } from '@kvstore/bus';
+import type { Config } from '@kvstore/config';
+import { openNatsTls, type ServiceStart } from '@kvstore/process';
+import { isNodeId } from '@kvstore/std';
+import { ownEndpoint } from '../own-endpoint.ts';
+
+export interface Call {
+  /** The member that calls, and its address. */
+  readonly from: string;
+  readonly address: string;
+  /** The member that it expects here. */
+  readonly to: string;
+}
+
+/** Members of version 0.2 pause for up to 5 s between two calls, later ones for up to 1 s. */
+const SILENCE_MS = 6_000;
+/** Members call four times a second within one machine. The start of a node takes about as long. */
+const LAPTOP_SILENCE_MS = 300;
+const SECRET_BYTES = 32;
+const GROUP = 'g0';
+
+export class ClusterCalls {
+  /** Whether the node is reached from its own machine only, at the default address. */
+  readonly isOnLaptop: boolean;
+  readonly endpoint: LinkEndpoint;
+  onCall: (call: Call) => void = () => undefined;
+  /** Callers then learn that another store answers here. */
+  hasStore = false;
+  #listener: LinkListener | undefined;
+  #openedAtMs = 0;
+  #last: { readonly call: Call; readonly atMs: number } | undefined;
+
+  private constructor(config: Config, endpoint: LinkEndpoint) {
+    this.isOnLaptop = isOnLaptop(config);
+    this.endpoint = endpoint;
+  }
+
+  /** Undefined: no cluster can expect this node, or its port cannot be opened, which is logged. */
+  static async open(start: ServiceStart): Promise<ClusterCalls | undefined> {
+    const { config, log, shutdown } = start;
+    // With a port that the system chooses, it is not at the address of an earlier node.
+    if ((config.linkPort ?? config.httpPort) === 0) return undefined;
+    try {
+      const calls = new ClusterCalls(config, await ownEndpoint(config));
+      await calls.#listen(start);
+      shutdown.add('calls', () => calls.close());
+      return calls;
+    } catch (error) {
+      log.event('warn', 'cannot listen for a cluster that expects a node at this address', {
+        cause: error instanceof Error ? error.message : String(error),
+        remedy: 'set link_port to a free port, or to 0 if this node never was in a cluster',
+      });
+      return undefined;
+    }
+  }
+
+  /** The last call, unless members have been silent since. */
+  get recent(): Call | undefined {
+    if (this.#last === undefined) return undefined;
+    return performance.now() - this.#last.atMs < SILENCE_MS ? this.#last.call : undefined;
+  }
+
+  /** How much longer it has to listen until every running member has called. */
+  get listenMs(): number {
+    const silenceMs = this.isOnLaptop ? LAPTOP_SILENCE_MS : SILENCE_MS;
+    return Math.max(0, this.#openedAtMs + silenceMs - performance.now());
+  }
+
+  async close(): Promise<void> {
+    await this.#listener?.close();
+  }
+
+  async #listen({ config, log, shutdown }: ServiceStart): Promise<void> {
+    this.#listener = await LinkListener.open({
+      // Nobody knows this secret, so every call is refused, and reported with its greeting.
+      identity: {
+        cluster: config.cluster,
+        group: GROUP,
+        name: '',
+        secret: randomBytes(SECRET_BYTES),
+        tls: await openNatsTls(config, { log, shutdown }),
+        refusesPlain: () => true,
+        hasNoStore: () => !this.hasStore,
+      },
+      host: this.endpoint.host,
+      port: this.endpoint.port,
+      onRefused: (refusal) => this.#hear(refusal),
+    });
+    this.#openedAtMs = performance.now();
+  }
+
+  #hear({ call: names, address = 'an unknown address' }: LinkRefusal): void {
+    // The names go into the log and into answers.
+    if (names === undefined || !isNodeId(names.from) || !isNodeId(names.to)) return;
+    const call = { ...names, address };
+    this.#last = { call, atMs: performance.now() };
+    this.onCall(call);
+  }
+}
+
+export function describeCall({ from, address, to }: Call): string {
+  return `a cluster expects ${to} at this address: its member ${from} calls from ${address}`;
+}
+
+function isOnLaptop({ linkHost, host, linkPort }: Config): boolean {
+  return linkPort === undefined && ['127.0.0.1', 'localhost', '::1'].includes(linkHost ?? host);
+}

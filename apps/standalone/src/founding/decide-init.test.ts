@@ -1,0 +1,54 @@
+import { SeededRandom } from '@kvstore/std';
+import { decideInit } from './decide-init.ts';
+import type { Surveyed } from './survey.ts';
+
+type State = 'down' | 'waiting' | 'founding' | 'store';
+
+const ALONE = { process: 'self', nodes: [], isCalled: false, isListening: false };
+
+test('a node without join founds once it has listened, unless a cluster calls', () => {
+  expect(decideInit(ALONE)).toBe('found');
+  expect(decideInit({ ...ALONE, isListening: true })).toMatchObject({ code: 'UNAVAILABLE' });
+  expect(decideInit({ ...ALONE, isListening: true, isCalled: true })).toBe('exists');
+});
+
+function answerOf(state: State, address: string): Surveyed {
+  if (state === 'store') return { address, kind: 'store' };
+  if (state === 'down') return { address, kind: 'silent', problem: 'refused' };
+  return { address, kind: 'waiting', node: { process: address, founding: state === 'founding' } };
+}
+
+/** Three nodes get `kvstore init` at any time, and hear each other's answers one by one. Returns how many have founded. */
+function foundersOfRun(seed: number): number {
+  const random = new SeededRandom(seed);
+  const nodes = ['a', 'b', 'c'].map((address) => ({
+    address,
+    state: 'waiting' as State,
+    hasFounded: false,
+    answers: [] as Surveyed[],
+  }));
+  for (let step = 0; step < 200; step++) {
+    const node = nodes[random.below(nodes.length)]!;
+    const next = nodes[node.answers.length];
+    if (random.below(20) === 0) {
+      node.state = 'down';
+    } else if (node.state === 'down') {
+      node.state = node.hasFounded ? 'store' : 'waiting';
+    } else if (node.state === 'waiting') {
+      if (random.below(4) === 0) node.state = 'founding';
+      node.answers = [];
+    } else if (node.state === 'founding' && next !== undefined) {
+      node.answers.push(answerOf(next.state, next.address));
+    } else if (node.state === 'founding') {
+      const decision = decideInit({ ...ALONE, process: node.address, nodes: node.answers });
+      node.hasFounded = decision === 'found';
+      node.state = node.hasFounded ? 'store' : 'waiting';
+    }
+  }
+  return nodes.filter(({ hasFounded }) => hasFounded).length;
+}
+
+test('of three nodes that get kvstore init at once and crash at any time, at most one founds', () => {
+  const founders = Array.from({ length: 1_000 }, (_, seed) => foundersOfRun(seed));
+  expect(new Set(founders)).toEqual(new Set([0, 1]));
+});

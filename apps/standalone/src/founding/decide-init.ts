@@ -1,0 +1,45 @@
+/**
+ * Decides what `kvstore init` does at a node without a store. Pure.
+ *
+ * Invariant: of the nodes that share a `join` list, at most one founds. Each marks itself as founding
+ * before it asks the others, and founds only if all have answered and none has a store or that mark.
+ */
+import { failure, type Failure } from '@kvstore/contract';
+import type { Surveyed } from './survey.ts';
+
+export interface InitFacts {
+  /** See `WaitingNode.process`. */
+  readonly process: string;
+  readonly nodes: readonly Surveyed[];
+  /** Members of a cluster call at this address. */
+  readonly isCalled: boolean;
+  /** It has not listened long enough to have heard them. */
+  readonly isListening: boolean;
+}
+
+export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
+  const { process, nodes, isCalled, isListening } = facts;
+  if (isCalled || nodes.some(({ kind }) => kind === 'store')) return 'exists';
+  const silent = nodes.flatMap((each) =>
+    each.kind === 'silent' ? `${each.address} (${each.problem})` : [],
+  );
+  if (silent.length > 0) {
+    return later(
+      `No store is founded while ${silent.join(', ')} may have the data of one. Start every node of join, and ask again.`,
+    );
+  }
+  const others = nodes.flatMap((each) =>
+    each.kind === 'waiting' && each.node.process !== process ? each.node : [],
+  );
+  if (others.some(({ founding }) => founding)) {
+    return later('Another node is carrying out kvstore init. Ask again.');
+  }
+  if (isListening) {
+    return later('This node still listens for a cluster that may expect it. Ask again.');
+  }
+  return 'found';
+}
+
+function later(detail: string): Failure {
+  return failure('UNAVAILABLE', detail, { retryAfterMs: 500 });
+}

@@ -1,0 +1,50 @@
+/**
+ * What `kvstore start` does with a data directory that holds no member of a cluster.
+ *
+ *   the store of a single node            it runs alone
+ *   empty, with `wait_for_init`           it joins through `join`, or waits for `kvstore init`
+ *   empty, with `join`                    it joins
+ *   empty, and a cluster has called once  it waits for `kvstore init`, or for a start with `join`
+ *   empty                                 it founds a store, which gives way if a cluster calls
+ */
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { type Config, STANDALONE } from '@kvstore/config';
+import type { ServiceStart } from '@kvstore/process';
+import { acceptInvitation, checkJoin } from '../accept-invitation.ts';
+import { ClusterCalls } from './cluster-calls.ts';
+import { wasExpected } from './set-aside.ts';
+import { survey } from './survey.ts';
+import { type OnFounded, waitForStore } from './wait-for-store.ts';
+
+/** The node is to open its own store, or to found one. */
+export interface Alone {
+  readonly calls: ClusterCalls | undefined;
+  /** Set if `kvstore init` waits for its answer. */
+  readonly onFounded?: OnFounded;
+}
+
+/** Resolves with undefined when the node has joined a cluster. Throws `StartError`. */
+export async function findStore(start: ServiceStart): Promise<Alone | undefined> {
+  const { config } = start;
+  const dataDir = resolve(config.dataDir);
+  const waitsForInit = config.waitForInit === 'true';
+  const hasStore = existsSync(join(dataDir, STANDALONE, 'identity.json'));
+  const isFounder = hasStore && waitsForInit && !(await isStoreElsewhere(config));
+  if (!isFounder) checkJoin(config);
+  if (config.join !== undefined && !waitsForInit) {
+    await acceptInvitation(start, config.join);
+    return undefined;
+  }
+  const calls = await ClusterCalls.open(start);
+  if (hasStore || !(waitsForInit || wasExpected(dataDir))) return { calls };
+  const onFounded = await waitForStore(start, calls);
+  return onFounded && { calls, onFounded };
+}
+
+/** After `kvstore init`, the other nodes of `join` have no store until they have joined this one. */
+async function isStoreElsewhere(config: Config): Promise<boolean> {
+  // A node that refuses to answer does not keep this one from serving its data.
+  const nodes = await survey(config).catch(() => []);
+  return nodes.some(({ kind }) => kind === 'store');
+}

@@ -1,0 +1,81 @@
+/**
+ * Keeps a node that runs alone from becoming a second store at the address of a member that has lost its disk.
+ *
+ * Invariants
+ *   1. A store without keys serves only after it has listened for calls of a cluster.
+ *   2. If it is called, it stops, and the node waits to be joined to that cluster.
+ *   3. A store to which a key was ever written is not set aside. It serves, and raises the alarm.
+ */
+import { resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { OtherStoreAlarm, ServiceStart } from '@kvstore/process';
+import { canRestart, restartAtExit } from '../replace-process.ts';
+import { type Call, type ClusterCalls, describeCall } from './cluster-calls.ts';
+import { setStoreAside } from './set-aside.ts';
+
+/** `replaying`: the log may still have keys. */
+export type StoreUse = 'used' | 'unused' | 'replaying';
+
+const POLL_MS = 5;
+/** A wait of this length is explained in the log. */
+const NOTICEABLE_MS = 1_000;
+/** A node on a laptop frees the link port after this time: other programs may want it. */
+const LAPTOP_LISTEN_MS = 10_000;
+
+export class NewStoreGuard {
+  readonly #start: ServiceStart;
+  readonly #calls: ClusterCalls;
+  #use: () => StoreUse = () => 'replaying';
+  #isGivingWay = false;
+  #isUnusedAtStop = false;
+
+  /** Create it before the store is opened, so that its step of the shutdown finds the store closed. */
+  constructor(start: ServiceStart, calls: ClusterCalls) {
+    this.#start = start;
+    this.#calls = calls;
+    start.shutdown.add('unused store', async () => {
+      if (this.#isUnusedAtStop) setStoreAside(resolve(start.config.dataDir));
+    });
+    if (calls.isOnLaptop) setTimeout(() => void calls.close(), LAPTOP_LISTEN_MS).unref();
+  }
+
+  /** Call it once the storage runs, and before the gateway listens. */
+  watch(use: () => StoreUse, alarm: OtherStoreAlarm): void {
+    this.#use = use;
+    // Why again at the stop: a write may have been acknowledged until the gateway was closed.
+    this.#start.shutdown.add('use of the store', async () => {
+      this.#isUnusedAtStop = this.#isGivingWay && use() === 'unused';
+    });
+    this.#calls.onCall = (call) => {
+      this.#calls.hasStore = use() === 'used';
+      if (this.#calls.hasStore) alarm.raise(describeCall(call));
+      else if (use() === 'unused') this.#giveWay(call);
+    };
+  }
+
+  /** Does not resolve if the store gives way. */
+  async untilSafeToServe(): Promise<void> {
+    const calls = this.#calls;
+    while (this.#use() === 'replaying') await pause(POLL_MS);
+    if (this.#use() === 'used') return;
+    if (calls.listenMs > NOTICEABLE_MS) {
+      const seconds = Math.ceil(calls.listenMs / 1_000);
+      this.#start.log.event(
+        'info',
+        `this store is empty: it serves in ${seconds} s, unless a cluster calls for a lost member at this address`,
+        { remedy: 'none; link_port 0 skips this for a node that never was in a cluster' },
+      );
+    }
+    if (calls.recent === undefined) await pause(calls.listenMs);
+    if (calls.recent !== undefined) this.#giveWay(calls.recent);
+    if (this.#start.shutdown.hasBegun) await new Promise(() => undefined);
+  }
+
+  #giveWay(call: Call): void {
+    const { shutdown } = this.#start;
+    if (shutdown.hasBegun) return;
+    this.#isGivingWay = true;
+    if (canRestart) restartAtExit({});
+    void shutdown.run(describeCall(call), canRestart ? 0 : 1);
+  }
+}

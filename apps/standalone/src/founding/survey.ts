@@ -1,0 +1,43 @@
+/** Asks the nodes of `join` whether they have a store. */
+import type { Config } from '@kvstore/config';
+import { askGateway } from '@kvstore/gateway';
+import { refusedWith } from '../accept-invitation.ts';
+
+/** A node without a store adds this to the problem with which it answers every request. */
+export type WaitingNode = {
+  /** Random, of one start. A node finds itself in `join` by it. */
+  readonly process: string;
+  /** It is carrying out `kvstore init`. */
+  readonly founding: boolean;
+};
+
+export type Surveyed = { readonly address: string } & (
+  | { readonly kind: 'store' }
+  | { readonly kind: 'waiting'; readonly node: WaitingNode }
+  | { readonly kind: 'silent'; readonly problem: string }
+);
+
+const ROUTE = '/api/v1/admin/status';
+const SERVER_ERROR = 500;
+
+/** Throws `StartError` if one of them refuses this node, for example its token. */
+export function survey(config: Config): Promise<readonly Surveyed[]> {
+  return Promise.all((config.join ?? []).map((address) => ask(config, address)));
+}
+
+async function ask(config: Config, address: string): Promise<Surveyed> {
+  const { status, body, problem } = await askGateway(config, new URL(ROUTE, address));
+  if (status === 200) return { address, kind: 'store' };
+  if (status !== 0 && status < SERVER_ERROR) throw refusedWith(status, address, problem);
+  const node = waitingNodeIn(body);
+  if (node === undefined) return { address, kind: 'silent', problem };
+  return { address, kind: 'waiting', node };
+}
+
+function waitingNodeIn(body: string): WaitingNode | undefined {
+  try {
+    return (JSON.parse(body) as { readonly waiting_node?: WaitingNode }).waiting_node;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * A node with an empty data directory that may not found a store by itself. It waits, without a time
+ * limit, until it has joined a cluster or `kvstore init` lets it found one. Meanwhile it answers every
+ * request with the reason.
+ */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { InitResult } from '@kvstore/cluster-client';
+import { failure, type Failure } from '@kvstore/contract';
+import { WaitingServer } from '@kvstore/gateway';
+import { StartError } from '@kvstore/lifecycle';
+import type { ServiceStart } from '@kvstore/process';
+import { hostPort } from '@kvstore/std';
+import { tryToJoin } from '../accept-invitation.ts';
+import { ownEndpoint } from '../own-endpoint.ts';
+import { type ClusterCalls, describeCall } from './cluster-calls.ts';
+import { decideInit } from './decide-init.ts';
+import { survey, type Surveyed, type WaitingNode } from './survey.ts';
+
+/** Call it when the new store is durable. It answers `kvstore init`, and frees the HTTP port. */
+export type OnFounded = () => Promise<void>;
+
+interface Reason {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+const PAUSE_MS = 500;
+
+/** Resolves with undefined when the node has joined a cluster. Throws `StartError`. */
+export function waitForStore(
+  start: ServiceStart,
+  calls: ClusterCalls | undefined,
+): Promise<OnFounded | undefined> {
+  return new StoreWait(start, calls).run();
+}
+
+class StoreWait {
+  readonly #start: ServiceStart;
+  readonly #calls: ClusterCalls | undefined;
+  readonly #process = randomUUID();
+  readonly #mayFound = Promise.withResolvers<true>();
+  readonly #founded = Promise.withResolvers<InitResult>();
+  /** The `kvstore init` that is carried out. It stays set once it has succeeded. */
+  #init: Promise<InitResult> | undefined;
+  #nodes: readonly Surveyed[] = [];
+  #joinProblem: string | undefined;
+
+  constructor(start: ServiceStart, calls: ClusterCalls | undefined) {
+    this.#start = start;
+    this.#calls = calls;
+  }
+
+  async run(): Promise<OnFounded | undefined> {
+    const server = await WaitingServer.open(this.#start, {
+      refusal: () => this.#refusal(),
+      init: () => (this.#init ??= this.#carryOutInit()),
+    });
+    let logged: string | undefined;
+    for (;;) {
+      if (await this.#tryToJoin()) {
+        await Promise.all([server.close(), this.#calls?.close()]);
+        return undefined;
+      }
+      if (await Promise.race([this.#mayFound.promise, pause(PAUSE_MS, false)])) break;
+      const { cause, remedy } = this.#reason();
+      // Why not the cause: it names whichever member has called last.
+      if (remedy !== logged) {
+        this.#start.log.event('warn', 'this node has no store, and serves nothing', {
+          cause,
+          remedy,
+        });
+      }
+      logged = remedy;
+    }
+    return () => {
+      this.#founded.resolve({ kind: 'initialized', founded: true });
+      return server.close();
+    };
+  }
+
+  async #tryToJoin(): Promise<boolean> {
+    const { config } = this.#start;
+    const linkEndpoint = async () => this.#calls?.endpoint ?? ownEndpoint(config);
+    this.#nodes = await survey(config);
+    for (const { kind, address } of this.#nodes) {
+      if (kind !== 'store' || this.#init !== undefined) continue;
+      const notYet = await tryToJoin(this.#start, address, linkEndpoint);
+      if (notYet === undefined) return true;
+      this.#joinProblem = `${address} does not let it in yet: ${notYet.problem}`;
+    }
+    return false;
+  }
+
+  async #carryOutInit(): Promise<InitResult> {
+    const decision = await this.#decideInit();
+    if (decision === 'found') {
+      this.#mayFound.resolve(true);
+      return this.#founded.promise;
+    }
+    this.#init = undefined;
+    return decision === 'exists' ? { kind: 'initialized', founded: false } : decision;
+  }
+
+  async #decideInit(): Promise<ReturnType<typeof decideInit>> {
+    try {
+      return decideInit({
+        process: this.#process,
+        nodes: await survey(this.#start.config),
+        isCalled: this.#calls?.recent !== undefined,
+        isListening: (this.#calls?.listenMs ?? 0) > 0,
+      });
+    } catch (error) {
+      if (!(error instanceof StartError)) throw error;
+      return failure('CONDITION_FAILED', `${error.message}. ${error.remedy}`);
+    }
+  }
+
+  #refusal(): Failure {
+    const { cause, remedy } = this.#reason();
+    const node: WaitingNode = { process: this.#process, founding: this.#init !== undefined };
+    const detail = `This node has no store: ${cause}. Remedy: ${remedy}.`;
+    return failure('UNAVAILABLE', detail, { extra: { waiting_node: node } });
+  }
+
+  #reason(): Reason {
+    const { join, waitForInit } = this.#start.config;
+    if (this.#nodes.some(({ kind }) => kind === 'store')) {
+      const cause = this.#joinProblem ?? 'it is joining the cluster';
+      return { cause, remedy: 'none while a majority of the cluster runs; otherwise start it' };
+    }
+    const call = this.#calls?.recent;
+    if (call !== undefined)
+      return { cause: describeCall(call), remedy: this.#howToRejoin(call.to) };
+    const silent = this.#nodes.filter(({ kind }) => kind === 'silent');
+    if (silent.length > 0) {
+      const addresses = silent.map(({ address }) => address).join(', ');
+      const remedy = `start ${addresses}; for a new cluster, then run kvstore init once`;
+      return { cause: `there is no answer from ${addresses}`, remedy };
+    }
+    if (join !== undefined || waitForInit === 'true') {
+      const remedy =
+        'run kvstore init once to found a new, empty store; if there was one before, give the nodes their data directories back';
+      return { cause: 'it waits for kvstore init', remedy };
+    }
+    return {
+      cause: 'a cluster has called for one of its members at this address',
+      remedy: `${this.#howToRejoin('auto')}; if that cluster is gone for good, kvstore init founds a new, empty store`,
+    };
+  }
+
+  #howToRejoin(member: string): string {
+    const address = `http://${hostPort('MEMBER', this.#start.config.httpPort)}`;
+    return `give it its data directory back, or start it with --join ${address} --replace-member ${member}, where MEMBER is the host of a running member`;
+  }
+}

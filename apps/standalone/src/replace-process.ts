@@ -1,0 +1,41 @@
+/** Replaces this process by another program of the package, which keeps its pid and its options. */
+import { fileURLToPath } from 'node:url';
+import { StartError } from '@kvstore/lifecycle';
+
+/**
+ * Set by a standalone node that restarts because another node asked to join. Not an option: those
+ * begin with KVSTORE_.
+ */
+export const GROWS = 'KV_GROWS';
+
+type Variables = Readonly<Record<string, string>>;
+
+/** Whether `restartAtExit` works on this system. */
+export const canRestart = process.execve !== undefined;
+
+export const wordsOf = ({ argv }: NodeJS.Process): readonly string[] => argv.slice(2);
+
+/** On exit, runs `kvstore start` again. A stop signal in the meantime cancels that. */
+export function restartAtExit(variables: Variables, words = wordsOf(process)): void {
+  let isToEnd = false;
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
+    process.once(signal, () => (isToEnd = true));
+  }
+  process.once('exit', () => {
+    if (!isToEnd) replaceBy('standalone', variables, words);
+  });
+}
+
+/** Throws `StartError` on a system that cannot. */
+export function replaceBy(app: string, variables: Variables, options: readonly string[]): never {
+  if (process.execve === undefined) {
+    const remedy = `Set ${Object.entries(variables)
+      .map((pair) => pair.join('='))
+      .join(' ')}, and run kvstore ${app}.`;
+    throw new StartError('CANNOT_START', 'this system cannot replace a program that runs', remedy);
+  }
+  const program = fileURLToPath(new URL(`../../../dist/${app}/main.js`, import.meta.url));
+  const words = [process.execPath, ...process.execArgv, program, ...options];
+  const { [GROWS]: _, ...inherited } = process.env;
+  return process.execve(process.execPath, words, { ...inherited, ...variables });
+}
