@@ -8,12 +8,16 @@ const ASK_MS = 10_000;
 const PAUSE_MS = 500;
 const QUIET_MS = 10_000;
 
+/** `joined`: it has become a voter in this start. `member`: it was one before. */
+export type Membership = 'joined' | 'member' | 'refused';
+
 /** Resolves when the node votes, or when it was refused permanently and the reason is logged. */
 export async function becomeMember(
   client: Pick<ClusterClient, 'members'>,
   node: NodeId,
   log: EventLog,
-): Promise<void> {
+): Promise<Membership> {
+  let isJoining = false;
   let logged: string | undefined;
   const beganMs = performance.now();
   for (;;) {
@@ -22,8 +26,9 @@ export async function becomeMember(
       list.kind === 'failure' ? undefined : list.members.find((each) => each.node === node)?.role;
     if (role === 'voter') {
       log.event('info', `${node} is a member of the cluster, and votes`);
-      return;
+      return isJoining ? 'joined' : 'member';
     }
+    isJoining ||= list.kind !== 'failure';
     if (list.kind !== 'failure' && role === undefined) {
       const added = await client.members({ kind: 'add', node }, ASK_MS);
       if (added.kind === 'failure') {
@@ -35,7 +40,7 @@ export async function becomeMember(
           logRefusal(log, node, added.detail, isFinal);
           logged = added.detail;
         }
-        if (isFinal) return;
+        if (isFinal) return 'refused';
       }
     }
     await pause(PAUSE_MS, undefined, { ref: false });

@@ -77,7 +77,7 @@ export async function joinNodes(
 }
 
 function knownNodes(
-  { peers, endpoint, lanes }: MeshConnection,
+  { peers, endpoint, lanes, calledHere }: MeshConnection,
   members: Members | undefined,
 ): KnownNodes {
   const endpoints = [[peers.own, endpoint] as const, ...peers.endpoints];
@@ -92,6 +92,7 @@ function knownNodes(
     ),
     unreached: [...peers.endpoints.keys()].filter((name) => !lanes.control.reaches(name)),
     peers: endpoints.map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`),
+    calledHere: [...calledHere],
     names: [...endpoints.map(([name]) => name), ...voters, ...outgoing, ...removed],
   };
 }

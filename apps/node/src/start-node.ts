@@ -38,6 +38,7 @@ import { ConsensusProcess } from './consensus-process.ts';
 import { findMovedNodes } from './find-moved-nodes.ts';
 import { createInviter } from './invitations.ts';
 import { NodeBackups } from './node-backups.ts';
+import { replaceMember } from './replace-member.ts';
 
 const GROUP = 'g0';
 
@@ -134,7 +135,13 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close());
   // Why also without `join`: it may have ended before it was added.
-  if (isStarted(process.env)) becomeMember(client, node, log).catch(context.onFatal);
+  const { replaceMember: lost } = config;
+  if (isStarted(process.env) || lost !== undefined) {
+    const calledHere = async () => (await consensus.nodes())?.calledHere ?? [];
+    becomeMember(client, node, log)
+      .then((membership) => replaceMember({ client, node, lost, membership, calledHere, log }))
+      .catch(context.onFatal);
+  }
   if (config.join !== undefined && hasPeers) {
     findMovedNodes(config, config.join, consensus, log).catch(context.onFatal);
   } else if (config.join !== undefined) {

@@ -35,6 +35,8 @@ export interface KnownNodes {
   readonly addresses: ReadonlyMap<string, string>;
   /** Those without a link from this node now. */
   readonly unreached: readonly string[];
+  /** Other nodes that members have called at the address of this one. */
+  readonly calledHere: readonly string[];
   /** All that are or were members, or may become some. */
   readonly names: readonly string[];
 }

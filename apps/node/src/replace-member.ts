@@ -1,0 +1,95 @@
+/**
+ * `replace_member`: removes the member whose place this node has taken.
+ *
+ * Invariants
+ *   1. Nothing is removed before this node votes, so the cluster never has fewer copies than before.
+ *   2. A member that answers the leader is not removed.
+ *   3. `auto` acts only in the start in which this node has joined. Later, a call for another member at
+ *      its address may just mean that the two have swapped addresses.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ClusterClient } from '@kvstore/cluster-client';
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import { backoffMs, type NodeId } from '@kvstore/std';
+import type { Membership } from './become-member.ts';
+
+export interface Replacement {
+  readonly client: Pick<ClusterClient, 'members'>;
+  readonly node: NodeId;
+  /** The value of `replace_member`. */
+  readonly lost: string | undefined;
+  readonly membership: Membership;
+  /** Other nodes that members have called at the address of this one. */
+  readonly calledHere: () => Promise<readonly string[]>;
+  readonly log: EventLog;
+  readonly wait?: (ms: number) => Promise<void>;
+}
+
+const AUTO = 'auto';
+const ASK_MS = 10_000;
+const RETRY = { pauseMsMin: 250, pauseMsMax: 5_000 };
+/** About two minutes. */
+const ATTEMPTS_MAX = 28;
+/** About 8 s: members call for one that is down at least every 5 s. */
+const CALL_ATTEMPTS_MAX = 5;
+/** About 4 s: the leader needs a moment to notice that a member is gone. */
+const HEALTHY_ATTEMPTS_MAX = 4;
+
+export async function replaceMember(options: Replacement): Promise<void> {
+  const { lost, membership } = options;
+  if (lost === undefined || membership === 'refused') return;
+  if (lost === AUTO && membership !== 'joined') return;
+  for (const member of lost === AUTO ? await formerMembers(options) : [lost]) {
+    await remove(member as NodeId, options);
+  }
+}
+
+async function formerMembers({
+  calledHere,
+  wait = waitUnref,
+}: Replacement): Promise<readonly string[]> {
+  for (let attempts = 0; ; attempts++) {
+    const names = await calledHere();
+    if (names.length > 0 || attempts >= CALL_ATTEMPTS_MAX) return names;
+    await wait(backoffMs(RETRY, attempts));
+  }
+}
+
+async function remove(lost: NodeId, options: Replacement): Promise<void> {
+  const { client, node, membership, log, wait = waitUnref } = options;
+  const refuse = (cause: string): void =>
+    log.event('error', `${lost} is not replaced`, {
+      cause,
+      remedy: `correct replace_member; kvstore member list shows the members, and kvstore member remove removes one`,
+    });
+  let cause = '';
+  for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
+    if (attempts > 0) await wait(backoffMs(RETRY, attempts - 1));
+    const list = await client.members({ kind: 'list' }, ASK_MS);
+    if (list.kind === 'failure') {
+      cause = list.detail;
+      continue;
+    }
+    const member = list.members.find((each) => each.node === lost);
+    if (member === undefined) {
+      // At later starts the option may still be set, and has been carried out.
+      const isMistyped = options.lost === lost && membership === 'joined' && attempts === 0;
+      if (isMistyped) refuse('the cluster has no such member');
+      return;
+    }
+    if (member.healthy || lost === node) {
+      if (attempts < HEALTHY_ATTEMPTS_MAX) continue;
+      return refuse('it runs, and answers the leader');
+    }
+    const removed = await client.members({ kind: 'remove', node: lost }, ASK_MS);
+    if (removed.kind !== 'failure') {
+      return log.event('info', `${node} has replaced ${lost}, which is removed from the cluster`);
+    }
+    cause = removed.detail;
+  }
+  refuse(cause);
+}
+
+function waitUnref(ms: number): Promise<void> {
+  return pause(ms, undefined, { ref: false });
+}
