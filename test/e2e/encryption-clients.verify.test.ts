@@ -1,13 +1,14 @@
 /** Logins, proxies and transient failures of key services: a real Vault and its proxy, and a mock of KMS. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { loadConfig } from '@kvstore/config';
+import { systemClock } from '@kvstore/lifecycle';
 import { openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
@@ -38,7 +39,7 @@ async function listen(server: Server): Promise<string> {
 async function start(env: Readonly<Record<string, string>>) {
   const outcome = await loadConfig({
     argv: [],
-    env,
+    env: { KVSTORE_DATA_DIR: directory.path, ...env },
     readFile: () => undefined,
     exists: () => false,
   });
@@ -73,15 +74,79 @@ async function start(env: Readonly<Record<string, string>>) {
     TEST_MS,
   );
 
+  /** The variables of a node with a data directory of its own. */
+  function nodeOf(role: Readonly<Record<string, string>>, mount: string) {
+    return {
+      ...role,
+      KVSTORE_ENCRYPTION_VAULT_APPROLE_MOUNT: mount,
+      KVSTORE_DATA_DIR: mkdtempSync(join(directory.path, 'node-')),
+    };
+  }
+
+  async function newSecretId(mount: string): Promise<void> {
+    const { data } = await vault.post(`auth/${mount}/role/kvstore/secret-id`);
+    writeFileSync(join(directory.path, 'secret-id'), String(data['secret_id']));
+  }
+
+  test(
+    'three nodes with five processes each, which restart with a used secret id, do not lock the role',
+    async () => {
+      const role = await vault.appRole({ secret_id_num_uses: 1 }, 'three');
+      const nodes = [1, 2, 3].map(() => nodeOf(role, 'three'));
+      await start(nodeOf(role, 'three'));
+      const processes = nodes.flatMap((env) => Array.from({ length: 5 }, () => env));
+      for (let restarts = 0; restarts < 2; restarts++) {
+        await Promise.all(processes.map((env) => expect(start(env)).rejects.toThrow('status 400')));
+      }
+      await newSecretId('three');
+      await start({ ...nodes[0] });
+    },
+    TEST_MS,
+  );
+
+  test.each(['expired', 'destroyed'])(
+    'seven nodes that may look their secret id up never send it once it is %s',
+    async (mount) => {
+      const policy = `path "auth/${mount}/role/kvstore/secret-id/lookup" { capabilities = ["update"] }`;
+      await vault.post(`sys/policies/acl/${mount}`, { policy });
+      const policies = { token_policies: ['kvstore', mount] };
+      // A token is renewed after a third of its TTL, and the secret id is then looked up again.
+      const role = await vault.appRole(
+        { ...policies, secret_id_ttl: '1h', token_ttl: '1h' },
+        mount,
+      );
+      const nodes = Array.from({ length: 7 }, () => nodeOf(role, mount));
+      const running = await Promise.all(nodes.map(start));
+      const secretId = readFileSync(join(directory.path, 'secret-id'), 'utf8').trim();
+      await vault.post(`auth/${mount}/role/kvstore/secret-id/destroy`, { secret_id: secretId });
+      const { wallMs, monotonicMs } = { ...systemClock };
+      try {
+        if (mount === 'expired') systemClock.wallMs = () => wallMs() + 3_600_000;
+        else systemClock.monotonicMs = () => monotonicMs() + 1_800_000;
+        for (const { use } of running) await use();
+        await vault.post(`sys/leases/revoke-prefix/auth/${mount}/login`);
+        for (const { use } of running)
+          await expect(use()).rejects.toThrow('has expired or was destroyed');
+        for (const env of nodes)
+          await expect(start(env)).rejects.toThrow('has expired or was destroyed');
+      } finally {
+        Object.assign(systemClock, { wallMs, monotonicMs });
+      }
+      await newSecretId(mount);
+      for (const { use } of running) await use();
+    },
+    TEST_MS,
+  );
+
   test(
     'an AppRole logs in at another mount, and its lockout is named',
     async () => {
       const role = await vault.appRole({ secret_id_num_uses: 1 }, 'team/apps');
-      const env = { ...role, KVSTORE_ENCRYPTION_VAULT_APPROLE_MOUNT: 'team/apps/' };
-      await start(env);
-      for (let starts = 0; starts < 5; starts++)
-        await expect(start(env)).rejects.toThrow('status 400');
-      await expect(start(env)).rejects.toThrow('lockout');
+      const startNode = () => start(nodeOf(role, 'team/apps/'));
+      await startNode();
+      for (let nodes = 0; nodes < 5; nodes++)
+        await expect(startNode()).rejects.toThrow('status 400');
+      await expect(startNode()).rejects.toThrow('lockout');
     },
     TEST_MS,
   );

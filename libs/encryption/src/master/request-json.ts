@@ -27,6 +27,8 @@ export interface JsonAnswer {
   readonly status: number;
   /** Undefined if it is not JSON. */
   readonly body: unknown;
+  /** The server's clock, as Unix time. */
+  readonly dateMs?: number | undefined;
 }
 
 const ANSWER_BYTES_MAX = 64 * 1024;
@@ -77,7 +79,8 @@ async function attempt(
     }
     answer = await client.send(next, request, read);
   }
-  return { status: answer.status, body: parsed(answer.text) };
+  const dateMs = Date.parse(answer.headers.date ?? '') || undefined;
+  return { status: answer.status, body: parsed(answer.text), dateMs };
 }
 
 /** KMS throttles with the status 400. */

@@ -1,8 +1,11 @@
 /** Tokens over time, against a server that has only what they need. `test/e2e/key-services.verify.test.ts` has a real Vault. */
 import { once } from 'node:events';
+import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { VirtualTime } from '@kvstore/testing';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { VaultClient, type VaultSettings } from './vault-client.ts';
 
 const TTL_MS = 60_000;
@@ -101,6 +104,47 @@ test.each([
   await expect(client.post('use', {})).rejects.toThrow(advice);
   time.nowMs += 1;
   expect(await client.post('use', {})).toBe('login-0');
+});
+
+describe('the clients of one data directory', () => {
+  let folder: ReturnType<typeof temporaryDirectory>;
+  let notePath: string;
+  beforeEach(() => {
+    folder = temporaryDirectory();
+    notePath = join(folder.path, 'note');
+  });
+  afterEach(() => folder.remove());
+
+  const use = (secretId = 'expired') =>
+    clientOf({ roleId: 'role', notePath, readSecret: () => secretId }).post('use', {});
+
+  test('send a refused secret id once, with a pause that doubles, and a new one at once', async () => {
+    for (const pauseMs of [3_600_000, 7_200_000]) {
+      faults = [400, 400];
+      await Promise.allSettled([use(), use(), use(), use(), use()]);
+      time.nowMs += pauseMs - 1;
+      await expect(use()).rejects.toThrow(`remove ${notePath}`);
+      expect(faults).toEqual([400]);
+      time.nowMs += 1;
+    }
+    faults = [400];
+    await expect(use()).rejects.toThrow('status 400');
+    expect(await use('new')).toBe('login-0');
+  });
+
+  test('log in despite a damaged note and the lock of a killed process', async () => {
+    writeFileSync(notePath, '{"hash":');
+    mkdirSync(`${notePath}.lock`);
+    utimesSync(`${notePath}.lock`, 0, 0);
+    expect(await use('valid')).toBe('login-0');
+  });
+
+  test('each remember a refusal if the directory is missing', async () => {
+    const client = clientOf({ roleId: 'role', notePath: join(notePath, 'missing') });
+    faults = [400];
+    await expect(client.post('use', {})).rejects.toThrow('status 400');
+    await expect(client.post('use', {})).rejects.toThrow('status 400');
+  });
 });
 
 test('a valid token is kept when a request is forbidden and the secret id has expired', async () => {

@@ -20,6 +20,7 @@ import { stopOn } from '../stop-on.ts';
 const TIMEOUT_MS = 10_000;
 const FILE_BYTES_MAX = 1024 * 1024;
 const VAULT_PATH = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
+const SECRET_ID_NOTE = 'vault-login.json';
 const MAKE_KEY = 'A new key is made with `openssl rand -base64 32 > FILE`.';
 
 export async function keyringOf(config: Config, log: EventLog): Promise<RotatingKeyring> {
@@ -144,6 +145,7 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
       namespace,
       roleId,
       approleMount: approleMountOf(config),
+      notePath: resolve(config.dataDir, SECRET_ID_NOTE),
       readSecret,
       clock: systemClock,
       onExpiring,

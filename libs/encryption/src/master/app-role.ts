@@ -1,0 +1,151 @@
+/**
+ * Logins of an AppRole that do not lock it. By default, five failed logins with less than 15 minutes
+ * between them lock the role for 15 minutes, also for valid secret ids. Vault counts them for the whole
+ * cluster, whose nodes cannot agree on anything before they have their keys.
+ *
+ * Invariants, for all who share a `SecretIdNote`
+ *   1. A secret id that Vault has shown to be expired or gone is never sent.
+ *   2. A refused one was sent once, and is not sent again for an hour. That pause doubles up to a day.
+ */
+import { backoffMs, type Clock } from '@kvstore/std';
+import { fieldOf, type JsonAnswer } from './request-json.ts';
+import { SecretIdNote } from './secret-id-note.ts';
+import { accepted, reasonOf } from './vault-answer.ts';
+
+export interface AppRoleSettings {
+  readonly address: string;
+  readonly namespace?: string | undefined;
+  readonly timeoutMs: number;
+  /** Where the AppRole method is mounted; by default `approle`. */
+  readonly approleMount?: string | undefined;
+  /** The file of the `SecretIdNote`. */
+  readonly notePath?: string | undefined;
+  /** Called each time it is needed, so that an agent can replace the file. */
+  readonly readSecret: () => string;
+  readonly clock: Clock;
+}
+
+type Send = (path: string, body: object, token?: string) => Promise<JsonAnswer>;
+
+const REFUSED_RETRY = { pauseMsMin: 3_600_000, pauseMsMax: 24 * 3_600_000 };
+/** A login to a locked role does not prolong the lockout. */
+const LOCKED_PAUSE_MS = 30_000;
+/** Vault's `Date` has whole seconds, and a login takes time to arrive. */
+const EXPIRY_MARGIN_MS = 2_000;
+const REPLACE = 'put a valid secret id into secret_id_file';
+
+export class AppRole {
+  readonly #roleId: string;
+  readonly #settings: AppRoleSettings;
+  readonly #send: Send;
+  readonly #mount: string;
+  readonly #note: SecretIdNote;
+  #locked:
+    { readonly secretId: string; readonly untilMs: number; readonly error: Error } | undefined;
+  /** The name of the role, while the token may look its secret ids up. */
+  #lookupRole: string | undefined;
+
+  constructor(roleId: string, settings: AppRoleSettings, send: Send) {
+    const { address, namespace, approleMount = 'approle', notePath } = settings;
+    this.#roleId = roleId;
+    this.#settings = settings;
+    this.#send = send;
+    this.#mount = `auth/${approleMount}`;
+    this.#note = new SecretIdNote(notePath, [address, namespace, approleMount, roleId].join('\n'));
+  }
+
+  /** Resolves with Vault's answer. Rejects with an `Error` whose message is for operators. */
+  async logIn(): Promise<unknown> {
+    const secretId = this.#settings.readSecret();
+    this.#expectUsable(secretId);
+    const answer = await this.#note.exclusively(this.#settings.timeoutMs, () => {
+      // Another process may have been refused meanwhile.
+      this.#expectUsable(secretId);
+      return this.#sendLogin(secretId);
+    });
+    const role = fieldOf(answer, 'auth', 'metadata', 'role_name');
+    this.#lookupRole = typeof role === 'string' ? role : undefined;
+    return answer;
+  }
+
+  /** Notes how long the secret id is valid, if the policy of `token` allows asking. Never rejects. */
+  async lookUpSecretId(token: string): Promise<void> {
+    if (this.#lookupRole === undefined) return;
+    const { readSecret, clock } = this.#settings;
+    const path = `${this.#mount}/role/${encodeURIComponent(this.#lookupRole)}/secret-id/lookup`;
+    try {
+      const secretId = readSecret();
+      const answer = await this.#send(path, { secret_id: secretId }, token);
+      if (answer.status === 403) this.#lookupRole = undefined;
+      if (answer.status === 200) {
+        this.#note.update(secretId, { validUntilMs: validUntilMs(answer, clock.wallMs()) });
+      }
+      // Why only one that was found before: a role with `bind_secret_id=false` accepts any.
+      const notedMs = this.#note.read(secretId).validUntilMs;
+      if (answer.status === 204 && notedMs !== undefined && notedMs > clock.wallMs()) {
+        this.#note.update(secretId, { validUntilMs: clock.wallMs() });
+      }
+    } catch {
+      // The next renewal of the token asks again.
+    }
+  }
+
+  #expectUsable(secretId: string): void {
+    const { clock } = this.#settings;
+    const locked = this.#locked;
+    if (locked?.secretId === secretId && clock.monotonicMs() < locked.untilMs) throw locked.error;
+    const { validUntilMs: untilMs = Infinity, refusal } = this.#note.read(secretId);
+    if (clock.wallMs() >= untilMs) {
+      const since = new Date(untilMs).toISOString();
+      throw this.#withheld(
+        `the secret id has expired or was destroyed, as of ${since}`,
+        'is not sent',
+      );
+    }
+    if (refusal === undefined || clock.wallMs() < refusal.atMs) return;
+    const nextMs = refusal.atMs + backoffMs(REFUSED_RETRY, refusal.count - 1);
+    if (clock.wallMs() >= nextMs) return;
+    throw this.#withheld(
+      refusal.reason,
+      `is not sent again before ${new Date(nextMs).toISOString()}`,
+    );
+  }
+
+  #withheld(cause: string, consequence: string): Error {
+    const { path } = this.#note;
+    const override = path === undefined ? '' : ` (if it is valid after all, remove ${path})`;
+    return new Error(
+      `${cause}: ${REPLACE}; this one ${consequence}, because failed logins lock the role${override}`,
+    );
+  }
+
+  async #sendLogin(secretId: string): Promise<unknown> {
+    const { clock } = this.#settings;
+    const path = `${this.#mount}/login`;
+    const answer = await this.#send(path, { role_id: this.#roleId, secret_id: secretId });
+    const { refusal } = this.#note.read(secretId);
+    const reason = `${reasonOf(answer)} at ${path}`;
+    if (answer.status === 400) {
+      const count = (refusal?.count ?? 0) + 1;
+      this.#note.update(secretId, { refusal: { reason, atMs: clock.wallMs(), count } });
+      this.#expectUsable(secretId);
+    }
+    if (answer.status === 403) {
+      const error = new Error(
+        `${reason}: check approle_mount, and whether \`vault read sys/locked-users\` shows a lockout after failed logins`,
+      );
+      this.#locked = { secretId, untilMs: clock.monotonicMs() + LOCKED_PAUSE_MS, error };
+      throw error;
+    }
+    const body = accepted(answer);
+    if (refusal !== undefined) this.#note.update(secretId, { refusal: undefined });
+    return body;
+  }
+}
+
+/** By the local clock, which may differ from Vault's. An id without a TTL has the year 1 as its expiry. */
+function validUntilMs({ body, dateMs }: JsonAnswer, nowMs: number): number {
+  const expiresMs = Date.parse(String(fieldOf(body, 'data', 'expiration_time')));
+  if (!(expiresMs > 0)) return Number.MAX_SAFE_INTEGER;
+  return nowMs + expiresMs - (dateMs ?? nowMs) - EXPIRY_MARGIN_MS;
+}

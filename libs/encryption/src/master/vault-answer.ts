@@ -1,0 +1,14 @@
+/** The status and the errors of an answer of Vault. */
+import { fieldOf, type JsonAnswer } from './request-json.ts';
+
+/** The body of a success. Otherwise it throws the reason. */
+export function accepted(answer: JsonAnswer): unknown {
+  if (answer.status === 200) return answer.body;
+  throw new Error(reasonOf(answer));
+}
+
+export function reasonOf({ status, body }: JsonAnswer): string {
+  const errors = fieldOf(body, 'errors');
+  const reason = Array.isArray(errors) ? errors.join(', ').replaceAll(/\s+/g, ' ').trim() : '';
+  return `status ${status}${reason && `, ${reason.slice(0, 200)}`}`;
+}
