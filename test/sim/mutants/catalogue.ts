@@ -1,4 +1,4 @@
-/** All seeded bugs, and those of the specification whose part does not exist yet or is not driven here. */
+/** The seeded bugs of the simulator, and those of the specification whose part does not exist yet or is not driven here. */
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import { LEASE_MUTANTS } from './lease-mutants.ts';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts';
@@ -18,5 +18,4 @@ export const MUTANTS: readonly Mutant[] = [
 export const NOT_YET: Readonly<Record<string, string>> = {
   M23: 'a base is sent only to logs that lack it (libs/raft/DESIGN.md); I26 would see it, and scripts there do',
   M27: 'the same change as M7; a single voter is simulated too',
-  M30: 'founding is decided outside of what is simulated; libs/sequencer/src/start/founding.test.ts',
 };
