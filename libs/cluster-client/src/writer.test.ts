@@ -75,6 +75,7 @@ class ScriptedNode {
   sendsOutcomes = true;
   /** That this node leads. */
   term = 1;
+  clusterTag = 1;
   /** Questions to the other storage. */
   questions = 0;
   readonly #subjects = new Subjects('test', 'g0');
@@ -121,7 +122,7 @@ class ScriptedNode {
 
   #announce(): void {
     const mark = encodeMark({
-      clusterTag: 1,
+      clusterTag: this.clusterTag,
       commitIndex: logIndex(1),
       chain: chain(0),
       cutPoint: logIndex(0),
@@ -134,7 +135,7 @@ class ScriptedNode {
     const sealed = this.#consensus.seal(FrameKind.mark, term(this.term), mark);
     this.bus.publish(this.#subjects.mark, sealed);
     const beacon = encodeBeacon({
-      clusterTag: 1,
+      clusterTag: this.clusterTag,
       applied: logIndex(1),
       durable: logIndex(0),
       chain: chain(0),
@@ -247,6 +248,20 @@ describe('a writer', () => {
       .filter(({ session }) => session !== 0)
       .map(({ commands }) => commands.length);
     expect(sizes).toEqual([5, 3]);
+  });
+
+  test('takes neither its session nor an unanswered write to another cluster', async () => {
+    client.stop();
+    startClient(realClock, realTimers, { diskTag: () => scripted.clusterTag });
+    await eventually('ready', () => client.notReady === undefined);
+    scripted.script.push(() => {
+      scripted.clusterTag = 2;
+      return 'silence';
+    });
+    expect(await client.write(put('old'), 60_000)).toMatchObject({ code: 'COMMIT_UNKNOWN' });
+    await client.write(put('new'), 60_000);
+    const proposed = keysProposed();
+    expect(proposed.slice(proposed.lastIndexOf('old'))).toContain('register-session');
   });
 
   test('never sends a command again that it has called certainly not applied', async () => {
