@@ -12,6 +12,14 @@ groups:
           summary: 'The cluster has no leader, so nothing is written.'
           runbook: docs/runbook.md#kvstorenoleader
 
+      - alert: KVStoreOtherStore
+        expr: |
+          kvstore_other_store_seen == 1
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} hears a second store with the name of its cluster.'
+          runbook: docs/runbook.md#kvstoreotherstore
+
       - alert: KVStoreHighErrorRate
         expr: |
           sum by (job, cluster, instance) (rate(kvstore_request_duration_seconds_count{code=~"NO_LEADER|UNAVAILABLE|DEADLINE_EXCEEDED|COMMIT_UNKNOWN|OVERLOADED|INTERNAL", op!~"backup.*|restore"}[2m]))

@@ -16,6 +16,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Authority } from '@kvstore/tls/authority';
 import { eventually } from '@kvstore/testing';
 import type { ClusterProcess } from '../support/cluster-process.ts';
+import { foundApart } from '../support/found-apart.ts';
 import { freePort } from '../support/free-port.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
@@ -62,6 +63,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   quiet: {
     ...{ causes: [], args: [], minutes: 10, prepare: withBackups },
     lacks: [
+      'kvstore_other_store_seen',
       'kvstore_gateway_left_open',
       'kvstore_encryption_master_key_available',
       'kvstore_encryption_keys_differ',
@@ -97,6 +99,16 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   'lost-majority': {
     ...{ causes: ['NoLeader', 'HighErrorRate'], args: [...THREE, '--no-restart'], minutes: 4 },
     strike: async (cluster) => cluster.kill(...(await followers(cluster))),
+  },
+  'second-store': {
+    ...{ causes: ['OtherStore'], args: THREE, minutes: 1.5 },
+    async strike(cluster) {
+      await cluster.command('stop', 'node-3');
+      for (const part of ['consensus', 'storage']) {
+        foundApart(join(cluster.dataDir, 'node-3', part, 'identity.json'));
+      }
+      await cluster.startAgain('node-3');
+    },
   },
   'full-disk': {
     ...{ causes: ['CapacityWarning', 'CapacityCritical', 'DiskFull'], args: ONE, minutes: 9 },

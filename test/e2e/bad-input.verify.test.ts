@@ -26,6 +26,7 @@ import {
   serviceEnvironment,
   ServiceProcess,
 } from '../support/service-process.ts';
+import { foundApart } from '../support/found-apart.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;
@@ -215,14 +216,6 @@ describe('a process starts and takes no part', () => {
     expect(storage.output.split('is of another cluster').length - 1).toBe(1);
   });
 });
-
-function foundApart(path: string): void {
-  const identity = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
-  if ('cluster_id' in identity) identity['cluster_id'] = '11111111-2222-4333-8444-555555555555';
-  if ('cluster_tag' in identity) identity['cluster_tag'] = 4_711;
-  delete identity['checksum'];
-  writeFileSync(path, JSON.stringify(identity));
-}
 
 test('random bytes, forged, foreign, cut, damaged and repeated frames on every subject change nothing', async () => {
   const random = new SeededRandom(Number(process.env['SEED'] ?? 1));
