@@ -13,7 +13,7 @@
  *      restorable. What is damaged there is copied again.
  */
 import { randomUUID } from 'node:crypto';
-import type { Clock, Timer } from '@kvstore/std';
+import { backoffMs, type Clock, type Timer } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { ancestryOf, type OwnLogOptions } from '../capture/own-log.ts';
 import type { DestinationHealth, HealthState } from '../health/destination-health.ts';
@@ -25,7 +25,7 @@ import type { RetentionRule } from '../retention/kept-backups.ts';
 import { prune, type Pruned, retainedBackups } from '../retention/prune.ts';
 import { unneededObjects } from '../retention/unneeded-objects.ts';
 import { lastEntryOf } from '../service/archive-end.ts';
-import { backoffMs } from '../service/backoff.ts';
+import { JOB_RETRY } from '../service/job-retry.ts';
 import type { BackupNotice } from '../service/backup-notice.ts';
 import type { History } from '../service/histories.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
@@ -159,7 +159,7 @@ export class BackupCopier {
       if (!(error instanceof BackupError)) throw error;
       [this.#error, this.#progress] = [error, undefined];
       health?.fail(error);
-      againInMs = backoffMs(this.#failures++);
+      againInMs = backoffMs(JOB_RETRY, this.#failures++);
     }
     const error = this.#error;
     if (error === undefined) this.#completeAtMs = beganMs;

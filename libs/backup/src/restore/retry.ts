@@ -1,5 +1,5 @@
 /** Retries operations that fail transiently, such as a write without a leader. */
-import type { Clock, Timers } from '@kvstore/std';
+import { Backoff, type Clock, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 
 export interface RetrierOptions {
@@ -10,8 +10,7 @@ export interface RetrierOptions {
 }
 
 const WAIT_MS_MAX = 10 * 60_000;
-const BACKOFF_MS_MIN = 50;
-const BACKOFF_MS_MAX = 1_000;
+const RETRY = { pauseMsMin: 50, pauseMsMax: 1_000 };
 
 export class Retrier {
   readonly #options: RetrierOptions;
@@ -24,7 +23,8 @@ export class Retrier {
   async until<Result>(work: () => Promise<Result>): Promise<Result> {
     const { clock, timers, signal } = this.#options;
     const endMs = clock.monotonicMs() + WAIT_MS_MAX;
-    for (let backoffMs = BACKOFF_MS_MIN; ; backoffMs = Math.min(BACKOFF_MS_MAX, 2 * backoffMs)) {
+    const backoff = new Backoff(RETRY);
+    for (;;) {
       signal.throwIfAborted();
       try {
         return await work();
@@ -32,7 +32,7 @@ export class Retrier {
         const passes = error instanceof BackupError && error.retryable;
         if (!passes || clock.monotonicMs() >= endMs) throw error;
       }
-      await new Promise<void>((resolve) => void timers.after(backoffMs, resolve));
+      await new Promise<void>((resolve) => void timers.after(backoff.nextMs(), resolve));
     }
   }
 }

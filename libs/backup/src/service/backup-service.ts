@@ -5,7 +5,7 @@
  * A backup that was due while the service did not run is made when it starts. Unless verification
  * is off, old backups are removed only while the newest one is proven restorable.
  */
-import { type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
+import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupMaker } from '../capture/backup-maker.ts';
 import type { LogTailOptions } from '../capture/log-tail.ts';
@@ -28,7 +28,7 @@ import { ContinuousArchive } from './continuous-archive.ts';
 import { Histories, type HistoriesOptions, type History } from './histories.ts';
 import { withTimeout } from './with-timeout.ts';
 import type { JobKind, Jobs } from './jobs.ts';
-import { backoffMs } from './backoff.ts';
+import { JOB_RETRY } from './job-retry.ts';
 import { CachedList } from './cached-list.ts';
 import { JobErrors } from './job-errors.ts';
 import { verifyBackup, type VerifyOptions } from './verify-backup.ts';
@@ -61,7 +61,8 @@ const TICK_MS = 250;
 /** The rest of the process needs time to stop, too. */
 const STOP_MS = 3_000;
 const STOP_COPY_MS = 1_000;
-const FIRST_AGAIN_MS = 1_000;
+/** Its pauses are longer than those of other jobs, because each attempt may read the whole backup. */
+const VERIFY_RETRY = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
 /** Interval between scans for histories that copies of the cluster have begun. */
 const FORKS_MS = 30_000;
 
@@ -415,8 +416,7 @@ export class BackupService {
       await this.verify(backup.id).catch((error: unknown) => {
         const code = error instanceof BackupError ? error.code : undefined;
         if (code !== 'TARGET_UNREACHABLE' || this.#last !== backup) return;
-        // Why back off: each attempt may read the whole backup.
-        const atMs = this.#options.clock.monotonicMs() + FIRST_AGAIN_MS * 2 ** failures;
+        const atMs = this.#options.clock.monotonicMs() + backoffMs(VERIFY_RETRY, failures);
         this.#unverified = { backup, failures: failures + 1, atMs };
       });
     }
@@ -454,7 +454,7 @@ export class BackupService {
       this.#count(error);
       let againInMs: number | undefined;
       if (kind === 'backup') {
-        const pause = backoffMs(this.#failuresInRow++);
+        const pause = backoffMs(JOB_RETRY, this.#failuresInRow++);
         const nowMs = clock.wallMs();
         this.#retryAtMs = nowMs + pause;
         // Without any backup, the archive asks for one again.

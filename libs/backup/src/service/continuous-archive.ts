@@ -4,7 +4,7 @@
  * then continues the next backup, or has one made. What is not archived yet is held in the cluster.
  * Each round continues the history that `Histories` has chosen.
  */
-import { type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
+import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { LogArchiver } from '../capture/log-archiver.ts';
 import { LogHold } from '../capture/log-hold.ts';
@@ -12,7 +12,7 @@ import { LogChainError, LogGapError, LogTail, type LogTailOptions } from '../cap
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { resumePoint } from './archive-end.ts';
 import type { Histories, History } from './histories.ts';
-import { backoffMs } from './backoff.ts';
+import { JOB_RETRY } from './job-retry.ts';
 
 export interface ContinuousArchiveOptions extends LogTailOptions {
   readonly histories: Histories;
@@ -58,7 +58,7 @@ export class ContinuousArchive {
           error instanceof LogGapError ||
           error instanceof LogChainError;
         if (!isExpected) throw error;
-        const againInMs = backoffMs(this.#failures++);
+        const againInMs = backoffMs(JOB_RETRY, this.#failures++);
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);
         if (!(error instanceof BackupError) && !this.#lost?.isBackedUp) await this.#renew();

@@ -8,9 +8,10 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { GetObjectCommandInput, GetObjectCommandOutput } from '@aws-sdk/client-s3';
+import { backoffMs } from '@kvstore/std';
 import { s3Status } from './s3-errors.ts';
 
-const PAUSE_MS = 100;
+const RETRY = { pauseMsMin: 200, pauseMsMax: 10_000 };
 
 export async function* download(
   request: (
@@ -24,7 +25,7 @@ export async function* download(
   let failure: unknown;
   // Progress resets the count. The loop still ends, because the object is finite.
   for (let fruitless = 0; fruitless < attempts; fruitless++) {
-    if (fruitless > 0) await pause(PAUSE_MS * 2 ** fruitless);
+    if (fruitless > 0) await pause(backoffMs(RETRY, fruitless - 1));
     let answer: GetObjectCommandOutput;
     try {
       answer = await request({
