@@ -40,6 +40,7 @@ import {
   encodeSinkBody,
   ETCD_LEVEL,
   EXEMPT,
+  ID_BASE_LEVEL,
   INDEXES_LEVEL,
   indexId,
   type IndexSpec,
@@ -65,7 +66,7 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17;
+  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18;
   readonly hasLives: boolean;
 }
 
@@ -89,6 +90,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-15': { level: 15, hasLives: true },
   'level-16': { level: 16, hasLives: true },
   'level-17': { level: 17, hasLives: true },
+  'level-18': { level: 18, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
@@ -454,6 +456,11 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   const command = (writer: ByteWriter): void => {
     if (level >= ETCD_LEVEL && due.length > 0)
       return encodeCommand(writer, due.shift() as Encodable);
+    if (level >= ID_BASE_LEVEL && index > 250 && random.below(20) === 0) {
+      const write = { principal: 'restore', namespace: 'default', ...NOT_ONCE };
+      const to = { revision: revision(index * pick(0, 20_000)), idBase: index * pick(1, 2 ** 32) };
+      return encodeCommand(writer, { kind: 'skip-ahead', ...write, ...to });
+    }
     if (level >= ETCD_LEVEL && random.below(2) === 0) return encodeCommand(writer, ofEtcd());
     if (level >= STAMPS_LEVEL && random.below(15) === 0) return encodeCommand(writer, putStamped());
     if (level >= ACTIVE_LEVEL && index > 150 && random.below(3) === 0) {
@@ -603,8 +610,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
         encode(into, { kind: 'register-session', ttlMs: 12 * HOUR_MS, ...knows }),
       );
       write(false, [writer.finish()]);
-      // Session ids are the index of the entry × 1,024 + the place in it.
-      next.set(entry * 1024, 1);
+      next.set(machine.liveSessions(Infinity).at(-1) as number, 1);
       continue;
     }
     const batches = Array.from({ length: random.below(4) }, () => {

@@ -7,11 +7,12 @@
  * never committed makes a write take effect whose client got no answer, which is what a timeout
  * always may mean.
  */
+import { randomInt } from 'node:crypto';
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { LsmStore } from '@kvstore/lsm';
 import { Applier } from '@kvstore/replica';
 import { decodeBaseNote, LogError, type LogStore } from '@kvstore/sequencer';
-import type { StateMachine } from '@kvstore/state-machine';
+import { idBaseAfter, type StateMachine } from '@kvstore/state-machine';
 import { logIndex, nextChain } from '@kvstore/std';
 
 const READ_BYTES = 1024 * 1024;
@@ -56,13 +57,13 @@ export async function applyRest(
 }
 
 /**
- * Ends the data with an entry that no log had. It moves the revision far ahead, because clients may
- * remember revisions of writes that are missing: an ETag or the position of a watch must not fit a
- * later write.
+ * Ends the data with an entry that no log had. It moves the revision and the ids far ahead, because clients
+ * may remember those of writes that are missing: an ETag or the position of a watch must not fit a later
+ * write, nor the id of a lease a later lease.
  */
 export function passOverLost(store: LsmStore, machine: StateMachine): void {
   const { term, chain } = store.applied;
-  machine.passOverLost();
+  machine.passOverLost(idBaseAfter(machine.lastId, randomInt));
   const index = machine.appliedIndex;
   store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, NO_ENTRY) }, 0);
 }

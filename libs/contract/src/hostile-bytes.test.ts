@@ -525,6 +525,7 @@ const commands: readonly Encodable[] = [
     ],
   },
   { kind: 'advance-revision', ...write, idempotencyKey: undefined, to: revision(9) },
+  { kind: 'skip-ahead', ...write, idempotencyKey: undefined, revision: revision(9), idBase: 9 },
   { kind: 'set-access', ...write, idempotencyKey: undefined, replaces: 3, document: bytes('{}') },
   ...(
     [

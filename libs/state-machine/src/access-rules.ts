@@ -4,7 +4,7 @@
  * under older rules, so rules are in effect as soon as the command that sets them is applied.
  *
  * Invariants
- *   1. The revision grows by one with each document. 0: there has never been one.
+ *   1. The revision grows with each document: by one, or past the id base. 0: there has never been one.
  *   2. It is not a revision of the store: changed rules are not a change of a key, and no watch sees them.
  *
  *   stored: u64 revision · u64 log time · u8+principal · u32+document
@@ -62,7 +62,7 @@ export class AccessRules {
 
   /** Returns the new revision. */
   replace(document: Uint8Array, principal: string): number {
-    this.#revision += 1;
+    this.#revision = Math.max(this.#revision, this.#state.idBase) + 1;
     const { logTime: changedAt } = this.#state;
     const writer = new ByteWriter(document.length + 300);
     writeStoredRules(writer, {

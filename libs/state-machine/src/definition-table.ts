@@ -114,7 +114,8 @@ export class DefinitionTable {
   }
 
   #write(definition: Omit<Definition, 'version'>, added: number): number {
-    const version = (this.#lastVersion += 1);
+    const version = Math.max(this.#lastVersion, this.#state.idBase) + 1;
+    this.#lastVersion = version;
     const writer = new ByteWriter(definition.body.length + 128);
     writeDefinition(writer, { ...definition, version });
     this.#store.put(keyOf(definition.id), writer.finish());

@@ -20,9 +20,10 @@
  * 15: active-active namespaces.
  * 16: stamped puts in transactions; the query for usage.
  * 17: what etcd's API needs: nested transactions, wide leases, marks of compaction, ranges without values.
- * Transactions name uploads, and the age of history spares one more revision.
+ * Transactions name uploads, and the age of history spares one more revision. Commit 2176e1d4.
+ * 18: a restore or a recovery moves ids ahead, and a restore moves the revision while there are keys.
  */
-export const FEATURE_LEVEL = 17;
+export const FEATURE_LEVEL = 18;
 
 export const ETCD_LEVEL = 17;
 

@@ -175,6 +175,11 @@ export class Keyspace {
     return this.#state.keys;
   }
 
+  /** Later ids are above `base`. */
+  skipIdsTo(base: number): void {
+    this.#state.idBase = Math.max(this.#state.idBase, base);
+  }
+
   /**
    * All changes that `write` makes share one revision. Every key that it writes must have been
    * looked up with `touch` before.

@@ -44,8 +44,6 @@ import { type LeaseId, readWideId, someId, writeWideId } from './wide-ids.ts';
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
 /** A leader's opening entry extends leases by their time to live, and plain ones by no more than this. */
 const OPENING_EXTENSION_MS_MAX = 5_000;
-/** An id is higher than the last one, and at least the entry's index × this. */
-const IDS_PER_ENTRY = 1_024;
 /** The first feature level at which a lease records its owner. */
 const OWNER_LEVEL = 8;
 const HAS_OWNER = 2 ** 31;
@@ -104,6 +102,11 @@ export class LeaseTable {
     return this.#count;
   }
 
+  /** The last id that was assigned or skipped. */
+  get lastId(): number {
+    return this.#last;
+  }
+
   /** Number of keys that belong to a lease. It reads every lease. */
   countKeys(): number {
     const bounds = { from: leaseKey(0), to: leaseKey(this.#last + 1) };
@@ -130,7 +133,7 @@ export class LeaseTable {
 
   /** `wide`: the chosen id of a wide lease, which must be free, or 0n for its own. */
   grant(namespace: string, ttlMs: number, principal: string, wide?: bigint): Lease {
-    let id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
+    let id = Math.max(this.#last + 1, this.#state.firstIdOfEntry);
     while (this.#mayHaveAliases && this.#aliased(namespace, BigInt(id)) !== undefined) id += 1;
     this.#last = id;
     const expiresAt = after(this.#state.logTime, ttlMs);

@@ -57,8 +57,13 @@ test.each([
 });
 
 test.each<[string, (store: TestMachine) => unknown]>([
-  ['of a restore from files', ({ store }) => [...startOver(store, revision(1e9), logTimeMs(1))]],
-  ['of a recovery that has lost writes', ({ machine }) => machine.passOverLost()],
+  [
+    'of a restore from files',
+    ({ store }) => [
+      ...startOver(store, { revision: revision(1e9), idBase: 0, logTime: logTimeMs(1) }),
+    ],
+  ],
+  ['of a recovery that has lost writes', ({ machine }) => machine.passOverLost(0)],
   [
     'of a restore',
     (store) => store.run([{ kind: 'advance-revision', ...write, to: revision(1e9) }]),

@@ -11,7 +11,7 @@
  *      caches.
  *   4. Apply never throws because of a command. The outcome of an invalid one is `invalidArgument`.
  *   5. The revision grows by one per command that changes something, per expiry, and per step of an
- *      index. Only a command for empty stores moves it further, and `passOverLost`.
+ *      index. Only the commands of restores and mirrors move it further, and `passOverLost`.
  *   6. A command has the same effect on every build that knows the state's feature level.
  *
  * The replica provides durability, chooses the entries, and waits for an index or a revision. The
@@ -39,6 +39,7 @@ import { Expirer } from './expirer.ts';
 import { ExpiryIndex } from './expiry-index.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
+import { IDS_PER_ENTRY } from './ids.ts';
 import { stepIndexes } from './indexes/index-steps.ts';
 import type { IndexSummary } from './indexes/index-table.ts';
 import { Keyspace, type ReadResult } from './keyspace.ts';
@@ -64,8 +65,6 @@ import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './upload-table.ts';
 
-/** Session id = entry index × this + position of the command in the entry. */
-const SESSIONS_PER_ENTRY_MAX = 1024;
 const SESSION_CACHE_ENTRIES_MAX = 1024;
 const BELOW_LEVEL = 'the cluster has processes that do not know this operation yet';
 
@@ -150,6 +149,12 @@ export class StateMachine {
    */
   get featureLevel(): number {
     return this.#state.featureLevel;
+  }
+
+  /** No session, lease or upload has had a higher id. */
+  get lastId(): number {
+    // Why the leases: a mirror skips their ids.
+    return Math.max(this.#state.firstIdOfEntry + IDS_PER_ENTRY, this.#keyspace.leases.lastId);
   }
 
   /** Ids of sessions that are live, at most `limit`. */
@@ -280,7 +285,7 @@ export class StateMachine {
     const encoded: Uint8Array[] = [];
     let position = 0;
     for (const batch of entry.batches) {
-      encoded.push(this.#applyBatch(batch, entry.index, position));
+      encoded.push(this.#applyBatch(batch, position));
       position += batch.commands.length;
     }
     this.#keyspace.active.endEntry(entry.batches.length > 0);
@@ -295,30 +300,33 @@ export class StateMachine {
 
   /**
    * Takes the place of the next entry, in a store whose later entries may be lost: the revision continues
-   * far ahead, and what was before it cannot be read any more. Values stay as they are.
+   * far ahead, and what was before it cannot be read any more. Ids continue above `idBase`, which needs the
+   * feature level of this build. Values stay as they are.
    */
-  passOverLost(): void {
+  passOverLost(idBase: number): void {
     const state = this.#state;
     state.appliedIndex = logIndex(state.appliedIndex + 1);
+    this.#raiseLevel({ kind: 'raise-level', level: FEATURE_LEVEL, sessions: 'any' });
+    this.#keyspace.skipIdsTo(idBase);
     this.#keyspace.retention.beginAt(revision(state.revision + REVISIONS_AHEAD));
     this.#keyspace.mirror.startsOver();
     this.#keyspace.active.stopAll();
     state.save(this.#store);
   }
 
-  #applyBatch(batch: Batch, index: LogIndex, position: number): Uint8Array {
-    if (batch.session === 0) return this.#applyCommands(batch, index, position);
+  #applyBatch(batch: Batch, position: number): Uint8Array {
+    if (batch.session === 0) return this.#applyCommands(batch, position);
     if (!isCount(batch.batchNo) || !isCount(batch.doneBelow)) return STALE;
     const session = this.#sessions.live(batch.session);
     if (session === undefined) return SESSION_EXPIRED;
     const refusal = this.#sessions.refusal(session, batch);
     if (refusal !== undefined) return refusal;
-    const outcomes = this.#applyCommands(batch, index, position);
+    const outcomes = this.#applyCommands(batch, position);
     this.#sessions.applied(session, batch, outcomes);
     return outcomes;
   }
 
-  #applyCommands(batch: Batch, index: LogIndex, firstPosition: number): Uint8Array {
+  #applyCommands(batch: Batch, firstPosition: number): Uint8Array {
     const { commands } = batch;
     const writer = this.#outcomes;
     beginApplied(writer, commands.length);
@@ -328,7 +336,7 @@ export class StateMachine {
       if (batch.session === 0 && command.kind !== 'register-session') {
         encodeOutcome(writer, this.#invalid('only a registration needs no session'));
       } else {
-        this.#applyCommand(command, index, position);
+        this.#applyCommand(command, position);
       }
       position += 1;
     }
@@ -336,11 +344,11 @@ export class StateMachine {
   }
 
   /** Appends one outcome. */
-  #applyCommand(command: Command, index: LogIndex, position: number): void {
+  #applyCommand(command: Command, position: number): void {
     const writer = this.#outcomes;
     switch (command.kind) {
       case 'register-session':
-        encodeOutcome(writer, this.#registerSession(command, index, position));
+        encodeOutcome(writer, this.#registerSession(command, position));
         return;
       case 'keep-alive':
         encodeOutcome(writer, { kind: 'kept-alive' });
@@ -403,7 +411,7 @@ export class StateMachine {
     }
   }
 
-  #registerSession(command: RegisterSessionCommand, index: LogIndex, position: number): Outcome {
+  #registerSession(command: RegisterSessionCommand, position: number): Outcome {
     const { featureLevel } = this.#state;
     if ((command.knows ?? 1) < featureLevel) {
       const detail = `the cluster has feature level ${featureLevel}: upgrade this gateway`;
@@ -411,8 +419,8 @@ export class StateMachine {
     }
     const invalid = invalidSession(command);
     if (invalid !== undefined) return this.#invalid(invalid);
-    if (position >= SESSIONS_PER_ENTRY_MAX) return this.#invalid('too many commands in one entry');
-    const session = index * SESSIONS_PER_ENTRY_MAX + position;
+    if (position >= IDS_PER_ENTRY) return this.#invalid('too many commands in one entry');
+    const session = this.#state.firstIdOfEntry + position;
     if (!isCount(session)) return this.#invalid('no session ids are left');
     this.#sessions.register(session, command.ttlMs);
     return { kind: 'session-registered', session };

@@ -20,10 +20,11 @@ import {
   type Term,
 } from '@kvstore/std';
 import { FEATURE_LEVEL, FeatureLevelError } from './feature-level.ts';
+import { ID_BASE_LEVEL, IDS_PER_ENTRY } from './ids.ts';
 import { META_KEY } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 
-const META_BYTES = 66;
+const META_BYTES_MAX = 74;
 
 export class SystemState {
   /** Raised by a command when every process of the cluster knows the next level. */
@@ -44,6 +45,8 @@ export class SystemState {
   keys = 0;
   /** Size of live keys and their values. */
   bytes = 0;
+  /** See `ids.ts`. It is stored only if it is above 0. */
+  idBase = 0;
 
   /** Throws `DecodeError`, or `FeatureLevelError` if only newer builds can read the state. */
   static load(store: OrderedStore): SystemState {
@@ -64,12 +67,16 @@ export class SystemState {
     state.watermark = revision(reader.u64());
     state.keys = reader.u64();
     state.bytes = reader.u64();
+    if (state.featureLevel >= ID_BASE_LEVEL && reader.remaining > 0) {
+      state.idBase = reader.u64();
+      if (state.idBase === 0) throw new DecodeError('the state stores an id base of 0');
+    }
     reader.end();
     return state;
   }
 
   save(store: OrderedStore): void {
-    const writer = new ByteWriter(META_BYTES).u16(this.featureLevel);
+    const writer = new ByteWriter(META_BYTES_MAX).u16(this.featureLevel);
     writer
       .u64(this.appliedIndex)
       .u64(this.appliedTerm)
@@ -77,7 +84,13 @@ export class SystemState {
       .u64(this.logTime)
       .u64(this.openedAt);
     writer.u64(this.watermark).u64(this.keys).u64(this.bytes);
+    if (this.idBase > 0) writer.u64(this.idBase);
     store.put(META_KEY, writer.finish());
+  }
+
+  /** The lowest id of a session, lease or upload that the present entry may issue. */
+  get firstIdOfEntry(): number {
+    return this.idBase + this.appliedIndex * IDS_PER_ENTRY;
   }
 
   nextRevision(): Revision {

@@ -45,8 +45,6 @@ const STAGED_BYTES_MAX = 128 * UPLOAD_CHUNKS_MAX * CHUNK_BYTES_MAX;
 const UPLOADS_MAX = 4_096;
 /** An upload without its last command ends so long after its last chunk. */
 const ABANDONED_MS = 3_600_000;
-/** An id is higher than the last one, and at least the entry's index × this. */
-const IDS_PER_ENTRY = 1_024;
 
 export interface Upload {
   readonly id: number;
@@ -121,7 +119,7 @@ export class UploadTable {
 
   /** `replaces`: size of the value that the key has now. */
   begin(namespace: string, replaces: number): Upload {
-    const id = Math.max(this.#last + 1, this.#state.appliedIndex * IDS_PER_ENTRY);
+    const id = Math.max(this.#last + 1, this.#state.firstIdOfEntry);
     this.#last = id;
     const credit = replaces > 0 && this.#quotas.has(namespace) && { replaces };
     const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#dueAt, ...credit };

@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@kvstore/cluster-client';
-import { failure } from '@kvstore/contract';
+import { ETCD_PORT_NAMESPACE, failure } from '@kvstore/contract';
 import { encodeQuotaLimits, type FoundDefinition, quotaId } from '@kvstore/state-machine';
 import { crc32c, encodeUtf8, logTimeMs, type NodeId, revision } from '@kvstore/std';
 import {
@@ -67,6 +67,19 @@ function keyOf(n: number, endMs: number): LiveKey {
   };
 }
 
+test('a store is new until a user writes to it, even if the key is deleted again', async () => {
+  const putAndDelete = async (namespace: string): Promise<void> => {
+    await target.put({ ...keyOf(1, 0), namespace });
+    await target.remove({ namespace }, () => undefined);
+  };
+  expect(await target.isNew()).toBe(true);
+  await putAndDelete(ETCD_PORT_NAMESPACE);
+  expect(await target.isNew()).toBe(true);
+  await putAndDelete('a');
+  await putAndDelete(ETCD_PORT_NAMESPACE);
+  expect(await target.isNew()).toBe(false);
+});
+
 test('keys arrive with all that they have, also when the leader goes meanwhile', async () => {
   const endMs = realClock.wallMs() + 10 * MINUTE;
   const keys = async function* () {
@@ -100,12 +113,13 @@ test('ranges are counted and removed, and only an empty cluster skips revisions'
   expect(await target.count({})).toBe(KEYS - 34);
 
   const to = revision(1_000_000);
-  await expect(target.advanceRevision(to)).rejects.toMatchObject({ code: 'NOT_EMPTY' });
+  expect(await target.advanceRevision(to)).toBe(false);
   await target.remove({}, () => undefined);
   expect(await target.count({})).toBe(0);
-  await target.advanceRevision(to);
+  expect(await target.isNew()).toBe(false);
+  expect(await target.advanceRevision(to)).toBe(true);
   // After an interruption it is asked again.
-  await target.advanceRevision(to);
+  expect(await target.advanceRevision(to)).toBe(true);
   expect(await target.revision()).toBe(to);
 });
 
@@ -164,6 +178,7 @@ test('a definition of the cluster stays, and a cluster that is held at an older 
     clock: realClock,
     retrier: new Retrier({ clock: realClock, timers: realTimers, signal: stopping.signal }),
   });
+  expect(await older.skipAhead(revision(9), 9)).toBe(false);
   expect(await older.quotas()).toEqual([]);
   expect(await older.addDefinition(definition(1))).toBe('Upgrade node-2.');
 });

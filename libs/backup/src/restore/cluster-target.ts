@@ -1,12 +1,15 @@
 /** A `RestoreTarget` backed by a running cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
+import { ETCD_PORT_NAMESPACE } from '@kvstore/contract';
 import {
+  type Change,
   type Condition,
   decodeQuota,
   type DefinitionId,
   definitionLevel,
   type FoundDefinition,
+  ID_BASE_LEVEL,
   MIRRORS_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
@@ -33,6 +36,7 @@ import {
   entryOf,
   ORIGIN,
   removeUnleased,
+  retainedChanges,
   TIMEOUT_MS,
   unavailable,
   uploadValue,
@@ -52,6 +56,8 @@ export interface ClusterTargetOptions {
 const NOTHING = new Uint8Array(0);
 /** These commands concern all namespaces, but every write names one. */
 const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
+/** A new store takes two revisions for each gateway that is called on its etcd port, and one for an index. */
+const OWN_REVISIONS_MAX = 256;
 const PUT_TRIES_MAX = 10;
 /** What one transaction can compare and delete. */
 const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
@@ -95,6 +101,16 @@ export class ClusterTarget implements RestoreTarget {
     return (await this.#countIn('default', NOTHING)).revision;
   }
 
+  async isNew(): Promise<boolean> {
+    const present = await this.revision();
+    if (present === 0) return true;
+    if (present > OWN_REVISIONS_MAX) return false;
+    const changes = await this.#retrier.until(() => retainedChanges(this.#client));
+    const isOwn = ({ namespace }: Change): boolean => namespace === ETCD_PORT_NAMESPACE;
+    // Why the keys, too: older changes may have been dropped.
+    return changes?.every(isOwn) === true && (await this.count({})) === 0;
+  }
+
   async count({ namespace, prefix = NOTHING }: KeyChoice): Promise<number> {
     if (namespace !== undefined) return (await this.#countIn(namespace, prefix)).keys;
     return (await this.#namespaces()).reduce((sum, { keys }) => sum + keys, 0);
@@ -121,11 +137,20 @@ export class ClusterTarget implements RestoreTarget {
     return kept;
   }
 
-  async advanceRevision(to: Revision): Promise<void> {
-    await this.#retrier.until(async () => {
-      // Why: an attempt that timed out may have succeeded.
-      if ((await this.revision()) < to) await advance(this.#client, to);
+  skipAhead(to: Revision, idBase: number): Promise<boolean> {
+    const request = { kind: 'skip-ahead', ...OF_STORE, revision: to, idBase } as const;
+    return this.#retrier.until(async () => {
+      if (this.#isBelow(ID_BASE_LEVEL)) return false;
+      await write(this.#client, request, 'retained');
+      return true;
     });
+  }
+
+  advanceRevision(to: Revision): Promise<boolean> {
+    // Why it reads first: an attempt that timed out may have succeeded.
+    return this.#retrier.until(
+      async () => (await this.revision()) >= to || advance(this.#client, to),
+    );
   }
 
   settings(): Promise<Settings> {

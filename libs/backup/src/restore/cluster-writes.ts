@@ -7,6 +7,7 @@ import {
 } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import {
+  type Change,
   CHUNK_BYTES_MAX,
   type Chunks,
   type Condition,
@@ -17,7 +18,7 @@ import {
   type RetainedOutcome,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { crc32c, type Revision } from '@kvstore/std';
+import { crc32c, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { KeyRefusedError } from './restore-target.ts';
 
@@ -133,16 +134,23 @@ export async function removeUnleased(
   return keys.length;
 }
 
-/** Throws `BackupError` NOT_EMPTY if the cluster has keys. */
-export async function advance(client: ClusterCalls, to: Revision): Promise<void> {
+/** False: the cluster has keys. */
+export async function advance(client: ClusterCalls, to: Revision): Promise<boolean> {
   const done = await client.advanceRevision(to, TIMEOUT_MS);
-  if (done.kind !== 'failure') return;
-  if (done.code !== 'CONDITION_FAILED') throw unavailable(done);
-  throw new BackupError(
-    'NOT_EMPTY',
-    `clients write to the cluster while it is restored: ${done.detail}`,
-    'Stop the clients, and restore again with `replace`. Until an upgrade is complete, their locks count, too.',
-  );
+  if (done.kind === 'failure' && done.code !== 'CONDITION_FAILED') throw unavailable(done);
+  return done.kind !== 'failure';
+}
+
+/** The changes of all namespaces that the cluster still has. Undefined: all were dropped, or they exceed a page. */
+export async function retainedChanges(
+  client: ClusterCalls,
+): Promise<readonly Change[] | undefined> {
+  const { oldest, revision: present } = await ask(client, { kind: 'retention' });
+  if (oldest === present) return undefined;
+  const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 64 * 1024 };
+  const at = { revision: revision(oldest + 1), taken: 0 };
+  const { changes, next } = await ask(client, { kind: 'changes', ...all, at });
+  return next.revision > present ? changes : undefined;
 }
 
 interface Upload extends Pick<GetRequest, 'namespace' | 'key'> {

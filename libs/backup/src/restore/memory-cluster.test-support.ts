@@ -32,6 +32,8 @@ export class MemoryCluster implements RestoreTarget {
   /** Called before each write. It may throw, like a cluster that fails. */
   onPut: (puts: number) => void = () => {};
   present = 0;
+  idBase = 0;
+  hasOlderProcesses = false;
   access: Settings['access'] = { revision: 0, document: new Uint8Array(0) };
   retention = DEFAULT_RETENTION;
   puts = 0;
@@ -39,6 +41,10 @@ export class MemoryCluster implements RestoreTarget {
 
   async revision(): Promise<Revision> {
     return revisionOf(this.present);
+  }
+
+  async isNew(): Promise<boolean> {
+    return this.present === 0;
   }
 
   async count(range: KeyChoice): Promise<number> {
@@ -54,10 +60,16 @@ export class MemoryCluster implements RestoreTarget {
     return this.#within(range).length;
   }
 
-  async advanceRevision(to: Revision): Promise<void> {
-    if (this.present >= to) return;
-    expect(this.keys.size).toBe(this.leased.size);
-    this.present = to;
+  async skipAhead(to: Revision, idBase: number): Promise<boolean> {
+    if (this.hasOlderProcesses) return false;
+    this.present = Math.max(this.present, to);
+    this.idBase = Math.max(this.idBase, idBase);
+    return true;
+  }
+
+  async advanceRevision(to: Revision): Promise<boolean> {
+    if (this.keys.size === this.leased.size) this.present = Math.max(this.present, to);
+    return this.present >= to;
   }
 
   async settings(): Promise<Settings> {

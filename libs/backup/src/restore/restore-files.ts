@@ -5,8 +5,9 @@
  * Invariant: the storage is complete and durable when it resolves. Until then, and after a failure, the
  * folder must not be served: the caller sees to that.
  */
+import { randomInt } from 'node:crypto';
 import type { RestoredSettings, RestoreRequest, RestoreState } from '@kvstore/contract';
-import { DEFAULT_RETENTION, type StartedOver } from '@kvstore/state-machine';
+import { DEFAULT_RETENTION, idBaseAfter, type StartedOver } from '@kvstore/state-machine';
 import { type LogPosition, logTimeMs, type LogTimeMs, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { rebuild, type RebuildOptions } from '../scratch/rebuild.ts';
@@ -62,7 +63,8 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const { sinks } = scratch.machine;
     const newRevision = revision(firstRevisionAfter(at));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
-    const counts = await scratch.startOver(newRevision, logTime);
+    const idBase = idBaseAfter(scratch.machine.lastId, randomInt);
+    const counts = await scratch.startOver({ revision: newRevision, idBase, logTime });
     const time = new Date(rebuilt.logTime).toISOString();
     return {
       ...{ ...counts, settings, newRevision, logTime, position: scratch.applied },

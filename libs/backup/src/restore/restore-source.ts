@@ -11,7 +11,7 @@ export interface SourceOptions {
   readonly keys: readonly BackupKey[];
   /** Of the present history of the cluster that is written to. */
   readonly clusterId: string;
-  /** Nothing was ever written to it, so its own backups have nothing to restore. */
+  /** No user has written to it, so its own backups have nothing to restore. */
   readonly isNew: boolean;
   /** If the cluster has its own backups, they are used without checking for others. */
   readonly prefersOwn: boolean;
@@ -45,7 +45,8 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   }
   const found: SourceCluster[] = [];
   for (const id of await clustersIn(target)) {
-    const cluster = id === clusterId && isNew ? undefined : await clusterOf(options, id);
+    const cluster =
+      id === clusterId && isNew && from !== id ? undefined : await clusterOf(options, id);
     if (cluster !== undefined) found.push(cluster);
   }
   const wanted = found.filter(({ id, name }) => from === undefined || from === id || from === name);

@@ -24,8 +24,9 @@ export class KeyRefusedError extends BackupError {}
 export interface RestoreTarget {
   /** Rejects if the cluster is a mirror, or was demoted. */
   expectPrimary(): Promise<void>;
-  /** 0: nothing was ever written. */
   revision(): Promise<Revision>;
+  /** No user has ever written a key. */
+  isNew(): Promise<boolean>;
   /** Number of live keys. */
   count(range: KeyChoice): Promise<number>;
   /**
@@ -33,8 +34,10 @@ export interface RestoreTarget {
    * stayed. `onRemoved` gets the count of each step.
    */
   remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<number>;
-  /** Makes `to` the present revision. The cluster must have no keys but those of leases. */
-  advanceRevision(to: Revision): Promise<void>;
+  /** Moves the revision and the id base at least so far. False: older processes do not allow it. */
+  skipAhead(to: Revision, idBase: number): Promise<boolean>;
+  /** Moves the revision in a cluster with older processes. False: it has keys without a lease. */
+  advanceRevision(to: Revision): Promise<boolean>;
   settings(): Promise<Settings>;
   /** Replaces the access rules of revision `replaces`. False: the cluster has others by now. */
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;

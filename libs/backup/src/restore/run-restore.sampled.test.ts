@@ -127,6 +127,36 @@ test('a key that is refused midway is left out, and named with the way back', as
   expect(cluster.puts).toBe(restored.length + 1);
 });
 
+test.each([false, true])(
+  'a client that keeps writing does not stop a restore of everything (older processes: %s)',
+  async (hasOlderProcesses) => {
+    await restore({ backup: records[0]!.id });
+    const { present, idBase } = cluster;
+    expect(idBase).toBeGreaterThan(2 ** 40);
+    const [key] = cluster.keys.values();
+    const remove = cluster.remove.bind(cluster);
+    cluster.remove = async (...args) => {
+      const kept = await remove(...args);
+      cluster.keys.set('busy\0key', { ...key!, namespace: 'busy' });
+      return kept;
+    };
+    cluster.hasOlderProcesses = hasOlderProcesses;
+    const { state } = await restore({ from: OLD.id, replace: true });
+    cluster.keys.delete('busy\0key');
+    expect(await cluster.lines()).toEqual(history.at(history.revision));
+    expect(cluster.present > present + 1_000_000_000).toBe(!hasOlderProcesses);
+    const warnings = hasOlderProcesses ? [expect.stringContaining('ids of leases')] : [];
+    expect(state.warnings).toEqual(warnings);
+  },
+);
+
+test('a part of another cluster skips its ids in a cluster in use, and warns of lower revisions', async () => {
+  cluster.present = 1;
+  const { state } = await restore({ namespace: 'a', from: OLD.id });
+  expect(cluster.idBase).toBeGreaterThan(2 ** 40);
+  expect(state.warnings).toEqual([expect.stringContaining('keeps its revisions')]);
+});
+
 test('the latest, a time and a backup alone are different points', async () => {
   await restore({});
   expect(await cluster.lines()).toEqual(history.at(history.revision));

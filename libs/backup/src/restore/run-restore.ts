@@ -4,14 +4,14 @@
  */
 import { rm } from 'node:fs/promises';
 import type { RestoreRequest } from '@kvstore/contract';
-import { encodeUtf8, revision, type Revision } from '@kvstore/std';
+import { encodeUtf8, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
 import { type KeyChoice, LiveKeys } from '../scratch/live-keys.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
-import { firstRevisionAfter } from './first-revision.ts';
+import { makeRoom } from './make-room.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
 import { copyDefinitions, pausedSinkWarnings, planDefinitions } from './restore-definitions.ts';
@@ -32,19 +32,15 @@ export interface RestoreOptions extends Pick<SourceOptions, 'target' | 'keys' | 
   readonly signal: AbortSignal;
 }
 
-const EMPTYING_TRIES_MAX = 5;
-const EMPTYING_PAUSE_MS = 500;
-
 /** Rejects with `BackupError`, or with the reason of the signal. */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
   const { request, isEmptied, state } = progress.note;
+  const isUntouched = progress.note.isChanging !== true && isEmptied !== true;
   const range = rangeOf(request);
   progress.begin('choosing');
-  if (isEmptied !== true) {
-    await options.cluster.expectPrimary();
-    await expectEmpty(options, range);
-  }
+  if (isEmptied !== true) await options.cluster.expectPrimary();
+  if (isUntouched) await expectEmpty(options, range);
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await sourceOf(options, isRollback);
   /** Throws SEVERAL_CLUSTERS if the backups of another cluster may have been meant. */
@@ -72,9 +68,9 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.update({
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
-    if (isEmptied !== true) await expectEmpty(options, range);
     // Why not when it resumes: keys may be removed by then, and a refusal would leave it at that.
-    if (progress.note.isChanging !== true) {
+    if (isUntouched) {
+      await expectEmpty(options, range);
       const nowMs = scratchOptions.clock.wallMs();
       await expectWithinRules({ cluster: options.cluster, scratch, at, range, nowMs });
     }
@@ -87,7 +83,9 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       );
       await restoreSettings(settingsOf(scratch), options.cluster, progress, planned);
     }
-    if (isEmptied !== true) await makeRoom(options, range, at);
+    if (isEmptied !== true) {
+      await makeRoom(options, range, { history: id, revision: at, lastId: scratch.machine.lastId });
+    }
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
     if (range.namespace === undefined) {
@@ -137,7 +135,7 @@ async function sourceOf({ cluster, progress, ...options }: RestoreOptions, prefe
   const { request, state, isEmptied } = progress.note;
   return sourceCluster({
     ...options,
-    isNew: isEmptied !== true && (await cluster.revision()) === 0,
+    isNew: isEmptied !== true && (await cluster.isNew()),
     prefersOwn,
     from: state.source?.clusterId ?? request.from,
   });
@@ -156,46 +154,6 @@ async function expectEmpty({ cluster, progress }: RestoreOptions, range: KeyChoi
     `${where} has ${keys} ${noun}${which}, and a restore would mix with ${them}`,
     `To remove ${them} first, choose "replace them" in the console, \`--replace\` on the command line, or \`replace\` in a request.`,
   );
-}
-
-async function makeRoom(options: RestoreOptions, range: KeyChoice, at: Revision): Promise<void> {
-  const { cluster, progress } = options;
-  const { request } = progress.note;
-  const undo = progress.note.undo ?? {
-    history: options.clusterId,
-    revision: await cluster.revision(),
-  };
-  await progress.save({ isChanging: true, undo });
-  // Otherwise receivers and mirrors would get the removal of every key, and none of the restored ones.
-  if (request.namespace === undefined) {
-    await cluster.detachMirrors();
-    await cluster.pauseSinks();
-  }
-  for (let tries = 1; ; tries++) {
-    await expectEmpty(options, range);
-    if (request.replace) {
-      progress.begin('removing', await cluster.count(range));
-      const keptKeys = await cluster.remove(range, (keys) =>
-        progress.update({ done: progress.note.state.done + keys }),
-      );
-      progress.update({ keptKeys });
-    }
-    const present = await cluster.revision();
-    // A cluster that is in use keeps its revisions and its history.
-    if (request.namespace !== undefined && present > 0) break;
-    const base = progress.note.base ?? firstRevisionAfter(Math.max(at, present));
-    await progress.save({ base });
-    try {
-      await cluster.advanceRevision(revision(base));
-      break;
-    } catch (error) {
-      // A client has written meanwhile, or a key has just expired and is not removed yet.
-      const isAgain = error instanceof BackupError && error.code === 'NOT_EMPTY';
-      if (!isAgain || tries === EMPTYING_TRIES_MAX) throw error;
-      await new Promise((resolve) => setTimeout(resolve, EMPTYING_PAUSE_MS));
-    }
-  }
-  await progress.save({ isEmptied: true });
 }
 
 export function settingsOf(scratch: ScratchStore): Settings {

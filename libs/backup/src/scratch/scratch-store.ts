@@ -26,6 +26,7 @@ import {
   decodeResult,
   FeatureLevelError,
   KEY_RULES,
+  type NewStart,
   type Query,
   type ResultOf,
   type StartedOver,
@@ -39,9 +40,7 @@ import {
   encodeUtf8,
   logIndex,
   type LogPosition,
-  type LogTimeMs,
   nextChain,
-  type Revision,
   type Timers,
 } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -209,13 +208,13 @@ export class ScratchStore {
    * Makes the content the first state of a new cluster (`startOver` of the state machine), durably, and encrypts
    * all of it if the storage has a key. Afterwards the store can only be closed.
    */
-  async startOver(first: Revision, now: LogTimeMs): Promise<StartedOver> {
+  async startOver(start: NewStart): Promise<StartedOver> {
     const store = this.#store;
     await this.#guarded(() => removeOrigin(this.#disk));
     this.#content = undefined;
-    const steps = startOver(store, first, now);
+    const steps = startOver(store, start);
     // Why in the chain: two restores of one backup are different histories.
-    const body = encodeUtf8(`restored at ${first}`);
+    const body = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();
       for (; step.done !== true; step = steps.next()) {

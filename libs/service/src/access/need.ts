@@ -78,6 +78,7 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'compact':
     case 'set-retention':
     case 'advance-revision':
+    case 'skip-ahead':
     case 'mirror-apply':
     case 'mirror-control':
     case 'active-active':

@@ -4,14 +4,14 @@
  * another namespace. No call is served before the cluster has the feature level of this API.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
-import { failure, Limits } from '@kvstore/contract';
+import { ETCD_PORT_NAMESPACE, failure, Limits } from '@kvstore/contract';
 import { ETCD_LEVEL } from '@kvstore/state-machine';
 import { KvApi } from '../kv/kv-api.ts';
 import { orRaise, raise } from './errors.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
 
-const NAME = 'etcd-port';
+const PRINCIPAL = 'etcd-port';
 
 export class FirstRevision {
   isReached = false;
@@ -49,7 +49,12 @@ export class FirstRevision {
     let { revision } = result;
     if (revision === result.oldest) {
       const kv = new KvApi(this.#client);
-      const put = plainPut(NAME, NAME, Buffer.from(crypto.randomUUID()), Buffer.alloc(0));
+      const put = plainPut(
+        ETCD_PORT_NAMESPACE,
+        PRINCIPAL,
+        Buffer.from(crypto.randomUUID()),
+        Buffer.alloc(0),
+      );
       // Why a time to live: the delete may fail.
       const written = await kv.write({ ...put, ttlMs: Limits.timeoutMsMax }, timeoutMs);
       const done =

@@ -38,6 +38,7 @@ export type ClientWrite = Exclude<
   {
     readonly kind:
       | 'advance-revision'
+      | 'skip-ahead'
       | 'set-access'
       | 'change-definition'
       | `mirror-${string}`

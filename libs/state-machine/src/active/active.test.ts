@@ -161,10 +161,16 @@ test.each<[string, (side: Side) => unknown]>([
     'a restore',
     (side) => side.do({ kind: 'mirror-control', ...write, action: { kind: 'restore' } }),
   ],
-  ['a recovery', (side) => side.machine.passOverLost()],
+  ['a recovery', (side) => side.machine.passOverLost(0)],
   [
     'a restore from files',
-    (side) => [...startOver(side.store, revision(9e9), side.machine.logTime)],
+    (side) => [
+      ...startOver(side.store, {
+        revision: revision(9e9),
+        idBase: 0,
+        logTime: side.machine.logTime,
+      }),
+    ],
   ],
 ])('%s stops the namespace, and nothing more is sent', (_, startsOver) => {
   const [a, b] = sides();

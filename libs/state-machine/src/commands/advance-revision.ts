@@ -3,6 +3,8 @@
  * from there, so that no revision that a client remembers from before the restore means something else.
  * From feature level 8 on, keys of leases do not count and stay as they are: a restore takes no lock away.
  *
+ * From level 18 on, a restore sends `skip-ahead` instead.
+ *
  * As with `compact`, the namespace only names the log. A retried command is refused, because the
  * revision is reached.
  *
@@ -21,7 +23,7 @@ export interface AdvanceRevisionCommand extends Write {
 }
 
 /** As many revisions can follow as can be passed over. */
-const TO_MAX = 2 ** 52;
+export const ADVANCED_REVISION_MAX = 2 ** 52;
 const LEASED_KEYS_LEVEL = 8;
 const NOTHING = new Uint8Array(0);
 
@@ -37,7 +39,8 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     digest: 0,
     to: revision(reader.u64()),
   }),
-  invalidReason: ({ to }) => (to > TO_MAX ? 'a revision advances to 2^52 at most' : undefined),
+  invalidReason: ({ to }) =>
+    to > ADVANCED_REVISION_MAX ? 'a revision advances to 2^52 at most' : undefined,
   apply({ retention, revision: present, keys: all, leases, mirror, featureLevel }, { to }) {
     if (to <= present) {
       const detail = `revision ${to} is not above the present one, ${present}`;

@@ -23,6 +23,7 @@ import type { SetAccessCommand } from './set-access.ts';
 import type { SetRetentionCommand } from './set-retention.ts';
 import type { SetTtlCommand } from './set-ttl.ts';
 import type { PutUploadCommand } from './put-upload.ts';
+import type { SkipAheadCommand } from './skip-ahead.ts';
 import type { TransactionCommand } from './transaction.ts';
 import type { UploadBeginCommand } from './upload-begin.ts';
 import type { UploadChunkCommand } from './upload-chunk.ts';
@@ -52,6 +53,7 @@ export type WriteCommand =
   | PutUploadCommand
   | UploadDiscardCommand
   | AdvanceRevisionCommand
+  | SkipAheadCommand
   | SetAccessCommand
   | MirrorApplyCommand
   | MirrorControlCommand

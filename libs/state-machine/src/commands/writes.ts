@@ -20,6 +20,7 @@ import { putUpload } from './put-upload.ts';
 import { setAccess } from './set-access.ts';
 import { setRetention } from './set-retention.ts';
 import { setTtl } from './set-ttl.ts';
+import { skipAhead } from './skip-ahead.ts';
 import { transaction } from './transaction.ts';
 import { uploadBegin } from './upload-begin.ts';
 import { uploadChunk } from './upload-chunk.ts';
@@ -46,6 +47,7 @@ const writes: {
   'put-upload': putUpload,
   'upload-discard': uploadDiscard,
   'advance-revision': advanceRevision,
+  'skip-ahead': skipAhead,
   'set-access': setAccess,
   'mirror-apply': mirrorApply,
   'mirror-control': mirrorControl,

@@ -168,7 +168,11 @@ test('an index needs its feature level, a valid definition, and room', () => {
 test('after a restore from files an index works, and a build goes on', () => {
   machine.run([UNIQUE, ...users(300), user('brief', 'b', { ttlMs: 1_000 })]);
   machine.run([addIndex('again', ['/mail'])]);
-  const steps = startOver(machine.store, revision(5_000_000_000), logTimeMs(50_000));
+  const steps = startOver(machine.store, {
+    revision: revision(5_000_000_000),
+    idBase: 0,
+    logTime: logTimeMs(50_000),
+  });
   while (steps.next().done !== true);
   machine.restart();
   expect(machine.machine.nextDue).toBe(50_000);

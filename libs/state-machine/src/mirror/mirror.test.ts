@@ -250,10 +250,12 @@ test('a store that starts over has another lineage, and one from the files of a 
   const store = new Store();
   store.do({ kind: 'restore' });
   store.run([{ kind: 'advance-revision', ...write, to: revision(9) }]);
-  store.machine.passOverLost();
+  store.machine.passOverLost(0);
   expect(store.state.lineage).toBe(3);
   const copy = standby();
-  Array.from(startOver(copy.store, revision(BASE + 9), logTimeMs(1)));
+  Array.from(
+    startOver(copy.store, { revision: revision(BASE + 9), idBase: 0, logTime: logTimeMs(1) }),
+  );
   copy.restart();
   expect(copy.state).toMatchObject({ role: 'primary', source: '' });
 });

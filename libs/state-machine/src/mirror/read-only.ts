@@ -30,6 +30,7 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
     case 'upload-chunk':
     case 'put-upload':
     case 'advance-revision':
+    case 'skip-ahead':
       return false;
     case 'active-active':
       return command.action.kind === 'remove';

@@ -140,7 +140,9 @@ describe('a wide lease', () => {
   test('ends with a restore from files, which frees its id', () => {
     grant(7n);
     machine.do(nested([putOf('k', 'v', { lease: 7n })]));
-    Array.from(startOver(machine.store, revision(1e9), logTimeMs(5_000)));
+    Array.from(
+      startOver(machine.store, { revision: revision(1e9), idBase: 0, logTime: logTimeMs(5_000) }),
+    );
     machine.restart();
     const again = { kind: 'lease-grant', ...write, ttlMs: 5_000, wide: { id: 7n } } as const;
     expect([machine.text('k'), ...machine.run([again])]).toMatchObject([

@@ -17,7 +17,11 @@ beforeEach(() => {
 });
 
 function restore(first = FIRST, now = NOW): StartedOver {
-  const steps = startOver(machine.store, revision(first), logTimeMs(now));
+  const steps = startOver(machine.store, {
+    revision: revision(first),
+    idBase: 0,
+    logTime: logTimeMs(now),
+  });
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   machine.restart();

@@ -23,6 +23,14 @@ import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
 import { SystemState } from '../system-state.ts';
 import { markRestored } from './restored-records.ts';
 
+export interface NewStart {
+  /** Of all keys afterwards. Far above the present one. */
+  readonly revision: Revision;
+  /** See `ids.ts`. */
+  readonly idBase: number;
+  readonly logTime: LogTimeMs;
+}
+
 export interface StartedOver {
   readonly keys: number;
   /** Left out, because their time to live had passed. */
@@ -35,13 +43,11 @@ export interface StartedOver {
 const PAGE_PAIRS = 128;
 
 /**
- * Each step takes the place of the next entry, and the caller ends that entry when it yields. `first`
- * is the revision of all keys afterwards, far above the present one. `now` is the new log time.
+ * Each step takes the place of the next entry, and the caller ends that entry when it yields.
  */
 export function* startOver(
   store: OrderedStore,
-  first: Revision,
-  now: LogTimeMs,
+  { revision: first, idBase, logTime: now }: NewStart,
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(store);
   const expiry = new ExpiryIndex(store);
@@ -87,6 +93,7 @@ export function* startOver(
   });
 
   state.featureLevel = FEATURE_LEVEL;
+  keyspace.skipIdsTo(idBase);
   retention.beginAt(first);
   retention.setRule(rule);
   if (keyspace.mirror.state.turn > 0) become(keyspace, { role: 'primary' });

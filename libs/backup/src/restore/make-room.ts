@@ -1,0 +1,96 @@
+/**
+ * Prepares the cluster for the keys of a restore: removes those of the range, and skips the revisions and
+ * ids that clients of the old cluster may remember.
+ *
+ * Invariant: nothing here refuses the restore, because the first step already changes the cluster.
+ */
+import { randomInt } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { idBaseAfter } from '@kvstore/state-machine';
+import { revision, type Revision } from '@kvstore/std';
+import type { KeyChoice } from '../scratch/live-keys.ts';
+import { firstRevisionAfter } from './first-revision.ts';
+import type { RestoreProgress } from './restore-progress.ts';
+import type { RestoreTarget } from './restore-target.ts';
+
+export interface RoomOptions {
+  readonly cluster: RestoreTarget;
+  /** Of the present history of that cluster. */
+  readonly clusterId: string;
+  readonly progress: RestoreProgress;
+}
+
+export interface RestoredState {
+  readonly history: string;
+  readonly revision: Revision;
+  readonly lastId: number;
+}
+
+const EMPTYING_TRIES_MAX = 5;
+const EMPTYING_PAUSE_MS = 500;
+const IDS_WARNING =
+  'This cluster has processes of an older version, so it may issue the ids of leases of the old cluster again. Restart the clients that held leases or locks there.';
+
+export async function makeRoom(
+  options: RoomOptions,
+  range: KeyChoice,
+  restored: RestoredState,
+): Promise<void> {
+  const { cluster, clusterId, progress } = options;
+  const isWhole = range.namespace === undefined;
+  const present = await cluster.revision();
+  // A cluster that is in use keeps its revisions and its history, unless everything is restored.
+  const startsOver = isWhole || (await cluster.isNew());
+  const first = startsOver ? firstRevisionAfter(Math.max(restored.revision, present)) : undefined;
+  const { base = first, undo = { history: clusterId, revision: present } } = progress.note;
+  await progress.save({ isChanging: true, undo, base });
+  // Otherwise receivers and mirrors would get the removal of every key, and none of the restored ones.
+  if (isWhole) {
+    await cluster.detachMirrors();
+    await cluster.pauseSinks();
+  }
+  await removeKeys(options, range);
+
+  const warnings: string[] = [];
+  // Why: a cluster never issues an id of its own history again.
+  const isForeign = restored.history !== clusterId;
+  if (isForeign || base !== undefined) {
+    const idBase = isForeign ? idBaseAfter(restored.lastId, randomInt) : 0;
+    if (!(await cluster.skipAhead(revision(base ?? 0), idBase))) {
+      if (base !== undefined) await advanceWhenEmpty(options, range, revision(base));
+      if (isForeign) warnings.push(IDS_WARNING);
+    }
+  }
+  const reached = await cluster.revision();
+  if (reached < restored.revision) warnings.push(revisionWarning(reached, restored.revision));
+  progress.update({ warnings: [...(progress.note.state.warnings ?? []), ...warnings] });
+  await progress.save({ isEmptied: true });
+}
+
+async function removeKeys({ cluster, progress }: RoomOptions, range: KeyChoice): Promise<void> {
+  if (!progress.note.request.replace) return;
+  progress.begin('removing', await cluster.count(range));
+  const keptKeys = await cluster.remove(range, (keys) =>
+    progress.update({ done: progress.note.state.done + keys }),
+  );
+  progress.update({ keptKeys });
+}
+
+/** Below feature level 18. If clients keep writing, the cluster keeps its revisions. */
+async function advanceWhenEmpty(
+  options: RoomOptions,
+  range: KeyChoice,
+  to: Revision,
+): Promise<void> {
+  for (let tries = 1; tries < EMPTYING_TRIES_MAX; tries++) {
+    if (await options.cluster.advanceRevision(to)) return;
+    // A client has written meanwhile, or a key has just expired and is not removed yet.
+    if (tries > 1) await sleep(EMPTYING_PAUSE_MS);
+    await removeKeys(options, range);
+  }
+  await options.cluster.advanceRevision(to);
+}
+
+function revisionWarning(present: Revision, old: Revision): string {
+  return `This cluster is in use, so it keeps its revisions: it is at ${present}, and the old cluster had reached ${old}. Restart the clients that remember a revision of the old one, or their watches miss writes.`;
+}

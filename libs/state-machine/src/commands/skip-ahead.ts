@@ -1,0 +1,51 @@
+/**
+ * Moves the id base (`ids.ts`) and the revision ahead, so that a restored store issues nothing that
+ * clients remember from before the restore. A number that is already reached stays as it is, so the
+ * command can be repeated.
+ *
+ * Moving the revision drops all history. Unlike `advance-revision`, it leaves keys alone: clients that
+ * write during a restore cannot make it fail. As with `compact`, the namespace only names the log.
+ *
+ *   u64 revision · u64 id base
+ */
+import { revision, type Revision } from '@kvstore/std';
+import { ID_BASE_LEVEL, ID_BASE_MAX } from '../ids.ts';
+import { ADVANCED_REVISION_MAX } from './advance-revision.ts';
+import { onKeyBytesMax } from './wire-fields.ts';
+import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
+
+export interface SkipAheadCommand extends Write {
+  readonly kind: 'skip-ahead';
+  readonly revision: Revision;
+  readonly idBase: number;
+}
+
+const NOTHING = new Uint8Array(0);
+
+export const skipAhead: WriteType<SkipAheadCommand> = {
+  number: 30,
+  level: () => ID_BASE_LEVEL,
+  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  encode: (writer, command) => void writer.u64(command.revision).u64(command.idBase),
+  decode: (reader, origin) => ({
+    kind: 'skip-ahead',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    revision: revision(reader.u64()),
+    idBase: reader.u64(),
+  }),
+  invalidReason: (command) =>
+    command.revision > ADVANCED_REVISION_MAX || command.idBase > ID_BASE_MAX
+      ? 'revisions and ids skip to 2^52 at most'
+      : undefined,
+  apply(keyspace, command) {
+    keyspace.skipIdsTo(command.idBase);
+    if (command.revision > keyspace.revision) {
+      keyspace.retention.beginAt(command.revision);
+      keyspace.mirror.startsOver();
+    }
+    return { kind: 'retained', ...keyspace.retention.retained };
+  },
+};
