@@ -54,6 +54,11 @@ function withBackups(folder: string): Record<string, string> {
   return { KVSTORE_BACKUP_FOLDER: join(folder, 'backups') };
 }
 
+function withBackupCopy(folder: string): Record<string, string> {
+  mkdirSync(join(folder, 'copies'));
+  return { ...withBackups(folder), KVSTORE_BACKUP_COPY_FOLDER: join(folder, 'copies') };
+}
+
 async function followers(cluster: ClusterProcess): Promise<readonly [string, string]> {
   const leader = await cluster.leader();
   return cluster.names('node').filter((name) => name !== leader) as [string, string];
@@ -61,31 +66,8 @@ async function followers(cluster: ClusterProcess): Promise<readonly [string, str
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
   quiet: {
-    ...{ causes: [], args: [], minutes: 10, prepare: withBackups },
-    lacks: [
-      'kvstore_other_store_seen',
-      'kvstore_gateway_left_open',
-      'kvstore_encryption_master_key_available',
-      'kvstore_encryption_keys_differ',
-      'kvstore_storage_quota_used',
-      'kvstore_storage_quota_limit',
-      'kvstore_storage_sink_lag_seconds',
-      'kvstore_storage_sink_paused',
-      'kvstore_storage_sink_lost',
-      'kvstore_gateway_sink_failing',
-      'kvstore_gateway_mirror_age_seconds',
-      'kvstore_gateway_failover_witness_ok',
-      'kvstore_gateway_failover_serving',
-      'kvstore_gateway_mirror_role',
-      'kvstore_backup_archive_failing',
-      'kvstore_backup_restorable',
-      'kvstore_backup_copy_restorable',
-      'kvstore_backup_copy_failing',
-      'kvstore_backup_copy_lag_seconds',
-      'kvstore_backup_fork_timestamp_seconds',
-      'kvstore_audit_failing',
-      'kvstore_audit_dropped_total',
-    ],
+    ...{ causes: [], args: [], minutes: 10, prepare: withBackupCopy },
+    lacks: ['kvstore_other_store_seen'],
   },
   'slow-disk': {
     ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },
@@ -251,10 +233,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     causes: ['BackupCopyFails', 'BackupNotRestorable'],
     args: ONE,
     minutes: 3,
-    prepare(folder) {
-      mkdirSync(join(folder, 'copies'));
-      return { ...withBackups(folder), KVSTORE_BACKUP_COPY_FOLDER: join(folder, 'copies') };
-    },
+    prepare: withBackupCopy,
     strike: (_, folder) => renameSync(join(folder, 'copies'), join(folder, 'gone')),
   },
   'put-back-data': {
