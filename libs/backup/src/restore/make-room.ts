@@ -20,6 +20,7 @@ export interface RoomOptions {
   readonly progress: RestoreProgress;
 }
 
+/** How far the cluster of the backup had come. */
 export interface RestoredState {
   readonly history: string;
   readonly revision: Revision;

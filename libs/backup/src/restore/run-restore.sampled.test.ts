@@ -157,6 +157,15 @@ test('a part of another cluster skips its ids in a cluster in use, and warns of 
   expect(state.warnings).toEqual([expect.stringContaining('keeps its revisions')]);
 });
 
+test('an old point continues above the revision of the newest backup', async () => {
+  const from = new MemoryTarget();
+  const backup = await history.backup();
+  const later = { ...backup, revision: 2 ** 50, logTime: backup.logTime + 1_000 };
+  const [old] = await archive(from, OLD, history, [backup, later]);
+  await restore({ backup: old!.id }, undefined, from);
+  expect(cluster.present).toBeGreaterThan(2 ** 50);
+});
+
 test('the latest, a time and a backup alone are different points', async () => {
   await restore({});
   expect(await cluster.lines()).toEqual(history.at(history.revision));

@@ -11,6 +11,7 @@ import { type KeyChoice, LiveKeys } from '../scratch/live-keys.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
+import { lastKnownRevision } from './first-revision.ts';
 import { makeRoom } from './make-room.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
@@ -84,7 +85,12 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       await restoreSettings(settingsOf(scratch), options.cluster, progress, planned);
     }
     if (isEmptied !== true) {
-      await makeRoom(options, range, { history: id, revision: at, lastId: scratch.machine.lastId });
+      const { lastId } = scratch.machine;
+      await makeRoom(options, range, {
+        history: id,
+        revision: lastKnownRevision(source, at),
+        lastId,
+      });
     }
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
