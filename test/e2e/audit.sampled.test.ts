@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { kvstore } from '../support/encrypted-data.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { hasRsyslog, startRsyslog } from '../support/rsyslog.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -51,6 +52,19 @@ async function untilAnchored(kv: KvClient, chains: number, seq: number): Promise
     return anchors.filter((anchor) => (anchor.seq ?? 0) >= seq).length >= chains;
   });
 }
+
+longTest()('files from before a recovery verify after the old data is deleted', async () => {
+  configure([{ type: 'file', path: 'logs/audit.log' }]);
+  await (await NodeProcess.start({ dataDir: folder })).stop();
+  const { output } = await kvstore('', 'recover', '--data-dir', join(folder, 'data'), '--yes');
+  expect(output).toContain('remove `join`');
+  rmSync(join(folder, 'data/before-recovery'), { recursive: true });
+  await (await NodeProcess.start({ dataDir: folder })).stop();
+  expect(await verify('logs/audit.log', '--offline')).toEqual({
+    code: 0,
+    output: expect.stringContaining('records are intact'),
+  });
+});
 
 test('a node anchors its audit file in the store, so that a cut tail is found', async () => {
   configure([{ type: 'file', path: 'logs/audit.log' }]);

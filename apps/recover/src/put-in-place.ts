@@ -2,7 +2,7 @@
  * Puts the new data directory in the place of the old one. Each step is a rename.
  *
  *   1. recovery.new → recovery.ready      from here on nothing starts in this directory
- *   2. old files → before-recovery/
+ *   2. old files → before-recovery/      a copy of the secret stays, for audit files
  *   3. recovery.ready → standalone, or the name of a member
  *
  * Invariant: once `recovery.ready` exists it is complete, and knows where the old files belong. So
@@ -14,6 +14,7 @@ import { BEFORE_RECOVERY, RECOVERED } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { decodeText } from '@kvstore/std';
+import { keepFormerSecret } from './former-secret.ts';
 import { ownAs } from './private-copy.ts';
 import { formerNames } from './survivor.ts';
 
@@ -54,6 +55,8 @@ export async function finish(dataDir: string, move: Move = renameSync): Promise<
   const note = JSON.parse(decodeText(readFileSync(join(ready, NOTE)))) as RecoveryNote;
   const aside = join(dataDir, note.aside);
   mkdirSync(aside, { recursive: true, mode: 0o700 });
+  keepFormerSecret(dataDir, note.cluster_id);
+  await sync(dataDir);
   for (const name of formerNames(dataDir)) tryMove(move, join(dataDir, name), join(aside, name));
   ownAs(ready, aside, false);
   await sync(aside);

@@ -22,6 +22,8 @@ import { mountTmpfs } from '../../../test/support/tmpfs.ts';
 import { recover } from './recover.ts';
 import type { RecoverOptions } from './recover-options.ts';
 
+const FORMER_SECRET: unknown = expect.stringMatching(/^cluster-secret[.]before-/);
+
 let template: ReturnType<typeof temporaryDirectory>;
 let directory: ReturnType<typeof temporaryDirectory>;
 let dataDir: string;
@@ -180,7 +182,11 @@ longTest()('interrupted between any two steps, nothing starts until it is run ag
       expect(await run({ isConfirmed: false })).toContain('interrupted');
     }
     await run();
-    expect(readdirSync(dataDir).toSorted()).toEqual(['before-recovery', 'standalone']);
+    expect(readdirSync(dataDir).toSorted()).toEqual([
+      'before-recovery',
+      FORMER_SECRET,
+      'standalone',
+    ]);
     expect(readdirSync(join(dataDir, 'before-recovery'))).toContain('standalone');
     await expectServed({ stored: 200, logged: 200 });
   }
@@ -196,6 +202,7 @@ longTest()(
     expect(readdirSync(dataDir).toSorted()).toEqual([
       'before-recovery',
       'before-recovery-2',
+      FORMER_SECRET,
       'standalone',
     ]);
     await expectServed({ stored: 200, logged: 200 });

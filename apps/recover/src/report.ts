@@ -1,4 +1,5 @@
 /** The output of the command. */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { STANDALONE } from '@kvstore/config';
 import {
@@ -8,6 +9,7 @@ import {
   type Revision,
   shellWord,
 } from '@kvstore/std';
+import { formerSecretPath } from './former-secret.ts';
 import type { RecoveryNote } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
 import type { Applied } from './rest-of-log.ts';
@@ -54,9 +56,13 @@ export function foundText(options: RecoverOptions, found: Found): string {
 
 export function doneText(dataDir: string, note: RecoveryNote): string {
   const { node, cluster_id: id, folder, aside } = note;
+  const secret = formerSecretPath(dataDir, id);
   return [
     `${join(dataDir, folder)} is now ${node} of a new cluster of one node (${id})`,
     `  old data        ${join(dataDir, aside)}: keep it until you have checked the new cluster and backed it up`,
+    ...(existsSync(secret)
+      ? [`  old secret      ${secret}: keep it as long as audit files from before the recovery`]
+      : []),
     ...(folder === STANDALONE
       ? startLines(dataDir, note)
       : [`  start it        with initial_cluster ${node}`]),
@@ -73,6 +79,7 @@ function startLines(dataDir: string, { cluster, node }: RecoveryNote): readonly 
   return [
     `  start it        ${['kvstore start', at, ...names].join(' ')}`,
     `  or let it grow  ${programLine(process.env, 'cluster', 'adopt', at)}`,
+    '  before that     remove `join` (--join, KVSTORE_JOIN) from its command, unit and kvstore.yaml: it names the lost cluster',
   ];
 }
 

@@ -14,6 +14,8 @@ export const RECOVERED = 'recovery.ready';
 export const RESTORING = 'restore.new';
 /** The folders in which `kvstore recover` keeps the old data begin with this. */
 export const BEFORE_RECOVERY = 'before-recovery';
+/** In the name of the copy that `kvstore recover` keeps of the old secret: `cluster-secret.before-ID`. */
+export const FORMER_SECRET_MARK = '.before-';
 /** Where `kvstore cluster` keeps the data of removed nodes. */
 export const REMOVED = 'removed';
 

@@ -26,7 +26,7 @@ export { parseByteSize, parseDuration, parseTime } from './units.ts';
 export { flagOf } from './config-table.ts';
 export { variableOf } from './config-table.ts';
 export { BEFORE_RECOVERY, dataBeside, RECOVERED, REMOVED, RESTORING } from './data-beside.ts';
-export { STANDALONE } from './data-beside.ts';
+export { FORMER_SECRET_MARK, STANDALONE } from './data-beside.ts';
 export { HOST_EXPECTED } from './host-value.ts';
 export { hostValue } from './host-value.ts';
 export { pathValue } from './path-value.ts';

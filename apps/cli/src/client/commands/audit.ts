@@ -1,8 +1,9 @@
 /** `audit verify`: checks audit files against their key, and against the anchors in the store. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import type { Anchor, Verdict } from '@kvstore/audit';
-import { type Arguments, UsageError } from '@kvstore/config';
+import { type Arguments, FORMER_SECRET_MARK, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine, systemCodeOf } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { escapeControls, notice } from '../../terminal.ts';
@@ -31,7 +32,10 @@ export const auditVerify: ClientCommand = {
     },
   },
   async run(session, given) {
-    const secrets = keyFilesOf(given).map(readSecret);
+    const named = keyFilesOf(given);
+    const former = named.flatMap(formerSecretsOf).filter((path) => !named.includes(path));
+    const secrets = [...named, ...former].map(readSecret);
+    for (const path of former) notice(`${path}, the secret from before a recovery, is a key too`);
     const { AuditKey, verifyFiles } = await import('@kvstore/audit');
     // Why in this order: the files then have at least what is anchored, even if a gateway writes and rotates them.
     const anchors = given.has('offline') ? [] : await anchorsOf(session);
@@ -77,6 +81,18 @@ function keyFilesOf(given: Arguments): readonly string[] {
   throw new UsageError(
     '--audit-key-file is missing: name audit.key_file, or without one the cluster secret, such as data/cluster-secret',
   );
+}
+
+/** The copies that `kvstore recover` has left beside a cluster secret. */
+function formerSecretsOf(path: string): readonly string[] {
+  const [folder, prefix] = [dirname(path), `${basename(path)}${FORMER_SECRET_MARK}`];
+  try {
+    const names = readdirSync(folder).filter((name) => name.startsWith(prefix));
+    return names.map((name) => join(folder, name));
+  } catch {
+    // A key may be readable in a folder that cannot be listed.
+    return [];
+  }
 }
 
 /** As the gateway reads it. */
