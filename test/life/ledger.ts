@@ -15,6 +15,10 @@ export interface State {
   /** Names. Empty: the store is open. */
   readonly users: readonly string[];
   readonly retentionSeconds: number;
+  /** A unique index on the tag `term` of the keys in `RULED`. */
+  readonly hasIndex: boolean;
+  /** The quota of keys in `RULED`. */
+  readonly keysMax: number | undefined;
 }
 
 /** A state that a restore can be asked for. */
@@ -29,7 +33,16 @@ export interface Range {
   readonly prefix: string;
 }
 
-export const EMPTY: State = { keys: new Map(), users: [], retentionSeconds: 86_400 };
+/** The namespace that may have an index and a quota. */
+export const RULED = 'other';
+
+export const EMPTY: State = {
+  keys: new Map(),
+  users: [],
+  retentionSeconds: 86_400,
+  hasIndex: false,
+  keysMax: undefined,
+};
 
 export const idOf = (namespace: string, key: string): string => `${namespace} ${key}`;
 
@@ -55,6 +68,26 @@ export function restoredRange(present: State, past: State, { namespace, prefix }
   const back = filter(restoredWhole(past).keys, isInRange);
   const kept = filter(present.keys, (id, { lease }) => !isInRange(id) || lease !== undefined);
   return { ...present, keys: new Map([...back, ...kept]) };
+}
+
+/** In a running store. It keeps its settings and rules, and the keys of its leases. */
+export function restoredInPlace(present: State, past: State): State {
+  const leased = filter(present.keys, (_, { lease }) => lease !== undefined);
+  return { ...present, keys: new Map([...restoredWhole(past).keys, ...leased]) };
+}
+
+export function ruledValues({ keys }: State): readonly Value[] {
+  return [...filter(keys, (id) => id.startsWith(idOf(RULED, ''))).values()];
+}
+
+/** The codes of the rules that a state breaks. */
+export function breachesOf(state: State): readonly string[] {
+  const values = ruledValues(state);
+  const terms = values.flatMap(({ tags }) => tags['term'] ?? []);
+  return [
+    ...(state.hasIndex && new Set(terms).size < terms.length ? ['UNIQUE_VIOLATION'] : []),
+    ...(values.length > (state.keysMax ?? Infinity) ? ['QUOTA_EXCEEDED'] : []),
+  ];
 }
 
 function filter(keys: Keys, isKept: (id: string, value: Value) => boolean): Keys {

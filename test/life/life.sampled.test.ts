@@ -1,6 +1,7 @@
 /**
- * A store's life beside its model: writes, users, backups, restores, copied directories and changes of members in a
- * random order. A restore gives a state that once was, protected as it was, and the metrics of backups are true.
+ * A store's life beside its model: writes, users, rules, backups and their damage, restores, recoveries, copied
+ * directories and changes of members and keys in a random order. A restore gives a state that once was, protected as
+ * it was. A refusal has changed nothing, what is reported as restorable restores, and no id or revision comes twice.
  *
  * `SEED=N` chooses another life, and `STEPS=a,b` names its steps.
  */
@@ -16,6 +17,8 @@ type Step = keyof typeof STEPS;
 
 const { SEED: given, STEPS: named } = process.env;
 const SEED = Number(given ?? 1);
+/** A step takes seconds, and a long life has every one. */
+const LIFE_MS_MAX = 30 * 60_000;
 const ALL = Object.keys(STEPS) as Step[];
 
 let directory: ReturnType<typeof temporaryDirectory>;
@@ -38,20 +41,24 @@ function stepsOf(random: SeededRandom): readonly Step[] {
   return [...drawn.toSpliced(random.below(3), 0, 'changeUsers'), 'restoreElsewhere'];
 }
 
-test(`seed ${SEED}: every restore gives a state that was acknowledged`, async () => {
-  const random = new SeededRandom(SEED);
-  const site = new Site(directory.path);
-  const life = new Life(site, random, await site.start(site.newFolder()));
-  const done: Step[] = [];
-  try {
-    await life.settle();
-    for (const step of stepsOf(random)) {
-      done.push(step);
-      await STEPS[step](life);
+test(
+  `seed ${SEED}: every restore gives a state that was acknowledged`,
+  async () => {
+    const random = new SeededRandom(SEED);
+    const site = new Site(directory.path);
+    const life = new Life(site, random, await site.start(site.newFolder()));
+    const done: Step[] = [];
+    try {
       await life.settle();
+      for (const step of stepsOf(random)) {
+        done.push(step);
+        await STEPS[step](life);
+        await life.settle();
+      }
+    } catch (error) {
+      const logs = life.nodes.map(({ process }) => process.output.slice(-3_000)).join('\n');
+      throw new Error(`SEED=${SEED}, after ${done.join(',')}\n${logs}`, { cause: error });
     }
-  } catch (error) {
-    const logs = life.nodes.map(({ process }) => process.output.slice(-3_000)).join('\n');
-    throw new Error(`SEED=${SEED}, after ${done.join(',')}\n${logs}`, { cause: error });
-  }
-});
+  },
+  LIFE_MS_MAX,
+);

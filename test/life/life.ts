@@ -5,15 +5,27 @@
  *   1. The store has the keys, users and settings of the model, and each user may read what the model says.
  *   2. The metrics of backups say that all writes are archived, and the files of the place agree.
  *   3. The metric of the newest backup is the time of a backup that is in the place.
+ *   4. The ids of leases and the revisions only rise, also across restores and recoveries.
  */
 import type { SeededRandom } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
-import { EMPTY, idOf, type Point, type State, withKey, withoutLease } from './ledger.ts';
+import { Issued } from './issued.ts';
+import {
+  breachesOf,
+  EMPTY,
+  idOf,
+  type Point,
+  type State,
+  type Value,
+  withKey,
+  withoutLease,
+} from './ledger.ts';
 import { metric, type Node, type Site } from './site.ts';
 import { loginOf, NAMESPACES, type StoreApi } from './store-api.ts';
 
 export const PREFIXES = ['app/', 'secret/'] as const;
 const KEYS_PER_PREFIX = 4;
+const TERMS = 6;
 /** Stored in chunks. */
 const LARGE_BYTES = 400_000;
 
@@ -24,6 +36,7 @@ export class Life {
   /** Whether a node has ever joined this store. */
   hasGrown = false;
   state: State = EMPTY;
+  issued = new Issued();
   /** Those that the archive has to have, the oldest first. */
   points: readonly Point[] = [];
   /** The folder of the place that has the backups of this store. */
@@ -51,6 +64,7 @@ export class Life {
   branch(node: Node): Life {
     const copy = new Life(this.site, this.#random, node, this.restoredRevisions);
     copy.state = this.state;
+    copy.issued = this.issued.copy();
     // Its values differ from those of the original.
     copy.#writes = this.#writes + 1_000_000;
     return copy;
@@ -67,33 +81,51 @@ export class Life {
         () => this.put(),
         () => this.put(),
         () => this.put(this.#someId(), true),
-        () => this.#delete(),
+        () => this.delete(),
         () => this.putLeased(),
         () => this.#revoke(),
       ])();
     }
-    return this.put();
+    return this.put(this.#someId('default'));
   }
 
-  async put(id = this.#someId(), hasTtl = false): Promise<number> {
+  /** Returns the revision, or 0 if a rule refuses it. */
+  put(id = this.#someId(), hasTtl = false, term = this.#someTerm()): Promise<number> {
     const number = String(this.#writes++);
     const value = this.#random.below(30) === 0 ? number.padEnd(LARGE_BYTES, '.') : number;
-    const path = `${pathOf(id)}&tag=write=${number}${hasTtl ? '&ttl=1h' : ''}`;
-    const { revision } = await this.api.json<{ revision: number }>('PUT', path, value);
-    const tags = { write: number };
-    this.state = withKey(this.state, id, { value, tags, hasTtl, lease: undefined });
-    return revision;
+    const tags = { write: number, ...(term !== undefined && { term }) };
+    return this.#put(id, { value, tags, hasTtl, lease: undefined });
   }
 
   async putLeased(id = this.#someId(), granted?: number): Promise<void> {
-    const lease = granted ?? (await this.api.grant(id.split(' ')[0] as string));
-    const value = `leased ${this.#writes++}`;
-    await this.api.json('PUT', `${pathOf(id)}&lease=${lease}`, value);
-    this.state = withKey(this.state, id, { value, tags: {}, hasTtl: false, lease });
+    const lease = granted ?? (await this.grant(id.split(' ')[0] as string));
+    await this.#put(id, { value: `leased ${this.#writes++}`, tags: {}, hasTtl: false, lease });
+  }
+
+  async grant(namespace: string): Promise<number> {
+    return this.issued.lease(await this.api.grant(namespace));
+  }
+
+  async #put(id: string, content: Value): Promise<number> {
+    const { value, tags, hasTtl, lease } = content;
+    const path = [
+      pathOf(id),
+      ...Object.entries(tags).map(([name, tag]) => `tag=${name}=${tag}`),
+      ...(hasTtl ? ['ttl=1h'] : []),
+      ...(lease === undefined ? [] : [`lease=${lease}`]),
+    ].join('&');
+    const answer = await this.api.send('PUT', path, value);
+    const { code, revision } = (await answer.json()) as { code?: string; revision: number };
+    const next = withKey(this.state, id, content);
+    const breaches = breachesOf(next);
+    expect(breaches.length > 0 ? breaches : [undefined]).toContain(code);
+    if (code !== undefined) return 0;
+    this.state = next;
+    return this.issued.revision(revision);
   }
 
   async putAndExpire(): Promise<void> {
-    const id = this.#someId();
+    const id = this.#someId('default');
     await this.api.json('PUT', `${pathOf(id)}&ttl=1s`, 'short-lived');
     const isGone = async () => (await this.api.send('GET', pathOf(id))).status === 404;
     await eventually('it expires', isGone);
@@ -146,8 +178,7 @@ export class Life {
     expect(this.site.archivedIndex(this.source)).toBeGreaterThanOrEqual(claimed);
   }
 
-  async #delete(): Promise<void> {
-    const id = this.#someId();
+  async delete(id = this.#someId()): Promise<void> {
     const { status } = await this.api.send('DELETE', pathOf(id));
     expect(status).toBe(204);
     this.state = withKey(this.state, id, undefined);
@@ -161,9 +192,13 @@ export class Life {
     this.state = withoutLease(this.state, lease);
   }
 
-  #someId(): string {
+  #someId(namespace: string = this.pick(NAMESPACES)): string {
     const key = `${this.pick(PREFIXES)}${this.#random.below(KEYS_PER_PREFIX)}`;
-    return idOf(this.pick(NAMESPACES), key);
+    return idOf(namespace, key);
+  }
+
+  #someTerm(): string | undefined {
+    return this.state.hasIndex ? String(this.#random.below(TERMS)) : undefined;
   }
 }
 

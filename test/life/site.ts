@@ -1,4 +1,5 @@
-/** The machines of a store's life: nodes with their data directories, copies of these, and the folder of backups. */
+/** The machines of a store's life: nodes with their data directories, copies of these, their keys, and the two destinations of backups. */
+import { execFile } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -9,7 +10,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { NodeProcess } from '../support/node-process.ts';
+import { promisify } from 'node:util';
+import { newKeyFile } from '../support/encrypted-data.ts';
+import { NodeProcess, root as checkout } from '../support/node-process.ts';
 import { loginOf, StoreApi, TOKEN } from './store-api.ts';
 
 export interface Node {
@@ -18,15 +21,23 @@ export interface Node {
   readonly api: StoreApi;
 }
 
+export type Destination = 'first' | 'copy';
+
 export class Site {
+  /** Files. The first is the present one, and the others are `previous`. */
+  masterKeys: readonly string[] = [];
   readonly #root: string;
   readonly #place: string;
+  readonly #copyPlace: string;
+  readonly #backupKey: string;
   readonly #tokenFile: string;
   #folders = 0;
 
   constructor(root: string) {
     this.#root = root;
     this.#place = this.newFolder();
+    this.#copyPlace = this.newFolder();
+    this.#backupKey = this.newKey();
     this.#tokenFile = join(root, 'token');
     writeFileSync(this.#tokenFile, TOKEN, { mode: 0o600 });
   }
@@ -35,6 +46,10 @@ export class Site {
     const folder = join(this.#root, String(this.#folders++));
     mkdirSync(folder);
     return folder;
+  }
+
+  newKey(): string {
+    return newKeyFile(this.newFolder(), 'key');
   }
 
   /** Of a folder whose node is stopped. */
@@ -51,17 +66,45 @@ export class Site {
 
   /** With a token, because a node joins a store with users by it. */
   async start(folder: string, ...args: readonly string[]): Promise<Node> {
-    const env = { KVSTORE_BACKUP_FOLDER: this.#place, KVSTORE_AUTH_TOKEN_FILE: this.#tokenFile };
+    const env = {
+      ...this.#keyVariables,
+      KVSTORE_BACKUP_FOLDER: this.#place,
+      KVSTORE_BACKUP_COPY_FOLDER: this.#copyPlace,
+      KVSTORE_AUTH_TOKEN_FILE: this.#tokenFile,
+    };
     const process = await NodeProcess.start({ dataDir: folder, env, args });
     return { folder, process, api: new StoreApi(process.rest, `Bearer ${TOKEN}`) };
   }
 
   /** A new node that only restored users protect. */
-  async startOpen(): Promise<Node> {
-    const folder = this.newFolder();
-    const env = { KVSTORE_BACKUP_FOLDER: this.#place };
-    const process = await NodeProcess.start({ dataDir: folder, env });
+  async startOpen(folder = this.newFolder(), ...args: readonly string[]): Promise<Node> {
+    const env = { ...this.#keyVariables, KVSTORE_BACKUP_FOLDER: this.#place };
+    const process = await NodeProcess.start({ dataDir: folder, env, args });
     return { folder, process, api: new StoreApi(process.rest, undefined, loginOf('ann')) };
+  }
+
+  /** Runs `kvstore` on the data of a folder whose node is stopped. Rejects if it fails. */
+  async run(folder: string, ...words: readonly string[]): Promise<string> {
+    const line = [join(checkout, 'dist/cli/main.js'), ...words, '--data-dir', join(folder, 'data')];
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, line, {
+      env: this.#keyVariables,
+    });
+    return stdout + stderr;
+  }
+
+  placeOf(destination: Destination): string {
+    return destination === 'first' ? this.#place : this.#copyPlace;
+  }
+
+  /** An encrypted store needs a key for its backups. */
+  get #keyVariables(): Record<string, string> {
+    const [present, ...previous] = this.masterKeys;
+    if (present === undefined) return {};
+    return {
+      KVSTORE_BACKUP_KEY_FILE: this.#backupKey,
+      KVSTORE_ENCRYPTION_KEY_FILE: present,
+      ...(previous.length > 0 && { KVSTORE_ENCRYPTION_PREVIOUS: previous.join(',') }),
+    };
   }
 
   /** Folders of the place that have backups: what `from` of a restore can name. */

@@ -1,17 +1,22 @@
 /** What happens to a store in its life. Each step changes the store and its model alike. */
 import { eventually } from '@kvstore/testing';
+import { damage } from './damage-steps.ts';
+import { changeMasterKey, overwriteMasterKey } from './key-steps.ts';
+import { idOf, withoutLease } from './ledger.ts';
+import type { Life } from './life.ts';
+import { backUp } from './operations.ts';
 import {
-  EMPTY,
-  idOf,
-  type Point,
-  restoredRange,
-  restoredWhole,
-  type State,
-  withoutLease,
-} from './ledger.ts';
-import { expectState, type Life, PREFIXES } from './life.ts';
-import { metric, type Node } from './site.ts';
-import { loginOf, NAMESPACES, passwordOf, type StoreApi, USERS } from './store-api.ts';
+  beSingle,
+  loseEverything,
+  restoreAPrefix,
+  restoreElsewhere,
+  restoreFromFiles,
+  restoreInPlace,
+  restoreNamespacesElsewhere,
+} from './restore-steps.ts';
+import { changeRules, restoreAgainstIndex, restoreAgainstQuota } from './rule-steps.ts';
+import { metric } from './site.ts';
+import { loginOf, passwordOf, USERS } from './store-api.ts';
 
 export const STEPS = {
   changeUsers,
@@ -29,6 +34,17 @@ export const STEPS = {
   restoreElsewhere: (life: Life) => restoreElsewhere(life, life.pick(life.points)),
   restoreNamespacesElsewhere,
   loseEverything,
+  restoreFromFiles,
+  recoverAnOlderDisk,
+  changeRules,
+  restoreAgainstIndex,
+  restoreAgainstQuota,
+  damageAFile: (life: Life) => damage(life, 'first', 'file'),
+  damageTheLog: (life: Life) => damage(life, 'first', 'log'),
+  damageAFileOfTheCopy: (life: Life) => damage(life, 'copy', 'file'),
+  damageTheLogOfTheCopy: (life: Life) => damage(life, 'copy', 'log'),
+  changeMasterKey,
+  overwriteMasterKey,
 } satisfies Record<string, (life: Life) => Promise<unknown>>;
 
 async function changeUsers(life: Life): Promise<void> {
@@ -72,12 +88,6 @@ async function shareLeases(life: Life): Promise<void> {
   life.state = withoutLease(life.state, own);
 }
 
-async function backUp(life: Life): Promise<void> {
-  const made = (await metric(life.nodes, 'made_total')) ?? 0;
-  await life.api.json('POST', 'admin/backup', {});
-  await eventually('it is made', async () => (await metric(life.nodes, 'made_total')) === made + 1);
-}
-
 async function kill(life: Life): Promise<void> {
   await beSingle(life);
   await life.write();
@@ -89,12 +99,13 @@ async function kill(life: Life): Promise<void> {
 async function putBackACopy(life: Life): Promise<void> {
   const copy = await copyData(life);
   const { state } = life;
+  const issued = life.issued.copy();
   await life.settle();
   if (life.pick([true, false])) await backUp(life);
   await life.node.process.stop();
   life.site.putBack(copy, life.node.folder);
   life.nodes = [await life.site.start(life.node.folder)];
-  Object.assign(life, { state, points: [] });
+  Object.assign(life, { state, issued, points: [] });
   await life.settle();
   await restoreElsewhere(life);
 }
@@ -151,120 +162,6 @@ async function replaceTheNode(life: Life): Promise<void> {
   await eventually('it serves alone', async () => (await added.api.send('GET', 'keys')).ok);
 }
 
-async function restoreAPrefix(life: Life): Promise<void> {
-  const range = { namespace: life.pick(NAMESPACES), prefix: life.pick(PREFIXES) };
-  await life.putLeased(idOf(range.namespace, `${range.prefix}lock`));
-  const point = life.pick(life.points);
-  const request = { ...fieldsOf(life, point), only_namespace: range.namespace, replace: true };
-  const confined = life.state.users.find((user) => user !== 'ann');
-  let { api } = life;
-  if (confined !== undefined) {
-    const user = api.as(loginOf(confined));
-    const refused = await user.restore({ ...request, prefix: 'secret/' });
-    expect(refused).toMatchObject({ outcome: 'PERMISSION_DENIED' });
-    if (range.prefix === 'app/') api = user;
-  }
-  expect(await api.restore({ ...request, prefix: range.prefix })).toMatchObject(DONE);
-  life.state = restoredRange(life.state, point.state, range);
-}
-
-/** Everything goes back but the locks. The store then has no history, and its older backups still pass verification. */
-async function restoreInPlace(life: Life): Promise<void> {
-  const { api } = life;
-  await backUp(life);
-  await life.settle();
-  await life.putLeased();
-  const [{ id } = { id: '' }] = (await api.backups()).backups ?? [];
-  const point = life.pick(life.points);
-  await restoreAskingForSource(life, api, { ...fieldsOf(life, point), replace: true });
-  for (const namespace of NAMESPACES) {
-    life.state = restoredRange(life.state, point.state, { namespace, prefix: '' });
-  }
-  expect(await api.verify(id)).toEqual({ filesOnly: true });
-}
-
-/** Without a point: everything that was acknowledged. */
-async function restoreElsewhere(life: Life, point?: Point): Promise<void> {
-  const sources = life.site.sources();
-  const node = await restoreWhole(life, point);
-  await node.process.kill();
-  life.site.removeSourcesBut(sources);
-}
-
-async function restoreNamespacesElsewhere(life: Life): Promise<void> {
-  // A restore of no keys looks right from any source.
-  for (const namespace of NAMESPACES) await life.put(idOf(namespace, 'app/kept'));
-  await life.settle();
-  const sources = life.site.sources();
-  const { api, process } = await life.site.startOpen();
-  let expected: State = EMPTY;
-  for (const namespace of NAMESPACES) {
-    await restoreAskingForSource(life, api, { only_namespace: namespace });
-    expected = restoredRange(expected, life.state, { namespace, prefix: '' });
-    await expectState(api, expected);
-    await eventually('it has a backup of its own', async () =>
-      Boolean((await api.backups()).backups?.length),
-    );
-  }
-  await process.kill();
-  life.site.removeSourcesBut(sources);
-}
-
-/** The store goes on as a restored one. */
-async function loseEverything(life: Life): Promise<void> {
-  for (const { process } of life.nodes) await process.kill();
-  const node = await restoreWhole(life, undefined);
-  await node.process.stop();
-  const nodes = [await life.site.start(node.folder)];
-  Object.assign(life, { nodes, state: restoredWhole(life.state), points: [], hasGrown: false });
-}
-
-const DONE = { outcome: 'done' };
-/** The revisions of two restored stores must not meet within this many writes. */
-const WRITES_MAX = 10_000;
-
-async function restoreWhole(life: Life, point: Point | undefined): Promise<Node> {
-  const node = await life.site.startOpen();
-  const { api } = node;
-  const hasLimit = life.pick([true, true, false]);
-  if (hasLimit) await api.json('PUT', 'admin/limits/batch', { requests_per_second: 1_000 });
-  await restoreAskingForSource(life, api, point === undefined ? {} : fieldsOf(life, point));
-
-  const expected = restoredWhole(point?.state ?? life.state);
-  const revisions = await expectState(api, expected);
-  const status = expected.users.length === 0 ? 200 : 401;
-  expect(await api.as(undefined).access()).toEqual([status, status]);
-  if (hasLimit) {
-    const { limits } = await api.json<{ limits: unknown }>('GET', 'admin/limits');
-    expect(limits).toContainEqual(expect.objectContaining({ namespace: 'batch' }));
-  }
-  const isNear = (other: number) => revisions.some((each) => Math.abs(each - other) < WRITES_MAX);
-  expect([...life.restoredRevisions].filter(isNear)).toEqual([]);
-  for (const each of revisions) life.restoredRevisions.add(each);
-  return node;
-}
-
-/** A restore that does not ask for its source has to have taken the right one. */
-async function restoreAskingForSource(life: Life, api: StoreApi, request: object): Promise<void> {
-  let restored = await api.restore(request);
-  if (restored.outcome === 'SEVERAL_CLUSTERS') {
-    expect(restored.detail).toContain(life.source);
-    restored = await api.restore({ ...request, from: life.source });
-  }
-  expect([restored.outcome, restored.detail]).toEqual(['done', restored.detail]);
-}
-
-function fieldsOf(life: Life, { revision, timeMs }: Point): object {
-  return life.pick([{ revision }, { time: new Date(timeMs).toISOString() }]);
-}
-
-/** Members keep their ports, which another test may take while they are stopped. */
-async function beSingle(life: Life): Promise<void> {
-  if (!life.hasGrown) return;
-  await loseEverything(life);
-  await life.settle();
-}
-
 async function copyData(life: Life): Promise<string> {
   await beSingle(life);
   const { folder, process } = life.node;
@@ -272,4 +169,16 @@ async function copyData(life: Life): Promise<string> {
   const copy = life.site.copy(folder);
   life.nodes = [await life.site.start(folder)];
   return copy;
+}
+
+/** The disk that is left lacks the last writes, and the leases that were granted with them. */
+async function recoverAnOlderDisk(life: Life): Promise<void> {
+  const survivor = await copyData(life);
+  const { state } = life;
+  await life.write();
+  await life.putLeased();
+  await life.node.process.kill();
+  await life.site.run(survivor, 'recover', '--without-log', '--yes');
+  Object.assign(life, { nodes: [await life.site.start(survivor)], state, points: [] });
+  await life.putLeased();
 }

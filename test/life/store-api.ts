@@ -1,8 +1,8 @@
 /** A real store as the model sees it, by REST. */
 import { eventually } from '@kvstore/testing';
-import { idOf, type State, type Value } from './ledger.ts';
+import { idOf, RULED, type State, type Value } from './ledger.ts';
 
-export const NAMESPACES = ['default', 'other'] as const;
+export const NAMESPACES = ['default', RULED] as const;
 /** `ann` administers. The others may use and restore the keys below `app/`. */
 export const USERS = ['ann', 'shop', 'pay'] as const;
 export const TOKEN = 'the-token-of-the-operator';
@@ -16,6 +16,12 @@ export interface Restored {
   readonly detail: string;
 }
 
+export interface Health {
+  readonly state: string;
+  /** The one that is proven. */
+  readonly backup?: string;
+}
+
 export interface Backups {
   readonly backups?: readonly {
     readonly id: string;
@@ -24,6 +30,9 @@ export interface Backups {
   }[];
   readonly trouble?: unknown;
   readonly running?: unknown;
+  readonly verifying_all?: boolean;
+  readonly health?: Health;
+  readonly copy?: { readonly newest?: string; readonly health?: Health };
   readonly restore?: {
     readonly phase: string;
     readonly trouble?: { readonly code: string };
@@ -77,6 +86,11 @@ export class StoreApi {
     const text = await answer.text();
     if (!answer.ok) throw new Error(`${method} ${path}: ${text}`);
     return JSON.parse(text || '{}') as T;
+  }
+
+  /** The present revision of the store. */
+  async revision(): Promise<number> {
+    return (await this.json<{ revision: number }>('GET', 'keys?limit=1')).revision;
   }
 
   backups(): Promise<Backups> {
@@ -133,7 +147,16 @@ export class StoreApi {
     );
     const retention = await this.json<{ age_seconds: number }>('GET', 'admin/retention');
     const names = users.map(({ username }) => username).toSorted();
-    return { state: { keys, users: names, retentionSeconds: retention.age_seconds }, revisions };
+    const { indexes = [] } = await this.json<{ indexes?: unknown[] }>('GET', 'admin/indexes');
+    const { quotas = [] } = await this.json<{ quotas?: { keys: number }[] }>('GET', 'admin/quotas');
+    const state = {
+      keys,
+      users: names,
+      retentionSeconds: retention.age_seconds,
+      hasIndex: indexes.length > 0,
+      keysMax: quotas[0]?.keys,
+    };
+    return { state, revisions };
   }
 
   /** The status of a listing inside `app/`, and of one outside. */

@@ -1,0 +1,44 @@
+/** The steps that change the master key. If a reseal reports success, the configured key alone opens the store. */
+import { copyFileSync } from 'node:fs';
+import { eventually } from '@kvstore/testing';
+import type { Encryption } from '../support/encrypted-data.ts';
+import type { Life } from './life.ts';
+import { restart } from './operations.ts';
+import { beSingle } from './restore-steps.ts';
+
+/** As the manual says. The first change encrypts a plain store. */
+export async function changeMasterKey(life: Life): Promise<void> {
+  await beSingle(life);
+  const { site } = life;
+  const key = site.newKey();
+  site.masterKeys = [key, ...site.masterKeys];
+  await restart(life);
+  await life.write();
+  expect(await reseal(life)).toBe(true);
+  site.masterKeys = [key];
+  await restart(life);
+}
+
+/** The key is replaced under the running store. The operator has a copy, and uses it only if the reseal fails. */
+export async function overwriteMasterKey(life: Life): Promise<void> {
+  const { site } = life;
+  if (site.masterKeys.length === 0) await changeMasterKey(life);
+  await beSingle(life);
+  const [key, saved] = [site.masterKeys[0] as string, site.newKey()];
+  copyFileSync(key, saved);
+  copyFileSync(site.newKey(), key);
+  await life.write();
+  if (!(await reseal(life))) copyFileSync(saved, key);
+  await restart(life);
+}
+
+/** Returns whether it reports success. */
+async function reseal({ api }: Life): Promise<boolean> {
+  if (!(await api.send('POST', 'admin/encryption/reseal', {})).ok) return false;
+  let status: Encryption = {};
+  await eventually('the reseal ends', async () => {
+    status = await api.json<Encryption>('GET', 'admin/encryption');
+    return status.processes?.every(({ resealing }) => !resealing) === true;
+  });
+  return status.complete === true;
+}
