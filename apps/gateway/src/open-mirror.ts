@@ -20,7 +20,7 @@ export function openMirror(
   { config, log }: ServiceStart,
   { health, isProtected, ...parts }: Parts,
 ): NonNullable<GatewayIdentity['mirror']> {
-  const link = openLink(config);
+  const link = openLink(config, log);
   // Why by the credentials: an edge has to start while its source cannot be asked.
   if (link.edge !== undefined && link.hasCredentials && !isProtected) {
     throw new StartError(

@@ -12,7 +12,11 @@ export async function openSinks(
   { gateway, cluster, clock, timers }: ClusterClientOptions,
   parts: { readonly client: ClusterClient; readonly metrics: MetricRegistry },
 ): Promise<SinkDelivery & { readonly plainPlaces: readonly string[] }> {
-  const destinations = await configuredDestinations(config.sinkDestinations ?? [], process.env);
+  const destinations = await configuredDestinations(
+    config.sinkDestinations ?? [],
+    process.env,
+    log,
+  );
   return {
     destinations: [...destinations.keys()],
     plainPlaces: [...destinations.values()].flatMap(({ isPlain, place }) => (isPlain ? place : [])),

@@ -34,7 +34,13 @@ export function startAuditLog(
   more: Partial<AuditLogOptions> = {},
 ) {
   const [gateway, metrics] = ['gateway-1', new MetricRegistry()];
-  const surroundings = { gateway, isAlone: true, env: { TOKEN: 't0ken' }, exists: existsSync };
+  const surroundings = {
+    gateway,
+    isAlone: true,
+    env: { TOKEN: 't0ken' },
+    exists: existsSync,
+    log: new KvLogger('fatal'),
+  };
   const audit = new AuditLog({
     ...{ gateway, metrics, key: KEY, events: ['data_access'], store: new MemoryAnchors() },
     ...{ anchorEveryMs: 60_000, waitMs: 60_000, log: new KvLogger('fatal') },

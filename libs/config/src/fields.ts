@@ -22,8 +22,8 @@ const HEADER = { name: /^[\w!#$%&'*+.^`|~-]+$/, value: /^[\t\x20-\x7e\x80-\xff]*
 
 export class Fields {
   readonly names: readonly string[];
+  readonly origin: string;
   readonly #values: Mapping;
-  readonly #origin: string;
   readonly #manual: string;
   readonly #sources: PathSources;
 
@@ -31,13 +31,13 @@ export class Fields {
   constructor(values: Mapping, origin: string, manual: string, sources: PathSources) {
     this.names = Object.keys(values);
     this.#values = values;
-    this.#origin = origin;
+    this.origin = origin;
     this.#manual = manual;
     this.#sources = sources;
   }
 
   refuse(cause: string, remedy = `See ${this.#manual} for its fields.`): never {
-    throw new StartError('CONFIGURATION', `${this.#origin}: ${cause}`, remedy);
+    throw new StartError('CONFIGURATION', `${this.origin}: ${cause}`, remedy);
   }
 
   allowOnly(known: readonly string[]): void {
@@ -78,7 +78,7 @@ export class Fields {
   mapping(field: string): Fields {
     const value = this.#values[field] ?? {};
     if (typeof value !== 'object' || Array.isArray(value)) this.refuse(`${field} is not a mapping`);
-    const origin = `${field} of ${this.#origin}`;
+    const origin = `${field} of ${this.origin}`;
     return new Fields(value as Mapping, origin, this.#manual, this.#sources);
   }
 

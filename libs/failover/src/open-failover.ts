@@ -27,13 +27,14 @@ export function openFailover(config: Config, { link, metrics, ...parts }: Gatewa
   const timeoutMs = Math.floor(
     Math.max(times.promiseMs / 10, Math.min(times.promiseMs / 3, 1_000)),
   );
-  const witness = openPeer('failover.witness', urls, {
+  const login = {
     section: 'failover',
     tokenFile: config.failoverTokenFile,
     caFile: config.failoverCaFile,
     certFile: config.failoverCertFile,
     keyFile: config.failoverKeyFile,
-  });
+  };
+  const witness = openPeer('failover.witness', urls, login, parts.log);
   const failover = new Failover({
     ...{ ...parts, times, timeoutMs, peer: link.peer },
     home: new Home(client, () => clusterOf(client), key, timeoutMs),

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import type { Config } from '@kvstore/config';
 import { errorCode, StartError } from '@kvstore/lifecycle';
-import { refusedAddress } from '@kvstore/outbound';
+import { refusedAddress, type ReloadLog } from '@kvstore/outbound';
 import { DecodeError, tokensIn } from '@kvstore/std';
 import { type Credentials, Peer } from './peer.ts';
 import type { Range } from './source/page-reader.ts';
@@ -28,7 +28,7 @@ export interface Login {
 }
 
 /** The configuration has `follow` or `mirror.peer`. Connects to nothing. Throws `StartError`. */
-export function openLink(config: Config): MirrorLink {
+export function openLink(config: Config, log: ReloadLog): MirrorLink {
   const { follow, mirrorPeer, followNamespace = 'default', prefix = '' } = config;
   const [option, urls = []] = follow ? ['follow', follow] : ['mirror.peer', mirrorPeer];
   const login = {
@@ -37,14 +37,19 @@ export function openLink(config: Config): MirrorLink {
     ...{ certFile: config.mirrorCertFile, keyFile: config.mirrorKeyFile },
   };
   return {
-    peer: openPeer(option, urls, login),
+    peer: openPeer(option, urls, login, log),
     edge: follow && { namespace: followNamespace, prefix },
     hasCredentials: (login.tokenFile ?? login.passwordFile ?? login.certFile) !== undefined,
   };
 }
 
 /** `option` has the addresses. Connects to nothing. Throws `StartError`. */
-export function openPeer(option: string, urls: readonly string[], login: Login): Peer {
+export function openPeer(
+  option: string,
+  urls: readonly string[],
+  login: Login,
+  log: ReloadLog,
+): Peer {
   for (const url of urls) {
     const refusal = refusedAddress(url, ['https', 'http'], true);
     if (refusal !== undefined)
@@ -57,7 +62,7 @@ export function openPeer(option: string, urls: readonly string[], login: Login):
       'Use https://.',
     );
   }
-  return new Peer(urls, () => credentialsOf(login), login.section);
+  return new Peer(urls, () => credentialsOf(login), log, login.section);
 }
 
 function credentialsOf(login: Login): Credentials {

@@ -5,7 +5,13 @@
  * Invariant: no failure has a credential, because status and logs show it.
  */
 import { ErrorCodes, type Failure, failure } from '@kvstore/contract';
-import { HttpClient, reloading, textAnswer, type TlsFiles } from '@kvstore/outbound';
+import {
+  HttpClient,
+  reloading,
+  type ReloadLog,
+  textAnswer,
+  type TlsFiles,
+} from '@kvstore/outbound';
 
 export interface Credentials extends TlsFiles {
   /** The value of the header field. */
@@ -26,11 +32,18 @@ export class Peer {
   readonly #urls: readonly string[];
   readonly #credentials: () => Credentials;
   readonly #section: string;
+  readonly #log: ReloadLog;
   #at = 0;
   #connection: Connection | undefined;
 
   /** `credentials` may throw. `section`: where the configuration has them. */
-  constructor(urls: readonly string[], credentials: () => Credentials, section = 'mirror') {
+  constructor(
+    urls: readonly string[],
+    credentials: () => Credentials,
+    log: ReloadLog,
+    section = 'mirror',
+  ) {
+    this.#log = log;
     this.#section = section;
     this.#urls = urls;
     this.#credentials = credentials;
@@ -90,7 +103,10 @@ export class Peer {
   async #exchange(url: URL, body: string | undefined, silenceMs: number, signal?: AbortSignal) {
     if (this.#connection === undefined) {
       const { authorization } = this.#credentials();
-      const tls = url.protocol === 'https:' ? reloading(this.#credentials) : undefined;
+      const tls =
+        url.protocol === 'https:'
+          ? reloading(this.#credentials, this.#section, this.#log)
+          : undefined;
       const client = new HttpClient({ tls, allow: 'plain', keepAlive: true });
       this.#connection = { client, authorization };
     }

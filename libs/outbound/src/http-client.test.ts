@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../../../test/support/temporary-directory.ts
 import { discardBody, textAnswer } from './exchange.ts';
 import { HttpClient } from './http-client.ts';
 import { AddressRefused } from './judged-lookup.ts';
-import { reloading } from './tls-files.ts';
+import { reloading, type ReloadLog } from './tls-files.ts';
 
 const GET = { method: 'GET' };
 const folder = temporaryDirectory();
@@ -69,7 +69,9 @@ withOpenssl('a new connection uses replaced files, or else the last usable ones'
     return () => ({ ca, cert, key });
   };
   let read = filesOf('old', authority);
-  const client = new HttpClient({ tls: reloading(() => read()) });
+  const logged: string[] = [];
+  const log: ReloadLog = { event: (level, _message, { cause }) => logged.push(cause ?? level) };
+  const client = new HttpClient({ tls: reloading(() => read(), 'the test', log) });
   const shownName = async () => (await client.send(url, GET, textAnswer())).text;
   expect(await shownName()).toBe('CN=old');
   read = filesOf('new', authority);
@@ -77,7 +79,23 @@ withOpenssl('a new connection uses replaced files, or else the last usable ones'
   read = () => {
     throw new Error('half written');
   };
-  expect(await shownName()).toBe('CN=new');
+  expect([await shownName(), await shownName()]).toEqual(['CN=new', 'CN=new']);
+  const whole = filesOf('third', authority)();
+  for (const fault of [
+    { ca: whole.ca.subarray(0, 200) },
+    { key: filesOf('other', authority)().key },
+  ]) {
+    read = () => ({ ...whole, ...fault });
+    expect(await shownName()).toBe('CN=new');
+  }
+  read = () => whole;
+  expect(await shownName()).toBe('CN=third');
+  expect(logged).toEqual([
+    'half written',
+    expect.stringContaining('cut off'),
+    expect.stringContaining('mismatch'),
+    'info',
+  ]);
   read = filesOf('new', new Authority(folder.path, 'second'));
   await expect(shownName()).rejects.toThrow('self-signed');
 });

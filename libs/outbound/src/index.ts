@@ -4,5 +4,5 @@ export { HttpClient } from './http-client.ts';
 export { AddressRefused, judgedAddresses, judgedLookup } from './judged-lookup.ts';
 export { refusedAddress, refusedResolved, targetOf } from './refused-address.ts';
 export { connectTls, reloading, tlsOptions } from './tls-files.ts';
-export type { ReadTls, TlsFiles } from './tls-files.ts';
+export type { ReadTls, ReloadLog, TlsFiles } from './tls-files.ts';
 export { trustAnchors } from './trust-anchors.ts';

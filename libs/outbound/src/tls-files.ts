@@ -6,8 +6,9 @@
  *      and that root and its other intermediates are not.
  *   2. Each new connection uses the files as they are then.
  */
+import { X509Certificate } from 'node:crypto';
 import { isIP, type TcpNetConnectOpts } from 'node:net';
-import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
+import { connect, type ConnectionOptions, createSecureContext, type TLSSocket } from 'node:tls';
 import { trustAnchorsIn } from './trust-anchors.ts';
 
 /** All in PEM. */
@@ -27,20 +28,65 @@ type Destination = { readonly host: string } & (
   Pick<TcpNetConnectOpts, 'port' | 'lookup'> | Pick<ConnectionOptions, 'socket'>
 );
 
+/** The part of `EventLog` that `reloading` needs. */
+export interface ReloadLog {
+  event(
+    level: 'info' | 'warn',
+    message: string,
+    fields: { readonly cause?: string; readonly remedy?: string },
+  ): void;
+}
+
 /**
- * Calls `read` at once, so that unusable files stop a start. If it throws later, the last usable
- * content stays: a certificate and its key are not replaced at the same instant.
+ * Calls `read` at once, so that unusable files stop a start. If they are unusable later, the last usable
+ * content stays: a certificate and its key are not replaced at the same instant. Each cause is logged
+ * once. `owner` names the user of the files in the log.
  */
-export function reloading(read: () => TlsFiles): ReadTls {
+export function reloading(read: () => TlsFiles, owner: string, log: ReloadLog): ReadTls {
   let files = read();
+  let fault: string | undefined;
   return () => {
     try {
-      files = read();
-    } catch {
-      // The next connection reads them again.
+      const next = read();
+      if (!isSame(next, files)) files = usable(next);
+      if (fault !== undefined) log.event('info', `the TLS files of ${owner} can be used again`, {});
+      fault = undefined;
+    } catch (error) {
+      const { message: cause } = error as Error;
+      const message = `the TLS files of ${owner} cannot be used: the previous ones stay in use`;
+      const remedy = 'correct the files; each new connection reads them again';
+      if (cause !== fault) log.event('warn', message, { cause, remedy });
+      fault = cause;
     }
     return files;
   };
+}
+
+function isSame(one: TlsFiles, other: TlsFiles): boolean {
+  return (['ca', 'cert', 'key'] as const).every(
+    (name) => String(one[name]) === String(other[name]),
+  );
+}
+
+/** Why `ca` by itself: OpenSSL skips what it cannot parse there, and would then trust nobody. */
+function usable(files: TlsFiles): TlsFiles {
+  const { ca, cert, key } = files;
+  if (ca !== undefined && !hasWholeCertificates(String(ca))) {
+    throw new Error('the file of the authorities is empty, cut off or not in PEM');
+  }
+  createSecureContext({ cert, key });
+  return files;
+}
+
+function hasWholeCertificates(pem: string): boolean {
+  const blocks = pem
+    .split(/(?=-----BEGIN )/)
+    .filter((block) => /^-----BEGIN [A-Z\d ]*CERTIFICATE/.test(block));
+  try {
+    return blocks.map((block) => new X509Certificate(block)).length > 0;
+  } catch {
+    return false;
+  }
 }
 
 /** For `node:tls`, and for libraries that pass their options to it. */

@@ -18,6 +18,7 @@ interface CloudEvent {
   readonly data: { readonly key: string };
 }
 
+const NO_LOG = { event: () => undefined };
 const password = 'correct horse battery';
 const key = randomBytes(32);
 const ROLES = {
@@ -68,7 +69,7 @@ const env = { SECRET: `whsec_${key.toString('base64')}` };
 
 beforeAll(async () => {
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
-  const destinations = await configuredDestinations([hook()], env);
+  const destinations = await configuredDestinations([hook()], env, NO_LOG);
   const { client, metrics, log } = gateway;
   // Claims are then valid by the wall clock.
   client.nowMs = Date.now() + 3_600_000;
@@ -306,5 +307,5 @@ test.each<[object, RegExp]>([
   [{ name: 'pull' }, /name pull/],
   [{ uri: '' }, /no field "uri"/],
 ])('a destination with %j is refused at the start', async (fields, message) => {
-  await expect(configuredDestinations([hook(fields)], env)).rejects.toThrow(message);
+  await expect(configuredDestinations([hook(fields)], env, NO_LOG)).rejects.toThrow(message);
 });

@@ -27,7 +27,7 @@ export class Region {
   private constructor(edge: MirrorLink['edge']) {
     this.client.clusterTag = clusters += 1;
     this.client.nowMs = Date.now();
-    const peer = new Peer(this.urls, () => ({ authorization: undefined }));
+    const peer = new Peer(this.urls, () => ({ authorization: undefined }), this.harness.log);
     this.#link = { peer, edge, hasCredentials: false };
     this.#follower = this.#newFollower();
     this.harness.mirror = { link: this.#link, follower: this.#follower };

@@ -26,7 +26,13 @@ audit:
         Authorization: "Bearer \${AUDIT_TOKEN}"
 `;
 const env = { AUDIT_TOKEN: 'hidden', BROKEN: 'hidden\nx: y' };
-const alone = { gateway: 'gateway-2', isAlone: true, env, exists: () => false };
+const alone = {
+  log: { event: () => undefined },
+  gateway: 'gateway-2',
+  isAlone: true,
+  env,
+  exists: () => false,
+};
 
 async function load(text: string) {
   const outcome = await loadConfig({ ...alone, argv: [], readFile: () => Buffer.from(text) });

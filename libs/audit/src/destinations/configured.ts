@@ -3,7 +3,13 @@ import { isIP } from 'node:net';
 import { format, parse, resolve } from 'node:path';
 import { type ConfigSources, Fields, TLS_FIELDS } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
-import { refusedAddress, refusedResolved, reloading, targetOf } from '@kvstore/outbound';
+import {
+  refusedAddress,
+  refusedResolved,
+  reloading,
+  type ReloadLog,
+  targetOf,
+} from '@kvstore/outbound';
 import { manualPage } from '@kvstore/std';
 import type { Destination } from './destination.ts';
 import { FileDestination } from './file.ts';
@@ -21,6 +27,7 @@ export interface Surroundings extends Pick<ConfigSources, 'env' | 'exists'> {
   readonly gateway: string;
   /** False: other gateways may have the same configuration and the same disk. */
   readonly isAlone: boolean;
+  readonly log: ReloadLog;
 }
 
 type Mapping = Readonly<Record<string, unknown>>;
@@ -80,7 +87,7 @@ function file(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
   });
 }
 
-function syslog(fields: Fields): Destination {
+function syslog(fields: Fields, { log }: Surroundings): Destination {
   const address = fields.text('address', 'udp://127.0.0.1:514');
   const target = /^(udp|tcp|tls):\/\/[^/?#@]+\/?$/.test(address) ? targetOf(address) : undefined;
   if (target === undefined || target.port === '0') {
@@ -101,16 +108,16 @@ function syslog(fields: Fields): Destination {
     port: Number(target.port || (transport === 'tls' ? 6514 : 514)),
     priority:
       numberOf('facility', FACILITIES, 'auth') * 8 + numberOf('severity', SEVERITIES, 'info'),
-    tls: reloading(() => fields.tlsFiles(transport === 'tls')),
+    tls: reloading(() => fields.tlsFiles(transport === 'tls'), fields.origin, log),
   });
 }
 
-function webhook(fields: Fields): Destination {
+function webhook(fields: Fields, { log }: Surroundings): Destination {
   const address = fields.text('url');
   const refusal = refusedAddress(address, ['https', 'http']);
   if (refusal !== undefined) fields.refuse(`url ${refusal}`);
   const url = new URL(address);
   const headers = fields.headers('headers');
-  const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'));
+  const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'), fields.origin, log);
   return new WebhookDestination({ url, headers, tls });
 }

@@ -129,9 +129,10 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
   }
   const readSecret = (): string => readFile(`encryption.vault.${option}`, path, decodeSecret);
   readSecret();
-  const tls = reloading(() => ({
+  const readTls = () => ({
     ca: caFile && readFile('encryption.vault.ca_file', caFile, decodeText),
-  }));
+  });
+  const tls = reloading(readTls, 'encryption.vault', log);
   const service = serviceAt('encryption.vault.address', address);
   const onExpiring = (cause: string): void =>
     log.event('warn', 'the token for Vault will expire', {

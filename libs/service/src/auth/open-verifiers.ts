@@ -31,7 +31,7 @@ export async function openVerifiers(
       if (passwords === undefined) passwords = new (await load()).PasswordChecks();
       return passwords.check(username, password, hash);
     },
-    ...(await ldapOf(config, [...groupRoles.ldap.keys()])),
+    ...(await ldapOf(config, [...groupRoles.ldap.keys()], parts.log)),
     jwt: await jwtOf(config, parts, () => otherKeys()),
     onOtherKeys(listener) {
       otherKeys = listener;
@@ -45,6 +45,7 @@ const load = (): Promise<typeof Identity> => import('@kvstore/identity');
 async function ldapOf(
   config: VerifierConfig,
   groups: readonly string[],
+  log: EventLog,
 ): Promise<Pick<Verifiers, 'ldap' | 'ldapGroups'>> {
   const { ldapUrl: url, ldapUserDn: userDn, ldapCaFile: caFile } = config;
   const { ldapUserBase: userBase, ldapStartTls: startTls } = config;
@@ -57,7 +58,7 @@ async function ldapOf(
   const directory = LdapLogin.open({
     ...{ url, userDn, userBase, groups },
     startTls: startTls && startTls === 'true',
-    tls: await authoritiesIn('ldap.ca_file', caFile),
+    tls: await authoritiesIn('ldap.ca_file', caFile, log),
   });
   return {
     ldap: directory.check.bind(directory),
@@ -89,7 +90,7 @@ async function jwtOf(
       ...{ issuer, audience, keys, userClaim: config.jwtUserClaim },
       audienceClaim: audienceClaim ?? 'aud',
       groupsClaim: mapsGroups ? (jwtGroupsClaim ?? 'groups') : undefined,
-      tls: await authoritiesIn('jwt.ca_file', caFile),
+      tls: await authoritiesIn('jwt.ca_file', caFile, parts.log),
     },
     { ...parts, follow: followFiles, onKeysChanged },
   );
@@ -99,10 +100,11 @@ async function jwtOf(
 async function authoritiesIn(
   option: string,
   path: string | undefined,
+  log: EventLog,
 ): Promise<ReadTls | undefined> {
   if (path === undefined) return undefined;
   const { reloading } = await import('@kvstore/outbound');
-  return reloading(() => ({ ca: readAuthoritiesSync({ option, path }) }));
+  return reloading(() => ({ ca: readAuthoritiesSync({ option, path }) }), option, log);
 }
 
 function missing(section: string, names: string): StartError {

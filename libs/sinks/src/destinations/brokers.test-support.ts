@@ -18,7 +18,11 @@ export function eventOf(
 }
 
 export async function destinationOf(fields: Record<string, unknown>): Promise<Destination> {
-  const made = await configuredDestinations([{ name: 'it', ...fields }], {});
+  const made = await configuredDestinations(
+    [{ name: 'it', ...fields }],
+    {},
+    { event: () => undefined },
+  );
   return made.get('it') as Destination;
 }
 

@@ -1,6 +1,7 @@
 /** Makes the destinations of `sinks.destinations`. A type is loaded only if an entry has it. */
 import { existsSync } from 'node:fs';
 import { type Config, Fields } from '@kvstore/config';
+import type { ReloadLog } from '@kvstore/outbound';
 import { isNodeId, manualPage } from '@kvstore/std';
 import type { Destination, DestinationType } from './destination.ts';
 
@@ -14,6 +15,7 @@ const TYPES = {
 export async function configuredDestinations(
   list: NonNullable<Config['sinkDestinations']>,
   env: NodeJS.ProcessEnv,
+  log: ReloadLog,
 ): Promise<ReadonlyMap<string, Destination>> {
   const destinations = new Map<string, Destination>();
   for (const [index, mapping] of list.entries()) {
@@ -25,7 +27,7 @@ export async function configuredDestinations(
     if (!isNodeId(name)) fields.refuse('name does not match [a-z0-9][a-z0-9-]{0,31}');
     if (name === 'pull') fields.refuse('the name pull is for sinks without a destination');
     if (destinations.has(name)) fields.refuse(`an earlier entry has the name ${name}, too`);
-    destinations.set(name, type.make(fields));
+    destinations.set(name, type.make(fields, log));
   }
   return destinations;
 }

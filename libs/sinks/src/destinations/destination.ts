@@ -9,6 +9,7 @@
  *   3. No message of an error has a credential: `kvstore sink list` shows it.
  */
 import type { Fields } from '@kvstore/config';
+import type { ReloadLog } from '@kvstore/outbound';
 
 export interface SinkEvent {
   /** The `id` of the envelope, in ASCII. The same in each delivery, and unique across clusters. */
@@ -46,7 +47,7 @@ export interface DestinationType {
   /** Its fields besides `name` and `type`. */
   readonly fields: readonly string[];
   /** Checks the fields, and connects to nothing. Throws `StartError`, by `fields.refuse`. */
-  make(fields: Fields): Destination;
+  make(fields: Fields, log: ReloadLog): Destination;
 }
 
 /**

@@ -6,7 +6,7 @@ import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
 import { connectOnce, type ReadTls } from '@kvstore/bus';
 import { type Fields, parseDuration, TLS_FIELDS } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
-import { reloading, tlsOptions } from '@kvstore/outbound';
+import { reloading, type ReloadLog, tlsOptions } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
 import type { DestinationType } from './destination.ts';
 import { type Stream, StreamPublisher } from './jetstream-publisher.ts';
@@ -19,14 +19,14 @@ export const jetstream: DestinationType = {
     ...['url', 'stream', 'subject', 'replicas', 'max_age'],
     ...['user', 'password', 'token', 'credentials_file', ...TLS_FIELDS],
   ],
-  make(fields) {
+  make(fields, log) {
     const { addresses, hasTls, place, isPlain } = serversOf(fields, 'nats', 4222);
     const stream = streamOf(fields);
     const options = {
       servers: addresses.map(({ host, port }) => `nats://${hostPort(host, port)}`),
       timeout: DIAL_MS,
       ...credentialsOf(fields),
-      ...tlsOf(fields, hasTls),
+      ...tlsOf(fields, hasTls, log),
     };
     return {
       place: `${stream.name} at ${place}`,
@@ -90,8 +90,12 @@ function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
   }
 }
 
-function tlsOf(fields: Fields, hasTls: boolean): { tls?: object; readTls?: ReadTls } {
-  const files = reloading(() => fields.tlsFiles(hasTls));
+function tlsOf(
+  fields: Fields,
+  hasTls: boolean,
+  log: ReloadLog,
+): { tls?: object; readTls?: ReadTls } {
+  const files = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
   const readTls: ReadTls = () => {
     const { ca, cert, key } = tlsOptions(files());
     const own = cert && key ? { cert: String(cert), key: String(key) } : undefined;

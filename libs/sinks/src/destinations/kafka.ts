@@ -27,12 +27,12 @@ const REFUSALS: Readonly<Record<string, RefusedError['code']>> = {
 
 export const kafka: DestinationType = {
   fields: ['url', 'topic', 'max_event_size', 'sasl', 'user', 'password', ...TLS_FIELDS],
-  make(fields) {
+  make(fields, log) {
     const { addresses, hasTls, place, isPlain } = serversOf(fields, 'kafka', 9092);
     const topic = fields.text('topic');
     if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');
     const requestBytes = fields.size('max_event_size', '1MB');
-    const tls = reloading(() => fields.tlsFiles(hasTls));
+    const tls = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
     const options = {
       bootstrapBrokers: [...addresses],
       ...{ retries: 0, repeatOnStaleMetadata: false, timeout: REQUEST_MS },

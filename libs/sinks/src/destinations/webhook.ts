@@ -15,7 +15,7 @@ const NOT_OF_AN_EVENT = new Set([401, 403, 404, 405, 407, 410, 415]);
 
 export const webhook: DestinationType = {
   fields: ['url', 'secret', 'headers', 'max_event_size', ...TLS_FIELDS],
-  make(fields) {
+  make(fields, log) {
     const address = fields.text('url');
     const refusal = refusedAddress(address, ['https', 'http']);
     if (refusal !== undefined) fields.refuse(`url ${refusal}`);
@@ -30,7 +30,7 @@ export const webhook: DestinationType = {
     const own = Object.keys(given).find((name) => OWN_HEADER.test(name));
     if (own !== undefined) fields.refuse(`the header ${own} cannot be set`);
     const url = new URL(address);
-    const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'));
+    const tls = reloading(() => fields.tlsFiles(url.protocol === 'https:'), fields.origin, log);
     const eventBytesMax = fields.size('max_event_size', '1MB');
     return {
       // Why only the origin: path and query may hold a token.
