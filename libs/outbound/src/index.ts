@@ -1,8 +1,8 @@
 /** outbound: connections to other programs over HTTP and TLS, with their trust, address checks and limits. */
 export { discardBody, exchange, LimitError, readBody, textAnswer } from './exchange.ts';
 export { HttpClient } from './http-client.ts';
-export { AddressRefused, judgedAddresses, judgedLookup } from './judged-lookup.ts';
-export { refusedAddress, refusedResolved, targetOf } from './refused-address.ts';
+export { AddressRefused, judgeHost, judgedAddresses, judgedLookup } from './judged-lookup.ts';
+export { refusedAddress, refusedHost, refusedResolved, targetOf } from './refused-address.ts';
 export { connectTls, reloading, tlsOptions } from './tls-files.ts';
 export type { ReadTls, ReloadLog, TlsFiles } from './tls-files.ts';
 export { trustAnchors } from './trust-anchors.ts';

@@ -4,10 +4,10 @@
  */
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
-import type { LookupFunction } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
 import { callbackify } from 'node:util';
 import { isLoopback } from '@kvstore/std';
-import { refusedResolved } from './refused-address.ts';
+import { refusedHost, refusedResolved } from './refused-address.ts';
 
 export interface JudgedLookup {
   /** The connection is not encrypted and must not leave this machine. */
@@ -39,6 +39,21 @@ export async function judgedAddresses(
     }
   }
   return [first, ...others];
+}
+
+/**
+ * For a library that takes no `lookup`, and so resolves the name once more by itself. Rejects only with
+ * `AddressRefused`: the library reports a name that cannot be resolved.
+ */
+export async function judgeHost(host: string, resolve?: JudgedLookup['resolve']): Promise<void> {
+  const refused = refusedHost(host);
+  if (refused !== undefined) throw new AddressRefused(`${host} ${refused}`);
+  if (isIP(host) !== 0) return;
+  await judgedAddresses(host, { isLocal: false, ...(resolve && { resolve }) }).catch(
+    (error: unknown) => {
+      if (error instanceof AddressRefused) throw error;
+    },
+  );
 }
 
 /** For the option `lookup` of `node:net`, `node:tls`, `node:http` and `node:https`. They do not ask it for IP addresses. */

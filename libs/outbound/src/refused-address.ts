@@ -52,6 +52,16 @@ export function refusedAddress(
   return `is not encrypted and leaves this machine: use ${kind}s://`;
 }
 
+/**
+ * The same for the host of a server that is not named by an HTTP URL. A name is judged when it is resolved.
+ * `0.0.0.0` and `::` are allowed: servers print them as their address, and they lead to this machine.
+ */
+export function refusedHost(host: string): string | undefined {
+  const usual = targetOf(`tcp://${isIPv6(host) ? `[${host}]` : host}`)?.host ?? host;
+  if (isIP(usual) === 0 || usual === '0.0.0.0' || usual === '::') return undefined;
+  return refusedResolved(usual);
+}
+
 /** The same for an IP address that a name resolves to. */
 export function refusedResolved(ip: string): string | undefined {
   const [address = ''] = ip.split('%');

@@ -5,7 +5,7 @@
  * arrive, and drops a dead connection without waiting for its buffers to drain.
  */
 import { on, once } from 'node:events';
-import { connect as dial, type Socket } from 'node:net';
+import { connect as dial, type LookupFunction, type Socket } from 'node:net';
 import { connect as secure, TLSSocket } from 'node:tls';
 import { assert } from '@kvstore/std';
 import { checkOptions, type ConnectionOptions, type Server, type Transport } from 'nats';
@@ -15,6 +15,8 @@ import { greeting, type ReadTls, tlsOptions } from './nats-tls.ts';
 export interface TransportOptions extends ConnectionOptions {
   readonly servers: string[];
   readonly readTls?: ReadTls | undefined;
+  /** Resolves the names of servers in place of the system. */
+  readonly lookup?: LookupFunction;
   /** Called with the socket of each dial that reaches a server. */
   readonly onSocket?: (socket: Socket) => void;
 }
@@ -34,7 +36,7 @@ export class SocketTransport implements Transport {
 
   async connect({ hostname, port, tlsName }: Server, options: TransportOptions): Promise<void> {
     const { signal } = this.#ended;
-    let socket = this.#use(dial({ host: hostname, port, noDelay: true }));
+    let socket = this.#use(dial({ host: hostname, port, noDelay: true, lookup: options.lookup }));
     const { info, bytes } = await greeting(socket, signal);
     checkOptions(info, options);
     if (info.tls_required === true || info.tls_available === true) {

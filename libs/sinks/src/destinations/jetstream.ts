@@ -6,7 +6,7 @@ import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
 import { connectOnce, type ReadTls } from '@kvstore/bus';
 import { type Fields, parseDuration, TLS_FIELDS } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
-import { reloading, type ReloadLog, tlsOptions } from '@kvstore/outbound';
+import { judgedLookup, reloading, type ReloadLog, tlsOptions } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
 import type { DestinationType } from './destination.ts';
 import { type Stream, StreamPublisher } from './jetstream-publisher.ts';
@@ -25,6 +25,7 @@ export const jetstream: DestinationType = {
     const options = {
       servers: addresses.map(({ host, port }) => `nats://${hostPort(host, port)}`),
       timeout: DIAL_MS,
+      lookup: judgedLookup({ isLocal: false }),
       ...credentialsOf(fields),
       ...tlsOf(fields, hasTls, log),
     };

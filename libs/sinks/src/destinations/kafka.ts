@@ -7,7 +7,7 @@
  * a retry comes from a new one, or from another gateway, so consumers have to compare ids in any case.
  */
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
-import { reloading, tlsOptions } from '@kvstore/outbound';
+import { judgedLookup, judgeHost, reloading, tlsOptions } from '@kvstore/outbound';
 import { type DestinationType, RefusedError, type SinkEvent } from './destination.ts';
 import { abortable, serversOf } from './servers.ts';
 
@@ -47,26 +47,29 @@ export const kafka: DestinationType = {
         const clientId = `kvstore-${sink}`;
         const producer = new Producer({
           ...options,
-          ...(hasTls && { tls: tlsOptions(tls()) }),
+          ...(hasTls && {
+            tls: { ...tlsOptions(tls()), lookup: judgedLookup({ isLocal: false }) },
+          }),
           clientId,
           partitioner: compatibilityPartitioner,
         });
         const close = async (): Promise<void> => void producer.close(true).catch(() => undefined);
-        const partitionCount = async (): Promise<number> => {
-          const { topics } = await producer.metadata({ topics: [topic], forceUpdate: true });
+        const judge = hostJudge();
+        const partitionCount = async (forceUpdate: boolean): Promise<number> => {
+          await judge(addresses);
+          const { brokers, topics } = await producer.metadata({ topics: [topic], forceUpdate });
+          await judge([...brokers.values()]);
           return topics.get(topic)?.partitionsCount ?? 0;
         };
         const send = async (events: readonly SinkEvent[]): Promise<void> => {
-          const partitions = events.some(({ type }) => type === 'reset')
-            ? await partitionCount()
-            : 0;
+          const partitions = await partitionCount(events.some(({ type }) => type === 'reset'));
           for (const part of partsOf(events, requestBytes)) {
             const messages = part.flatMap((event) => messagesOf(event, topic, partitions));
             await producer.send({ messages, acks: ProduceAcks.ALL });
           }
         };
         try {
-          await abortable(partitionCount().catch(throwFailure), signal);
+          await abortable(partitionCount(true).catch(throwFailure), signal);
         } catch (error) {
           await close();
           throw error;
@@ -80,6 +83,19 @@ export const kafka: DestinationType = {
     };
   },
 };
+
+/**
+ * Judges each host once. Brokers name further ones in their metadata. Why not at each connection: without TLS the library
+ * takes no `lookup`, and it has no hook before it connects.
+ */
+function hostJudge(): (brokers: readonly { readonly host: string }[]) => Promise<void> {
+  const allowed = new Set<string>();
+  return async (brokers) => {
+    const hosts = brokers.map(({ host }) => host).filter((host) => !allowed.has(host));
+    await Promise.all(hosts.map((host) => judgeHost(host)));
+    for (const host of hosts) allowed.add(host);
+  };
+}
 
 /** A broker's limit applies to all records of a request for one partition together. */
 function* partsOf(events: readonly SinkEvent[], bytesMax: number): Generator<readonly SinkEvent[]> {

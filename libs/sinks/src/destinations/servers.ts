@@ -1,5 +1,6 @@
 /** The addresses of a broker's servers, and calls to it that end with a signal. */
 import type { Fields } from '@kvstore/config';
+import { refusedHost } from '@kvstore/outbound';
 import { hostPort, isLoopback, withoutBrackets } from '@kvstore/std';
 
 export interface Servers {
@@ -26,6 +27,10 @@ export function serversOf(fields: Fields, scheme: string, defaultPort: number): 
       ? { host: withoutBrackets(hostname), port: Number(port || defaultPort) }
       : refuse(),
   );
+  for (const { host } of addresses) {
+    const refusal = refusedHost(host);
+    if (refusal !== undefined) fields.refuse(`a server of url ${refusal}`);
+  }
   return {
     addresses,
     hasTls,
