@@ -28,6 +28,8 @@ type Destination = { readonly host: string } & (
   Pick<TcpNetConnectOpts, 'port' | 'lookup'> | Pick<ConnectionOptions, 'socket'>
 );
 
+type TlsRules = Pick<ConnectionOptions, 'minVersion' | 'checkServerIdentity'>;
+
 /** The part of `EventLog` that `reloading` needs. */
 export interface ReloadLog {
   event(
@@ -95,8 +97,8 @@ export function tlsOptions({ ca, cert, key, allowsPinning = false }: TlsFiles) {
   return { ca: anchors, cert, key, allowPartialTrustChain: allowsPinning };
 }
 
-/** The certificate of the server must name `host`. */
-export function connectTls(to: Destination, files: TlsFiles = {}): TLSSocket {
+/** The certificate of the server must name `host`, unless `rules` have another check. */
+export function connectTls(to: Destination, files: TlsFiles = {}, rules: TlsRules = {}): TLSSocket {
   const servername = isIP(to.host) === 0 ? to.host : undefined;
-  return connect({ ...to, ...tlsOptions(files), servername });
+  return connect({ ...to, ...tlsOptions(files), servername, ...rules });
 }

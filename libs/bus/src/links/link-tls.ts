@@ -14,6 +14,7 @@ const CERTIFICATES = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----.+?-----END \1--
 /** Maximum length of a certificate chain. */
 const CHAIN_MAX = 8;
 
+/** Why not by `libs/outbound`: the listener has the same options, and a link verifies its peer's chain, not a host name. */
 export function linkTlsOptions({ ca, own }: NatsTls) {
   return {
     ca,

@@ -19,6 +19,7 @@ import {
   setTransportFactory,
 } from 'nats';
 import {
+  filesOf,
   type ReadTls,
   type TlsFault,
   tlsErrorCode,
@@ -238,7 +239,7 @@ function connectionOptions(options: NatsConnectOptions): TransportOptions {
     noEcho: options.hearsItself === false,
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { pass: password }),
-    ...(tls === undefined ? {} : { tls: {}, readTls: tls }),
+    ...(tls === undefined ? {} : { tls: {}, readTls: () => filesOf(tls()) }),
     timeout: tls === undefined ? DIAL_TIMEOUT_MS : TLS_DIAL_TIMEOUT_MS,
     maxReconnectAttempts: -1,
     reconnectDelayHandler: reconnectWait,

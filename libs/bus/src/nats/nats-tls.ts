@@ -4,12 +4,8 @@
  */
 import { once } from 'node:events';
 import { connect as dial, type Socket } from 'node:net';
-import {
-  checkServerIdentity,
-  connect as secure,
-  type ConnectionOptions,
-  type PeerCertificate,
-} from 'node:tls';
+import { checkServerIdentity, type PeerCertificate, type TLSSocket } from 'node:tls';
+import { connectTls, type TlsFiles } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
 import type { ServerInfo } from 'nats';
 
@@ -41,15 +37,21 @@ export interface TlsFault {
 /** Asked at each dial, so that files can be replaced. */
 export type ReadTls = () => NatsTls;
 
-export function tlsOptions(servers: readonly string[], { ca, own }: NatsTls): ConnectionOptions {
+export function filesOf({ ca, own }: NatsTls): TlsFiles {
+  return { ca, cert: own?.cert, key: own?.key };
+}
+
+/** Starts TLS on the connection to `host`. Its certificate may name any of `servers`. */
+export function secure(
+  to: { readonly socket: Socket; readonly host: string },
+  servers: readonly string[],
+  files: TlsFiles,
+): TLSSocket {
   const hosts = servers.map((server) => addressOf(server).host);
-  return {
-    ca,
-    ...(own && { cert: own.cert, key: own.key }),
+  return connectTls(to, files, {
     minVersion: 'TLSv1.3',
-    // Why not the name that it is given: for a server that is dialled by its address, that is `localhost`.
     checkServerIdentity: (_, certificate) => identityFault(hosts, certificate),
-  };
+  });
 }
 
 /** Undefined: TLS is not what keeps this process from the server, or that does not answer. */
@@ -94,7 +96,7 @@ async function handshakeFault(
   socket: Socket,
   { at, server, tls, signal }: Handshake,
 ): Promise<TlsFault | undefined> {
-  const encrypted = secure({ socket, ...tlsOptions([server], tls) });
+  const encrypted = secure({ socket, host: addressOf(server).host }, [server], filesOf(tls));
   try {
     await once(encrypted, 'secureConnect', { signal });
   } catch (error) {

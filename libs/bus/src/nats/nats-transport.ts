@@ -6,10 +6,11 @@
  */
 import { on, once } from 'node:events';
 import { connect as dial, type LookupFunction, type Socket } from 'node:net';
-import { connect as secure, TLSSocket } from 'node:tls';
+import { TLSSocket } from 'node:tls';
+import { connectTls, type ReadTls } from '@kvstore/outbound';
 import { assert } from '@kvstore/std';
 import { checkOptions, type ConnectionOptions, type Server, type Transport } from 'nats';
-import { greeting, type ReadTls, tlsOptions } from './nats-tls.ts';
+import { greeting, secure } from './nats-tls.ts';
 
 /** The client passes the options of a connection to each of its transports. */
 export interface TransportOptions extends ConnectionOptions {
@@ -41,8 +42,8 @@ export class SocketTransport implements Transport {
     checkOptions(info, options);
     if (info.tls_required === true || info.tls_available === true) {
       const { servers, readTls } = options;
-      const tls = readTls && tlsOptions(servers, readTls());
-      socket = this.#use(secure({ socket, servername: tlsName, ...tls }));
+      const to = { socket, host: tlsName || hostname };
+      socket = this.#use(readTls === undefined ? connectTls(to) : secure(to, servers, readTls()));
       await once(socket, 'secureConnect', { signal });
     }
     this.#incoming = chunks(bytes, on(socket, 'data', { close: ['close'] }));

@@ -1,12 +1,11 @@
 /** The destination `jetstream`: its fields, and its connection to a nats-server. */
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { getCACertificates } from 'node:tls';
 import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
-import { connectOnce, type ReadTls } from '@kvstore/bus';
+import { connectOnce } from '@kvstore/bus';
 import { type Fields, parseDuration, TLS_FIELDS } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
-import { judgedLookup, reloading, type ReloadLog, tlsOptions } from '@kvstore/outbound';
+import { judgedLookup, reloading } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
 import type { DestinationType } from './destination.ts';
 import { type Stream, StreamPublisher } from './jetstream-publisher.ts';
@@ -22,12 +21,13 @@ export const jetstream: DestinationType = {
   make(fields, log) {
     const { addresses, hasTls, place, isPlain } = serversOf(fields, 'nats', 4222);
     const stream = streamOf(fields);
+    const readTls = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
     const options = {
       servers: addresses.map(({ host, port }) => `nats://${hostPort(host, port)}`),
       timeout: DIAL_MS,
       lookup: judgedLookup({ isLocal: false }),
       ...credentialsOf(fields),
-      ...tlsOf(fields, hasTls, log),
+      ...(hasTls && { tls: {}, readTls }),
     };
     return {
       place: `${stream.name} at ${place}`,
@@ -89,18 +89,4 @@ function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
       `credentials_file ${path} is no .creds file of NATS (${errorCode(error)})`,
     );
   }
-}
-
-function tlsOf(
-  fields: Fields,
-  hasTls: boolean,
-  log: ReloadLog,
-): { tls?: object; readTls?: ReadTls } {
-  const files = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
-  const readTls: ReadTls = () => {
-    const { ca, cert, key } = tlsOptions(files());
-    const own = cert && key ? { cert: String(cert), key: String(key) } : undefined;
-    return { ca: ca ?? getCACertificates().join('\n'), own };
-  };
-  return hasTls ? { tls: {}, readTls } : {};
 }
