@@ -43,8 +43,12 @@ export class HttpClient {
       if (refusal !== undefined)
         throw new AddressRefused(`${url.protocol}//${url.host} ${refusal}`);
     }
-    const agent = this.#agents.get(url.protocol) ?? this.#addAgent(url.protocol);
-    return exchange({ ...urlToHttpOptions(url), agent }, request, read);
+    return exchange({ ...urlToHttpOptions(url), agent: this.agentOf(url.protocol) }, request, read);
+  }
+
+  /** For a library that makes its own requests. The caller checks the URL: the agent sees only names that it resolves. */
+  agentOf(protocol: string): Agent {
+    return this.#agents.get(protocol) ?? this.#addAgent(protocol);
   }
 
   /** Closes each connection as soon as it is idle. Requests under way go on. */

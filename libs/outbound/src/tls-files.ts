@@ -42,7 +42,7 @@ export interface ReloadLog {
 /**
  * Calls `read` at once, so that unusable files stop a start. If they are unusable later, the last usable
  * content stays: a certificate and its key are not replaced at the same instant. Each cause is logged
- * once. `owner` names the user of the files in the log.
+ * once. `owner` names the user of the files in the log. Unchanged files give the same object.
  */
 export function reloading(read: () => TlsFiles, owner: string, log: ReloadLog): ReadTls {
   let files = read();

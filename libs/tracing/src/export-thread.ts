@@ -17,13 +17,12 @@ import {
   TraceFlags,
 } from '@opentelemetry/api';
 import { ExportResultCode, getNumberFromEnv, setGlobalErrorHandler } from '@opentelemetry/core';
-import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc';
-import { OTLPTraceExporter as JsonExporter } from '@opentelemetry/exporter-trace-otlp-http';
-import { OTLPTraceExporter as ProtobufExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { envDetector, resourceFromAttributes } from '@opentelemetry/resources';
 import { NodeSDK } from '@opentelemetry/sdk-node';
 import { AlwaysOnSampler, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace';
+import type { ReloadLog } from '@kvstore/outbound';
 import { assert } from '@kvstore/std';
+import { otlpExporter } from './otlp-exporter.ts';
 import type { ExportSettings, FromExport, Span, ToExport } from './span.ts';
 
 const maxQueueSize = getNumberFromEnv('OTEL_BSP_MAX_QUEUE_SIZE') ?? 16_384;
@@ -39,6 +38,8 @@ const settings = workerData as ExportSettings;
 let making: Span | undefined;
 /** Given to the SDK, and neither sent nor lost yet. */
 let queued = 0;
+
+const log: ReloadLog = { event: (...event) => tell({ kind: 'event', event }) };
 
 forwardWarnings();
 const sdk = new NodeSDK({
@@ -60,7 +61,7 @@ const sdk = new NodeSDK({
   },
   spanProcessors: [
     new BatchSpanProcessor({
-      exporter: counting(exporterOf(settings)),
+      exporter: counting(otlpExporter(settings, log)),
       maxQueueSize,
       maxExportBatchSize,
       scheduledDelayMillis,
@@ -116,15 +117,6 @@ function record(span: Span): void {
 
 function timeOf(ms: number): [seconds: number, nanoseconds: number] {
   return [Math.floor(ms / 1_000), Math.floor((ms % 1_000) * 1e6)];
-}
-
-/** An address without a path is that of a receiver of all signals. */
-function exporterOf({ endpoint, protocol }: ExportSettings): SpanExporter {
-  if (protocol === 'grpc') return new GrpcExporter({ url: endpoint });
-  const url = new URL(endpoint);
-  if (url.pathname === '/') url.pathname = '/v1/traces';
-  const Exporter = protocol === 'http/json' ? JsonExporter : ProtobufExporter;
-  return new Exporter({ url: url.href });
 }
 
 function counting(exporter: SpanExporter): SpanExporter {

@@ -45,6 +45,7 @@ export class SpanExport {
       log.event('warn', 'the OpenTelemetry SDK reports a problem', { cause: warning }),
     );
     this.#thread.on('message', (message: FromExport) => {
+      if (message.kind === 'event') return log.event(...message.event);
       if (message.kind === 'warning') {
         warning = message.text;
         warn();

@@ -1,4 +1,5 @@
 /** A finished span as plain data, and what else passes between the serving thread and that of the export. */
+import type { ReloadLog } from '@kvstore/outbound';
 
 export interface Span {
   readonly name: string;
@@ -29,7 +30,10 @@ export interface ExportSettings {
 export type ToExport =
   { readonly kind: 'spans'; readonly spans: readonly Span[] } | { readonly kind: 'stop' };
 
-export type FromExport = Loss | { readonly kind: 'warning'; readonly text: string };
+export type FromExport =
+  | { readonly kind: 'event'; readonly event: Parameters<ReloadLog['event']> }
+  | Loss
+  | { readonly kind: 'warning'; readonly text: string };
 
 /** So many spans did not reach the receiver. */
 export interface Loss {

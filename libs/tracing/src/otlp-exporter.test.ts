@@ -1,0 +1,48 @@
+/** Every receiver is one that the test has started. */
+import { copyFileSync, writeFileSync } from 'node:fs';
+import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
+import { startGrpcReceiver, startReceiver } from '../../../test/support/otlp-receiver.ts';
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { otlpExporter } from './otlp-exporter.ts';
+
+const folder = temporaryDirectory();
+const { env } = process;
+afterEach(() => (process.env = env));
+afterAll(() => folder.remove());
+
+withOpenssl.each(['http/protobuf', 'grpc'] as const)(
+  '%s trusts an intermediate authority that has replaced the first one, and keeps it if the file is emptied',
+  async (protocol) => {
+    const former = new Authority(folder.path, 'former');
+    const authority = new Authority(folder.path, 'ca', {
+      authority: new Authority(folder.path, 'root'),
+    });
+    const server = authority.issue('server', { name: 'server', names: 'IP:127.0.0.1' });
+    const client = former.issue('client', { name: 'client', use: 'clientAuth' });
+    const tls = { ca: String(former.ca), cert: String(server.cert), key: String(server.key) };
+    const receiver = await (protocol === 'grpc' ? startGrpcReceiver(tls) : startReceiver(tls));
+    process.env = {
+      ...env,
+      OTEL_EXPORTER_OTLP_CERTIFICATE: former.caFile,
+      OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: client.certFile,
+      OTEL_EXPORTER_OTLP_TRACES_CLIENT_KEY: client.keyFile,
+    };
+    const levels: string[] = [];
+    const settings = { endpoint: receiver.url, protocol, version: '', cluster: '', gateway: '' };
+    const exporter = otlpExporter(settings, { event: (level) => levels.push(level) });
+    const failure = () =>
+      new Promise((resolve) => exporter.export([], ({ error }) => resolve(error?.message)));
+    try {
+      expect(await failure()).toMatch(/certificate/);
+      copyFileSync(authority.caFile, former.caFile);
+      expect(await failure()).toBeUndefined();
+      writeFileSync(former.caFile, '');
+      expect(await failure()).toBeUndefined();
+      // Over HTTP the files are read only for a new connection.
+      if (protocol === 'grpc') expect(levels).toEqual(['warn']);
+    } finally {
+      await exporter.shutdown();
+      receiver.close();
+    }
+  },
+);
