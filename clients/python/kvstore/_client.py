@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Any, Callable, Iterable, Iterator, List, Literal, Mapping, Optional, Sequence, Union
 
 from ._api import Api, escape
+from ._backoff import backoff
 from ._checks import check_count, check_keys, check_range, check_text
 from ._counter import Counter
 from ._entry import SMALL_MAX, Entry, encode_value, kept_format, put_fields, value_fields
@@ -170,7 +171,7 @@ class KvClient:
             raise invalid(f'change must be a function, not {type(change).__name__}')
         put_fields(ttl, tags, None)
         ends_at = time.monotonic() + self._api.timeout
-        pause = 0.001
+        pauses = backoff(0.001, _CONFLICT_PAUSE_MAX)
         while True:
             entry = self.get(key)
             value = change(copy.deepcopy(default) if entry is None else entry.value)
@@ -183,8 +184,7 @@ class KvClient:
             except KvError as error:
                 if error.code != 'CONDITION_FAILED' or time.monotonic() >= ends_at:
                     raise
-            time.sleep(random.uniform(0, pause))
-            pause = min(pause * 2, _CONFLICT_PAUSE_MAX)
+            time.sleep(random.uniform(0, next(pauses)))
 
     def delete(self, key: str, *, if_revision: Optional[int] = None) -> bool:
         """Whether it was there."""

@@ -15,6 +15,7 @@ from contextlib import closing, suppress
 from typing import Any, Callable, Optional, Union
 from urllib.parse import SplitResult, urlsplit
 
+from ._backoff import backoff
 from ._checks import check_text
 from ._errors import KvError, invalid
 from ._store import STORE_ID_HEADER, ExpectedStore
@@ -71,7 +72,7 @@ class Gateways:
         """
         writes = 'idempotency-key' in headers
         ends_at = time.monotonic() + timeout + waits + len(body or b'') // _BYTES_PER_SECOND
-        pause = _PAUSE_MIN
+        pauses = backoff(_PAUSE_MIN, _PAUSE_MAX)
         first: Optional[KvError] = None
         wrong_store: Optional[KvError] = None
         while True:
@@ -91,6 +92,7 @@ class Gateways:
                 first = first or error
                 if error.code == 'WRONG_STORE':
                     wrong_store = error
+                pause = next(pauses)
                 if time.monotonic() + pause >= ends_at:
                     if unknown_since is not None and not is_unknown:
                         message = f'it may have been applied; at last: {error}'
@@ -103,7 +105,6 @@ class Gateways:
                         raise KvError(error.code, f'{error._message}; first try: {first}', error.retryable) from error
                     raise
             time.sleep(pause)
-            pause = min(pause * 2, _PAUSE_MAX)
 
     def disconnect(self) -> None:
         """Closes the connections of this thread."""

@@ -2,6 +2,7 @@
  * Values above 320 KiB. The store leaves them out of answers with entries, and says their size there. They are read by
  * themselves, in parts, and a read that is interrupted resumes where it stopped.
  */
+import { backoffMs } from './backoff.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import { errorOf, KvError, type Problem } from './errors.ts';
 import { callOf, isAddressable } from './http/operation-call.ts';
@@ -20,7 +21,7 @@ interface Version {
 
 /** Tries in a row that brought no further byte. */
 const TRIES_MAX = 5;
-const PAUSE_MS = 100;
+const RETRY = { pauseMsMin: 100, pauseMsMax: 500 };
 
 const QUERY = `query ($key: String!, $namespace: String, $revision: BigInt) {
   key(key: $key, namespace: $namespace, revision: $revision) { value modRevision }
@@ -82,7 +83,7 @@ export class LargeValues {
         const message = `the value of ${JSON.stringify(key)} ended after ${taken} of ${bytes} bytes`;
         throw new KvError('UNAVAILABLE', message, { retryable: true, cause });
       }
-      await sleep(PAUSE_MS * tries, options.signal);
+      await sleep(backoffMs(RETRY, tries - 1), options.signal);
     }
   }
 

@@ -7,6 +7,7 @@
  *   2. The cursor of the sink passes a change only after its handlers have succeeded.
  */
 import { type CustomTransportStrategy, Server } from '@nestjs/microservices';
+import { Backoff } from '../backoff.ts';
 import { checkName, checkOptions } from '../checks.ts';
 import type { Change } from '../gen/operations.ts';
 import { sleep } from '../http/timer.ts';
@@ -26,8 +27,7 @@ const PAGE_CHANGES = 100;
 const WAIT_SECONDS = 10;
 /** With several gateways one attempt gets only a share of it, which has to exceed the wait. */
 const TIMEOUT = '60s';
-const RETRY_MS_MIN = 100;
-const RETRY_MS_MAX = 10_000;
+const RETRY = { pauseMsMin: 100, pauseMsMax: 10_000 };
 
 /** A pattern is `*`, a namespace, or `namespace/prefix`. */
 export class KvSinkServer extends Server implements CustomTransportStrategy {
@@ -36,7 +36,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
   readonly #options: KvSinkOptions;
   readonly #closed = new AbortController();
   #running: Promise<void> | undefined;
-  #failures = 0;
+  readonly #backoff = new Backoff(RETRY);
 
   constructor(kv: KvClient, options: KvSinkOptions) {
     super();
@@ -87,7 +87,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
       for (;;) {
         const request = { sink, after, limit: PAGE_CHANGES, wait_seconds: WAIT_SECONDS };
         const page = await this.#kv.call('Changes', request, { signal, timeout: TIMEOUT });
-        this.#failures = 0;
+        this.#backoff.reset();
         for (const change of page.changes ?? []) await this.#handle(change, signal);
         after = page.next ?? after;
       }
@@ -115,11 +115,11 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
       signal.throwIfAborted();
       try {
         await work();
-        this.#failures = 0;
+        this.#backoff.reset();
         return;
       } catch (thrown) {
         signal.throwIfAborted();
-        const ms = Math.min(RETRY_MS_MIN * 2 ** this.#failures++, RETRY_MS_MAX);
+        const ms = this.#backoff.nextMs();
         const cause = (thrown as Partial<Error> | undefined)?.message ?? String(thrown);
         this.logger.error(`${what} failed, and is retried in ${ms} ms: ${cause}`);
         await sleep(ms, signal);

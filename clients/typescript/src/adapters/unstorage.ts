@@ -1,4 +1,5 @@
 /** A driver for unstorage, and so for the storage of Nitro and Nuxt: `createStorage({ driver: kvstore({ endpoints }) })`. */
+import { Backoff } from '../backoff.ts';
 import { checkFunction, checkOptions, checkText, invalid, rule, type Rules } from '../checks.ts';
 import { checkDuration } from '../duration.ts';
 import { KvError } from '../errors.ts';
@@ -54,8 +55,7 @@ const CONNECTION = [
 ] as const;
 
 /** Before a watch that has failed is started again. */
-const PAUSE_MIN_MS = 500;
-const PAUSE_MAX_MS = 30_000;
+const RETRY = { pauseMsMin: 500, pauseMsMax: 30_000 };
 
 function logError(error: unknown): void {
   // oxlint-disable-next-line no-console
@@ -84,11 +84,11 @@ export default function kvstore(options: KvDriverOptions) {
   const follow = async (first: Watch, changed: Changed, signal: AbortSignal): Promise<void> => {
     let changes = first;
     let fromRevision: number | undefined = first.revision;
-    let pauseMs = PAUSE_MIN_MS;
+    const backoff = new Backoff(RETRY);
     while (!signal.aborted) {
       try {
         for await (const { type, key } of changes) {
-          pauseMs = PAUSE_MIN_MS;
+          backoff.reset();
           const event = type === 'put' ? 'update' : 'remove';
           new Promise((resolve) => resolve(changed(event, key.slice(prefix.length)))).catch(
             onError,
@@ -100,8 +100,7 @@ export default function kvstore(options: KvDriverOptions) {
         // After a time longer than history is kept, it continues from now.
         const isGap = KvError.is(thrown, 'REVISION_COMPACTED');
         fromRevision = isGap ? undefined : changes.revision || fromRevision;
-        if (!isGap) await sleep(pauseMs, signal).catch(() => undefined);
-        pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS);
+        if (!isGap) await sleep(backoff.nextMs(), signal).catch(() => undefined);
       }
       const from = fromRevision === undefined ? {} : { fromRevision };
       changes = kv.watch(prefix, { signal, omitLarge: true, ...from });

@@ -4,6 +4,7 @@
  * what was measured counts half after a few seconds. One that let a request time out is asked only while the others fail,
  * because each try there may stall a call.
  */
+import { Backoff } from '../backoff.ts';
 import { checkText } from '../checks.ts';
 import { nowMs } from '../clock.ts';
 import { KvError } from '../errors.ts';
@@ -11,8 +12,7 @@ import { KvError } from '../errors.ts';
 const HALF_LIFE_MS = 5_000;
 /** Of a new answer in the average. */
 const SHARE = 0.2;
-const PAUSE_MIN_MS = 100;
-const PAUSE_MAX_MS = 10_000;
+const REST = { pauseMsMin: 100, pauseMsMax: 10_000 };
 const AVOID_MS = 300_000;
 
 export interface Endpoint {
@@ -21,7 +21,7 @@ export interface Endpoint {
   delayMs: number;
   usedAt: number;
   inFlight: number;
-  pauseMs: number;
+  readonly backoff: Backoff;
   /** It failed, and is left alone until then. */
   restsUntil: number;
   /** It let a request time out, and is the last choice until then. */
@@ -40,7 +40,7 @@ export class Endpoints {
       delayMs: 0,
       usedAt: 0,
       inFlight: 0,
-      pauseMs: 0,
+      backoff: new Backoff(REST),
       restsUntil: 0,
       avoidedUntil: 0,
     }));
@@ -55,7 +55,7 @@ export class Endpoints {
       return (measured + 1) * (each.inFlight + 1);
     };
     const order = (each: Endpoint): readonly [number, number] => {
-      const rest = Math.max(each.restsUntil - now, 0) + (each === last ? PAUSE_MIN_MS : 0);
+      const rest = Math.max(each.restsUntil - now, 0) + (each === last ? REST.pauseMsMin : 0);
       return [rest, cost(each)];
     };
     let best: Endpoint | undefined;
@@ -73,14 +73,13 @@ export class Endpoints {
     const before = endpoint.usedAt === 0 ? delayMs : endpoint.delayMs;
     endpoint.delayMs = before + (delayMs - before) * SHARE;
     endpoint.usedAt = nowMs();
-    endpoint.pauseMs = 0;
+    endpoint.backoff.reset();
     endpoint.restsUntil = 0;
     endpoint.avoidedUntil = 0;
   }
 
   failed(endpoint: Endpoint): void {
-    endpoint.pauseMs = Math.min(Math.max(endpoint.pauseMs * 2, PAUSE_MIN_MS), PAUSE_MAX_MS);
-    endpoint.restsUntil = nowMs() + endpoint.pauseMs;
+    endpoint.restsUntil = nowMs() + endpoint.backoff.nextMs();
   }
 
   timedOut(endpoint: Endpoint): void {
@@ -89,7 +88,7 @@ export class Endpoints {
 
   /** Its region is not the primary, or it serves another store. That seldom changes, so every other gateway is tried before it. */
   setAside(endpoint: Endpoint): void {
-    endpoint.restsUntil = nowMs() + PAUSE_MAX_MS;
+    endpoint.restsUntil = nowMs() + REST.pauseMsMax;
   }
 }
 

@@ -3,6 +3,7 @@
  * Retrying is safe: a write has an idempotency key, under which it is applied once. Regions do not share these keys. So the
  * retry of a write that may have been applied says its age, and a region that was promoted since then refuses it.
  */
+import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { type Duration, millisecondsOf } from '../duration.ts';
 import { errorOf, KvError, type Problem } from '../errors.ts';
@@ -53,8 +54,7 @@ export interface TransportOptions {
   readonly fetch: Fetch;
 }
 
-const PAUSE_MIN_MS = 10;
-const PAUSE_MAX_MS = 500;
+const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 /** A try at one of several gateways takes no more of the time: one that is paused does not answer. */
 const SHARE_OF_TRY = 3;
 const TRY_MIN_MS = 500;
@@ -104,7 +104,7 @@ export class Transport {
     /** When the first try began that may have been applied. */
     let unknownSince: number | undefined;
     let lastAnswer: KvError | undefined;
-    let pauseMs = PAUSE_MIN_MS;
+    const backoff = new Backoff(RETRY);
     let endpoint: Endpoint | undefined;
     for (;;) {
       if (this.store?.needsSurvey === true) await this.#survey(this.store, endsAt, signal);
@@ -131,14 +131,13 @@ export class Transport {
         if (!thrown.retryable && !isUnknown) this.#progress();
         const isElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
         const askedMs = isElsewhere ? 0 : retryAfterMs(thrown);
-        const waitMs = Math.max(pauseMs * (0.5 + Math.random()), askedMs);
+        const waitMs = Math.max(withJitter(backoff.nextMs()), askedMs);
         const isLast = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
           const error = withAnswer(thrown, lastAnswer);
           throw unknownSince !== undefined && error.retryable ? unknownAfter(error) : error;
         }
         await sleep(waitMs, signal);
-        pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS);
       }
     }
   }

@@ -3,6 +3,7 @@
  * when the last one has ended. A watch resumes after the last revision that it received: nothing is lost or comes twice.
  * Watches fail only if no socket has ever opened, for a cause that does not pass by itself.
  */
+import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from '../http/endpoints.ts';
@@ -42,8 +43,8 @@ interface Message {
 const PROGRESS_MS = 5_000;
 /** Without a word for so long, the connection is dead although nothing has closed it. */
 const SILENCE_MS = 4 * PROGRESS_MS;
-const PAUSE_MIN_MS = 50;
-const PAUSE_MAX_MS = 5_000;
+const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
+const REFUSED_PAUSE_MS_MIN = 1_000;
 /** The store closes with it what it will not take back, such as a page of another origin. */
 const POLICY_VIOLATION = 1_008;
 /** In a row, for each gateway. One that starts just then refuses a socket and answers the next request. */
@@ -63,7 +64,7 @@ export class WatchSocket {
   #hasOpened = false;
   #refusals = 0;
   #lastId = 0;
-  #pauseMs = PAUSE_MIN_MS;
+  readonly #backoff = new Backoff(RETRY);
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(transport: Transport, webSocket: typeof WebSocket, token?: Token) {
@@ -137,7 +138,7 @@ export class WatchSocket {
         this.#transport.store?.refused(endpoint, message.store_ids);
         return this.#reopen();
       }
-      this.#pauseMs = PAUSE_MIN_MS;
+      this.#backoff.reset();
       this.#expect(socket);
       this.#take(message);
     });
@@ -176,14 +177,12 @@ export class WatchSocket {
 
   #lost(endpoint: Endpoint, isRefused: boolean): void {
     this.#endpoints.failed(endpoint);
-    if (isRefused) this.#pauseMs = Math.max(this.#pauseMs, 1_000);
-    this.#reopen();
+    this.#reopen(isRefused ? REFUSED_PAUSE_MS_MIN : 0);
   }
 
-  #reopen(): void {
+  #reopen(pauseMsMin = 0): void {
     this.#abandon();
-    const pauseMs = this.#pauseMs * (0.5 + Math.random());
-    this.#pauseMs = Math.min(this.#pauseMs * 2, PAUSE_MAX_MS);
+    const pauseMs = withJitter(Math.max(this.#backoff.nextMs(), pauseMsMin));
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
       this.#open();
@@ -192,7 +191,7 @@ export class WatchSocket {
 
   #close(): void {
     this.#abandon();
-    this.#pauseMs = PAUSE_MIN_MS;
+    this.#backoff.reset();
   }
 
   #abandon(): void {
@@ -259,7 +258,7 @@ export class WatchSocket {
     } else if (op === 'error' && isPassing(code)) {
       setTimeout(() => {
         if (this.#subscriptions.has(id) && this.#isOpen()) this.#subscribe(id, subscription);
-      }, this.#pauseMs);
+      }, RETRY.pauseMsMin);
     } else if (op === 'error') {
       this.#end(id, new KvError(code as KvError['code'], String(detail)));
     }

@@ -11,7 +11,7 @@
 import { setTimeout as passed } from 'node:timers/promises';
 import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
 import { errorRow, type Failure, failure, Limits } from '@kvstore/contract';
-import { compareBytes, prefixEnd, type Revision } from '@kvstore/std';
+import { Backoff, compareBytes, prefixEnd, type Revision } from '@kvstore/std';
 import type { WatchOutput } from '../../watch/watch-output.ts';
 import { Outbox, type OutboxLimits, type Recipient } from './outbox.ts';
 import {
@@ -47,7 +47,7 @@ const REQUEST_BYTES = 256;
 const ENDED_MAX = 1_000;
 /** A request for progress is dropped if watches are behind for longer. Clients ask again, as they must with etcd. */
 const PROGRESS_WAIT_MS = 2_000;
-const POLL_MS_MAX = 50;
+const POLL = { pauseMsMin: 1, pauseMsMax: 50 };
 
 export class WatchStream {
   readonly #source: WatchSource;
@@ -255,7 +255,8 @@ export class WatchStream {
 
   async #sendProgress(present: number): Promise<void> {
     const endMs = performance.now() + PROGRESS_WAIT_MS;
-    for (let pauseMs = 1; !this.#isClosed && performance.now() < endMs; pauseMs *= 2) {
+    const backoff = new Backoff(POLL);
+    while (!this.#isClosed && performance.now() < endMs) {
       // As in etcd, a stream without watches has no progress.
       if (this.#watches.size === 0) return;
       let revision = Infinity;
@@ -269,7 +270,7 @@ export class WatchStream {
         this.#revision = Math.max(this.#revision, revision);
         return this.#outbox.add({ id: NO_WATCH, revision });
       }
-      await passed(Math.min(pauseMs, POLL_MS_MAX));
+      await passed(backoff.nextMs());
     }
   }
 
