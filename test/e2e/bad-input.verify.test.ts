@@ -15,7 +15,7 @@ import {
   StorageOperation,
 } from '@kvstore/contract';
 import { encodeUtf8, SeededRandom } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { eventually, NatsServer } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { Counter } from '../support/counter.ts';
 import { forgedFrame } from '../support/forged-frame.ts';
@@ -182,7 +182,16 @@ describe('a process starts and takes no part', () => {
   });
 
   test('as a cluster of its own, by itself: nobody follows it, and with the others configured it stays out', async () => {
-    const alone = launch('consensus', 'node-3', { ...away(), KVSTORE_INITIAL_CLUSTER: 'node-3' });
+    const sole = { ...away(), KVSTORE_INITIAL_CLUSTER: 'node-3' };
+    const refusing = launch('consensus', 'node-3', sole);
+    await refusing.untilLogged('another disk had this name');
+    await refusing.kill();
+    // It founds only where it hears nobody.
+    const apart = await NatsServer.start();
+    const founding = launch('consensus', 'node-3', { ...sole, KVSTORE_NATS_URL: apart.url });
+    await founding.untilLogged('consensus serves').finally(() => apart.end());
+    await founding.kill();
+    const alone = launch('consensus', 'node-3', sole);
     await alone.untilLogged('consensus serves');
     await eventually('its marks are refused', async () => {
       const refused = await Promise.all(['gateway-1', 'storage-1'].map(refusedFrames));
