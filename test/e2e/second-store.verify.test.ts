@@ -103,7 +103,7 @@ describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
       await expectIntactMajority();
       cluster.wipe(1);
       cluster.start(1);
-      await untilLogged(1, 'was removed');
+      await untilLogged(1, 'node-1 was removed from the cluster');
       expect(cluster.log(1)).not.toMatch(/consensus serves|founded an empty store/);
     },
     TEST_MS,

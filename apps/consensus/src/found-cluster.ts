@@ -188,9 +188,11 @@ function logDecision(
         `the data directory of ${node} is new, but ${decision.reporter} knows a cluster in which another ` +
           'disk had this name, or it was removed: this member does not take part',
         {
-          remedy:
-            'give the member its own data directory back, or start it under a name that was never used, ' +
-            'add that one and remove this one',
+          ...(decision.isRemoved && { cause: `${node} was removed from the cluster` }),
+          remedy: decision.isRemoved
+            ? 'start it under a name that was never used, and add that one'
+            : 'give the member its own data directory back, or start it under a name that was never used, ' +
+              'add that one and remove this one',
         },
       );
       return;

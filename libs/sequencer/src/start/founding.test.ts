@@ -77,6 +77,7 @@ describe('founding a cluster', () => {
         expect(decide([a, begun(founders)], [b, member])).toEqual({
           kind: 'name-is-taken',
           reporter: b,
+          ...('removed' in more && { isRemoved: true }),
         });
       }
     });

@@ -34,7 +34,7 @@ export type Founding =
   /** The cluster exists and has no member of this name. It can be added. */
   | { readonly kind: 'not-a-member'; readonly reporter: NodeId }
   /** The cluster knows another disk under this name, or has removed it. The name cannot be used again. */
-  | { readonly kind: 'name-is-taken'; readonly reporter: NodeId };
+  | { readonly kind: 'name-is-taken'; readonly reporter: NodeId; readonly isRemoved?: true };
 
 /**
  * Only the nodes of `initial` found a cluster, only once all of `required`, which includes them, have
@@ -71,7 +71,8 @@ function decideByMember(
   if (founders === undefined) return [];
   if (founders[self] === disk) return [{ kind: 'found', founders }];
   if (admitted[self] === disk) return [{ kind: 'admitted', founders }];
-  const isTaken = self in founders || self in admitted || removed.includes(self);
+  if (removed.includes(self)) return [{ kind: 'name-is-taken', reporter, isRemoved: true }];
+  const isTaken = self in founders || self in admitted;
   return [{ kind: isTaken ? 'name-is-taken' : 'not-a-member', reporter }];
 }
 
