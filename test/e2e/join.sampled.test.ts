@@ -179,5 +179,5 @@ longTest()('a node with data of its own, and one that nothing lets in, say so', 
     dataDir: folderOf('b'),
     args: ['--join', 'nowhere'],
   });
-  expect(bad.output).toContain('http://10.0.0.1:8080');
+  expect(bad.output).toContain('https://10.0.0.1:8080');
 });
