@@ -11,11 +11,13 @@ export type WaitingNode = {
   readonly founding: boolean;
 };
 
-export type Surveyed = { readonly address: string } & (
-  | { readonly kind: 'store' }
-  | { readonly kind: 'waiting'; readonly node: WaitingNode }
-  | { readonly kind: 'silent'; readonly problem: string }
-);
+export type Surveyed = { readonly address: string } &
+  /** `clusterId` is unknown while the node is joining. */
+  (
+    | { readonly kind: 'store'; readonly clusterId?: string | undefined }
+    | { readonly kind: 'waiting'; readonly node: WaitingNode }
+    | { readonly kind: 'silent'; readonly problem: string }
+  );
 
 const ROUTE = '/api/v1/admin/status';
 const SERVER_ERROR = 500;
@@ -27,17 +29,28 @@ export function survey(config: Config): Promise<readonly Surveyed[]> {
 
 async function ask(config: Config, address: string): Promise<Surveyed> {
   const { status, body, problem } = await askGateway(config, new URL(ROUTE, address));
-  if (status === 200) return { address, kind: 'store' };
+  const { cluster_id: clusterId, waiting_node: node } = fieldsOf(body);
+  if (status === 200) return { address, kind: 'store', clusterId: clusterId || undefined };
   if (status !== 0 && status < SERVER_ERROR) throw refusedWith(status, address, problem);
-  const node = waitingNodeIn(body);
   if (node === undefined) return { address, kind: 'silent', problem };
   return { address, kind: 'waiting', node };
 }
 
-function waitingNodeIn(body: string): WaitingNode | undefined {
+/** Whether the nodes belong to more than one store. A node must not guess which of them to join. */
+export function hasSeveralStores(nodes: readonly Surveyed[]): boolean {
+  const ids = nodes.flatMap((each) => (each.kind === 'store' ? (each.clusterId ?? []) : []));
+  return new Set(ids).size > 1;
+}
+
+interface Fields {
+  readonly cluster_id?: string | null;
+  readonly waiting_node?: WaitingNode;
+}
+
+function fieldsOf(body: string): Fields {
   try {
-    return (JSON.parse(body) as { readonly waiting_node?: WaitingNode }).waiting_node;
+    return { ...(JSON.parse(body) as Fields) };
   } catch {
-    return undefined;
+    return {};
   }
 }

@@ -15,7 +15,7 @@ import { tryToJoin } from '../accept-invitation.ts';
 import { ownEndpoint } from '../own-endpoint.ts';
 import { type ClusterCalls, describeCall } from './cluster-calls.ts';
 import { decideInit } from './decide-init.ts';
-import { survey, type Surveyed, type WaitingNode } from './survey.ts';
+import { hasSeveralStores, survey, type Surveyed, type WaitingNode } from './survey.ts';
 
 /** Call it when the new store is durable. It answers `kvstore init`, and frees the HTTP port. */
 export type OnFounded = () => Promise<void>;
@@ -83,6 +83,7 @@ class StoreWait {
     const { config } = this.#start;
     const linkEndpoint = async () => this.#calls?.endpoint ?? ownEndpoint(config);
     this.#nodes = await survey(config);
+    if (hasSeveralStores(this.#nodes)) return false;
     for (const { kind, address } of this.#nodes) {
       if (kind !== 'store' || this.#init !== undefined) continue;
       const notYet = await tryToJoin(this.#start, address, linkEndpoint);
@@ -125,6 +126,10 @@ class StoreWait {
 
   #reason(): Reason {
     const { join, waitForInit } = this.#start.config;
+    if (hasSeveralStores(this.#nodes)) {
+      const remedy = 'keep the data of both, and stop the store that was started by mistake';
+      return { cause: 'the nodes of join belong to different stores', remedy };
+    }
     if (this.#nodes.some(({ kind }) => kind === 'store')) {
       const cause = this.#joinProblem ?? 'it is joining the cluster';
       return { cause, remedy: 'none while a majority of the cluster runs; otherwise start it' };
