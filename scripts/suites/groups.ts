@@ -18,7 +18,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'libs/backup/**',
       'apps/recover/**',
       'test/{e2e,integration}/{backup*,recover,restore*,export-import}',
-      'test/life/*',
+      'test/life/**',
     ],
     access: [
       'libs/{audit,bus}/**',

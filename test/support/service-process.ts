@@ -30,8 +30,9 @@ export class ServiceProcess {
   readonly #child: ChildProcess;
   #output = '';
 
-  constructor(app: ServiceApp, env: Readonly<Record<string, string>>) {
-    this.#child = spawn(process.execPath, [join(root, `dist/${app}/main.js`)], {
+  /** `build`: the folder of a package, if it is not that of this checkout. */
+  constructor(app: ServiceApp | 'standalone', env: Readonly<Record<string, string>>, build = root) {
+    this.#child = spawn(process.execPath, [join(build, `dist/${app}/main.js`)], {
       cwd: root,
       env: { PATH: process.env['PATH'], ...OFFLINE_AWS, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
