@@ -18,6 +18,7 @@ import {
   SenderRole,
   type StorageStatus,
   type Subjects,
+  isUnusedStore,
 } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Self } from '@kvstore/nest-kit';
@@ -41,8 +42,6 @@ export interface OtherStoreMonitorOptions {
 
 const ANSWER_MS = 500;
 const CHECK_INTERVAL_MS = 250;
-/** The etcd port puts and deletes one key by itself. */
-const UNUSED_REVISION_MAX = 2;
 
 export class OtherStoreMonitor {
   readonly #options: OtherStoreMonitorOptions;
@@ -85,10 +84,11 @@ export class OtherStoreMonitor {
     const storage = await askControl<StorageStatus>(bus, frames, status, {}, ANSWER_MS);
     // Why: the data of a storage that is not healthy may be that of the other store.
     if (storage?.healthy !== true) return;
-    this.#isDecided = storage.revision > UNUSED_REVISION_MAX;
+    // Why without its keys: they may be deleted, and its revision never falls.
+    this.#isDecided = !isUnusedStore({ revision: storage.revision, keys: 0 });
     // An entry that the storage has not applied may be a write.
     const isCurrent = storage.appliedIndex === sequencer.status().lastIndex;
-    if (this.#isDecided || storage.keys > 0 || !isCurrent || !this.#isAlone) return;
+    if (!isUnusedStore(storage) || !isCurrent || !this.#isAlone) return;
     this.#isDecided = true;
     await Promise.all([this.#options.stop(), directory.yieldTo(other)]);
     logYielded(log, node, other);

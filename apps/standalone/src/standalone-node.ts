@@ -10,6 +10,7 @@ import {
   type Failure,
   failure,
   FrameCodec,
+  isUnusedStore,
   newLocalTag,
   SenderRole,
 } from '@kvstore/contract';
@@ -162,9 +163,9 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
 }
 
 function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
-  const { revision, appliedIndex } = replica.status();
-  if (revision > 0) return 'used';
-  return appliedIndex < sequencer.log.recovered.last.index ? 'replaying' : 'unused';
+  const status = replica.status();
+  if (!isUnusedStore(status)) return 'used';
+  return status.appliedIndex < sequencer.log.recovered.last.index ? 'replaying' : 'unused';
 }
 
 /** The first request of a new node makes this one the first member of a cluster. */

@@ -166,7 +166,7 @@ export {
   SnapshotRefusal,
 } from './snapshot.ts';
 export type { SnapshotReply, SnapshotRequest } from './snapshot.ts';
-export { ETCD_PORT_NAMESPACE } from './etcd-port.ts';
+export { ETCD_PORT_NAMESPACE, isUnusedStore } from './etcd-port.ts';
 export { faultsOf, FEATURE_LEVEL } from './status.ts';
 export type {
   ConsensusStatus,

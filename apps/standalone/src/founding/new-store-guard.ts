@@ -4,7 +4,7 @@
  * Invariants
  *   1. A store without keys serves only after it has listened for calls of a cluster.
  *   2. If it is called, it stops, and the node waits to be joined to that cluster.
- *   3. A store to which a key was ever written is not set aside. It serves, and raises the alarm.
+ *   3. A store that users have written to (`isUnusedStore`) is not set aside. It serves, and raises the alarm.
  */
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
