@@ -48,7 +48,7 @@ export function BackupsView({ session }: { session: Session }) {
         {next && `The next one is due at ${time(next)}.`}{' '}
         {typeof lagMs === 'number' && `The archived log is ${rounded(lagMs / 1_000)} s behind.`}
       </p>
-      {health && <Restorable of={health} />}
+      {health && <Restorable name="This destination" of={health} />}
       {copy && (
         <p class={copy.trouble && 'notice critical'}>
           They are copied to <code>{copy.target}</code>.{' '}
@@ -58,7 +58,7 @@ export function BackupsView({ session }: { session: Session }) {
           {copy.trouble && `Copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`}
         </p>
       )}
-      {copy?.health && <Restorable of={copy.health} />}
+      {copy?.health && <Restorable name="The copy" of={copy.health} />}
       {running && (
         <p>
           Running since {time(running.since)}: {running.job}.
@@ -113,13 +113,14 @@ export function BackupsView({ session }: { session: Session }) {
   );
 }
 
-function Restorable({ of: { restorable_to: point, trouble } }: { of: Health }) {
+function Restorable({ name, of }: { name: string; of: Health }) {
+  const { restorable_to: point, trouble } = of;
   return (
     <p class={trouble && 'notice critical'}>
-      {trouble && `This destination is failing: ${trouble.message}. ${trouble.remedy} `}
+      {trouble && `${name} is failing: ${trouble.message}. ${trouble.remedy} `}
       {point
-        ? `It was proven restorable up to ${time(point)}.`
-        : 'Nothing is proven restorable there.'}
+        ? `${name} was proven restorable up to ${time(point)}.`
+        : `${name} has nothing that is proven restorable.`}
     </p>
   );
 }
