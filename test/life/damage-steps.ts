@@ -2,6 +2,7 @@
  * Damage in a destination of backups. After a new backup or a verification, the destination has to
  * become restorable again, and what it then reports as restorable has to restore.
  */
+import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
@@ -10,6 +11,7 @@ import { backUp, restart } from './operations.ts';
 import { restoreFromFiles } from './restore-steps.ts';
 import type { Destination } from './site.ts';
 
+const SHARED_BYTES = 2 << 20;
 const REPAIR_MS = 120_000;
 
 const HARMS: readonly ((path: string) => void)[] = [
@@ -24,6 +26,9 @@ const HARMS: readonly ((path: string) => void)[] = [
 
 export async function damage(life: Life, place: Destination, part: 'file' | 'log'): Promise<void> {
   const restarts = !life.hasGrown && life.pick([true, false]);
+  // Small files are compacted away, and with them their damage. Later backups share the file of this value.
+  const value = randomBytes(SHARED_BYTES).toString('base64');
+  await life.api.json('PUT', 'keys/shared?namespace=unread', value);
   await backUp(life);
   // Each leaves a piece of the log, so that the damaged one is not the last.
   if (part === 'log') for (let piece = 0; piece < 2; piece++) await life.settle();

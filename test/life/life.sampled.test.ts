@@ -16,7 +16,7 @@ import { STEPS } from './steps.ts';
 type Step = keyof typeof STEPS;
 
 const { SEED: given, STEPS: named } = process.env;
-const SEED = Number(given ?? 1);
+const SEED = Number(given ?? 2);
 /** A step takes seconds, and a long life has every one. */
 const LIFE_MS_MAX = 30 * 60_000;
 const ALL = Object.keys(STEPS) as Step[];

@@ -77,6 +77,7 @@ async function whileClientsWrite(api: StoreApi, work: () => Promise<void>): Prom
 /** Without a point: everything that was acknowledged. */
 export async function restoreElsewhere(life: Life, point?: Point): Promise<void> {
   const sources = life.site.sources();
+  if (point !== undefined) await grantLeases(life);
   const node = await restoreWhole(life, point);
   await node.process.kill();
   life.site.removeSourcesBut(sources);
@@ -114,26 +115,38 @@ export async function loseEverything(life: Life): Promise<void> {
   Object.assign(life, { nodes, state: restoredWhole(life.state), points: [], hasGrown: false });
 }
 
-/** By `kvstore restore`, from what the destination has now. */
-export async function restoreFromFiles(life: Life, from: Destination = 'first'): Promise<void> {
+/** By `kvstore restore`. Without a point: everything that the destination has now. */
+export async function restoreFromFiles(
+  life: Life,
+  from: Destination,
+  point?: Point,
+): Promise<void> {
   const { site } = life;
+  if (point !== undefined) await grantLeases(life);
   const [sources, folder] = [site.sources(), site.newFolder()];
   const source = ['--backup-folder', site.placeOf(from), '--from', life.source];
+  if (point !== undefined) source.push('--revision', String(point.revision));
   expect(await site.run(folder, 'restore', ...source)).not.toContain('skipped');
   const { api, process } = await site.startOpen(folder);
-  await expectState(api, restoredWhole(life.state));
-  await expectNewIds(life, api);
+  await expectState(api, restoredWhole(point?.state ?? life.state));
+  await expectNewIds(life, api, point);
   await process.kill();
   site.removeSourcesBut(sources);
 }
 
-/** Of a store that was restored to the latest state. */
-async function expectNewIds({ issued }: Life, restored: StoreApi): Promise<void> {
-  const successor = issued.copy();
-  successor.lease(await restored.grant('default'));
-  successor.revision(await restored.revision());
+/** A restored store knows nothing of them, and has fewer entries than it takes to pass their ids by chance. */
+async function grantLeases(life: Life): Promise<void> {
+  for (let lease = 0; lease < LOST_LEASES; lease++) await life.grant('default');
 }
 
+/** The revision of an old `point` may be lower if the store has skipped revisions since its last backup. */
+async function expectNewIds({ issued }: Life, restored: StoreApi, point?: Point): Promise<void> {
+  const successor = issued.copy();
+  successor.lease(await restored.grant('default'));
+  if (point === undefined) successor.revision(await restored.revision());
+}
+
+const LOST_LEASES = 20;
 const DONE = { outcome: 'done' };
 /** The revisions of two restored stores must not meet within this many writes. */
 const WRITES_MAX = 10_000;
@@ -147,8 +160,7 @@ async function restoreWhole(life: Life, point: Point | undefined): Promise<Node>
 
   const expected = restoredWhole(point?.state ?? life.state);
   const revisions = await expectState(api, expected);
-  if (point === undefined) await expectNewIds(life, api);
-  else life.issued.copy().lease(await api.grant('default'));
+  await expectNewIds(life, api, point);
   const status = expected.users.length === 0 ? 200 : 401;
   expect(await api.as(undefined).access()).toEqual([status, status]);
   if (hasLimit) {

@@ -34,7 +34,7 @@ export const STEPS = {
   restoreElsewhere: (life: Life) => restoreElsewhere(life, life.pick(life.points)),
   restoreNamespacesElsewhere,
   loseEverything,
-  restoreFromFiles,
+  restoreFromFiles: (life: Life) => restoreFromFiles(life, 'first', life.pick(life.points)),
   recoverAnOlderDisk,
   changeRules,
   restoreAgainstIndex,
