@@ -170,13 +170,6 @@ export const peers = listType(
   },
 );
 
-/** Of a gateway. */
-export const gatewayUrl = optionType(
-  'url',
-  'the address of a gateway, as http://10.0.0.1:8080',
-  gatewayOrigin,
-);
-
 /** Gateways of one store, all with TLS or all without. */
 export const gatewayUrls = listType(
   'url,…',
