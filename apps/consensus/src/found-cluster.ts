@@ -25,6 +25,7 @@ import { type NodeContext, requireKeysOf } from '@kvstore/process';
 import { decideFounding, decideReturn, type Founding, type Return } from '@kvstore/sequencer';
 import { assert, assertNever, isStarted, type NodeId } from '@kvstore/std';
 import type { Consensus } from './consensus.ts';
+import { howToReplace } from './how-to-replace.ts';
 
 export interface FoundingOptions {
   readonly context: NodeContext;
@@ -191,8 +192,7 @@ function logDecision(
           ...(decision.isRemoved && { cause: `${node} was removed from the cluster` }),
           remedy: decision.isRemoved
             ? 'start it under a name that was never used, and add that one'
-            : 'give the member its own data directory back, or start it under a name that was never used, ' +
-              'add that one and remove this one',
+            : howToReplace(node),
         },
       );
       return;

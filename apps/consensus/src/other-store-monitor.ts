@@ -26,6 +26,7 @@ import type { NodeContext, OtherStoreAlarm } from '@kvstore/process';
 import { replicasOf } from '@kvstore/raft';
 import type { Sequencer } from '@kvstore/sequencer';
 import { isNodeId, type NodeId } from '@kvstore/std';
+import { howToReplace } from './how-to-replace.ts';
 
 export interface OtherStoreMonitorOptions {
   readonly context: Pick<NodeContext, 'node' | 'directory' | 'clock' | 'onFatal'>;
@@ -101,8 +102,7 @@ export function logYielded(log: EventLog, node: NodeId, other: string): void {
     `${node} founded an empty store, but ${other} knows an older cluster in which another disk had this name, or it was removed: this member does not take part`,
     {
       consequence: 'the empty store holds no key, and accepts no request',
-      remedy:
-        'give the member its own data directory back, or start a node with another data_dir under a name that was never used, and add it',
+      remedy: howToReplace(node),
     },
   );
 }
