@@ -270,7 +270,8 @@ test('random bytes, forged, foreign, cut, damaged and repeated frames on every s
       expect({ name, reason, count: refused[reason] ?? 0 }).not.toMatchObject({ count: 0 });
     }
     expect({ name, lines: refusalLines(name) }).not.toMatchObject({ lines: 0 });
-    expect(refusalLines(name)).toBeLessThan(12);
+    // A process logs its refusals at most once in 10 s.
+    expect(refusalLines(name)).toBeLessThanOrEqual(1 + process.uptime() / 10);
   }
 });
 

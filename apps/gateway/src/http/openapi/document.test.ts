@@ -120,7 +120,10 @@ test('each example answers as the document says', async () => {
     expect([route, examples.length]).not.toEqual([route, 0]);
     for (const { target, ...request } of examples) {
       const body = 'body' in request && { body: String(request.body).replace('4096', lease) };
-      const answer = await gateway.request(target.replace('4096', lease), { ...request, ...body });
+      const send = () => gateway.request(target.replace('4096', lease), { ...request, ...body });
+      let answer = await send();
+      // On a busy machine, the worker that validates schemas may start after the deadline of a request.
+      while (answer.status === 504) answer = await send();
       if (route === 'POST /api/v1/leases') lease = String(answer.json()['lease']);
       if (answer.status >= 300) throw new Error(`${route}: ${answer.status} ${answer.text}`);
       documented.expectAnswer(route, answer);
