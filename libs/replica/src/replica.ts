@@ -353,10 +353,7 @@ export class Replica {
     if (!this.#takes) return;
     const live = this.#frames.receive(message.payload, FrameKind.live, decodeLive)?.body;
     if (live === undefined) return;
-    if (live.clusterTag !== this.#clusterTag) {
-      this.#frames.refuse(FrameRefusal.foreign);
-      return;
-    }
+    if (!this.#hasOwnTag(live.clusterTag)) return;
     const { applied } = this.#options.store;
     if (live.entry.index <= applied.index) {
       const pulled = this.#pulled.take(live.entry);
@@ -398,14 +395,18 @@ export class Replica {
     if (isNodeId(leader)) this.#readers.heardLeader(leader);
   }
 
+  /** Counts frames of another cluster. A new storage knows no cluster yet, so none is foreign to it. */
+  #hasOwnTag(clusterTag: number): boolean {
+    if (clusterTag === this.#clusterTag) return true;
+    if (this.#clusterTag !== undefined) this.#frames.refuse(FrameRefusal.foreign);
+    return false;
+  }
+
   #onBeacon(message: BusMessage): void {
     const received = this.#frames.receive(message.payload, FrameKind.beacon, decodeBeacon);
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
-    if (received.body.clusterTag !== this.#clusterTag) {
-      this.#frames.refuse(FrameRefusal.foreign);
-      return;
-    }
+    if (!this.#hasOwnTag(received.body.clusterTag)) return;
     this.#recovery.heard(node, received.body);
     // An unhealthy storage looks for a source of a snapshot. The own beacons come back here too, and do not count.
     const isOther = node !== this.#options.node;
