@@ -25,6 +25,7 @@ import {
   LogError,
   Sequencer,
   type SequencerConfig,
+  type SequencerNotice,
   type StartStore,
 } from '@kvstore/sequencer';
 import { assert, type NodeId } from '@kvstore/std';
@@ -56,6 +57,8 @@ export class Consensus {
   founding: FoundingStatus | undefined;
   foundsWith: readonly string[] | undefined;
   foundedBy: string | undefined;
+  /** Asks the other members. Set once the sequencer runs. */
+  isRemoved: (() => Promise<boolean>) | undefined;
   /** The last request of `kvstore init`, and when it came by the monotonic clock. */
   init: { readonly id: string; readonly atMs: number } | undefined;
   readonly #context: NodeContext;
@@ -63,6 +66,8 @@ export class Consensus {
   readonly #stores: Stores;
   readonly #logger: KvLogger;
   #sequencer: Sequencer | undefined;
+  /** The line about a lost majority, while the others are asked. */
+  #askingAboutLoss: Promise<void> = Promise.resolve();
 
   private constructor(
     context: NodeContext,
@@ -119,7 +124,7 @@ export class Consensus {
       voters: foundersOf(this.#context),
       log,
       hardStates,
-      onNotice: (notice) => logSequencerNotice(this.#logger, notice, this.#context),
+      onNotice: (notice) => this.#logNotice(notice),
       onOtherStore: (sender) => this.onOtherStore?.(sender),
       onFatal: (error) => void this.#stop(error),
     });
@@ -137,6 +142,15 @@ export class Consensus {
     // Nothing is lost before this member has begun: the other one asks again.
     if (clusterId !== undefined) this.#sequencer?.hearForeign(start.node);
     return undefined;
+  }
+
+  /** To a removed member the others seem silent, so it asks them before it reports a lost majority. */
+  #logNotice(notice: SequencerNotice): void {
+    const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
+    if (notice.kind === 'majority-lost' && this.isRemoved !== undefined) {
+      this.#askingAboutLoss = this.isRemoved().then((isRemoved) => (isRemoved ? undefined : log()));
+    } else if (notice.kind === 'majority-back') void this.#askingAboutLoss.then(log);
+    else log();
   }
 
   /**

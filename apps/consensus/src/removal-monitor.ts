@@ -32,24 +32,30 @@ export interface RemovalMonitorOptions {
 const PERIOD_MS = 5_000;
 const ANSWER_MS = 500;
 
-export function monitorRemoval(options: RemovalMonitorOptions): void {
+/** The result asks at once, and resolves with whether this member was removed. */
+export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<boolean> {
   const { sequencer, node, log, shutdown, periodMs = PERIOD_MS } = options;
+  let isRemoved = false;
+  const check = async (): Promise<boolean> => {
+    const reporter = isRemoved ? undefined : await whoRemoved(options);
+    if (reporter === undefined || isRemoved) return isRemoved;
+    isRemoved = true;
+    clearInterval(timer);
+    log.event(
+      'error',
+      `${reporter} says that ${node} was removed: this member takes part no more`,
+      {
+        remedy:
+          'stop its processes; to use the machine again, start a node with another data_dir under a name that was never used',
+      },
+    );
+    return true;
+  };
   const timer = setInterval(() => {
-    if (sequencer.status().leader !== undefined) return;
-    void whoRemoved(options).then((reporter) => {
-      if (reporter === undefined) return;
-      clearInterval(timer);
-      log.event(
-        'error',
-        `${reporter} says that ${node} was removed: this member takes part no more`,
-        {
-          remedy:
-            'stop its processes; to use the machine again, start a node with another data_dir under a name that was never used',
-        },
-      );
-    });
+    if (sequencer.status().leader === undefined) void check();
   }, periodMs).unref();
   shutdown.add('removal watch', async () => clearInterval(timer));
+  return check;
 }
 
 async function whoRemoved(options: RemovalMonitorOptions): Promise<NodeId | undefined> {

@@ -174,7 +174,13 @@ export async function serveConsensus(
     renewStart(starting, sequencer.configuration).catch(context.onFatal);
   });
   shutdown.add('starts', async () => renewing.cancel());
-  monitorRemoval({ ...asking, sequencer, node: name, nodes: known, shutdown });
+  consensus.isRemoved = monitorRemoval({
+    ...asking,
+    sequencer,
+    node: name,
+    nodes: known,
+    shutdown,
+  });
   const { eventLogSize } = config;
   if (nats !== undefined) {
     const archived = { sequencer, context, frames, lanes: nats, eventLogSize };
