@@ -132,7 +132,9 @@ class StoreWait {
     }
     if (this.#nodes.some(({ kind }) => kind === 'store')) {
       const cause = this.#joinProblem ?? 'it is joining the cluster';
-      return { cause, remedy: 'none while a majority of the cluster runs; otherwise start it' };
+      const remedy =
+        'none while a majority of the members runs; otherwise start them, or run kvstore recover on a node with data if the disks of the majority are lost';
+      return { cause, remedy };
     }
     const call = this.#calls?.recent;
     if (call !== undefined)

@@ -226,7 +226,7 @@ export async function existingClusterSecret(
   throw new StartError(
     'CONFIGURATION',
     `cluster_secret is not set, and there is no ${SECRET} in the data directory`,
-    'Give every process of the cluster the same secret, as KVSTORE_CLUSTER_SECRET_FILE.',
+    `Give every process of the cluster the same secret, as KVSTORE_CLUSTER_SECRET_FILE, or copy ${SECRET} from the data directory of another node.`,
   );
 }
 
