@@ -13,7 +13,7 @@ export type Membership = 'joined' | 'member' | 'refused';
 
 /** Resolves when the node votes, or when it was refused permanently and the reason is logged. */
 export async function becomeMember(
-  client: Pick<ClusterClient, 'members'>,
+  client: Pick<ClusterClient, 'members' | 'status'>,
   node: NodeId,
   log: EventLog,
 ): Promise<Membership> {
@@ -24,11 +24,12 @@ export async function becomeMember(
     const list = await client.members({ kind: 'list' }, ASK_MS);
     const role =
       list.kind === 'failure' ? undefined : list.members.find((each) => each.node === node)?.role;
-    if (role === 'voter') {
+    // Why: the voter of this name may be a disk that this node has lost. Its consensus then logs that.
+    if (role === 'voter' && (await takesPart(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return isJoining ? 'joined' : 'member';
     }
-    isJoining ||= list.kind !== 'failure';
+    isJoining ||= list.kind !== 'failure' && role !== 'voter';
     if (list.kind !== 'failure' && role === undefined) {
       const added = await client.members({ kind: 'add', node }, ASK_MS);
       if (added.kind === 'failure') {
@@ -45,6 +46,11 @@ export async function becomeMember(
     }
     await pause(PAUSE_MS, undefined, { ref: false });
   }
+}
+
+async function takesPart(client: Pick<ClusterClient, 'status'>, node: NodeId): Promise<boolean> {
+  const nodes = await client.status(PAUSE_MS);
+  return nodes.find((each) => each.node === node)?.consensus?.clusterId !== undefined;
 }
 
 function logRefusal(log: EventLog, node: NodeId, cause: string, isFinal: boolean): void {
