@@ -1,5 +1,5 @@
 /** One node that runs grows into a cluster: `start --join`. Real processes, real files. */
-import { mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
 import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
@@ -69,6 +69,38 @@ test('a node becomes a cluster of three with all that it holds, and each starts 
     'node-2',
     'node-3',
   ]);
+});
+
+longTest()(
+  'a node says truly whether it is a member: after its removal, and with a part of its disk',
+  async () => {
+    const first = await start('a');
+    const second = await start('b', '--join', first.rest);
+    await untilVoters(second, 2);
+    const third = await start('c', '--join', first.rest);
+    await untilVoters(third, 3);
+    expect(third.output).not.toContain('do not belong to this cluster');
+
+    await third.kill();
+    rmSync(join(folderOf('c'), 'data/node-3/consensus'), { recursive: true });
+    const partial = await start('c');
+    await eventually('it names the remedy', () =>
+      partial.output.includes('--replace-member node-3'),
+    );
+    await untilVoters(partial, 3);
+
+    const remove = () => fetch(`${first.rest}/api/v1/admin/members/node-2`, { method: 'DELETE' });
+    const dropLost = () => fetch(`${first.rest}/api/v1/admin/members/node-3`, { method: 'DELETE' });
+    await eventually('node-3 is removed', async () => (await dropLost()).ok);
+    await eventually('node-2 is removed', async () => (await remove()).ok);
+    await eventually('it is told', () => second.output.includes('node-2 was removed'));
+    expect(partial.output).not.toContain('is a member of the cluster, and votes');
+  },
+);
+
+longTest()('a single node runs as the member that its directory holds', async () => {
+  await (await start('a', '--node-id', 'node-4')).stop();
+  expect((await start('a')).output).toContain('node-4 of cluster dev');
 });
 
 longTest()(

@@ -7,12 +7,14 @@ import { describeConfig, keptByNpm, refuseClusterFlags, unusedAlone } from '@kvs
 import { runService, startBanner } from '@kvstore/process';
 import { runMember } from './member.ts';
 import { startStandalone } from './standalone-node.ts';
+import { withStoredName } from './stored-name.ts';
 
 const flags = describeConfig().map(({ flag }) => flag);
 const kept = keptByNpm(process.env, 'npm start', flags);
 if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 
-await runService('npm start --', ['gateway', 'consensus', 'storage'], async (start) => {
+await runService('npm start --', ['gateway', 'consensus', 'storage'], async (given) => {
+  const start = await withStoredName(given);
   const alone = await runMember(start);
   refuseClusterFlags(process.argv);
   const unused = unusedAlone(process.argv);

@@ -85,7 +85,7 @@ export const configTable = {
     'node_id',
     name,
     'node-1',
-    'Name of this member, unique in the cluster. Where `peers` and `link_address` are set, it is by default the member that the data directory holds, or else the node that `peers` has at this address.',
+    'Name of this member, unique in the cluster. Where `peers` and `link_address` are set, it is by default the member that the data directory holds, or else the node that `peers` has at this address. A single node also defaults to the member that it holds.',
   ),
   gatewayName: row(
     'gateway_name',

@@ -39,6 +39,8 @@ export interface ServiceStart {
    * machine.
    */
   readonly memory: MemoryBudget;
+  /** The options that do not have their default. Absent in a worker thread. */
+  readonly set?: ReadonlySet<ConfigField>;
   readonly log: KvLogger;
   readonly shutdown: Shutdown;
   /** Absent without encryption at rest, and in a gateway, which stores nothing. */
@@ -89,7 +91,7 @@ export function runService(
     shutdown.onSignals();
     const isGateway = parts.includes('gateway') && !isNode;
     const keyring = isGateway ? undefined : await openKeyring(config, log);
-    await start({ config, otel: outcome.otel, memory, log, shutdown, keyring });
+    await start({ config, otel: outcome.otel, set: outcome.set, memory, log, shutdown, keyring });
     if (!memory.isShort) tuneHeaps(memory);
     compileEarly();
     // Why not a consensus process: its pause would delay heartbeats.
