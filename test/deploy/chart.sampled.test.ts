@@ -43,6 +43,17 @@ const EVERYTHING = {
   extraVolumeMounts: [{ name: 'more', mountPath: '/more' }],
 };
 
+const VAULT = { vault: { address: 'https://vault.example.org', key: 'kvstore' } };
+
+/** `source`: of a volume at /more. */
+function backupsIn(folder: string, source: object = {}): object {
+  return {
+    config: { backup: { storage: { folder } } },
+    extraVolumes: [{ name: 'more', ...source }],
+    extraVolumeMounts: [{ name: 'more', mountPath: '/more' }],
+  };
+}
+
 function ofKind<Type>(manifests: readonly Manifest[], kind: string): Type[] {
   return manifests.filter((each) => each.kind === kind) as Type[];
 }
@@ -165,6 +176,15 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
     expect(ofKind(manifests, 'Certificate')).toEqual([]);
   });
 
+  longTest()(
+    'backups on a persistent volume, and a key file after Vault, are accepted',
+    async () => {
+      await render(backupsIn('/more/a', { nfs: { server: 'files', path: '/' } }));
+      const encryption = { vault: { address: VAULT.vault.address }, previous: ['vault:kvstore'] };
+      await render({ encryption: { enabled: true }, config: { encryption } });
+    },
+  );
+
   const REFUSED: readonly (readonly [object, RegExp])[] = [
     [{ replica: 5 }, /replica.* not allowed/i],
     [{ replicas: 1 }, /set founders to 1/],
@@ -190,6 +210,26 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
     [{ config: { etcd_port: 9090 } }, /such as 2379/],
     [{ mesh: 'istio' }, /Set tls.clients to false/],
     [{ ...ISTIO, config: { trusted_proxies: '10.0.0.1' } }, /Leave it out with mesh/],
+    [{ encryption: { enabled: true }, config: { encryption: VAULT } }, /one master key/],
+    [{ config: { encryption: { ...VAULT, kms: { key: 'a' } } } }, /one master key/],
+    [
+      {
+        encryption: { enabled: true },
+        extraEnv: [{ name: 'KVSTORE_ENCRYPTION_KMS_KEY', value: 'a' }],
+      },
+      /one master key/,
+    ],
+    [{ config: { encryption: { previous: ['/run/kvstore/secrets/a'] } } }, /no master key/],
+    [{ encryption: { secretKey: 'a' } }, /secretKey is not used/],
+    [backupsIn('/tmp/backups'), /outlives the pod/],
+    [backupsIn('/backups'), /outlives the pod/],
+    [backupsIn('/more/a', { emptyDir: {} }), /outlives the pod/],
+    [backupsIn('/more', { ephemeral: {} }), /outlives the pod/],
+    [backupsIn('/more-a', { nfs: {} }), /outlives the pod/],
+    [
+      { backup: { existingClaim: 'a' }, config: { backup: { copy_to: { folder: '/tmp' } } } },
+      /copy_to.folder is/,
+    ],
     [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, /Use another label/],
   ];
 

@@ -1,6 +1,6 @@
 /** What docs/kubernetes.md does with the chart, on a real control plane and under a writer. */
 import { randomBytes } from 'node:crypto';
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { NumberedWriters } from '../support/numbered-writers.ts';
@@ -86,6 +86,9 @@ const VALUES = {
     ],
     [{ cluster: 'other' }, 'Set it back to production.'],
     [{ tls: { nodes: false } }, 'Set it back to true.'],
+    [{ replicas: 2, nodeNames: ['node-1', 'node-2'] }, 'Run `kvstore member remove node-3`'],
+    [{ nodeNames: ['node-2', 'node-1', 'node-3'] }, 'Keep each name in its place'],
+    [{ recovered: 'node-2' }, 'this cluster serves'],
   ])('refuses the upgrade %j', async (values, message) => {
     await expect(helm('upgrade', values)).rejects.toThrow(message);
   });
@@ -109,17 +112,74 @@ const VALUES = {
     expect(kube.kubelet.events.filter((event) => !event.endsWith('-1'))).toEqual([]);
   });
 
+  test('keeps each pod on the member of its volume after a rollback past that', async () => {
+    await kube.plane.run('helm', ['rollback', RELEASE, '1', `--namespace=${NAMESPACE}`]);
+    await kube.untilRolledOut(NAMESPACE, NAME);
+    expect(kube.kubelet.events).toEqual(rollingUpdateOf(NAME));
+    const claim = await kubectl('get', `pvc/data-${NAME}-1`, '-o=jsonpath={.metadata.uid}');
+    expect(readdirSync(kube.pods.folderOf(claim)).join()).not.toContain('node-2');
+    expect(await voters()).toBe('node-1,node-3,node-4');
+  });
+
   test('grows, and restarts no pod', async () => {
     const nodeNames = ['node-1', 'node-4', 'node-3', 'node-5'];
-    await helm('upgrade', { config, replicas: 4, nodeNames });
+    await helm('upgrade', { replicas: 4, nodeNames });
     await addMember('node-5');
     await kube.until('it votes', async () => (await voters()) === 'node-1,node-3,node-4,node-5');
     await kube.untilRolledOut(NAMESPACE, NAME);
     expect(kube.kubelet.events).toEqual([`start ${NAME}-3`, `ready ${NAME}-3`]);
   });
 
+  const nodeNames = ['node-1', 'node-4', 'node-3'];
+
+  test('shrinks once the last member is removed', async () => {
+    await kv.call('MemberRemove', { node: 'node-5' });
+    await kubectl('wait', `pod/${NAME}-3`, '--for=condition=Ready=false', '--timeout=120s');
+    await helm('upgrade', { nodeNames });
+    await kube.untilRolledOut(NAMESPACE, NAME);
+    expect(kube.kubelet.events).toEqual([`stop ${NAME}-3`]);
+  });
+
+  const encryption = { enabled: true, secretKey: 'encryption-key-2' };
+
+  test('takes a new master key', async () => {
+    const patch = (body: object) => kubectl('patch', `secret/${NAME}`, '-p', JSON.stringify(body));
+    await patch({ stringData: { 'encryption-key-2': randomBytes(32).toString('base64') } });
+    const previous = ['/run/kvstore/secrets/encryption-key'];
+    await helm('upgrade', { nodeNames, encryption, config: { encryption: { previous } } });
+    await kube.untilRolledOut(NAMESPACE, NAME);
+    await kube.exec(
+      `${NAME}-0`,
+      'encryption',
+      'reseal',
+      `--endpoints=https://${NAME}-0.${NAME}.${NAMESPACE}.svc:8080`,
+      '--ca-file=/run/kvstore/tls/ca.crt',
+      '--token-file=/run/kvstore/secrets/token',
+    );
+    await helm('upgrade', { nodeNames, encryption });
+    await patch({ data: { 'encryption-key': null } });
+    await kube.untilRolledOut(NAMESPACE, NAME);
+  });
+
   test('has lost no write', async () => {
     expect((await writers.stop()).writes).toBeGreaterThan(0);
+  });
+
+  test('is recovered from the volume of a node that was no founder', async () => {
+    const restartPods = () => kubectl('delete', 'pod', `-l=app.kubernetes.io/name=${NAME}`);
+    await kv.put('greeting', 'hello');
+    await helm('upgrade', { nodeNames, encryption, maintenance: true });
+    await restartPods();
+    expect(await kube.exec(`${NAME}-1`, 'recover', '--member')).toContain('Nothing was changed');
+    expect(await kube.exec(`${NAME}-1`, 'recover', '--member', '--yes')).toContain('is now node-4');
+    await kubectl('delete', `pvc/data-${NAME}-0`, `pvc/data-${NAME}-2`, '--wait=false');
+    await helm('upgrade', { nodeNames, encryption, recovered: 'node-4' });
+    await restartPods();
+    for (const node of ['node-1', 'node-3']) await addMember(node);
+    await kube.untilRolledOut(NAMESPACE, NAME);
+    await kube.until('all vote', async () => (await voters()) === 'node-1,node-3,node-4');
+    expect((await kv.get('greeting'))?.text()).toBe('hello');
+    await expect(helm('upgrade', { nodeNames, encryption })).rejects.toThrow('back to node-4');
   });
 
   /** It is refused until the node's process runs. */

@@ -2,12 +2,13 @@
  * Runs pods as processes, in place of a container runtime, a pod network and cluster DNS. Each pod has a loopback address of its
  * own (Linux answers on all of 127.0.0.0/8), its mounts are folders, and its name resolves in its namespace while it runs.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
 import type { Container, Pod } from 'kubernetes-types/core/v1.js';
 import { Authority } from '@kvstore/tls/authority';
 import { needsLinux } from '@kvstore/testing';
@@ -106,10 +107,19 @@ export class Pods {
       ...variablesOf(container, name),
     };
     // The image has a link from the one folder to the other.
-    const program = container.args![0]!.replace(/^apps\/(\w+)\/dist/, 'dist/$1');
-    const flags = container.args!.slice(1).map((flag) => withFolders(flag, mounts));
-    const child = spawn(process.execPath, [join(image, program), ...flags], { env });
-    const started = new PodProcess(child, container, address);
+    const localized = (words: readonly string[]) =>
+      words.map((word) =>
+        withFolders(word, mounts).replace(
+          /^(?:apps\/(\w+)\/dist|dist\/(\w+))/,
+          `${image}/dist/$1$2`,
+        ),
+      );
+    const child = spawn(process.execPath, localized(container.args!), { env });
+    const kvstore = async (words: readonly string[]) => {
+      const line = localized(['dist/cli/main.js', ...words]);
+      return (await promisify(execFile)(process.execPath, line, { env })).stdout;
+    };
+    const started = new PodProcess(child, container, address, kvstore);
     for (const input of [child.stdout, child.stderr]) {
       createInterface({ input }).on('line', (line) => {
         this.output += `${name}: ${line}\n`;
@@ -117,11 +127,12 @@ export class Pods {
       });
     }
     const record = join(env['POD_NAMES']!, `${spec!.hostname}.${spec!.subdomain}`);
-    write(record, address);
+    const records = [record, `${record}.${namespace}.svc`];
+    for (const each of records) write(each, address);
     this.#running.add(started);
     child.once('exit', () => {
       this.#running.delete(started);
-      rmSync(record, { force: true });
+      for (const each of records) rmSync(each, { force: true });
     });
     return started;
   }
@@ -163,11 +174,19 @@ export class Pods {
 
 export class PodProcess {
   readonly address: string;
+  /** As `kubectl exec POD -- kvstore WORDS`. Resolves with the output. */
+  readonly kvstore: (words: readonly string[]) => Promise<string>;
   readonly #child: ChildProcess;
   readonly #container: Container;
 
-  constructor(child: ChildProcess, container: Container, address: string) {
+  constructor(
+    child: ChildProcess,
+    container: Container,
+    address: string,
+    kvstore: PodProcess['kvstore'],
+  ) {
     this.address = address;
+    this.kvstore = kvstore;
     this.#child = child;
     this.#container = container;
   }

@@ -1,7 +1,7 @@
 /** What docs/kubernetes.md does with the pods of the plain manifests, without Kubernetes. */
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
@@ -93,6 +93,13 @@ test('they found a cluster, make backups, come back at other addresses, and one 
   await addVoter('kvstore-0', 'node-4');
   await running['kvstore-2']!.stop();
   await until(async () => (await kvstore('kvstore-1', 'get', 'greeting')) === 'hello');
+
+  // As after `helm rollback`. Without node-4 there is no majority.
+  config = config.replace('node-4=', 'node-2=');
+  await running['kvstore-1']!.stop();
+  start('kvstore-1');
+  await until(() => running['kvstore-1']!.passes('readinessProbe'));
+  expect(readdirSync(pods.folderOf('kvstore-1'))).not.toContain('node-2');
 });
 
 /** Starts all pods at once, and adds the nodes that are not founders. */

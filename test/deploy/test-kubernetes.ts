@@ -93,6 +93,13 @@ export class TestKubernetes {
     });
   }
 
+  /** Runs `kvstore` in a pod, once that runs. */
+  async exec(pod: string, ...words: readonly string[]): Promise<string> {
+    const find = () => this.kubelet.running.find((each) => each.pod.metadata!.name === pod);
+    await this.until(`${pod} runs`, () => find() !== undefined);
+    return find()!.process.kvstore(words);
+  }
+
   until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
     const report = () =>
       `${what}\n${this.kubelet.events.join()}\n${this.pods.output.slice(-8_000)}`;

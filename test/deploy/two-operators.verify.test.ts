@@ -102,4 +102,18 @@ const VALUES = {
     expect(await release.untilState('NoMajority')).toContain('docs/recovery.md');
     expect(release.events).not.toContain('stop kvstore-2');
   });
+
+  test('rebuild the cluster once a recovery is accepted', async () => {
+    const restartPods = () => release.kubectl('delete pod -l app.kubernetes.io/name=kvstore');
+    await release.setSpec({ replicas: 3 });
+    await release.upgrade({ maintenance: true });
+    await restartPods();
+    await release.kube.exec('kvstore-2', 'recover', '--member', '--yes');
+    await release.kubectl('delete pvc/data-kvstore-0 pvc/data-kvstore-1 --wait=false');
+    await release.upgrade({ maintenance: false });
+    await restartPods();
+    await release.untilState('OtherCluster');
+    await release.kubectl('patch configmap/kvstore-members -p {"data":{"cluster-id":null}}');
+    await release.untilVoters(3, 6, 7);
+  });
 });

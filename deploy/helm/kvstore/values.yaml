@@ -17,6 +17,11 @@ founders: 3
 # A name is never used again, so list them once a node has been replaced or removed.
 nodeNames: []
 
+# The pods run no node, so that you can run `kvstore recover` in them.
+maintenance: false
+# The node from which `kvstore recover` has made the cluster. It takes the place of the founders, and stays set.
+recovered: ''
+
 # Grows, shrinks, repairs and upgrades the cluster: docs/operator.md. Apply ../kvstorecluster-crd.yaml first.
 operator:
   enabled: false
@@ -57,6 +62,8 @@ tls:
 encryption:
   # Encryption at rest with the key encryption-key of the Secret. For Vault or KMS, use config.encryption.
   enabled: false
+  # Another key of the Secret, for a new master key. Empty: encryption-key.
+  secretKey: ''
 
 # Backups go to this claim, or to the bucket in config.backup.storage.
 backup:

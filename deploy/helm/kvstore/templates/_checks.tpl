@@ -3,8 +3,11 @@
 {{- if not .Values.operator.enabled }}{{ include "kvstore.checkMembers" . }}{{ end -}}
 {{- include "kvstore.checkOptions" . -}}
 {{- include "kvstore.checkFeatures" . -}}
+{{- include "kvstore.checkMasterKey" . -}}
+{{- include "kvstore.checkBackupFolders" . -}}
 {{- include "kvstore.checkUpgrade" . -}}
 {{- include "kvstore.checkOperator" . -}}
+{{- if not .Values.operator.enabled }}{{ include "kvstore.checkRunningMembers" . }}{{ end -}}
 {{- end -}}
 
 {{- define "kvstore.checkMembers" -}}
@@ -29,7 +32,7 @@
   "cluster" "Set the value cluster" "initial_cluster" "Set founders" "peers" "Set replicas and nodeNames" "node_id" "Set nodeNames"
   "cluster_secret_file" "Set existingSecret" "auth_token_file" "Set existingSecret" "nats_tls" "Set tls.nodes"
   "tls.enabled" "Set tls.clients" "tls.cert_file" "Set tls.existingSecret" "tls.key_file" "Set tls.existingSecret"
-  "encryption.key_file" "Set encryption.enabled" "backup.storage.key_file" "Set backup.encrypted"
+  "encryption.key_file" "Set encryption.enabled and encryption.secretKey" "backup.storage.key_file" "Set backup.encrypted"
   "data_dir" $fixed "gateway_name" $fixed "host" $fixed "link_host" $fixed "link_address" $fixed "join" $fixed "nats_url" $fixed
   "http_port" $fixed "grpc_port" $fixed "metrics_port" $fixed "link_port" $fixed -}}
 {{- if .Values.backup.existingClaim -}}
@@ -80,6 +83,51 @@
 {{- end -}}
 {{- end -}}
 
+{{- define "kvstore.checkMasterKey" -}}
+{{- $keys := list -}}
+{{- if .Values.encryption.enabled }}{{ $keys = append $keys "encryption.enabled" }}{{ end -}}
+{{- range list "vault" "kms" -}}
+  {{- if include "kvstore.option" (list $ (printf "encryption.%s.key" .)) -}}
+    {{- $keys = append $keys (printf "config.encryption.%s.key" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- if gt (len $keys) 1 -}}
+  {{- fail (printf "%s are set, but a store has one master key. Keep one, and list an old key in config.encryption.previous." (join " and " $keys)) -}}
+{{- end -}}
+{{- $needsKey := omit (.Values.config.encryption | default dict) "rotation" -}}
+{{- if and $needsKey (not $keys) (not (include "kvstore.option" (list . "encryption.key_file"))) -}}
+  {{- fail "config.encryption has no master key. Set encryption.enabled, config.encryption.vault.key or config.encryption.kms.key." -}}
+{{- end -}}
+{{- if and .Values.encryption.secretKey (not .Values.encryption.enabled) -}}
+  {{- fail "encryption.secretKey is not used. Set encryption.enabled to true, or leave it out." -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A folder of backups has to be on a volume that outlives the pod. */}}
+{{- define "kvstore.checkBackupFolders" -}}
+{{- $outlives := dict "/data" true "/tmp" false "/backups" (not (empty .Values.backup.existingClaim)) -}}
+{{- range $mount := .Values.extraVolumeMounts -}}
+  {{- $isKept := true -}}
+  {{- range $.Values.extraVolumes -}}
+    {{- /* A volume without a source is an emptyDir. */ -}}
+    {{- if eq .name $mount.name }}{{ $isKept = not (empty (omit . "name" "emptyDir" "ephemeral")) }}{{ end -}}
+  {{- end -}}
+  {{- $_ := set $outlives (clean $mount.mountPath) $isKept -}}
+{{- end -}}
+{{- range $option := list "backup.storage.folder" "backup.copy_to.folder" -}}
+  {{- with $folder := include "kvstore.option" (list $ $option) -}}
+    {{- $isKept := false -}}
+    {{- /* The paths are sorted, so the innermost mount comes last. */ -}}
+    {{- range $path, $each := $outlives -}}
+      {{- if hasPrefix (printf "%s/" $path) (printf "%s/" (clean $folder)) }}{{ $isKept = $each }}{{ end -}}
+    {{- end -}}
+    {{- if not $isKept -}}
+      {{- fail (printf "config.%s is %s, which is not on a volume that outlives the pod. Use backup.existingClaim or a bucket, or mount a persistent volume there." $option $folder) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* It finds nothing when the chart is rendered without a cluster. */}}
 {{- define "kvstore.checkUpgrade" -}}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace (include "kvstore.name" .) -}}
@@ -87,9 +135,44 @@
   {{- if $running.initial_cluster -}}
     {{- $before := dict "cluster" $running.cluster "founders" (len $running.initial_cluster) "tls.nodes" (hasKey $running "nats_tls") -}}
     {{- $now := dict "cluster" $.Values.cluster "founders" (int $.Values.founders) "tls.nodes" $.Values.tls.nodes -}}
+    {{- $founders := join " " $running.initial_cluster -}}
+    {{- $wasRecovered := ne $founders (include "kvstore.numbered" (len $running.initial_cluster)) -}}
+    {{- if or $.Values.recovered $wasRecovered -}}
+      {{- $_ := unset $before "founders" -}}
+      {{- $ready := lookup "apps/v1" "StatefulSet" $.Release.Namespace (include "kvstore.name" $) | dig "status" "readyReplicas" 0 -}}
+      {{- if and $ready (ne $founders (include "kvstore.founders" $)) -}}
+        {{- fail (printf "recovered changes only after `kvstore recover`, and this cluster serves. %s." (ternary (printf "Set it back to %s" $founders) "Leave it as it was" $wasRecovered)) -}}
+      {{- end -}}
+    {{- end -}}
     {{- range $name, $value := $before -}}
       {{- if ne (toString $value) (toString (index $now $name)) -}}
         {{- fail (printf "%s cannot change once the cluster runs. Set it back to %v." $name $value) -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A pod is ready only while its node is a member. Such a node has to keep its pod. */}}
+{{- define "kvstore.checkRunningMembers" -}}
+{{- $name := include "kvstore.name" . -}}
+{{- $nodes := include "kvstore.nodes" . | splitList " " -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- $config := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "kvstore.yaml" "" | fromYaml -}}
+{{- /* With the operator, checkOperator compares the nodes. */ -}}
+{{- if ne (dig "spec" "updateStrategy" "type" "" $set) "OnDelete" -}}
+  {{- range $i, $peer := $config.peers -}}
+    {{- $node := splitList "=" $peer | first -}}
+    {{- $pod := printf "%s-%d" $name $i -}}
+    {{- $isDropped := ge $i (len $nodes) -}}
+    {{- if or $isDropped (and (has $node $nodes) (ne $node (index $nodes $i))) -}}
+      {{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list -}}
+        {{- if and (eq .type "Ready") (eq .status "True") -}}
+          {{- if has $node $nodes -}}
+            {{- fail (printf "nodeNames moves %s away from the pod %s, which has its data. Keep each name in its place. Only the last pod can be dropped." $node $pod) -}}
+          {{- end -}}
+          {{- fail (printf "replicas is %d, but the pod %s still runs the member %s. Run `kvstore member remove %s`, wait until that pod is no longer ready, then upgrade again." (len $nodes) $pod $node $node) -}}
+        {{- end -}}
       {{- end -}}
     {{- end -}}
   {{- end -}}

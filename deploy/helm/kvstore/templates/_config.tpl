@@ -1,7 +1,7 @@
 {{/* The options that the chart derives from its values. */}}
 {{- define "kvstore.ownConfig" -}}
 cluster: {{ quote .Values.cluster }}
-initial_cluster: {{ include "kvstore.numbered" .Values.founders | splitList " " | toJson }}
+initial_cluster: {{ include "kvstore.founders" . | splitList " " | toJson }}
 host: 0.0.0.0
 link_host: 0.0.0.0
 cluster_secret_file: /run/kvstore/secrets/cluster-secret
@@ -19,7 +19,7 @@ nats_tls:
 {{- end }}
 {{- if .Values.encryption.enabled }}
 encryption:
-  key_file: /run/kvstore/secrets/encryption-key
+  key_file: /run/kvstore/secrets/{{ .Values.encryption.secretKey | default "encryption-key" }}
 {{- end }}
 {{- if or .Values.backup.existingClaim .Values.backup.encrypted }}
 backup:
@@ -46,4 +46,18 @@ trusted_proxy_headers: [x-forwarded-client-cert]
   {{- if eq (toJson (get $config .)) "false" }}{{ $_ := set $config . "off" }}{{ end -}}
 {{- end -}}
 {{- include "kvstore.ownConfig" . | fromYaml | mergeOverwrite $config | toYaml -}}
+{{- end -}}
+
+{{/* Takes the context and a path in kvstore.yaml. The value that `config` or `extraEnv` gives that option, or nothing. */}}
+{{- define "kvstore.option" -}}
+{{- $values := (first .).Values -}}
+{{- $found := $values.config -}}
+{{- range splitList "." (last .) -}}
+  {{- if kindIs "map" $found }}{{ $found = get $found . }}{{ else }}{{ $found = "" }}{{ end -}}
+{{- end -}}
+{{- $variable := last . | replace ".storage" "" | replace "copy_to" "copy" | replace "." "_" | upper | printf "KVSTORE_%s" -}}
+{{- range $values.extraEnv -}}
+  {{- if eq .name $variable }}{{ $found = .value | default $found }}{{ end -}}
+{{- end -}}
+{{- $found | default "" -}}
 {{- end -}}

@@ -50,6 +50,11 @@ metadata:
 {{- range $i := until (int .) }}{{ if $i }} {{ end }}node-{{ add1 $i }}{{ end -}}
 {{- end -}}
 
+{{/* The nodes that founded the cluster, separated by spaces. */}}
+{{- define "kvstore.founders" -}}
+{{- .Values.recovered | default (include "kvstore.numbered" .Values.founders) -}}
+{{- end -}}
+
 {{/*
 The current replicas of a StatefulSet that was installed without the operator; otherwise empty. The chart has to go on
 rendering them, because Kubernetes resets the field to 1 when it is dropped.

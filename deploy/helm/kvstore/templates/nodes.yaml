@@ -74,7 +74,12 @@ spec:
         - name: kvstore
           image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if .Values.maintenance }}
+          # No node runs, so that `kvstore recover` can lock the volume.
+          args: [--eval, "process.on('SIGTERM', () => process.exit()); setInterval(() => {}, 3600000)"]
+          {{- else }}
           args: [apps/node/dist/main.js]
+          {{- end }}
           env:
             - name: KVSTORE_GATEWAY_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -101,6 +106,7 @@ spec:
             {{- with .Values.config.etcd_port }}
             - { name: etcd, containerPort: {{ . }} }
             {{- end }}
+          {{- if not .Values.maintenance }}
           # At the metrics port, which needs no certificate and no token.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
@@ -110,6 +116,7 @@ spec:
             httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 5
             failureThreshold: 6
+          {{- end }}
           # Not ready until it has caught up: a drain or an update waits before it stops the next pod.
           readinessProbe:
             httpGet: { path: '/readyz?caught-up', port: metrics }
