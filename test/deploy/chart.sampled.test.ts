@@ -156,6 +156,24 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
     for (const list of [names, labels]) expect([...new Set(list)]).toEqual(list);
   });
 
+  test.each(
+    some(
+      [
+        { founding: 'job', flags: [], jobs: 1, waits: true },
+        { founding: null, flags: ['--is-upgrade'], jobs: 0, waits: true },
+        { founding: 'manual', flags: [], jobs: 0, waits: true },
+        { founding: 'automatic', flags: [], jobs: 0, waits: false },
+      ],
+      2,
+    ),
+  )('only an install founds a store: %j', async ({ founding, flags, jobs, waits }) => {
+    const manifests = parseManifests(await render({ founding }, 'kvstore', 'default', ...flags));
+    const { template } = ofKind<StatefulSet>(manifests, 'StatefulSet')[0]!.spec!;
+    const { env = [] } = template.spec!.containers[0]!;
+    expect(env.some(({ name }) => name === 'KVSTORE_WAIT_FOR_INIT')).toBe(waits);
+    expect(ofKind(manifests, 'Job')).toHaveLength(jobs);
+  });
+
   test('with Istio, links bypass the sidecar, and only its identity header is trusted', async () => {
     const manifests = parseManifests(await render(ISTIO));
     expect(await configOf(manifests)).toMatchObject({
@@ -169,7 +187,13 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
       'traffic.sidecar.istio.io/excludeOutboundPorts': '4300',
     });
     const ports = ofKind<Service>(manifests, 'Service').flatMap(({ spec }) => spec!.ports!);
-    expect(ports.map(({ appProtocol }) => appProtocol)).toEqual(['tcp', 'http', 'http', 'grpc']);
+    expect(ports.map(({ appProtocol }) => appProtocol)).toEqual([
+      'tcp',
+      'http',
+      'http',
+      'http',
+      'grpc',
+    ]);
     expect(ofKind(manifests, 'PeerAuthentication')).toMatchObject([
       { spec: { mtls: { mode: 'STRICT' } } },
     ]);

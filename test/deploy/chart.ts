@@ -13,8 +13,9 @@ export async function render(
   values: object = {},
   release = 'kvstore',
   namespace = 'default',
+  ...flags: readonly string[]
 ): Promise<string> {
-  const words = ['template', release, CHART, `--namespace=${namespace}`, '--values=-'];
+  const words = ['template', release, CHART, `--namespace=${namespace}`, '--values=-', ...flags];
   const running = promisify(execFile)('helm', words);
   running.child.stdin?.on('error', () => undefined).end(JSON.stringify(values));
   return (await running).stdout;

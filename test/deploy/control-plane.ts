@@ -21,6 +21,7 @@ const CONTROLLERS = [
   'disruption',
   'deployment',
   'replicaset',
+  'job',
   'garbagecollector',
 ];
 

@@ -1,6 +1,6 @@
 /**
  * A stand-in for the scheduler and the kubelet. It binds every Pod of the control plane, runs it by `Pods`, restarts it when it
- * exits, reports its readiness, and ends it gracefully when it is deleted.
+ * exits unless it is a Job's and has succeeded, reports its readiness, and ends it gracefully when it is deleted.
  *
  * A claim is a folder named by its uid, so a claim that is deleted and made again is empty. It ignores affinity, resources,
  * security contexts, and the liveness probe. A pod with an unknown image stays pending. A service account is passed as a kubeconfig.
@@ -24,7 +24,7 @@ export interface RunningPod {
 }
 
 export class Kubelet {
-  /** In order: `start NAME`, `ready NAME` the first time after a start, `exit NAME` and `stop NAME`. */
+  /** In order: `start NAME`, `ready NAME` the first time after a start, `exit NAME` and `stop NAME`. Not of Jobs. */
   readonly events: string[] = [];
   readonly #plane: ControlPlane;
   readonly #pods: Pods;
@@ -80,17 +80,25 @@ export class Kubelet {
   }
 
   async #sync(pod: Pod, uid: string): Promise<void> {
-    const { name, deletionTimestamp } = pod.metadata!;
-    if (deletionTimestamp !== undefined) return this.#terminate(pod, uid);
+    if (pod.metadata!.deletionTimestamp !== undefined) return this.#terminate(pod, uid);
+    if (pod.status?.phase === 'Succeeded') return;
     if (pod.spec!.nodeName === undefined) {
-      const binding = { metadata: { name, uid }, target: { kind: 'Node', name: 'stand-in' } };
+      const binding = {
+        metadata: { name: pod.metadata!.name, uid },
+        target: { kind: 'Node', name: 'stand-in' },
+      };
       await this.#plane.call('POST', `${pathOf(pod)}/binding`, binding);
     }
     if (!this.#pods.images.has(pod.spec!.containers[0]!.image!)) return;
     let running = this.#running.get(uid);
+    if (isOfJob(pod) && running?.process.hasExited && !running.process.hasFailed) {
+      await this.#plane.call('PATCH', `${pathOf(pod)}/status`, { status: { phase: 'Succeeded' } });
+      this.#running.delete(uid);
+      return;
+    }
     const isBackingOff = running?.process.hasFailed && Date.now() < running.startMs + BACKOFF_MS;
     if (running === undefined || (running.process.hasExited && !isBackingOff)) {
-      if (running !== undefined) this.events.push(`exit ${name}`);
+      if (running !== undefined) this.#record('exit', pod);
       const process = await this.#start(pod);
       running = {
         pod,
@@ -101,13 +109,17 @@ export class Kubelet {
         wasReady: false,
       };
       this.#running.set(uid, running);
-      this.events.push(`start ${name}`);
+      this.#record('start', pod);
     }
     running.isStarted ||= await running.process.passes('startupProbe');
     running.isReady = await running.process.passes('readinessProbe');
-    if (running.isReady && !running.wasReady) this.events.push(`ready ${name}`);
+    if (running.isReady && !running.wasReady) this.#record('ready', pod);
     running.wasReady ||= running.isReady;
     await this.#report(pod, running);
+  }
+
+  #record(event: string, pod: Pod): void {
+    if (!isOfJob(pod)) this.events.push(`${event} ${pod.metadata!.name}`);
   }
 
   async #start(pod: Pod): Promise<PodProcess> {
@@ -148,7 +160,7 @@ export class Kubelet {
     const running = this.#running.get(uid);
     if (running !== undefined) {
       running.isReady = false;
-      this.events.push(`stop ${pod.metadata!.name}`);
+      this.#record('stop', pod);
       const [hook, ...words] = pod.spec!.containers[0]!.lifecycle?.preStop?.exec?.command ?? [];
       if (hook !== undefined) await promisify(execFile)(hook, words);
       const graceMs = pod.metadata!.deletionGracePeriodSeconds! * 1_000;
@@ -185,6 +197,10 @@ export class Kubelet {
     if (deletionTimestamp !== undefined) throw new ApiError(404, 'the claim is being deleted');
     return { claim: uid! };
   }
+}
+
+function isOfJob({ spec }: Pod): boolean {
+  return spec!.restartPolicy === 'OnFailure';
 }
 
 function pathOf({ metadata }: Pod): string {

@@ -12,7 +12,13 @@ import { hasHelm, render } from './chart.ts';
 import { parseManifests } from './manifests.ts';
 import { Pods } from './pods.ts';
 
-const VALUES = { replicas: 1, founders: 1, mesh: 'istio', tls: { clients: false, nodes: false } };
+const VALUES = {
+  replicas: 1,
+  founders: 1,
+  founding: 'automatic',
+  mesh: 'istio',
+  tls: { clients: false, nodes: false },
+};
 const ID = 'spiffe://cluster.local/ns/shop/sa/checkout';
 
 const directory = temporaryDirectory();

@@ -13,6 +13,9 @@ cluster: production
 replicas: 3
 # How many nodes found the cluster, as node-1, node-2 and so on. It never changes, and does not follow replicas.
 founders: 3
+# What founds a new store. job: the install runs `kvstore init` once. manual: you run it.
+# automatic: empty volumes found one by themselves, also after a loss. Images of earlier releases need this.
+founding: job
 # The node of each pod, in order. Empty: node-1, node-2 and so on.
 # A name is never used again, so list them once a node has been replaced or removed.
 nodeNames: []

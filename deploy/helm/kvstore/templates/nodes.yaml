@@ -85,6 +85,10 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: KVSTORE_LINK_ADDRESS
               value: $(KVSTORE_GATEWAY_NAME).{{ $name }}
+            {{- if ne (include "kvstore.founding" .) "automatic" }}
+            {{- /* Not in kvstore.yaml: during an upgrade, a pod with an earlier image may restart and read that. */}}
+            - { name: KVSTORE_WAIT_FOR_INIT, value: "true" }
+            {{- end }}
             {{- if .Values.operator.enabled }}
             - name: KVSTORE_PEERS
               valueFrom: { configMapKeyRef: { name: {{ $name }}-members, key: peers } }

@@ -1,6 +1,6 @@
 {{- if .Values.operator.enabled -}}
 {{- $name := include "kvstore.name" . -}}
-{{- $needsCertificate := eq (dig "tls" "client_auth" "" .Values.config) "require_and_verify_client_cert" -}}
+{{- $needsCertificate := include "kvstore.needsCertificate" . -}}
 {{- $pods := list -}}
 {{- $claims := list -}}
 {{- range until 31 -}}

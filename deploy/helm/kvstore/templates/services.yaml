@@ -11,6 +11,10 @@ spec:
   ports:
     - { name: links, port: 4300, targetPort: links{{ if $istio }}, appProtocol: tcp{{ end }} }
     - { name: metrics, port: 2112, targetPort: metrics{{ if $istio }}, appProtocol: http{{ end }} }
+    {{- if $istio }}
+    # For `kvstore init`: a sidecar uses mutual TLS only for the ports of a Service.
+    - { name: http, port: 8080, targetPort: http, appProtocol: http }
+    {{- end }}
 ---
 # For clients: the nodes that are ready.
 apiVersion: v1
