@@ -24,6 +24,7 @@ COPY --from=build /app/dist/package ./
 COPY --from=build /app/dist/examples examples
 COPY deploy deploy
 COPY docs docs
+COPY scripts/compose-init.ts scripts/
 COPY scripts/compose-secrets.ts scripts/
 COPY scripts/compose-settings.ts scripts/
 RUN for app in standalone node consensus storage gateway recover backup operator; do \

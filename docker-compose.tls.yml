@@ -60,6 +60,12 @@ services:
   gateway-2: *gateway
   gateway-3: *gateway
   backup-1: *service
+  init:
+    environment:
+      KVSTORE_ENDPOINTS: https://gateway-1:8080
+      KVSTORE_CA_FILE: /secrets/tls/ca.crt
+      KVSTORE_CERT_FILE: /secrets/tls/admin.crt
+      KVSTORE_KEY_FILE: /secrets/tls/admin.key
   consumer:
     environment:
       KVSTORE_ENDPOINTS: https://gateway-1:8080

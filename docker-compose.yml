@@ -103,6 +103,7 @@ services:
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-1
       KVSTORE_LINK_PORT: 4300
       KVSTORE_LINK_ADDRESS: consensus-1
+      KVSTORE_WAIT_FOR_INIT: 'true'
     volumes: ['secrets:/secrets:ro', 'node-1:/data']
   consensus-2:
     <<: *service
@@ -114,6 +115,7 @@ services:
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-2
       KVSTORE_LINK_PORT: 4300
       KVSTORE_LINK_ADDRESS: consensus-2
+      KVSTORE_WAIT_FOR_INIT: 'true'
     volumes: ['secrets:/secrets:ro', 'node-2:/data']
   consensus-3:
     <<: *service
@@ -125,6 +127,7 @@ services:
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-3
       KVSTORE_LINK_PORT: 4300
       KVSTORE_LINK_ADDRESS: consensus-3
+      KVSTORE_WAIT_FOR_INIT: 'true'
     volumes: ['secrets:/secrets:ro', 'node-3:/data']
 
   storage-1:
@@ -155,6 +158,20 @@ services:
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/storage-node-3
     volumes: ['secrets:/secrets:ro', 'node-3:/data']
 
+  # Runs `kvstore init` until the store exists, and never again while its volume is kept.
+  init:
+    <<: *service
+    command: ['scripts/compose-init.ts', '/data/founded', 'http://gateway-1:2112/readyz']
+    env_file: [deploy/compose/gateway.env]
+    environment:
+      KVSTORE_ENDPOINTS: http://gateway-1:8080
+    volumes: ['secrets:/secrets:ro', 'init:/data']
+    healthcheck:
+      test: ['CMD', 'test', '-e', '/data/founded']
+      interval: 5s
+      timeout: 3s
+      start_period: 3m
+
   gateway-1: &gateway
     <<: *service
     command: ['apps/gateway/dist/main.js']
@@ -169,6 +186,7 @@ services:
       storage-1: { condition: service_healthy }
       storage-2: { condition: service_healthy }
       storage-3: { condition: service_healthy }
+      init: { condition: service_started }
     env_file: [deploy/compose/gateway.env]
     environment:
       <<: *environment
@@ -254,6 +272,7 @@ services:
 
 volumes:
   secrets:
+  init:
   node-1:
   node-2:
   node-3:

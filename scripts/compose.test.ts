@@ -49,7 +49,9 @@ const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') 
   parse(text: string, options: { readonly merge: boolean }): unknown;
 };
 const { services, volumes } = parse(read('docker-compose.yml'), { merge: true }) as Compose;
-const apps = Object.entries(services).filter(([name]) => !/^(nats-|secrets|consumer)/.test(name));
+const apps = Object.entries(services).filter(
+  ([name]) => !/^(nats-|secrets|init|consumer)/.test(name),
+);
 const NODES = ['node-1', 'node-2', 'node-3'];
 
 let directory: string;
@@ -91,6 +93,7 @@ test('it is three nodes, three nats-servers and a gateway, and the others when t
   expect(Object.keys(services)).toEqual([
     'secrets',
     ...['nats', 'consensus', 'storage'].flatMap(numbered),
+    'init',
     ...numbered('gateway'),
     'backup-1',
     'consumer',
@@ -159,6 +162,13 @@ test('consensus processes take direct links under the names of their containers,
   expect(taken).toEqual([1, 2, 3].map((i) => [`consensus-${i}`, 4300, `consensus-${i}`]));
 });
 
+test('no consensus founds a store by itself, and the gateway does not wait for the founding', async () => {
+  for (const i of [1, 2, 3]) {
+    expect(await configOf(services[`consensus-${i}`]!)).toMatchObject({ waitForInit: 'true' });
+  }
+  expect(services['gateway-1']!.depends_on!['init']).toEqual({ condition: 'service_started' });
+});
+
 test('what is mounted exists: a volume that is declared, or a file of the repository', () => {
   const sources = Object.values(services).flatMap((service) =>
     service.volumes.map((mount) => mount.split(':')[0] as string),
@@ -176,6 +186,7 @@ test('whoever is waited for until it is healthy has a health check', () => {
   const waits = Object.values(services).flatMap(({ depends_on: on }) => Object.entries(on ?? {}));
   expect(waits.length).toBeGreaterThan(0);
   for (const [name, { condition }] of waits) {
+    if (name === 'init') continue;
     const isJob = name === 'secrets';
     expect(condition).toBe(isJob ? 'service_completed_successfully' : 'service_healthy');
     if (!isJob) expect(services[name]!.healthcheck?.test[0]).toBe('CMD');

@@ -25,7 +25,7 @@ export interface ResolvedService {
   readonly volumes?: readonly Mount[];
   readonly secrets?: readonly { readonly source: string; readonly target: string }[];
   readonly ports?: readonly Port[];
-  readonly depends_on?: Readonly<Record<string, unknown>>;
+  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
   readonly healthcheck?: { readonly test: readonly string[] };
 }
 

@@ -40,7 +40,8 @@ test('a cluster starts, takes a write, and has it after it was down, also with o
       new Set(['package.json', 'package-lock.json']),
     );
     const seen = await isolated('up.ts', directory.path, '--net');
-    const [first, second, third, fourth, alone] = JSON.parse(seen) as [
+    const [first, second, third, fourth, fifth, alone] = JSON.parse(seen) as [
+      Round,
       Round,
       Round,
       Round,
@@ -54,7 +55,7 @@ test('a cluster starts, takes a write, and has it after it was down, also with o
     for (const { exits } of [first, second, third]) {
       const own = Object.entries(exits).filter(([name]) => !name.startsWith('nats-'));
       expect(own.filter(([, code]) => code !== 0)).toEqual([]);
-      expect(own).toHaveLength(exits === third.exits ? 9 : 8);
+      expect(own).toHaveLength(exits === third.exits ? 10 : 9);
     }
     expect(fourth).toMatchObject({
       before: 'third',
@@ -64,6 +65,7 @@ test('a cluster starts, takes a write, and has it after it was down, also with o
       exits: { 'gateway-1': 0, 'backup-1': 0 },
       audit: expect.stringContaining('greeting'),
     });
+    expect(fifth).toMatchObject({ byHand: { code: 0, output: 'a new store is founded\n' } });
     expect(alone).toBe(0);
   } finally {
     directory.remove();

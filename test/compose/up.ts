@@ -2,13 +2,14 @@
  * `up.ts DIRECTORY`, in a network, mount and process namespace of its own: starts every service of docker-compose.yml
  * in its order, with the image that `build.ts` has left in DIRECTORY, writes and reads a key through the published
  * port, stops everything, and does it a second time with the same volumes, and a third time with docker-compose.tls.yml.
- * The fourth time has a `.env`, all overlays, the backup service and the consumer. Then it starts the image alone.
+ * The fourth time has a `.env`, all overlays, the backup service and the consumer. The fifth time all nodes have lost their
+ * volumes. Then it starts the image alone.
  * Prints what it saw as JSON.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -90,6 +91,12 @@ class Project {
     await Promise.all(Object.keys(this.#services).map((name) => this.#start(name)));
   }
 
+  /** Starts everything, and waits for one service only. */
+  async upUntil(name: string): Promise<void> {
+    this.up().catch(() => undefined);
+    await this.#start(name);
+  }
+
   container(name: string): Container {
     return this.#containers.get(name)!;
   }
@@ -125,7 +132,10 @@ class Project {
   }
 
   async #startAfterOthers(name: string, service: ResolvedService): Promise<void> {
-    await Promise.all(Object.keys(service.depends_on ?? {}).map((other) => this.#start(other)));
+    const awaited = Object.entries(service.depends_on ?? {}).filter(
+      ([, { condition }]) => condition !== 'service_started',
+    );
+    await Promise.all(awaited.map(([other]) => this.#start(other)));
     const own = join(this.#directory, name);
     mkdirSync(own, { recursive: true });
     const secrets = (service.secrets ?? []).map(({ source, target }): Volume => ({
@@ -241,6 +251,16 @@ seen.push({
   exits: await full.down(),
   audit: readFileSync(join(directory, 'volumes/audit/audit.gateway-1.log'), 'utf8'),
 });
+
+for (const node of ['node-1', 'node-2', 'node-3']) {
+  rmSync(join(directory, 'volumes', node), { recursive: true });
+}
+const lost = new Project(join(directory, 'fifth'), withAll);
+await lost.upUntil('init');
+await untilPrinted(lost.container('init'), 'founded before');
+const byHand = await lost.container('init').execute(['kvstore', 'init', '--timeout=180s']);
+await lost.up();
+seen.push({ byHand, exits: await lost.down() });
 
 /** `docker run kvstore`: without a command and a volume it is one durable node. */
 const alone = new Container({
