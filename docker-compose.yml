@@ -10,7 +10,7 @@ x-environment: &environment
   KVSTORE_CLUSTER: compose
   KVSTORE_CLUSTER_SECRET_FILE: /secrets/cluster-secret
   KVSTORE_CLUSTER_SECRET_ALSO_FILE: /secrets/cluster-secret-also
-  KVSTORE_INITIAL_CLUSTER: node-1,node-2,node-3
+  KVSTORE_INITIAL_CLUSTER: &nodes ${KVSTORE_NODE_1-node-1},${KVSTORE_NODE_2-node-2},${KVSTORE_NODE_3-node-3}
   KVSTORE_NATS_URL: nats://nats-1:4222,nats://nats-2:4222,nats://nats-3:4222
   KVSTORE_HOST: 0.0.0.0
   KVSTORE_METRICS_PORT: 2112
@@ -39,6 +39,8 @@ x-service: &service
 
 x-nats: &nats
   image: nats:2.12-alpine
+  # A new name restarts them, because one that began with an earlier nats.conf lacks its users.
+  labels: { kvstore.nodes: *nodes }
   restart: unless-stopped
   depends_on:
     secrets: { condition: service_completed_successfully }
@@ -60,6 +62,9 @@ services:
       # One in `.env` is meant for another program.
       NODE_OPTIONS: ''
       KVSTORE_AUTH_TOKEN:
+      KVSTORE_NODE_1:
+      KVSTORE_NODE_2:
+      KVSTORE_NODE_3:
       KVSTORE_HTTP_PORT:
       KVSTORE_GRPC_PORT:
       KVSTORE_METRICS_PORT:
@@ -98,8 +103,8 @@ services:
     command: ['apps/consensus/dist/main.js']
     environment:
       <<: *environment
-      KVSTORE_NODE_ID: node-1
-      KVSTORE_NATS_USER: consensus-node-1
+      KVSTORE_NODE_ID: ${KVSTORE_NODE_1-node-1}
+      KVSTORE_NATS_USER: consensus-${KVSTORE_NODE_1-node-1}
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-1
       KVSTORE_LINK_PORT: 4300
       KVSTORE_LINK_ADDRESS: consensus-1
@@ -110,8 +115,8 @@ services:
     command: ['apps/consensus/dist/main.js']
     environment:
       <<: *environment
-      KVSTORE_NODE_ID: node-2
-      KVSTORE_NATS_USER: consensus-node-2
+      KVSTORE_NODE_ID: ${KVSTORE_NODE_2-node-2}
+      KVSTORE_NATS_USER: consensus-${KVSTORE_NODE_2-node-2}
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-2
       KVSTORE_LINK_PORT: 4300
       KVSTORE_LINK_ADDRESS: consensus-2
@@ -122,8 +127,8 @@ services:
     command: ['apps/consensus/dist/main.js']
     environment:
       <<: *environment
-      KVSTORE_NODE_ID: node-3
-      KVSTORE_NATS_USER: consensus-node-3
+      KVSTORE_NODE_ID: ${KVSTORE_NODE_3-node-3}
+      KVSTORE_NATS_USER: consensus-${KVSTORE_NODE_3-node-3}
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/consensus-node-3
       KVSTORE_LINK_PORT: 4300
       KVSTORE_LINK_ADDRESS: consensus-3
@@ -135,8 +140,8 @@ services:
     command: ['apps/storage/dist/main.js']
     environment:
       <<: *environment
-      KVSTORE_NODE_ID: node-1
-      KVSTORE_NATS_USER: storage-node-1
+      KVSTORE_NODE_ID: ${KVSTORE_NODE_1-node-1}
+      KVSTORE_NATS_USER: storage-${KVSTORE_NODE_1-node-1}
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/storage-node-1
     volumes: ['secrets:/secrets:ro', 'node-1:/data']
   storage-2:
@@ -144,8 +149,8 @@ services:
     command: ['apps/storage/dist/main.js']
     environment:
       <<: *environment
-      KVSTORE_NODE_ID: node-2
-      KVSTORE_NATS_USER: storage-node-2
+      KVSTORE_NODE_ID: ${KVSTORE_NODE_2-node-2}
+      KVSTORE_NATS_USER: storage-${KVSTORE_NODE_2-node-2}
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/storage-node-2
     volumes: ['secrets:/secrets:ro', 'node-2:/data']
   storage-3:
@@ -153,15 +158,16 @@ services:
     command: ['apps/storage/dist/main.js']
     environment:
       <<: *environment
-      KVSTORE_NODE_ID: node-3
-      KVSTORE_NATS_USER: storage-node-3
+      KVSTORE_NODE_ID: ${KVSTORE_NODE_3-node-3}
+      KVSTORE_NATS_USER: storage-${KVSTORE_NODE_3-node-3}
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/storage-node-3
     volumes: ['secrets:/secrets:ro', 'node-3:/data']
 
   # Runs `kvstore init` until the store exists, and never again while its volume is kept.
+  # It also replaces the member of a node that `.env` gives a new name.
   init:
     <<: *service
-    command: ['scripts/compose-init.ts', '/data/founded', 'http://gateway-1:2112/readyz']
+    command: ['scripts/compose-init.ts', '/data/founded', 'http://gateway-1:2112/readyz', *nodes]
     env_file: [deploy/compose/gateway.env]
     environment:
       KVSTORE_ENDPOINTS: http://gateway-1:8080

@@ -104,6 +104,12 @@ describe('the Compose files', () => {
     expect(stderr).not.toContain(TOKEN);
   });
 
+  test('a node takes only a name that has users in NATS', () => {
+    write('.env', 'KVSTORE_NODE_2=node-4');
+    const stderr = expect.stringContaining('one of node-2, node-2b, node-2c, node-2d');
+    expect(runFirstService()).toMatchObject({ status: 1, stderr });
+  });
+
   test('a .env with other names still starts, with a warning', () => {
     write(
       '.env',

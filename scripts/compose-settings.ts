@@ -5,6 +5,9 @@
 type Variables = Readonly<Record<string, string | undefined>>;
 
 const PORT_NAME = /^KVSTORE_(GATEWAY_[23]_)?(HTTP|GRPC|METRICS)_PORT$/;
+const NODE_NAME = /^KVSTORE_NODE_([123])$/;
+/** deploy/nats/nats.conf has the users of these names. */
+export const NODE_SUFFIXES = ['', 'b', 'c', 'd'];
 const OTHER_NAMES = ['KVSTORE_AUTH_TOKEN', 'KVSTORE_CORS_ORIGINS'];
 const PORT_MAX = 65_535;
 /** What a gateway accepts. A running one would keep its former token in place of any other. */
@@ -22,7 +25,8 @@ export function checkSettings(variables: Variables): readonly string[] {
 export function unknownSettings(variables: Variables): readonly string[] {
   return Object.keys(variables).filter((name) => {
     const isSetByImage = name === 'KVSTORE_DATA_DIR' && variables[name] === '/data';
-    const isKnown = isSetByImage || PORT_NAME.test(name) || OTHER_NAMES.includes(name);
+    const isKnown =
+      isSetByImage || PORT_NAME.test(name) || NODE_NAME.test(name) || OTHER_NAMES.includes(name);
     return /^(KVSTORE|OTEL)_/i.test(name) && !isKnown;
   });
 }
@@ -39,5 +43,8 @@ function faultOf(name: string, value: string): string | undefined {
     if (/^[1-9]\d*$/.test(value) && Number(value) <= PORT_MAX) return undefined;
     return `is ${JSON.stringify(value)}. Set it to a port from 1 to ${PORT_MAX}, or remove it for the default.`;
   }
-  return undefined;
+  const number = NODE_NAME.exec(name)?.[1];
+  const nodes = NODE_SUFFIXES.map((suffix) => `node-${number}${suffix}`);
+  if (number === undefined || nodes.includes(value)) return undefined;
+  return `is ${JSON.stringify(value)}. Set it to one of ${nodes.join(', ')}.`;
 }

@@ -19,6 +19,7 @@ import { natsAccounts, natsUserName, SenderRole } from '@kvstore/contract';
 import { type ConfigOutcome, loadConfig } from '@kvstore/config';
 import { NatsServer, needsNatsServer } from '@kvstore/testing';
 import { generateSecrets } from './compose-secrets.ts';
+import { NODE_SUFFIXES } from './compose-settings.ts';
 import { NatsClient } from '../apps/supervisor/src/nats/nats-client.test-support.ts';
 import { planPorts } from '../apps/supervisor/src/cluster/port-plan.ts';
 import { isInContext } from '../test/compose/build-context.ts';
@@ -48,7 +49,10 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
   parse(text: string, options: { readonly merge: boolean }): unknown;
 };
-const { services, volumes } = parse(read('docker-compose.yml'), { merge: true }) as Compose;
+const { services, volumes } = parse(
+  read('docker-compose.yml').replaceAll(/\$\{KVSTORE_NODE_\d-(.*?)\}/g, '$1'),
+  { merge: true },
+) as Compose;
 const apps = Object.entries(services).filter(
   ([name]) => !/^(nats-|secrets|init|consumer)/.test(name),
 );
@@ -211,13 +215,19 @@ test('the published ports are those of the gateways, for this machine only', asy
 });
 
 test('the NATS users are the processes, each with what busPermissions lists', () => {
-  const users = apps.map(([name]) => {
+  const users = apps.flatMap(([name]) => {
     const role = roleOf(name);
     const own = nameOf(name);
     // Why one for all gateways: secrets that were made before there were more have no other.
     const known = role === SenderRole.gateway ? 'gateway-1' : own;
     const variable = natsUserName({ role, name: known }).replaceAll('-', '_');
-    return { role, name: own, cluster: 'compose', group: 'g0', password: `$password_${variable}` };
+    return (isOfNode(role) ? NODE_SUFFIXES : ['']).map((suffix) => ({
+      role,
+      name: own + suffix,
+      cluster: 'compose',
+      group: 'g0',
+      password: `$password_${variable}`,
+    }));
   });
   const accounts = natsAccounts(users);
   if (process.env['REWRITE'] === '1') {

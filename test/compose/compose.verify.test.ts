@@ -40,7 +40,8 @@ test('a cluster starts, takes a write, and has it after it was down, also with o
       new Set(['package.json', 'package-lock.json']),
     );
     const seen = await isolated('up.ts', directory.path, '--net');
-    const [first, second, third, fourth, fifth, alone] = JSON.parse(seen) as [
+    const [first, second, third, fourth, fifth, sixth, alone] = JSON.parse(seen) as [
+      Round,
       Round,
       Round,
       Round,
@@ -65,7 +66,11 @@ test('a cluster starts, takes a write, and has it after it was down, also with o
       exits: { 'gateway-1': 0, 'backup-1': 0 },
       audit: expect.stringContaining('greeting'),
     });
-    expect(fifth).toMatchObject({ byHand: { code: 0, output: 'a new store is founded\n' } });
+    expect(fifth).toMatchObject({
+      before: 'fourth',
+      members: expect.stringMatching(/node-2b +voter/),
+    });
+    expect(sixth).toMatchObject({ byHand: { code: 0, output: 'a new store is founded\n' } });
     expect(alone).toBe(0);
   } finally {
     directory.remove();

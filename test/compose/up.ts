@@ -2,8 +2,8 @@
  * `up.ts DIRECTORY`, in a network, mount and process namespace of its own: starts every service of docker-compose.yml
  * in its order, with the image that `build.ts` has left in DIRECTORY, writes and reads a key through the published
  * port, stops everything, and does it a second time with the same volumes, and a third time with docker-compose.tls.yml.
- * The fourth time has a `.env`, all overlays, the backup service and the consumer. The fifth time all nodes have lost their
- * volumes. Then it starts the image alone.
+ * The fourth time has a `.env`, all overlays, the backup service and the consumer. The fifth time one node has lost its
+ * volume, and the sixth time all have. Then it starts the image alone.
  * Prints what it saw as JSON.
  */
 import { execFileSync } from 'node:child_process';
@@ -46,6 +46,7 @@ const settings = [
 ];
 writeFileSync(join(checkout, '.env'), settings.join('\n'));
 const withAll = composeConfig(checkout);
+const withNewNode = composeConfig(checkout, { KVSTORE_NODE_2: 'node-2b' });
 for (const { file } of Object.values(withAll.secrets!)) {
   writeFileSync(file, randomBytes(32).toString('base64'));
 }
@@ -252,10 +253,20 @@ seen.push({
   audit: readFileSync(join(directory, 'volumes/audit/audit.gateway-1.log'), 'utf8'),
 });
 
+rmSync(join(directory, 'volumes/node-2'), { recursive: true });
+const repaired = new Project(join(directory, 'fifth'), withNewNode);
+await repaired.up();
+await untilPrinted(repaired.container('init'), 'kvstore member remove node-2\n');
+seen.push({
+  before: curl(...bearer),
+  members: (await repaired.container('init').execute(['kvstore', 'member', 'list'])).output,
+  exits: await repaired.down(),
+});
+
 for (const node of ['node-1', 'node-2', 'node-3']) {
   rmSync(join(directory, 'volumes', node), { recursive: true });
 }
-const lost = new Project(join(directory, 'fifth'), withAll);
+const lost = new Project(join(directory, 'sixth'), withNewNode);
 await lost.upUntil('init');
 await untilPrinted(lost.container('init'), 'founded before');
 const byHand = await lost.container('init').execute(['kvstore', 'init', '--timeout=180s']);
