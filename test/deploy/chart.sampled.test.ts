@@ -228,6 +228,7 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
     [{ ...EVERYTHING, backup: { existingClaim: 'a' } }, /either it or backup.existingClaim/],
     [{ tls: { ...ISTIO.tls, existingSecret: 'a' } }, /tls.existingSecret is not used/],
     [{ ...EVERYTHING, tls: { clients: false } }, /config.tls is not used/],
+    [{ operator: { enabled: true }, config: { replace_member: 'auto' } }, /operator replaces/],
     [{ operator: { user: 'a' } }, /Set operator.enabled/],
     [{ ...ISTIO, operator: { enabled: true, tlsSecret: 'a' } }, /operator.tlsSecret is not used/],
     [{ config: { etcd_port: 0 } }, /etcd_port/],

@@ -87,10 +87,10 @@ test('they found a cluster, make backups, come back at other addresses, and one 
 
   await running['kvstore-1']!.stop();
   rmSync(pods.folderOf('kvstore-1'), { recursive: true });
-  await until(async () => (await kvstore('kvstore-0', 'member', 'remove', 'node-2')) !== '');
-  config = config.replace('node-2=', 'node-4=');
+  config = `${config.replace('node-2=', 'node-4=')}replace_member: auto\n`;
   start('kvstore-1');
-  await addVoter('kvstore-0', 'node-4');
+  await until(() => running['kvstore-1']!.passes('readinessProbe'));
+  await until(async () => !(await kvstore('kvstore-0', 'member', 'list')).includes('node-2'));
   await running['kvstore-2']!.stop();
   await until(async () => (await kvstore('kvstore-1', 'get', 'greeting')) === 'hello');
 

@@ -41,6 +41,9 @@
     {{- $_ := set $remedies . "Leave out either it or backup.existingClaim" -}}
   {{- end -}}
 {{- end -}}
+{{- if .Values.operator.enabled -}}
+  {{- $_ := set $remedies "replace_member" "Leave it out: the operator replaces members" -}}
+{{- end -}}
 {{- if eq .Values.mesh "istio" -}}
   {{- range list "trusted_proxies" "trusted_proxy_headers" -}}
     {{- $_ := set $remedies . "Leave it out with mesh: istio" -}}
