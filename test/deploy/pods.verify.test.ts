@@ -146,7 +146,7 @@ test.each([
   },
 );
 
-test('a new node joins when no founder is left', async () => {
+test('a new node joins when no founder is left, and a removed one is no longer ready', async () => {
   await install(1, 3);
   await loseVolume('kvstore-0');
   await until(async () => (await kvstore('kvstore-1', 'member', 'remove', 'node-1')) !== '');
@@ -154,5 +154,9 @@ test('a new node joins when no founder is left', async () => {
   start('kvstore-0');
   await addVoter('kvstore-1', 'node-4');
   await until(() => running['kvstore-0']!.passes('readinessProbe'));
-  expect(await kvstore('kvstore-0', 'get', 'greeting')).toBe('hello');
+  await until(async () => (await kvstore('kvstore-0', 'get', 'greeting')) === 'hello');
+
+  await until(() => running['kvstore-2']!.passes('readinessProbe'));
+  await until(async () => (await kvstore('kvstore-1', 'member', 'remove', 'node-3')) !== '');
+  await until(async () => !(await running['kvstore-2']!.passes('readinessProbe')));
 });

@@ -110,7 +110,9 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   await gateway.listen();
   observeStorage(metrics, replica, GROUP);
   const catchUp = new CatchUp(node, client, context.clock);
-  health.setCatchUp(() => catchUp.failing());
+  // The Helm chart drops only a pod that is not ready, and a removed node may still reach the others.
+  const removal = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
+  health.setCatchUp(async () => (await catchUp.failing()) ?? removal());
   const writers = [() => replica.status().flushError];
   monitorDisk({ path: context.dataPath, writers, metrics, health, log, shutdown });
   const codecs = [replica.frames, storageFrames];
