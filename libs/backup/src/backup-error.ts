@@ -62,3 +62,14 @@ export class BackupError extends Error {
     );
   }
 }
+
+/** Entries are missing from an archived log, which `log` names. */
+export class LogGapError extends BackupError {
+  constructor(log: string, first: number, last: number) {
+    super(
+      'OUT_OF_RANGE',
+      `${log} does not have the entries ${first} to ${last}`,
+      'Choose a time before them, or a backup that was made after them.',
+    );
+  }
+}

@@ -61,10 +61,11 @@ export class Repository {
 
 /** Ids of the clusters, and of their later histories, that have a folder in the target. Reads the whole list of its objects. */
 export async function clustersIn(target: BackupTarget): Promise<readonly string[]> {
-  const ids: string[] = [];
+  const ids = new Set<string>();
   for await (const { path } of target.list('')) {
     const [id = '', name] = path.split('/', 2);
-    if (name === ABOUT) ids.push(id);
+    // Why also the records: a restore needs them, but not `about.json`, which may be lost.
+    if (name === ABOUT || name === 'backups') ids.add(id);
   }
-  return ids;
+  return [...ids];
 }

@@ -3,10 +3,13 @@ import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
 import { openLsmStore } from '@kvstore/sqlite';
 import { decodeResult, KEY_RULES, type RangeResult, StateMachine } from '@kvstore/state-machine';
-import { SeededRandom } from '@kvstore/std';
+import { logIndex, SeededRandom } from '@kvstore/std';
 import { amount, filesMatching, longTest, MemoryKeyring, realTimers } from '@kvstore/testing';
 import { backupManifest } from '../capture/backup-manifest.ts';
+import { UNCHECKED, writeHealth } from '../health/health-record.ts';
 import { BackupKey } from '../objects/backup-key.ts';
+import { encodeEntries } from '../repository/log-entries.ts';
+import { Repository } from '../repository/repository.ts';
 import {
   cleanUp,
   linesOf,
@@ -139,3 +142,43 @@ longTest()(
     await expect(fromFiles(encrypted, {}, 0)).rejects.toMatchObject({ code: 'WRONG_KEY' });
   },
 );
+
+describe('a destination that was proven restorable, and has lost objects', () => {
+  async function without(lost: RegExp): Promise<Old> {
+    const { history, backup } = plain;
+    const target = new MemoryTarget();
+    const [record] = await archive(target, OLD, history, [backup], KEYS);
+    const position = { ...record!.position, index: logIndex(history.entries.length) };
+    const point = { backup: record!.id, position, timeMs: 0, listFrom: 1 };
+    await writeHealth(new Repository(target, OLD.id, KEYS).folder, { ...UNCHECKED, point });
+    for (const path of target.objects.keys()) if (lost.test(path)) target.objects.delete(path);
+    return { ...plain, target };
+  }
+
+  test('restores whole without the files that only describe it', async () => {
+    const whole = await fromFiles(plain, {}, 0);
+    for (const lost of [/about[.]json$/, /(about|writer|health)[.]json$/]) {
+      const { lines, restored } = await fromFiles(await without(lost), {}, 0);
+      expect([lines, restored.warnings]).toEqual([whole.lines, whole.restored.warnings]);
+    }
+  });
+
+  test('warns, both ways, if the end of its log is lost', async () => {
+    const old = await without(/[/]log[/]/);
+    const warning = expect.stringContaining('its end is lost');
+    expect((await fromFiles(old, {}, 0)).restored.warnings).toContainEqual(warning);
+    expect((await throughLog(old, {}, 0)).state.warnings).toContainEqual(warning);
+  });
+
+  test('names the last revision before a gap in its log', async () => {
+    const old = await without(/[/]log[/]/);
+    const { entries } = old.history;
+    const last = logIndex(entries.length);
+    const { log } = new Repository(old.target, OLD.id, KEYS);
+    await log.put({ first: last, last }, encodeEntries(entries.slice(-1)));
+    await expect(fromFiles(old, {}, 0)).rejects.toMatchObject({
+      code: 'OUT_OF_RANGE',
+      remedy: expect.stringContaining(`--revision ${old.backup.revision}`),
+    });
+  });
+});

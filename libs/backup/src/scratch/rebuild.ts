@@ -6,6 +6,7 @@
 import type { LogEntry, RestoreRequest } from '@kvstore/contract';
 import { logTimeMs, revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import { type ProvenPoint, readHealth } from '../health/health-record.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { entriesSince } from './entries-since.ts';
 import { replay, type Replayed } from './replay.ts';
@@ -17,7 +18,7 @@ import type { SourceCluster } from '../restore/restore-source.ts';
 
 export interface Rebuilt extends Replayed {
   readonly backup: BackupRecord;
-  /** About the backups that could not be used. */
+  /** About the backups that could not be used, and a log that has lost its end. */
   readonly warnings: readonly string[];
 }
 
@@ -43,6 +44,9 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   const { source, request } = options;
   const point = pointOf(request);
   const backups = await backupsBefore(source, request, point);
+  // Why before the log is read: the service may prove a later point meanwhile.
+  const isLatest = point.kind === 'end' && request.backup === undefined;
+  const proven = isLatest ? (await readHealth(source.repository.folder)).point : undefined;
   let failure: unknown;
   const skipped: Skipped[] = [];
   for (const backup of backups) {
@@ -63,6 +67,7 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
     const warnings = [
       ...skipped.map((each) => skippedWarning(each, replayed)),
       ...unreadable.map(({ message }) => `A backup that cannot be read was skipped: ${message}.`),
+      ...lostEndWarnings(proven, replayed),
     ];
     return { backup, warnings, ...replayed };
   }
@@ -75,6 +80,17 @@ function skippedWarning({ backup, error }: Skipped, { revision: reached }: Repla
       ? `The log after an earlier backup ends at revision ${reached}: the writes from there to revision ${backup.revision} are missing.`
       : 'An earlier backup and the log after it have the same data.';
   return `The backup ${backup.id} was skipped: ${error.message}. ${result}`;
+}
+
+/** A log that has lost its last pieces looks complete. Only the last check of the destination knows better. */
+function lostEndWarnings(proven: ProvenPoint | undefined, replayed: Replayed): readonly string[] {
+  if (proven === undefined || proven.position.index <= replayed.index) return [];
+  const [reached, known] = [replayed.logTime, proven.timeMs].map((ms) =>
+    new Date(ms).toISOString(),
+  );
+  return [
+    `The log ends at ${reached} (revision ${replayed.revision}), but this destination had it up to ${known}: its end is lost, and writes between these times are missing. A copy of the backups may still have them.`,
+  ];
 }
 
 function pointOf({ time, revision: at }: RebuildOptions['request']): RestorePoint {
