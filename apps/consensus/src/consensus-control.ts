@@ -60,6 +60,7 @@ export class ConsensusControl {
       ...this.#board.answer(request, status),
       founding: this.consensus.founding,
       foundedBy: this.consensus.foundedBy,
+      otherStore: this.consensus.alarm?.detail,
       foundsWith: this.consensus.foundsWith,
       usage: usage?.(),
       plainTraffic: plainTraffic?.(),

@@ -18,7 +18,12 @@ import type {
 import { openHardState, openSegmentedLog, openStarts, type SegmentedLog } from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { DataEncryption, type MemoryBudget, type NodeContext } from '@kvstore/process';
+import {
+  DataEncryption,
+  type MemoryBudget,
+  type NodeContext,
+  type OtherStoreAlarm,
+} from '@kvstore/process';
 import {
   answerStart,
   type HardStateStore,
@@ -57,6 +62,7 @@ export class Consensus {
   founding: FoundingStatus | undefined;
   foundsWith: readonly string[] | undefined;
   foundedBy: string | undefined;
+  alarm: Pick<OtherStoreAlarm, 'detail'> | undefined;
   /** Asks the other members. Set once the sequencer runs. */
   isRemoved: (() => Promise<boolean>) | undefined;
   /** The last request of `kvstore init`, and when it came by the monotonic clock. */

@@ -141,6 +141,7 @@ export async function serveConsensus(
   });
   heard?.stop();
   const alarm = OtherStoreAlarm.of(metrics, log);
+  consensus.alarm = alarm;
   const { log: files, hardStates, starts } = consensus.stores;
   const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
   await takePart({

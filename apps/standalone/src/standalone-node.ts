@@ -107,7 +107,9 @@ export async function startStandalone(start: ServiceStart, alone: Alone): Promis
   for (const [part, { frames }] of Object.entries({ consensus: sequencer, storage: replica })) {
     monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
   }
-  guard?.watch(() => useOf(sequencer, replica), OtherStoreAlarm.of(metrics, log));
+  const alarm = OtherStoreAlarm.of(metrics, log);
+  consensus.alarm = alarm;
+  guard?.watch(() => useOf(sequencer, replica), alarm);
   await guard?.untilSafeToServe();
   if (config.follow !== undefined) {
     await untilReady(client);

@@ -79,6 +79,8 @@ export interface ConsensusStatus {
    * included, were empty too. Absent: it never would, or it is too old to say.
    */
   readonly foundsWith?: readonly string[] | undefined;
+  /** Set while it hears another store with the same name: who was heard. */
+  readonly otherStore?: string | undefined;
   readonly term: number;
   readonly role: string;
   readonly leader: string | undefined;

@@ -1119,7 +1119,7 @@ export interface StatusResponse {
 export interface AdviceRequest {}
 
 export interface Finding {
-  /** "second-store", "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
+  /** "other-store", "second-store", "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
   readonly rule?: string;
   /** Unset if it is about the whole cluster. */
   readonly node?: string;

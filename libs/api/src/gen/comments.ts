@@ -327,7 +327,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Tuning.write_bytes": "The rest: memtables, and the buffers of a flush or a merge.",
     "AdviceResponse.findings": "The most urgent first.",
     "AdviceResponse.unchecked": "Services that did not answer or are too old for some rules, one sentence each.",
-    "Finding.rule": "\"second-store\", \"memory-limit\", \"slow-fsync\", \"cache-misses\", \"history-size\" or \"hot-key\".",
+    "Finding.rule": "\"other-store\", \"second-store\", \"memory-limit\", \"slow-fsync\", \"cache-misses\", \"history-size\" or \"hot-key\".",
     "Finding.node": "Unset if it is about the whole cluster.",
     "Finding.evidence": "What was measured.",
     "Finding.option": "What to change: mostly an option of the configuration.",

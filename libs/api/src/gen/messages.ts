@@ -1123,7 +1123,7 @@ export interface StatusResponse {
 export type AdviceRequest = Readonly<Record<never, never>>;
 
 export interface Finding {
-  /** "second-store", "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
+  /** "other-store", "second-store", "memory-limit", "slow-fsync", "cache-misses", "history-size" or "hot-key". */
   readonly rule: string;
   /** Unset if it is about the whole cluster. */
   readonly node: string | undefined;

@@ -16,6 +16,7 @@ export class OtherStoreAlarm {
   readonly #log: EventLog;
   readonly #nowMs: () => number;
   #raisedUntilMs = Number.NEGATIVE_INFINITY;
+  #detail = '';
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
   /** The alarm whose gauge is in `metrics`. As with a counter, asking again returns the same object. */
@@ -43,10 +44,16 @@ export class OtherStoreAlarm {
     return this.#nowMs() < this.#raisedUntilMs;
   }
 
+  /** Who was heard last. Undefined unless it is raised. */
+  get detail(): string | undefined {
+    return this.isRaised ? this.#detail : undefined;
+  }
+
   /** Call it whenever the other store is heard. `detail` says who was heard, and becomes the cause in the log. */
   raise(detail: string, remedy = REMEDY): void {
     const nowMs = this.#nowMs();
     this.#raisedUntilMs = nowMs + RAISED_MS;
+    this.#detail = detail;
     if (nowMs < this.#quietUntilMs) return;
     this.#quietUntilMs = nowMs + LOG_INTERVAL_MS;
     this.#log.event('error', 'another store with the same cluster name is running', {

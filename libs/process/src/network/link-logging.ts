@@ -33,7 +33,8 @@ const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
   },
   secret: {
     cause: 'it does not know the secret of this cluster',
-    remedy: 'give every process of the cluster the same cluster_secret',
+    remedy:
+      'give every process of the cluster the same cluster_secret, unless it belongs to another store: then stop that one, and keep its data',
   },
   certificate: {
     cause: 'no authority of nats_tls.ca_file has signed its certificate',

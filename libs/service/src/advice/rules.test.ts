@@ -138,3 +138,11 @@ test.each<[string, readonly (readonly string[] | undefined)[], readonly string[]
   }));
   expect(found(nodes)).toMatchObject(expected);
 });
+
+test('a node that hears another store is the first finding', () => {
+  const hearing = { node: 'node-2', consensus: { otherStore: 'node-1 calls' } } as NodeStatus;
+  expect(found([node({ syncP99Us: 500_000 }), hearing])).toMatchObject([
+    { rule: 'other-store', node: 'node-2', evidence: expect.stringContaining('node-1 calls') },
+    { rule: 'slow-fsync' },
+  ]);
+});

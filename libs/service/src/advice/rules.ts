@@ -53,6 +53,7 @@ const HOT_KEYS_MAX = 3;
 
 /** The most urgent first. */
 const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>> = {
+  'other-store': ofEachNode(otherStore),
   'second-store': secondStore,
   'memory-limit': ofEachNode(lowMemoryLimit),
   'slow-fsync': ofEachNode(slowFsync),
@@ -85,6 +86,17 @@ function ofEachNode(rule: (status: NodeStatus) => Advice | undefined) {
       const advice = rule(status);
       return advice === undefined ? [] : { node: status.node, ...advice };
     });
+}
+
+function otherStore({ consensus }: NodeStatus): Advice | undefined {
+  if (consensus?.otherStore === undefined) return undefined;
+  return {
+    evidence: `another store with the same name is running: ${consensus.otherStore}`,
+    option: 'wait_for_init',
+    value: 'true',
+    remedy:
+      'Keep the data of both stores, and stop the one that was started by mistake (kvstore docs recovery). The option prevents another one.',
+  };
 }
 
 /** Founders that are all of the members lose the store together, so theirs would not be a second one. */
