@@ -71,3 +71,7 @@ test('unused variables are no warning', async () => {
   const env = { KVSTORE_TLS_CA_FILE: 'ca.crt', KVSTORE_BACKUP_PREFIX: 'p' };
   expect(await warningsOf('--backup-folder b', env)).toEqual([]);
 });
+
+test('a node that runs alone takes the certificates of its links, which it needs as a member', () => {
+  expect(() => refuseClusterFlags(['--nats-tls-ca-file', 'ca.crt'])).not.toThrow();
+});

@@ -108,9 +108,11 @@ export function refuseUnusedFlags(config: Config, flags: ReadonlySet<ConfigField
   }
 }
 
-/** For a node that runs alone. Throws `StartError`. */
+/** For a node that runs alone. It uses `nats_tls` at its link port, and once others have joined it. Throws `StartError`. */
 export function refuseClusterFlags(argv: readonly string[]): void {
-  const flag = argv.find((word) => /^--(peers|initial-cluster|nats-[a-z-]+)(=|$)/.test(word));
+  const flag = argv.find((word) =>
+    /^--(peers|initial-cluster|nats-(?!tls-)[a-z-]+)(=|$)/.test(word),
+  );
   if (flag === undefined) return;
   throw new StartError(
     'CONFIGURATION',

@@ -9,7 +9,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type Config, STANDALONE } from '@kvstore/config';
+import { type Config, refuseClusterFlags, STANDALONE } from '@kvstore/config';
 import type { ServiceStart } from '@kvstore/process';
 import { acceptInvitation, checkJoin } from '../accept-invitation.ts';
 import { ClusterCalls } from './cluster-calls.ts';
@@ -38,6 +38,8 @@ export async function findStore(start: ServiceStart): Promise<Alone | undefined>
   }
   const calls = await ClusterCalls.open(start);
   if (hasStore || !(waitsForInit || wasExpected(dataDir))) return { calls };
+  // Why now: the node that gets `kvstore init` runs alone at first, and must not end then.
+  refuseClusterFlags(process.argv);
   const onFounded = await waitForStore(start, calls);
   return onFounded && { calls, onFounded };
 }
