@@ -8,7 +8,7 @@ interface Case extends Partial<Pick<Replacement, 'lost' | 'membership'>> {
   readonly failures?: number;
 }
 
-/** node-4 is new, and node-1 does not answer. Returns who is left, and the errors in the log. */
+/** node-4 is new, and node-1 does not answer. Returns who is left, and the problems in the log. */
 async function replace({ lost, membership = 'joined', calledHere = [], failures = 0 }: Case) {
   const members = new Set(['node-1', 'node-2', 'node-3', 'node-4']);
   const errors: unknown[] = [];
@@ -28,8 +28,8 @@ async function replace({ lost, membership = 'joined', calledHere = [], failures 
     membership,
     calledHere: async () => calledHere,
     log: {
-      event: (level, _message, fields) => {
-        if (level === 'error') errors.push(fields?.cause);
+      event: (level, message, fields) => {
+        if (level !== 'info') errors.push(fields?.cause ?? message);
       },
     },
     wait: async () => undefined,
@@ -41,7 +41,6 @@ const ALL = ['node-1', 'node-2', 'node-3', 'node-4'];
 
 test.each<[string, Case]>([
   ['by its name', { lost: 'node-1' }],
-  ['by its name at a later start', { lost: 'node-1', membership: 'member' }],
   ['by the calls for it', { lost: 'auto', calledHere: ['node-1'] }],
   ['after an election', { lost: 'node-1', failures: 3 }],
 ])('removes the lost member %s', async (_, given) => {
@@ -58,7 +57,16 @@ test.each<[string, Case, readonly string[]]>([
     [],
   ],
   ['that was removed at an earlier start', { lost: 'node-0', membership: 'member' }, []],
-  ['for a mistyped name', { lost: 'nod-1' }, ['the cluster has no such member']],
+  [
+    'for a mistyped name',
+    { lost: 'nod-1' },
+    ['replace_member has no effect: nod-1 is not a member'],
+  ],
+  [
+    'at a later start',
+    { lost: 'node-1', membership: 'member' },
+    ['this node has joined at an earlier start'],
+  ],
   ['that answers', { lost: 'node-2' }, ['it runs, and answers the leader']],
   ['without a leader, and gives up', { lost: 'node-1', failures: Infinity }, ['no leader']],
 ])('removes no member %s', async (_, given, errors) => {

@@ -4,8 +4,8 @@
  * Invariants
  *   1. Nothing is removed before this node votes, so the cluster never has fewer copies than before.
  *   2. A member that answers the leader is not removed.
- *   3. `auto` acts only in the start in which this node has joined. Later, a call for another member at
- *      its address may just mean that the two have swapped addresses.
+ *   3. It acts only in the start in which this node has joined. The option may stay set, and at a later
+ *      start that member may just be restarting, or may have swapped addresses with this one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -73,10 +73,14 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
     const member = list.members.find((each) => each.node === lost);
     if (member === undefined) {
       // At later starts the option may still be set, and has been carried out.
-      const isMistyped = options.lost === lost && membership === 'joined' && attempts === 0;
-      if (isMistyped) refuse('the cluster has no such member');
+      if (options.lost === lost && membership === 'joined' && attempts === 0) {
+        log.event('warn', `replace_member has no effect: ${lost} is not a member`, {
+          remedy: 'none if it was removed before; otherwise see kvstore member list for its name',
+        });
+      }
       return;
     }
+    if (membership !== 'joined') return refuse('this node has joined at an earlier start');
     if (member.healthy || lost === node) {
       if (attempts < HEALTHY_ATTEMPTS_MAX) continue;
       return refuse('it runs, and answers the leader');

@@ -119,7 +119,7 @@ export const configTable = {
   replaceMember: optionalRow(
     'replace_member',
     name,
-    'A member that has lost its disk. This node removes it once it votes itself, unless that member answers. `auto`: the member that the others call at the address of this node when it joins. For `kvstore start` and `kvstore node`.',
+    'A member that has lost its disk. In the start in which this node joins, it removes that member once it votes itself, unless the member answers. `auto`: the member that the others call at the address of this node. For `kvstore start` and `kvstore node`.',
   ),
   peers: optionalRow(
     'peers',
