@@ -101,7 +101,11 @@ export class WaitingServer {
   async #resultOf(
     { method, headers }: IncomingMessage,
     path: string | undefined,
-  ): Promise<Failure | { readonly status: 'ok' } | { readonly founded: boolean }> {
+  ): Promise<
+    | Failure
+    | { readonly status: 'ok' }
+    | { readonly founded: boolean; readonly members: number | undefined }
+  > {
     if (path === '/livez') return { status: 'ok' };
     // The reason names other nodes, and this route needs no token.
     if (path === '/readyz') return failure('UNAVAILABLE', 'This node has no store: see its log.');
@@ -116,6 +120,8 @@ export class WaitingServer {
       );
     }
     const result = await this.#waiting.init();
-    return result.kind === 'failure' ? result : { founded: result.founded };
+    return result.kind === 'failure'
+      ? result
+      : { founded: result.founded, members: result.members };
   }
 }

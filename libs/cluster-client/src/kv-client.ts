@@ -117,8 +117,14 @@ export interface NodeStatus {
   readonly storage: StorageStatus | undefined;
 }
 
-/** `founded`: false if a cluster existed before. */
-export type InitResult = { readonly kind: 'initialized'; readonly founded: boolean } | Failure;
+/** `founded`: false if a cluster existed before. `members`: see `InitResponse`. */
+export type InitResult =
+  | {
+      readonly kind: 'initialized';
+      readonly founded: boolean;
+      readonly members?: number | undefined;
+    }
+  | Failure;
 
 export interface KvClient {
   /** Called after each write that was decided, with its times by the client's monotonic clock. */

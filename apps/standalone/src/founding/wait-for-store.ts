@@ -45,6 +45,8 @@ class StoreWait {
   #init: Promise<InitResult> | undefined;
   #nodes: readonly Surveyed[] = [];
   #joinProblem: string | undefined;
+  /** This node and the others that `kvstore init` found waiting. Undefined: there are no others. */
+  #members: number | undefined;
 
   constructor(start: ServiceStart, calls: ClusterCalls | undefined) {
     this.#start = start;
@@ -74,7 +76,7 @@ class StoreWait {
       logged = remedy;
     }
     return () => {
-      this.#founded.resolve({ kind: 'initialized', founded: true });
+      this.#founded.resolve({ kind: 'initialized', founded: true, members: this.#members });
       return server.close();
     };
   }
@@ -105,9 +107,13 @@ class StoreWait {
 
   async #decideInit(): Promise<ReturnType<typeof decideInit>> {
     try {
+      const nodes = await survey(this.#start.config);
+      const waiting = nodes.flatMap((each) => (each.kind === 'waiting' ? each.node.process : []));
+      const { size } = new Set([this.#process, ...waiting]);
+      this.#members = size > 1 ? size : undefined;
       return decideInit({
         process: this.#process,
-        nodes: await survey(this.#start.config),
+        nodes,
         isCalled: this.#calls?.recent !== undefined,
         isListening: (this.#calls?.listenMs ?? 0) > 0,
       });

@@ -1738,6 +1738,8 @@ export interface InitRequest {}
 export interface InitResponse {
   /** False: a store existed already, and nothing was changed. */
   readonly founded?: boolean;
+  /** Set if other nodes have yet to join the new store, which restarts for that: the number of members that it will have. */
+  readonly members?: number;
 }
 
 export interface InviteRequest {

@@ -520,6 +520,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Member.held_back": "Why it does not lead, although its priority is higher than the leader's: \"silent\" (it does not answer), \"lags\", \"disk-full\" or \"learner\".",
     "Member.address": "Where it accepts links from other nodes, as host:port. Unset in a cluster with nats-servers, and for a node alone.",
     "InitResponse.founded": "False: a store existed already, and nothing was changed.",
+    "InitResponse.members": "Set if other nodes have yet to join the new store, which restarts for that: the number of members that it will have.",
     "InviteRequest.public_key": "Of X25519, as SubjectPublicKeyInfo in base64. The secret of the cluster is encrypted for it.",
     "InviteResponse.node": "Nothing else has had this name.",
     "InviteResponse.inviter": "The node that answers.",

@@ -1740,6 +1740,8 @@ export type InitRequest = Readonly<Record<never, never>>;
 export interface InitResponse {
   /** False: a store existed already, and nothing was changed. */
   readonly founded: boolean;
+  /** Set if other nodes have yet to join the new store, which restarts for that: the number of members that it will have. */
+  readonly members: number | undefined;
 }
 
 export interface InviteRequest {

@@ -1118,6 +1118,7 @@ const MemberAddResponse = message('MemberAddResponse', [
 const InitRequest = message('InitRequest', []);
 const InitResponse = message('InitResponse', [
   ['founded', 1, 'bool', 'one'],
+  ['members', 2, 'uint32', 'optional'],
 ]);
 const InviteRequest = message('InviteRequest', [
   ['public_key', 1, 'text', 'required'],

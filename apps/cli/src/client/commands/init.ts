@@ -1,15 +1,45 @@
-/** `init`: says in a sentence whether it has founded a store. */
+/** `init`: says in a sentence whether it has founded a store, and returns when that store can be used. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { type KvClient, KvError } from '@kvstore/client';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
+
+const JOIN_MS = 120_000;
+const PAUSE_MS = 250;
 
 export const init: ClientCommand = {
   name: 'init',
   usage: '',
   operations: ['Init'],
   async run({ kv, output }) {
-    const { founded = false } = await kv.call('Init', {});
+    const { founded = false, members } = await kv.call('Init', {});
+    if (members !== undefined && !(await untilVoters(kv, members))) {
+      notice(`warning: not all of the ${members} nodes have joined yet: their logs say why`);
+    }
     if (output.isJson) return output.json({ founded });
     await output.write(
       founded ? 'a new store is founded\n' : 'a store exists already: nothing was changed\n',
     );
   },
 };
+
+/** False: the time has run out. */
+async function untilVoters(kv: KvClient, count: number): Promise<boolean> {
+  const endMs = performance.now() + JOIN_MS;
+  while (performance.now() < endMs) {
+    if ((await votersOf(kv)) >= count) return true;
+    await pause(PAUSE_MS);
+  }
+  return false;
+}
+
+async function votersOf(kv: KvClient): Promise<number> {
+  try {
+    const { members } = await kv.call('MemberList', {});
+    return members?.members?.filter(({ role }) => role === 'voter').length ?? 0;
+  } catch (error) {
+    // The first node restarts when the second one joins.
+    if (error instanceof KvError) return 0;
+    throw error;
+  }
+}
