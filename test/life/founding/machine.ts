@@ -98,12 +98,13 @@ export class Machine {
     return /^kvstore_other_store_seen(\{.*\})? 1$/m.test(text);
   }
 
-  /** The names of the voters, or none if no leader answers. */
+  /** The sorted names of the voters, or none if no leader answers. */
   async voters(): Promise<readonly string[]> {
     const { status, text } = await this.ask('GET', 'admin/members');
     if (status !== 200) return [];
     const { members } = JSON.parse(text) as { members: { node: string; role: string }[] };
-    return members.filter(({ role }) => role === 'voter').map(({ node }) => node);
+    const voters = members.filter(({ role }) => role === 'voter');
+    return voters.map(({ node }) => node).toSorted();
   }
 
   get #lostDir(): string {
