@@ -56,7 +56,8 @@ export class NewStoreGuard {
   /** Does not resolve if the store gives way. */
   async untilSafeToServe(): Promise<void> {
     const calls = this.#calls;
-    while (this.#use() === 'replaying') await pause(POLL_MS);
+    // Why bounded: on a full disk the replay may not end, and the node has to report that at its ports.
+    while (this.#use() === 'replaying' && calls.listenMs > 0) await pause(POLL_MS);
     if (this.#use() === 'used') return;
     if (calls.listenMs > NOTICEABLE_MS) {
       const seconds = Math.ceil(calls.listenMs / 1_000);
@@ -67,7 +68,7 @@ export class NewStoreGuard {
       );
     }
     if (calls.recent === undefined) await pause(calls.listenMs);
-    if (calls.recent !== undefined) this.#giveWay(calls.recent);
+    if (calls.recent !== undefined && this.#use() === 'unused') this.#giveWay(calls.recent);
     if (this.#start.shutdown.hasBegun) await new Promise(() => undefined);
   }
 
