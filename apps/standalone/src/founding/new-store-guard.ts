@@ -34,7 +34,7 @@ export class NewStoreGuard {
     this.#start = start;
     this.#calls = calls;
     start.shutdown.add('unused store', async () => {
-      if (this.#isUnusedAtStop) setStoreAside(resolve(start.config.dataDir));
+      if (this.#isUnusedAtStop) await setStoreAside(resolve(start.config.dataDir));
     });
     if (calls.isOnLaptop) setTimeout(() => void calls.close(), LAPTOP_LISTEN_MS).unref();
   }
