@@ -64,7 +64,7 @@ export class BackupError extends Error {
 }
 
 /** Entries are missing from an archived log, which `log` names. */
-export class LogGapError extends BackupError {
+export class ArchiveGapError extends BackupError {
   constructor(log: string, first: number, last: number) {
     super(
       'OUT_OF_RANGE',

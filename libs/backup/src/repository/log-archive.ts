@@ -3,7 +3,7 @@
  * overlap: a restarted archiver does not know where the last one stopped.
  */
 import { logIndex, type LogIndex } from '@kvstore/std';
-import { type BackupError, LogGapError } from '../backup-error.ts';
+import { type BackupError, ArchiveGapError } from '../backup-error.ts';
 import { open } from '../objects/open.ts';
 import { seal } from '../objects/seal.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
@@ -117,7 +117,7 @@ export class LogArchive {
 
   /** The error for entries that are missing. */
   gap(first: number, last: number): BackupError {
-    return new LogGapError(`the log in ${this.#folder.target.name}`, first, last);
+    return new ArchiveGapError(`the log in ${this.#folder.target.name}`, first, last);
   }
 }
 

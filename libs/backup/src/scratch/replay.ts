@@ -11,7 +11,7 @@ import { setImmediate } from 'node:timers/promises';
 import { decodeEntryHeader, type LogEntry } from '@kvstore/contract';
 import { DivergedError } from '@kvstore/replica';
 import { type LogIndex, type LogTimeMs, nextChain, type Revision } from '@kvstore/std';
-import { BackupError, LogGapError } from '../backup-error.ts';
+import { BackupError, ArchiveGapError } from '../backup-error.ts';
 import {
   afterTheEnd,
   expectNotBefore,
@@ -81,7 +81,7 @@ async function applyUpTo(
 
 function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unknown {
   if (!(error instanceof BackupError)) return error;
-  if (error.code !== 'DAMAGED' && !(error instanceof LogGapError)) return error;
+  if (error.code !== 'DAMAGED' && !(error instanceof ArchiveGapError)) return error;
   const remedy = `The log is intact up to revision ${machine.revision}: restore with \`--revision ${machine.revision}\`, or from a backup that was made after the damaged part.`;
   return new BackupError(error.code, error.message, remedy, error);
 }
@@ -100,7 +100,7 @@ function isNext({ applied }: ScratchStore, { index, chain }: LogEntry): boolean 
   if (index === applied.index && chain !== applied.chain) throw foreign(index);
   if (index <= applied.index) return false;
   if (index === applied.index + 1) return true;
-  throw new LogGapError('the archived log', applied.index + 1, index - 1);
+  throw new ArchiveGapError('the archived log', applied.index + 1, index - 1);
 }
 
 async function apply(scratch: ScratchStore, entry: LogEntry): Promise<void> {
