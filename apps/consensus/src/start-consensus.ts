@@ -6,6 +6,11 @@ import { serveConsensus } from './serve-consensus.ts';
 
 export async function startConsensus(start: ServiceStart): Promise<void> {
   const { config, log, shutdown } = start;
+  if (start.config.replaceMember !== undefined) {
+    start.log.event('warn', 'replace_member has no effect on a consensus process', {
+      remedy: 'run kvstore member add for this node, then kvstore member remove for the lost one',
+    });
+  }
   const name = nodeIdOf(config);
   const connection = await joinCluster(start, { group: 'g0', role: 'consensus', name });
   await serveConsensus(start, {

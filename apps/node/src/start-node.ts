@@ -138,6 +138,9 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
   shutdown.add('gateway', () => gateway.close());
   // Why also without `join`: it may have ended before it was added.
   const { replaceMember: lost } = config;
+  if (lost === 'auto' && !hasPeers) {
+    log.event('warn', 'replace_member auto removes no member without peers: name the lost member');
+  }
   if (isStarted(process.env) || lost !== undefined) {
     const calledHere = async () => (await consensus.nodes())?.calledHere ?? [];
     becomeMember(client, node, log)
