@@ -186,7 +186,7 @@ describe('a process starts and takes no part', () => {
     const refusing = launch('consensus', 'node-3', sole);
     await refusing.untilLogged('another disk had this name');
     await refusing.kill();
-    // It founds only where it hears nobody.
+    // It founds only if it hears no other node.
     const apart = await NatsServer.start();
     const founding = launch('consensus', 'node-3', { ...sole, KVSTORE_NATS_URL: apart.url });
     await founding.untilLogged('consensus serves').finally(() => apart.end());

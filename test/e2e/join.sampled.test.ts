@@ -93,7 +93,7 @@ longTest()(
     const dropLost = () => fetch(`${first.rest}/api/v1/admin/members/node-3`, { method: 'DELETE' });
     await eventually('node-3 is removed', async () => (await dropLost()).ok);
     await eventually('node-2 is removed', async () => (await remove()).ok);
-    await eventually('it is told', () => second.output.includes('node-2 was removed'));
+    await eventually('it logs its removal', () => second.output.includes('node-2 was removed'));
     expect(partial.output).not.toContain('is a member of the cluster, and votes');
   },
 );

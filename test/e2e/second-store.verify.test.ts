@@ -85,7 +85,7 @@ describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
   );
 
   test(
-    'a removed founder is told so, with its disk and with an empty one',
+    'a removed founder learns of its removal, with its disk and with an empty one',
     async () => {
       await cluster.kill(1);
       await cluster.until('node-1 is removed', async () => {

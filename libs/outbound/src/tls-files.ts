@@ -70,7 +70,7 @@ function isSame(one: TlsFiles, other: TlsFiles): boolean {
   );
 }
 
-/** Why `ca` by itself: OpenSSL skips what it cannot parse there, and would then trust nobody. */
+/** Why `ca` by itself: OpenSSL skips what it cannot parse there, and would then trust no certificate. */
 function usable(files: TlsFiles): TlsFiles {
   const { ca, cert, key } = files;
   if (ca !== undefined && !hasWholeCertificates(String(ca))) {

@@ -80,7 +80,7 @@ export class ClusterCalls {
 
   async #listen({ config, log, shutdown }: ServiceStart): Promise<void> {
     this.#listener = await LinkListener.open({
-      // Nobody knows this secret, so every call is refused, and reported with its greeting.
+      // The secret is random, so every call is refused, and reported with its greeting.
       identity: {
         cluster: config.cluster,
         group: GROUP,

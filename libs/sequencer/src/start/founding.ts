@@ -29,7 +29,7 @@ export type Founding =
   | { readonly kind: 'admitted'; readonly founders: Founders }
   /** Nodes have not answered yet. */
   | { readonly kind: 'wait'; readonly missing: readonly NodeId[] }
-  /** All nodes are empty, and nobody has asked for a new cluster. */
+  /** All nodes are empty, and `kvstore init` is not running. */
   | { readonly kind: 'needs-init' }
   /** The cluster exists and has no member of this name. It can be added. */
   | { readonly kind: 'not-a-member'; readonly reporter: NodeId }
