@@ -183,6 +183,11 @@ export interface WatchRequest {
   readonly previous: boolean;
   /** Between two answers without changes while nothing happens; 0: 10 seconds. At least 100. */
   readonly progress_ms: number;
+  /**
+   * Begins with a snapshot of the current keys. With a from_revision above 0 it resumes there instead. Whenever history
+   * lacks the changes that come next, a new snapshot is sent in place of REVISION_COMPACTED.
+   */
+  readonly current: boolean;
 }
 
 export interface Change {
@@ -216,11 +221,24 @@ export interface Change {
   readonly key_base64: string | undefined;
 }
 
+/** The position of a page in a snapshot. All its pages show one revision, and no change comes between them. */
+export interface SnapshotPage {
+  /** The snapshot begins: discard the keys that came before. */
+  readonly first: boolean;
+  /** The snapshot is complete with this page. */
+  readonly last: boolean;
+}
+
 export interface WatchResponse {
-  /** All changes up to it have been delivered now. The first answer says where the watch begins. */
+  /**
+   * All changes up to it have been delivered now. The first answer says where the watch begins.
+   * With `current` it is 0 until the last page of a snapshot, so an interrupted snapshot starts again.
+   */
   readonly revision: number;
   /** What happened in this revision, in the order of the operations. None: nothing happened since the answer before. */
   readonly events: readonly Change[];
+  /** Present if the events are a page of the current keys, as puts in key order. */
+  readonly snapshot: SnapshotPage | undefined;
 }
 
 export interface ChangesRequest {

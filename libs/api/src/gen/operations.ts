@@ -121,6 +121,7 @@ const WatchRequest = message('WatchRequest', [
   ['from_revision', 6, 'uint64', 'optional'],
   ['previous', 7, 'bool', 'one'],
   ['progress_ms', 8, 'uint32', 'one'],
+  ['current', 9, 'bool', 'one'],
 ]);
 const Change = message('Change', [
   ['type', 1, 'text', 'one'],
@@ -141,9 +142,14 @@ const Change = message('Change', [
   ['lease', 16, 'uint64', 'optional'],
   ['key_base64', 17, 'text', 'optional'],
 ]);
+const SnapshotPage = message('SnapshotPage', [
+  ['first', 1, 'bool', 'one'],
+  ['last', 2, 'bool', 'one'],
+]);
 const WatchResponse = message('WatchResponse', [
   ['revision', 1, 'uint64', 'one'],
   ['events', 2, Change, 'list'],
+  ['snapshot', 3, SnapshotPage, 'optional'],
 ]);
 const ChangesRequest = message('ChangesRequest', [
   ['after', 1, 'text', 'one'],
