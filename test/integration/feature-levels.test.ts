@@ -58,6 +58,7 @@ import {
   STAMPS_LEVEL,
   StateMachine,
   writeMirrorItem,
+  TIMED_IDS_LEVEL,
 } from '@kvstore/state-machine';
 import { MemoryOrderedStore } from '@kvstore/testing';
 
@@ -66,7 +67,8 @@ const HOUR_MS = 3_600_000;
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18;
+  readonly level:
+    1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18 | 19;
   readonly hasLives: boolean;
 }
 
@@ -91,6 +93,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-16': { level: 16, hasLives: true },
   'level-17': { level: 17, hasLives: true },
   'level-18': { level: 18, hasLives: true },
+  'level-19': { level: 19, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
@@ -141,7 +144,8 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   const uploads: { readonly id: number; chunks: number }[] = [];
   /** Come before all others: they empty the store and move its revision ahead. */
   const due: Encodable[] = [];
-  let stampMs = 1_000_000;
+  // Ids follow log time from 2020 on, which is about the last third of a log. Only the earlier ones are guessed here.
+  let stampMs = level < TIMED_IDS_LEVEL ? 1_000_000 : Date.UTC(2020, 0) - 24 * HOUR_MS;
   const pick = <T>(...values: readonly T[]): T => values[random.below(values.length)] as T;
   const life = (): string =>
     hasLives ? pick('', ';ttl=60s', ';ttl=10m', ';ttl=2h', ';ttl=24h', ';ttl=59s') : '';

@@ -22,8 +22,9 @@
  * 17: what etcd's API needs: nested transactions, wide leases, marks of compaction, ranges without values.
  * Transactions name uploads, and the age of history spares one more revision. Commit 2176e1d4.
  * 18: a restore or a recovery moves ids ahead, and a restore moves the revision while there are keys.
+ * 19: the ids of sessions, leases and uploads follow log time.
  */
-export const FEATURE_LEVEL = 18;
+export const FEATURE_LEVEL = 19;
 
 export const ETCD_LEVEL = 17;
 

@@ -2,6 +2,7 @@ import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { change } from './definitions.test-support.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { ID_BASE_MAX, idBaseAfter } from './ids.ts';
+import { LOG_TIME_MAX } from './log-time.ts';
 import { put, TestMachine, write } from './machine.test-support.ts';
 import { RejectCode } from './outcome.ts';
 import { startOver } from './restore/start-over.ts';
@@ -64,6 +65,81 @@ test.each<[string, (store: TestMachine, idBase: number) => unknown]>([
   const ids = issueIds(survivor);
   expect(Math.min(...ids)).toBeGreaterThan(Math.max(...issued));
   expect(survivor.machine.lastId).toBeGreaterThan(Math.max(...ids));
+});
+
+describe('with a clock that is set', () => {
+  const NOW = Date.UTC(2027, 0);
+  const YEAR_MS = 365 * 86_400_000;
+
+  /** The ids of sessions, leases and uploads, in ascending order. */
+  function issueAt(store: TestMachine, time: number, rounds = 1): readonly number[] {
+    store.clock(time);
+    const ids = Array.from({ length: rounds }, () => issueIds(store).slice(0, 3));
+    return ids.flat().toSorted((a, b) => a - b);
+  }
+
+  test.each([
+    { level: 17, idBase: 0 },
+    { level: FEATURE_LEVEL, idBase: 0 },
+    { level: FEATURE_LEVEL, idBase: ID_BASE_MAX },
+  ])('an older copy issues ids above those of its original: %j', ({ level, idBase }) => {
+    const [original, copy] = [storeAt(level), storeAt(level)];
+    for (const store of [original, copy]) store.run([skipAhead(0, idBase)]);
+    const lost = issueAt(original, NOW, 200);
+    copy.raise();
+    expect(issueAt(copy, NOW + 10)[0]).toBeGreaterThan(Math.max(...lost));
+  });
+
+  test('ids rise through an upgrade, bursts, restarts, and up to the end of log time', () => {
+    const store = storeAt(17);
+    const justSet = Date.UTC(2020, 0) + 1;
+    // At this level a lease and an upload may have the same number.
+    const ids = [...new Set(issueAt(store, justSet, 5))];
+    store.raise();
+    for (const time of [justSet, NOW, NOW, NOW + 1, LOG_TIME_MAX - YEAR_MS]) {
+      ids.push(...issueAt(store, time, 50));
+      store.restart();
+    }
+    expect(ids).toEqual([...new Set(ids)].toSorted((a, b) => a - b));
+    expect(ids.at(-1)! + ID_BASE_MAX).toBeLessThan(Number.MAX_SAFE_INTEGER);
+  });
+
+  test.each([NOW - YEAR_MS, 1])(
+    'a restore skips the lost ids even if its clock shows %i',
+    (time) => {
+      const [original, restored] = [storeAt(FEATURE_LEVEL), storeAt(FEATURE_LEVEL)];
+      issueAt(restored, NOW);
+      const lost = issueAt(original, NOW + 86_400_000);
+      const idBase = idBaseAfter(restored.machine.lastId, () => 0);
+      const start = { revision: revision(FAR), idBase, logTime: logTimeMs(time) };
+      Array.from(startOver(restored.store, start));
+      restored.restart();
+      expect(issueAt(restored, time)[0]).toBeGreaterThan(Math.max(...lost));
+    },
+  );
+
+  test('a promoted standby issues other ids than its primary at the same log time', () => {
+    const [primary, standby] = [storeAt(FEATURE_LEVEL), storeAt(FEATURE_LEVEL)];
+    const follow = {
+      kind: 'follow',
+      role: 'standby',
+      source: 'primary',
+      sourceLineage: 0,
+      namespace: '',
+      prefix: new Uint8Array(0),
+      base: revision(FAR),
+      discards: false,
+    } as const;
+    standby.run([
+      { kind: 'mirror-control', ...write, action: follow },
+      {
+        kind: 'mirror-control',
+        ...write,
+        action: { kind: 'promote', how: { kind: 'incomplete' } },
+      },
+    ]);
+    expect(issueAt(standby, NOW)[0]).toBeGreaterThan(Math.max(...issueAt(primary, NOW)));
+  });
 });
 
 test('ids stay safe integers through ten thousand restores of restores', () => {

@@ -5,18 +5,37 @@
  * A restore or a recovery continues from an older state, while clients still hold ids of the lost
  * entries. So it moves the base far ahead. Otherwise the holder of a lost lease could renew and revoke
  * the lease of another client.
+ *
+ * A store does not always know that it has a predecessor: its directory may be an older copy, or it is new
+ * and not restored yet. Only the clock has moved on then. So the ids of sessions, leases and uploads also
+ * follow log time (ADR 31).
  */
+import type { LogTimeMs } from '@kvstore/std';
 
-/** The id of a session, lease or upload is at least the base + the index of its entry × this. */
+/** Until ids follow log time, each is at least the base + the index of its entry × this. */
 export const IDS_PER_ENTRY = 1_024;
 /** The first feature level whose state may have an id base. */
 export const ID_BASE_LEVEL = 18;
+/** The first feature level whose ids follow log time. */
+export const TIMED_IDS_LEVEL = 19;
 /** As many ids can follow as can be skipped. */
 export const ID_BASE_MAX = 2 ** 52;
 
 /** The ids of a billion lost entries. */
 const AHEAD = 2 ** 40;
 const SPREAD = 2 ** 42;
+
+/** 2020-01-01T00:00:00Z. A clock that shows an earlier time has not been set. */
+const EPOCH_MS = 1_577_836_800_000;
+/** A store that issues more runs ahead of its clock until the burst ends. */
+const IDS_PER_MS = 128;
+/** Reached after 557 years. It keeps ids safe integers under any clock. */
+const ELAPSED_IDS_MAX = 2 ** 51;
+
+/** How many ids above the base count as used at this time. It is 0 if the clock has not been set. */
+export function elapsedIds(time: LogTimeMs): number {
+  return Math.min(Math.max(0, time - EPOCH_MS) * IDS_PER_MS, ELAPSED_IDS_MAX);
+}
 
 /**
  * A base for the successor of a state with this `lastId`. It is random, because two restores of one

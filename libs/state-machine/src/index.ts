@@ -138,7 +138,7 @@ export type { UsageGroup, UsageQuery, UsageResult } from './queries/usage.ts';
 export type { ReadPoint, Unreadable } from './queries/read-point.ts';
 export { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId, usedPercent } from './quota-table.ts';
 export type { Quota } from './quota-table.ts';
-export { ID_BASE_LEVEL, idBaseAfter } from './ids.ts';
+export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEFAULT_RETENTION, HISTORY_AGE_MS_MIN, REVISIONS_AHEAD } from './retention.ts';
 export type { Retained, RetentionRule, SinkLag } from './retention.ts';
 export {

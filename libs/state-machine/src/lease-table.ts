@@ -133,7 +133,7 @@ export class LeaseTable {
 
   /** `wide`: the chosen id of a wide lease, which must be free, or 0n for its own. */
   grant(namespace: string, ttlMs: number, principal: string, wide?: bigint): Lease {
-    let id = Math.max(this.#last + 1, this.#state.firstIdOfEntry);
+    let id = Math.max(this.#last + 1, this.#state.nextId());
     while (this.#mayHaveAliases && this.#aliased(namespace, BigInt(id)) !== undefined) id += 1;
     this.#last = id;
     const expiresAt = after(this.#state.logTime, ttlMs);

@@ -154,7 +154,7 @@ export class StateMachine {
   /** No session, lease or upload has had a higher id. */
   get lastId(): number {
     // Why the leases: a mirror skips their ids.
-    return Math.max(this.#state.firstIdOfEntry + IDS_PER_ENTRY, this.#keyspace.leases.lastId);
+    return Math.max(this.#state.lastId, this.#keyspace.leases.lastId);
   }
 
   /** Ids of sessions that are live, at most `limit`. */
@@ -420,7 +420,7 @@ export class StateMachine {
     const invalid = invalidSession(command);
     if (invalid !== undefined) return this.#invalid(invalid);
     if (position >= IDS_PER_ENTRY) return this.#invalid('too many commands in one entry');
-    const session = this.#state.firstIdOfEntry + position;
+    const session = this.#state.nextId(position);
     if (!isCount(session)) return this.#invalid('no session ids are left');
     this.#sessions.register(session, command.ttlMs);
     return { kind: 'session-registered', session };

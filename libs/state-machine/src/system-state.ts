@@ -20,11 +20,11 @@ import {
   type Term,
 } from '@kvstore/std';
 import { FEATURE_LEVEL, FeatureLevelError } from './feature-level.ts';
-import { ID_BASE_LEVEL, IDS_PER_ENTRY } from './ids.ts';
+import { elapsedIds, ID_BASE_LEVEL, IDS_PER_ENTRY, TIMED_IDS_LEVEL } from './ids.ts';
 import { META_KEY } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 
-const META_BYTES_MAX = 74;
+const META_BYTES_MAX = 82;
 
 export class SystemState {
   /** Raised by a command when every process of the cluster knows the next level. */
@@ -45,8 +45,10 @@ export class SystemState {
   keys = 0;
   /** Size of live keys and their values. */
   bytes = 0;
-  /** See `ids.ts`. It is stored only if it is above 0. */
+  /** See `ids.ts`. It is stored only if it or the next field is above 0. */
   idBase = 0;
+  /** The last id that followed log time. It is stored only if there is one. */
+  #lastTimedId = 0;
 
   /** Throws `DecodeError`, or `FeatureLevelError` if only newer builds can read the state. */
   static load(store: OrderedStore): SystemState {
@@ -69,7 +71,10 @@ export class SystemState {
     state.bytes = reader.u64();
     if (state.featureLevel >= ID_BASE_LEVEL && reader.remaining > 0) {
       state.idBase = reader.u64();
-      if (state.idBase === 0) throw new DecodeError('the state stores an id base of 0');
+      if (state.featureLevel >= TIMED_IDS_LEVEL && reader.remaining > 0) {
+        state.#lastTimedId = reader.u64();
+        if (state.#lastTimedId === 0) throw new DecodeError('the state stores a last id of 0');
+      } else if (state.idBase === 0) throw new DecodeError('the state stores an id base of 0');
     }
     reader.end();
     return state;
@@ -84,12 +89,29 @@ export class SystemState {
       .u64(this.logTime)
       .u64(this.openedAt);
     writer.u64(this.watermark).u64(this.keys).u64(this.bytes);
-    if (this.idBase > 0) writer.u64(this.idBase);
+    if (this.#lastTimedId > 0) writer.u64(this.idBase).u64(this.#lastTimedId);
+    else if (this.idBase > 0) writer.u64(this.idBase);
     store.put(META_KEY, writer.finish());
   }
 
-  /** The lowest id of a session, lease or upload that the present entry may issue. */
-  get firstIdOfEntry(): number {
+  /** `nextId` has returned no higher id, and the id base is not higher either. */
+  get lastId(): number {
+    if (this.#lastTimedId === 0) return this.#firstIdOfEntry + IDS_PER_ENTRY;
+    return Math.max(this.#lastTimedId, this.idBase);
+  }
+
+  /**
+   * Issues the id of a session, lease or upload. Until ids follow log time, those of one entry differ only
+   * by `position`, so a caller without one has to stay above its own last id.
+   */
+  nextId(position = 0): number {
+    const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);
+    if (elapsed === 0 && this.#lastTimedId === 0) return this.#firstIdOfEntry + position;
+    this.#lastTimedId = Math.max(this.lastId, this.idBase + elapsed) + 1;
+    return this.#lastTimedId;
+  }
+
+  get #firstIdOfEntry(): number {
     return this.idBase + this.appliedIndex * IDS_PER_ENTRY;
   }
 

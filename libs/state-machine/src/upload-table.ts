@@ -119,7 +119,7 @@ export class UploadTable {
 
   /** `replaces`: size of the value that the key has now. */
   begin(namespace: string, replaces: number): Upload {
-    const id = Math.max(this.#last + 1, this.#state.firstIdOfEntry);
+    const id = Math.max(this.#last + 1, this.#state.nextId());
     this.#last = id;
     const credit = replaces > 0 && this.#quotas.has(namespace) && { replaces };
     const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#dueAt, ...credit };

@@ -52,7 +52,8 @@ export type Write =
   /** Drops all history before the present, two minutes later. */
   | { readonly compact: true };
 
-export const FIRST_LEASE = 3_072;
+/** It follows from the time at which the clock of `MemoryKvClient` starts. */
+export const FIRST_LEASE = 24_254_239_446_785;
 
 /** A value that only an answer about one key has. */
 export const LARGE = 'x'.repeat(400_000);

@@ -23,6 +23,7 @@ import { isNamespace } from '../command-validity.ts';
 import { onKeyBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
+import { TIMED_IDS_LEVEL } from '../ids.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { after } from '../log-time.ts';
 import { rejected, RejectCode } from '../outcome.ts';
@@ -135,6 +136,8 @@ function follow(keyspace: Keyspace, action: Follow): string | undefined {
   if (base <= present) return `revision ${base} is not above the present one, ${present}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
+  // Why: ids that follow log time have passed `base` already, here and at the source alike.
+  if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startsOver();
   const range = { namespace, prefix: action.prefix.slice() };
   const copy = { notAfter: base, place: '' };

@@ -9,8 +9,8 @@ export const leaseGrant: OperationCases = {
         ask: { ttl_seconds: 10 },
         reply: { lease, ttl_seconds: 10, expires_at: '2026-01-02T03:04:15.678Z' },
       },
-      { ask: { ttl_seconds: 86_400, idempotency_key: 'x' }, reply: { lease: lease + 1_024 } },
-      { ask: { ttl_seconds: 86_400, idempotency_key: 'x' }, reply: { lease: lease + 1_024 } },
+      { ask: { ttl_seconds: 86_400, idempotency_key: 'x' }, reply: { lease: lease + 1 } },
+      { ask: { ttl_seconds: 86_400, idempotency_key: 'x' }, reply: { lease: lease + 1 } },
       { ask: { ttl_seconds: 9, idempotency_key: 'x' }, reply: 'IDEMPOTENCY_CONFLICT' },
     ],
     'it lives for a second to a day': [

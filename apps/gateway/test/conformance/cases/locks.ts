@@ -1,6 +1,6 @@
 import { FIRST_LEASE as lease, type OperationCases } from '../case.ts';
 
-const other = lease + 1_024;
+const other = lease + 1;
 
 export const lockAcquire: OperationCases = {
   method: 'LockAcquire',
