@@ -121,7 +121,7 @@ groups:
       - alert: KVStoreHighLatency
         expr: |
           histogram_quantile(0.95, sum by (job, cluster, instance, le) (
-            rate(kvstore_request_duration_seconds_bucket{op=~"put|get|delete|transaction|batch.*|lease.*|setttl"}[5m]))) > 0.1
+            rate(kvstore_request_duration_seconds_bucket{op=~"put|get|delete|transaction|batch.*|lease.*|setttl|patch"}[5m]))) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:

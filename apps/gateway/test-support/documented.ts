@@ -25,7 +25,10 @@ interface Response {
 export interface DocumentedOperation {
   readonly operationId: string;
   readonly parameters: readonly Parameter[];
-  readonly requestBody?: { readonly content: Readonly<Record<string, Media>> };
+  readonly requestBody?: {
+    readonly required?: boolean;
+    readonly content: Readonly<Record<string, Media>>;
+  };
   readonly responses: Readonly<Record<string, Json>>;
 }
 
@@ -80,7 +83,10 @@ export class Documented {
     const success = this.#resolve(responses['200'] ?? {}) as Response;
     const types = Object.keys(success.content ?? { '*/*': {} });
     return types.flatMap((accept) =>
-      (requestBody === undefined ? [{ headers: {} }] : bodies).map((body) => ({
+      (requestBody === undefined || requestBody.required === false
+        ? [{ headers: {} }]
+        : bodies
+      ).map((body) => ({
         ...body,
         target: url,
         method,

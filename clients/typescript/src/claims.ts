@@ -9,6 +9,7 @@ const WRITES: ReadonlySet<OperationName> = new Set([
   'Put',
   'Delete',
   'SetTtl',
+  'Patch',
   'BatchPut',
   'BatchDelete',
   'Transaction',

@@ -23,10 +23,12 @@
  * Transactions name uploads, and the age of history spares one more revision. Commit 2176e1d4.
  * 18: a restore or a recovery moves ids ahead, and a restore moves the revision while there are keys.
  * 19: the ids of sessions, leases and uploads follow log time.
+ * 20: JSON merge patches; an addition gives a time to live to the key that it creates.
  */
-export const FEATURE_LEVEL = 19;
+export const FEATURE_LEVEL = 20;
 
 export const ETCD_LEVEL = 17;
+export const PATCH_LEVEL = 20;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

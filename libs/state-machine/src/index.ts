@@ -38,6 +38,8 @@ export type { RaiseLevelCommand } from './commands/raise-level.ts';
 export type { KeepAliveCommand, RegisterSessionCommand } from './commands/session.ts';
 export type { SetAccessCommand } from './commands/set-access.ts';
 export type { SetRetentionCommand } from './commands/set-retention.ts';
+export { invalidPatch, mergePatch } from './commands/merge-patch.ts';
+export { firstFailed } from './conditions.ts';
 export type { SetTtlCommand } from './commands/set-ttl.ts';
 export { earlierWrites } from './commands/earlier-writes.ts';
 export { putOperation } from './commands/transaction.ts';

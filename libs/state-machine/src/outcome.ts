@@ -55,6 +55,12 @@ export const RejectCode = {
   duplicateKey: 28,
   /** The ranges of a nested transaction are too large. */
   tooManyKeys: 29,
+  /** The target of a patch cannot be read as JSON. */
+  notJson: 30,
+  /** The target of a patch, or its result, needs chunks. */
+  tooLargeToPatch: 31,
+  /** A patch was validated for another value. Nothing was decided, and an idempotency key does not remember this. */
+  valueChanged: 32,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 

@@ -23,8 +23,15 @@ export const EXEMPT = 1;
 type Digested = Pick<Definition, 'id' | 'body'>;
 
 const KEY_WRITES: ReadonlySet<string> = new Set([
-  ...['put', 'put-upload', 'upload-begin', 'transaction', 'nested-transaction'],
-  ...['delete', 'delete-range', 'set-ttl'],
+  'put',
+  'patch',
+  'put-upload',
+  'upload-begin',
+  'transaction',
+  'nested-transaction',
+  'delete',
+  'delete-range',
+  'set-ttl',
 ]);
 const HASHES = 2 ** 52;
 

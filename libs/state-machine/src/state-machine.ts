@@ -402,6 +402,8 @@ export class StateMachine {
       // Why not remembered: the same request has to succeed once there is room, and the refusals of a
       // full namespace must not take space themselves.
       if (outcome.kind === 'rejected' && outcome.code === RejectCode.quotaExceeded) return;
+      // The gateway validates the patch again, and sends it with the same idempotency key.
+      if (outcome.kind === 'rejected' && outcome.code === RejectCode.valueChanged) return;
       this.#idempotency.remember(tableKey, idempotencyKey, digest, writer.view().subarray(start));
     } else if (remembered.digest === digest) {
       writer.raw(remembered.outcome);

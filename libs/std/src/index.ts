@@ -65,3 +65,4 @@ export { decodeName, decodeUtf8, encodeUtf8 } from './utf8.ts';
 export { xxh32 } from './xxh32.ts';
 export { zstdFrames } from './zstd-frames.ts';
 export { manualPage } from './manual-page.ts';
+export { skipJsonSpace, skipJsonString, skipJsonValue, visitJsonMembers } from './json-text.ts';

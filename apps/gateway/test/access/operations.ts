@@ -46,6 +46,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
     needs: ['kvstore:write'],
   },
   SeriesGet: { request: { name: key, from: '1' }, needs: ['kvstore:list', 'kvstore:read'] },
+  Patch: { request: { key, patch: '{}' }, needs: ['kvstore:write', 'kvstore:read'] },
   SetTtl: { request: { key, ttl_seconds: 60 }, needs: ['kvstore:write'] },
   DeleteRange: { request: { prefix: 'own/' }, needs: ['kvstore:write'] },
   BatchPut: { request: { entries: [{ key, value: 'v' }] }, needs: ['kvstore:write'] },

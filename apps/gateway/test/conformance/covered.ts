@@ -15,6 +15,7 @@ import { quotaDelete, quotaGet, quotaList, quotaSet } from './cases/quotas.ts';
 import { compact, retention, setRetention } from './cases/retention.ts';
 import * as schemas from './cases/schemas.ts';
 import { seriesAppend, seriesGet } from './cases/series.ts';
+import { patch } from './cases/patch.ts';
 import { setTtl } from './cases/set-ttl.ts';
 import {
   changes,
@@ -63,6 +64,7 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   SeriesAppend: seriesAppend,
   SeriesGet: seriesGet,
   SetTtl: setTtl,
+  Patch: patch,
   DeleteRange: deleteRange,
   BatchPut: batchPut,
   BatchGet: batchGet,

@@ -48,13 +48,15 @@ class RestDriver implements Driver {
     const once = left.get('idempotency_key');
     if (!hasBody) left.delete('idempotency_key');
     const headers = hasBody || typeof once !== 'string' ? {} : { 'idempotency-key': once };
+    const patch = left.get('patch') as string | undefined;
+    left.delete('patch');
     const query = hasBody
       ? ''
       : `?${new URLSearchParams([...left].flatMap(parameters)).toString()}`;
-    const body = hasBody ? JSON.stringify(Object.fromEntries(left)) : undefined;
+    const body = hasBody ? JSON.stringify(Object.fromEntries(left)) : patch;
     const answer = await this.#gateway.request(path + query, {
       method,
-      headers,
+      headers: { ...headers, ...(patch && { 'content-type': 'application/merge-patch+json' }) },
       ...(body && { body }),
     });
     this.#documented ??= await Documented.of(this.#gateway);
@@ -66,7 +68,7 @@ class RestDriver implements Driver {
       return { reply: withoutDefaults(reply) as Fields };
     }
     const { code, detail, status } = problemOf(answer);
-    const isConflict = code === 'CONDITION_FAILED' && method === 'POST';
+    const isConflict = code === 'CONDITION_FAILED' && (method === 'POST' || patch !== undefined);
     expect(status).toBe(isConflict ? 409 : errorRow(code).http);
     return { code, detail };
   }

@@ -62,7 +62,11 @@ test('whatever happens is an answer', async () => {
 
 test('every method has a route and a path of its own', () => {
   const routes = operationNames.flatMap((name) =>
-    operationOf(name).routes.map(({ method, path }) => `${method} ${path}`),
+    operationOf(name).routes.map(
+      ({ method, path, body }) =>
+        // `Patch` and `SetTtl` are told apart by the body.
+        `${method} ${path} ${method === 'PATCH' ? body : ''}`,
+    ),
   );
   expect(routes.length).toBeGreaterThanOrEqual(operationNames.length);
   expect(new Set(routes).size).toBe(routes.length);

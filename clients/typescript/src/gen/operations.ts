@@ -583,6 +583,31 @@ export interface NamespacesResponse {
   readonly revision?: number;
 }
 
+export interface PatchRequest {
+  readonly namespace?: string;
+  readonly key?: string;
+  /**
+   * JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the
+   * value and the result have at most 320 KiB each.
+   */
+  readonly patch: string;
+  /** From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease. */
+  readonly ttl_seconds?: number;
+  readonly conditions?: Conditions;
+  readonly idempotency_key?: string;
+}
+
+export interface PatchResponse {
+  readonly namespace?: string;
+  readonly key?: string;
+  readonly version?: number;
+  readonly revision?: number;
+  readonly create_revision?: number;
+  readonly created_at?: string;
+  readonly updated_at?: string;
+  readonly expires_at?: string;
+}
+
 export interface SetTtlRequest {
   readonly namespace?: string;
   readonly key?: string;
@@ -738,7 +763,7 @@ export interface TransactionOperation {
   readonly key: string;
   readonly value?: string;
   readonly content_type?: string;
-  /** 0: the key does not expire. */
+  /** 0: the key does not expire. An ADD sets it only when it creates the key. */
   readonly ttl_seconds?: number;
   readonly tags?: Readonly<Record<string, string>>;
   /** Of `operations` only. */
@@ -2222,6 +2247,11 @@ export interface Operations {
   /** Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key. */
   readonly SetTtl: { readonly request: SetTtlRequest; readonly reply: SetTtlResponse };
   /**
+   * Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
+   * keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+   */
+  readonly Patch: { readonly request: PatchRequest; readonly reply: PatchResponse };
+  /**
    * Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
    * revision.
    */
@@ -2440,6 +2470,7 @@ export const routes = {
   SeriesGet: {"method":"GET","path":"/api/v1/series/{name=**}","body":"","answer":"","once":false,"namespaced":true},
   Changes: {"method":"GET","path":"/api/v1/changes","body":"","answer":"","once":false,"namespaced":false},
   SetTtl: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"","answer":"","once":true,"namespaced":true},
+  Patch: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"patch","answer":"","once":true,"namespaced":true},
   DeleteRange: {"method":"DELETE","path":"/api/v1/keys","body":"","answer":"","once":true,"namespaced":true},
   BatchPut: {"method":"POST","path":"/api/v1/batch/put","body":"*","answer":"","once":true,"namespaced":true},
   BatchGet: {"method":"POST","path":"/api/v1/batch/get","body":"*","answer":"","once":false,"namespaced":true},

@@ -97,8 +97,13 @@ export function callOf<Name extends OperationName>(
     headers['content-type'] = 'application/json';
     return { method, path, headers, body: toJson(left) ?? '', ...sort };
   }
-  const value = body === '' ? undefined : valueIn(left);
-  if (value !== undefined) {
+  let value: string | Uint8Array | undefined;
+  if (body === 'patch') {
+    value = take('patch', checkText);
+    if (value === '') throw invalid('patch is empty: it is JSON text, such as {"theme": "dark"}');
+    headers['content-type'] = 'application/merge-patch+json';
+  } else if (body !== '') {
+    value = valueIn(left);
     delete left['value'];
     delete left['encoding'];
     headers['content-type'] = take('content_type') || 'application/octet-stream';
@@ -191,7 +196,8 @@ function queryInto(query: URLSearchParams, operation: string, name: string, valu
       typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value,
       name,
     );
-    if (!isNone || operation === 'SetTtl') query.set('ttl', isNone ? 'none' : `${ms}ms`);
+    if (!isNone || operation === 'SetTtl' || operation === 'Patch')
+      query.set('ttl', isNone ? 'none' : `${ms}ms`);
   } else if (value !== '' && value !== 0 && value !== false) {
     if (name === 'wait_seconds') query.set('wait', `${scalarText(value, name)}s`);
     else query.set(name, scalarText(value, name));

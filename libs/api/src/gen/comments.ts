@@ -23,6 +23,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Watch": "Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does not reach back so far: list the keys, and watch from the revision of the listing.",
     "Changes": "Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone, CURSOR_INVALID for a cursor of another cluster.",
     "SetTtl": "Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.",
+    "Patch": "Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.",
     "DeleteRange": "Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one revision.",
     "BatchPut": "Writes up to 1,000 keys. Each has a result of its own.",
     "BatchGet": "Reads up to 1,000 keys. Each has a result of its own.",
@@ -263,6 +264,8 @@ export const declarationTexts = (): DeclarationTexts => ({
     "NamespacesRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
     "NamespacesResponse.revision": "What was read.",
     "Namespace.bytes": "Of keys and their values.",
+    "PatchRequest.patch": "JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the value and the result have at most 320 KiB each.",
+    "PatchRequest.ttl_seconds": "From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease.",
     "SetTtlRequest.ttl_seconds": "From now on; 0: the key does not expire.",
     "DeleteRangeRequest": "One of prefix, start and end is needed.",
     "DeleteRangeRequest.prefix": "Keys that begin with it.",
@@ -281,7 +284,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "OperationType.GET": "Sees what the operations before it have done.",
     "OperationType.ADD": "Adds `by` to a decimal integer; a missing key counts as 0.",
     "TransactionRequest": "At most 512 operations. A value has up to 16 MiB, and all but the values 352 KiB. A list of operations writes a key once at most.",
-    "TransactionOperation.ttl_seconds": "0: the key does not expire.",
+    "TransactionOperation.ttl_seconds": "0: the key does not expire. An ADD sets it only when it creates the key.",
     "TransactionOperation.conditions": "Of `operations` only.",
     "TransactionOperation.lease": "Of a PUT: the key expires with it. 0: it has none.",
     "OperationCondition": "Of the operation's key; all that are set must hold.",
@@ -748,6 +751,7 @@ export const declarationTexts = (): DeclarationTexts => ({
         "ttl_seconds": 1800
       }
     ],
+    "Patch": [],
     "DeleteRange": [
       {
         "prefix": "example/"

@@ -619,6 +619,31 @@ export interface NamespacesResponse {
   readonly revision: number;
 }
 
+export interface PatchRequest {
+  readonly namespace: string;
+  readonly key: string;
+  /**
+   * JSON text. Objects are merged, null removes a member, and any other value replaces the stored one. The patch, the
+   * value and the result have at most 320 KiB each.
+   */
+  readonly patch: string;
+  /** From now on; 0: the key does not expire. Unset: the key keeps its time to live or its lease. */
+  readonly ttl_seconds: number | undefined;
+  readonly conditions: Conditions | undefined;
+  readonly idempotency_key: string;
+}
+
+export interface PatchResponse {
+  readonly namespace: string;
+  readonly key: string;
+  readonly version: number;
+  readonly revision: number;
+  readonly create_revision: number;
+  readonly created_at: number | undefined;
+  readonly updated_at: number | undefined;
+  readonly expires_at: number | undefined;
+}
+
 export interface SetTtlRequest {
   readonly namespace: string;
   readonly key: string;
@@ -768,7 +793,7 @@ export interface TransactionOperation {
   readonly key: string;
   readonly value: Uint8Array;
   readonly content_type: string;
-  /** 0: the key does not expire. */
+  /** 0: the key does not expire. An ADD sets it only when it creates the key. */
   readonly ttl_seconds: number;
   readonly tags: Readonly<Record<string, string>>;
   /** Of `operations` only. */

@@ -384,6 +384,24 @@ const NamespacesResponse = message('NamespacesResponse', [
   ['namespaces', 1, Namespace, 'list'],
   ['revision', 2, 'uint64', 'one'],
 ]);
+const PatchRequest = message('PatchRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['patch', 3, 'text', 'required'],
+  ['ttl_seconds', 4, 'int64', 'optional'],
+  ['conditions', 5, Conditions, 'optional'],
+  ['idempotency_key', 6, 'text', 'one'],
+]);
+const PatchResponse = message('PatchResponse', [
+  ['namespace', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['version', 3, 'uint64', 'one'],
+  ['revision', 4, 'uint64', 'one'],
+  ['create_revision', 5, 'uint64', 'one'],
+  ['created_at', 6, 'time', 'optional'],
+  ['updated_at', 7, 'time', 'optional'],
+  ['expires_at', 8, 'time', 'optional'],
+]);
 const SetTtlRequest = message('SetTtlRequest', [
   ['namespace', 1, 'text', 'one'],
   ['key', 2, 'text', 'one'],
@@ -1564,6 +1582,17 @@ export const operations = {
     request: SetTtlRequest,
     reply: SetTtlResponse,
   } as Operation<messages.SetTtlRequest, messages.SetTtlResponse>,
+  /**
+   * Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
+   * keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+   */
+  Patch: {
+    name: 'Patch',
+    path: '/kvstore.v1.KVStore/Patch',
+    routes: [{"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"patch","answer":""}],
+    request: PatchRequest,
+    reply: PatchResponse,
+  } as Operation<messages.PatchRequest, messages.PatchResponse>,
   /**
    * Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
    * revision.

@@ -99,6 +99,8 @@ function valueBytesOf(request: WriteRequest): number {
   switch (request.kind) {
     case 'put':
       return request.value.length;
+    case 'patch':
+      return request.patch.length;
     // It pays for the first chunk, so that not any number of uploads can begin at once.
     case 'upload-begin':
       return Math.min(request.bytes || Infinity, CHUNK_BYTES_MAX);

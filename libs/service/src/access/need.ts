@@ -54,6 +54,12 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'set-ttl':
     case 'delete':
       return [of('write', namespace, onlyKey(request.key))];
+    // Its refusals, such as those of a schema, describe the stored value.
+    case 'patch':
+      return [
+        of('write', namespace, onlyKey(request.key)),
+        of('read', namespace, onlyKey(request.key)),
+      ];
     case 'delete-range':
       return [of('write', namespace, { from: request.from, to: request.to })];
     case 'transaction':

@@ -2,6 +2,7 @@
  * Checks a write against the limits of the public contract before it is sent. Returns a `Failure`,
  * or undefined if it is valid.
  */
+import { repeatedName } from '@kvstore/api';
 import {
   checkContentEncoding,
   checkTags,
@@ -16,12 +17,13 @@ import {
   earlierWrites,
   encodeCommand,
   invalidBranch,
+  invalidPatch,
   type Operation,
   partsOf,
   type TransactionCommand,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { ByteWriter } from '@kvstore/std';
+import { ByteWriter, decodeUtf8 } from '@kvstore/std';
 import {
   checkConditions,
   checkContentType,
@@ -67,6 +69,8 @@ function checkKind(request: ClientWrite): Failure | undefined {
     case 'put':
     case 'put-upload':
       return checkContent(request);
+    case 'patch':
+      return checkValue(request.patch) ?? checkPatch(request.patch) ?? checkTtl(request.ttlMs);
     case 'set-ttl':
       return checkTtl(request.ttlMs);
     case 'transaction':
@@ -108,6 +112,15 @@ function checkContent(content: Content): Failure | undefined {
     checkTtl(content.ttlMs) ??
     checkEnd(content)
   );
+}
+
+function checkPatch(patch: Uint8Array): Failure | undefined {
+  const reason = invalidPatch(patch);
+  if (reason !== undefined) return failure('INVALID_ARGUMENT', `Nothing was changed: ${reason}.`);
+  const repeated = repeatedName(decodeUtf8(patch));
+  if (repeated === undefined) return undefined;
+  const name = JSON.stringify(repeated.slice(0, 64));
+  return failure('INVALID_ARGUMENT', `The patch has ${name} twice in one object.`);
 }
 
 function checkEnd({ lease, ttlMs }: Content): Failure | undefined {
@@ -164,7 +177,9 @@ function checkOperations(operations: readonly Operation[]): Failure | undefined 
   for (let place = 0; place < operations.length; place++) {
     const operation = operations[place] as Operation;
     const refusal =
-      checkKey(operation.key) ?? (operation.kind === 'put' ? checkContent(operation) : undefined);
+      checkKey(operation.key) ??
+      (operation.kind === 'put' ? checkContent(operation) : undefined) ??
+      (operation.kind === 'add' ? checkTtl(operation.ttlMs) : undefined);
     if (refusal !== undefined) {
       return { ...refusal, detail: `Operation ${place}: ${refusal.detail}` };
     }

@@ -49,6 +49,7 @@ import { keyNotFound, rejection } from './rejection.ts';
 /** The outcome of each kind of write. */
 interface Done {
   readonly put: PutOutcome;
+  readonly patch: PutOutcome;
   readonly 'set-ttl': PutOutcome;
   readonly delete: DeletedOutcome;
   readonly 'delete-range': RangeDeletedOutcome;
@@ -67,6 +68,7 @@ interface Done {
 }
 const doneKinds: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
   put: 'put',
+  patch: 'put',
   'set-ttl': 'put',
   delete: 'deleted',
   'delete-range': 'range-deleted',

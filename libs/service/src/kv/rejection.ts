@@ -7,6 +7,8 @@ import { assertNever } from '@kvstore/std';
 export const NOT_INDEXABLE = 'not-indexable';
 
 const RETRY_AFTER_MS = 1_000;
+const CONFLICT = 409;
+const USE_PUT = 'Write the whole value with a put instead.';
 
 export function keyNotFound(revision: number): Failure {
   return failure('KEY_NOT_FOUND', 'There is no such key in this namespace.', {
@@ -34,6 +36,13 @@ export function rejection(outcome: Rejected): Failure {
       return keyNotFound(outcome.revision);
     case RejectCode.notAnInteger:
       return failure('CONDITION_FAILED', `Nothing was changed: ${outcome.detail}.`);
+    case RejectCode.notJson:
+      return failure('CONDITION_FAILED', `Nothing was changed: ${outcome.detail}. ${USE_PUT}`, {
+        extra: { reason: 'not-json' },
+        http: CONFLICT,
+      });
+    case RejectCode.tooLargeToPatch:
+      return failure('VALUE_TOO_LARGE', `Nothing was changed: ${outcome.detail}. ${USE_PUT}`);
     case RejectCode.leaseNotFound:
       return leaseNotFound(outcome.revision);
     case RejectCode.leaseFull:
@@ -87,6 +96,7 @@ export function rejection(outcome: Rejected): Failure {
     // The caller judges the request again, so clients hardly ever see it.
     case RejectCode.accessChanged:
     case RejectCode.schemasChanged:
+    case RejectCode.valueChanged:
     case RejectCode.featureLevel:
       return failure('UNAVAILABLE', `Nothing was changed: ${outcome.detail}.`);
     default:

@@ -26,6 +26,7 @@ import { quotaHandlers } from './quotas.ts';
 import { compact, retention, setRetention } from './retention.ts';
 import { schemaHandlers } from './schemas.ts';
 import { seriesHandlers } from './series.ts';
+import { patch } from './patch.ts';
 import { setTtl } from './set-ttl.ts';
 import { sinkHandlers } from './sinks.ts';
 import { status } from './status.ts';
@@ -46,6 +47,7 @@ export const handlers: Handlers = {
   Metrics: metrics,
   Advice: async (...call) => (await import('../advice/advice.ts')).advice(...call),
   SetTtl: setTtl,
+  Patch: patch,
   DeleteRange: deleteRange,
   BatchPut: batchPut,
   BatchGet: batchGet,

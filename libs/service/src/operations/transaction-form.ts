@@ -11,7 +11,7 @@ const TAKEN = {
   PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease',
   DELETE: 'no more than a key',
   GET: 'no more than a key',
-  ADD: 'by',
+  ADD: 'by, ttl_seconds',
 } as const;
 
 export function checkForm(request: TransactionRequest): void {
@@ -45,7 +45,7 @@ function firstContent(operation: TransactionOperation): string | undefined {
   if (operation.value.length > 0) return 'value';
   if (operation.content_type !== '') return 'content_type';
   if (operation.content_encoding !== '') return 'content_encoding';
-  if (operation.ttl_seconds !== 0) return 'ttl_seconds';
+  if (operation.ttl_seconds !== 0 && operation.type !== 'ADD') return 'ttl_seconds';
   if (hasNames(operation.tags)) return 'tags';
   return operation.lease === 0 ? undefined : 'lease';
 }

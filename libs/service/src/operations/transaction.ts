@@ -12,7 +12,7 @@ import {
   type TransactionOutcome,
 } from '@kvstore/state-machine';
 import { keyState } from '../kv/rejection.ts';
-import { bytesOf, contentOf, namespaceOf, refuseField } from './fields.ts';
+import { bytesOf, contentOf, namespaceOf, refuseField, ttlOf } from './fields.ts';
 import type { Handler } from './operation.ts';
 import { TimeLeft } from './time-left.ts';
 import { TransactionAnswer } from './transaction-answer.ts';
@@ -149,7 +149,7 @@ function operationOf(operation: TransactionOperation, place: number): Operation 
     case 'GET':
       return { kind: 'get', key };
     case 'ADD':
-      return { kind: 'add', key, by: operation.by };
+      return { kind: 'add', key, by: operation.by, ttlMs: ttlOf(operation) };
     case 'OPERATION_TYPE_UNSPECIFIED':
       return refuseField(`type of operation ${place} is missing`);
   }

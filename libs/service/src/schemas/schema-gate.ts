@@ -3,6 +3,7 @@
  * straight through, and no other file of this folder is loaded.
  *
  *   validated-writes   which schemas a write needs, its place in the order, and the retry after a change
+ *   patch-turns        the queue and the retries of the patches of one key
  *   validator          the two threads that validate, and their queues
  *   worker/            what runs in them
  */

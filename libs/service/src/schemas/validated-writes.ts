@@ -7,11 +7,18 @@
  *
  * Invariant: a write names a digest only if all its values match all the schemas with that digest.
  */
-import { Definitions, type KvClient, type WriteResult } from '@kvstore/cluster-client';
+import {
+  Definitions,
+  type KvClient,
+  LINEARIZABLE,
+  type WriteResult,
+} from '@kvstore/cluster-client';
 import { type Failure, Limits } from '@kvstore/contract';
 import {
   type Content,
+  firstFailed,
   type FoundDefinition,
+  mergePatch,
   namesSchemas,
   NO_SCHEMAS,
   partsOf,
@@ -20,6 +27,8 @@ import {
   type Uploaded,
   type WriteRequest,
 } from '@kvstore/state-machine';
+import { decodeUtf8 } from '@kvstore/std';
+import { PatchTurns } from './patch-turns.ts';
 import { hasStaleSchemas, type StaleSchemas } from './stale-schemas.ts';
 import { covers, type CurrentSchema, currentSchema } from './stored-schema.ts';
 import { LATE, until, Validator, type Verdict } from './validator.ts';
@@ -45,6 +54,7 @@ type Storing = { readonly key: Uint8Array } & (
   | { readonly kind: 'add' | 'upload-begin' | 'put-upload' }
 );
 
+type PatchRequest = Extract<WriteRequest, { readonly kind: 'patch' }>;
 type Finding = Violation | Failure | undefined;
 type Judged = { readonly digest: number; readonly finding: Finding };
 
@@ -59,6 +69,7 @@ export class ValidatedWrites {
   readonly #known = new Map<string, Known | Promise<Known | Failure>>();
   /** By `flowOf`, while a write waits. */
   readonly #orders = new Map<string, WriteOrder>();
+  readonly #patchTurns = new PatchTurns();
 
   constructor(client: KvClient) {
     this.#client = client;
@@ -71,7 +82,7 @@ export class ValidatedWrites {
     if (!namesSchemas(request.kind) || (known === undefined && !isWaiting)) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
-    if (known !== undefined && 'digest' in known && !isWaiting) {
+    if (known !== undefined && 'digest' in known && !isWaiting && request.kind !== 'patch') {
       if (coveredBy(known, storingOf(request)).length === 0) {
         return this.#client.write({ ...request, schemas: known.digest }, timeoutMs, allowedBy);
       }
@@ -110,16 +121,18 @@ export class ValidatedWrites {
     const known = await this.#read(put.namespace, timeoutMs);
     if ('code' in known) return known;
     if (coveredBy(known, [put]).length === 0) return undefined;
-    const stage = await this.#judge(put, known, endMs);
+    const stage = await this.#judge(put, [put], known, endMs);
     const { finding } = 'now' in stage ? stage.now : await stage.later;
     return finding !== undefined && 'code' in finding ? finding : { violation: finding };
   }
 
   #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
+    if (request.kind === 'patch') return this.#patch(request, endMs, allowedBy);
     const flow = flowOf(request);
     const order = this.#orders.get(flow) ?? new WriteOrder();
     this.#orders.set(flow, order);
-    const validation = this.#judge(request, this.#known.get(request.namespace) ?? NONE, endMs);
+    const known = this.#known.get(request.namespace) ?? NONE;
+    const validation = this.#judge(request, storingOf(request), known, endMs);
     return new Promise((resolve, reject) => {
       order
         .inTurn(request, validation, (judged) =>
@@ -132,14 +145,50 @@ export class ValidatedWrites {
     });
   }
 
+  async #patch(request: PatchRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
+    const { namespace, key } = request;
+    const reading = this.#known.get(namespace) ?? NONE;
+    const known = 'digest' in reading ? reading : await until(endMs, reading);
+    if ('code' in known) return known;
+    if (!known.schemas.some((schema) => covers(schema, key))) {
+      return this.#send(request, { digest: known.digest, finding: undefined }, endMs, allowedBy);
+    }
+    const attempt = () => this.#tryPatch(request, known, endMs, allowedBy);
+    return this.#patchTurns.run(`${namespace} ${decodeUtf8(key)}`, endMs, attempt);
+  }
+
+  /** Validates what the patch makes of the present value, and sends it for that value alone. */
+  async #tryPatch(
+    request: PatchRequest,
+    known: Known,
+    endMs: number,
+    allowedBy: number,
+  ): Promise<WriteResult> {
+    const { namespace, key, conditions, patch } = request;
+    const read = { ...LINEARIZABLE, namespace, key, atRevision: undefined };
+    const found = await this.#client.get(read, Math.max(1, Math.floor(endMs - performance.now())));
+    if (found.kind === 'failure') return found;
+    const entry = found.kind === 'found' ? found.entry : undefined;
+    const applies = entry !== undefined && firstFailed(conditions, entry) === undefined;
+    const merged = applies ? mergePatch(entry, patch) : undefined;
+    // Without a result there is nothing to validate: apply refuses the patch for the same reason.
+    const results: Storing[] =
+      merged?.kind === 'merged' ? [{ kind: 'put', key, value: merged.value }] : [];
+    const stage = await this.#judge(request, results, known, endMs);
+    const judged = 'now' in stage ? stage.now : await stage.later;
+    const validatedFor = entry?.modRevision ?? 0;
+    return this.#send({ ...request, validatedFor }, judged, endMs, allowedBy);
+  }
+
   async #judge(
     request: WriteRequest,
+    values: readonly Storing[],
     reading: Known | Promise<Known | Failure>,
     endMs: number,
   ): Promise<Stage<Judged>> {
     const known = 'digest' in reading ? reading : await until(endMs, reading);
     if ('code' in known) return { now: { digest: NO_SCHEMAS, finding: known } };
-    const covered = coveredBy(known, storingOf(request));
+    const covered = coveredBy(known, values);
     const judged = (verdicts: readonly Verdict[]): Judged => {
       const at = verdicts.findIndex((verdict) => verdict !== undefined);
       const [verdict, first] = [verdicts[at], covered[at]];

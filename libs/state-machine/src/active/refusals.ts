@@ -1,4 +1,4 @@
-/** What cannot work where two regions write without asking each other: leases, additions and unique indexes. */
+/** What cannot work where two regions write without asking each other: leases, additions, patches and unique indexes. */
 import type { WriteCommand } from '../commands/command.ts';
 import { decodeIndexSpec, INDEX_KIND } from '../indexes/index-spec.ts';
 import type { Keyspace } from '../keyspace.ts';
@@ -15,6 +15,7 @@ export function refusedAsActive(keyspace: Keyspace, command: WriteCommand): Reje
 
 function unsupportedIn(command: WriteCommand): string | undefined {
   if (command.kind === 'lease-grant') return 'leases and locks';
+  if (command.kind === 'patch') return 'patches';
   if (command.kind === 'transaction') {
     const adds = [command.success, command.failure].flat().some(({ kind }) => kind === 'add');
     return adds ? 'the operation add' : undefined;

@@ -16,6 +16,7 @@ import type { LeaseGrantCommand } from './lease-grant.ts';
 import type { LeaseKeepAliveCommand } from './lease-keep-alive.ts';
 import type { LeaseRevokeCommand } from './lease-revoke.ts';
 import type { MarkCompactedCommand } from './mark-compacted.ts';
+import type { PatchCommand } from './patch.ts';
 import type { PutCommand } from './put.ts';
 import type { RaiseLevelCommand } from './raise-level.ts';
 import type { KeepAliveCommand, RegisterSessionCommand } from './session.ts';
@@ -39,6 +40,7 @@ export type WriteCommand =
   | PutCommand
   | DeleteCommand
   | SetTtlCommand
+  | PatchCommand
   | DeleteRangeCommand
   | TransactionCommand
   | NestedTransactionCommand

@@ -6,6 +6,7 @@
  *   compare:   u16+key · u8 target · u8 relation · value: u32+bytes, others: u64
  *   operation: u8 kind · u16+key · put, stamped put: content · more · add: integer
  *              · uploaded put: content · more · uploaded (`uploaded-values.ts`)
+ *              · expiring add: integer · u64 ttl ms
  */
 import {
   type ByteReader,
@@ -14,9 +15,9 @@ import {
   encodeUtf8,
   type Revision,
 } from '@kvstore/std';
-import { invalidContent, invalidKey } from '../command-validity.ts';
+import { invalidContent, invalidKey, invalidTtl } from '../command-validity.ts';
 import { type Compare, compareLevel, holds, readCompare, writeCompare } from '../compare.ts';
-import { ETCD_LEVEL } from '../feature-level.ts';
+import { ETCD_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
 import { refusedByIndex } from '../indexes/index-refusals.ts';
 import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
 import {
@@ -76,7 +77,15 @@ const RECORDS_BYTES_MAX = 16 * 1024;
  */
 const RECORD_BYTES_MAX = 1024;
 const NO_KEY = new Uint8Array(0);
-const OperationKind = { put: 1, delete: 2, get: 3, add: 4, stampedPut: 5, uploadedPut: 6 } as const;
+const OperationKind = {
+  put: 1,
+  delete: 2,
+  get: 3,
+  add: 4,
+  stampedPut: 5,
+  uploadedPut: 6,
+  expiringAdd: 7,
+} as const;
 
 export type Operation =
   /** `isStamped`: apply sets its tags (`stamps.ts`). Such a put is not `uploaded`. */
@@ -91,9 +100,14 @@ export type Operation =
   | { readonly kind: 'get'; readonly key: Uint8Array }
   /**
    * Adds to a decimal integer in the value. A missing key counts as 0. Other attributes of the key
-   * stay.
+   * stay. `ttlMs` applies only if the addition creates the key.
    */
-  | { readonly kind: 'add'; readonly key: Uint8Array; readonly by: number };
+  | {
+      readonly kind: 'add';
+      readonly key: Uint8Array;
+      readonly by: number;
+      readonly ttlMs?: number | undefined;
+    };
 
 /** All puts have one shape, and are made without a spread: both matter to their speed. */
 export function putOperation(key: Uint8Array, content: Content): Operation {
@@ -128,6 +142,7 @@ export const transaction: WriteType<TransactionCommand> = {
       const contentBytes = operation.kind === 'put' ? contentBytesMax(operation) : 0;
       bytes += Math.max(12 + operation.key.length + contentBytes, RESULT_BYTES);
       if (isUploaded(operation)) bytes += UPLOADED_BYTES;
+      if (isExpiringAdd(operation)) bytes += 8;
       if (operation.kind === 'get') recordsBytes += RECORD_BYTES_MAX;
     }
     return bytes + Math.min(recordsBytes, RECORDS_BYTES_MAX);
@@ -184,6 +199,10 @@ function isUploaded(
   operation: Operation,
 ): operation is Operation & { readonly uploaded: Uploaded } {
   return operation.kind === 'put' && operation.uploaded !== undefined;
+}
+
+function isExpiringAdd(operation: Operation): boolean {
+  return operation.kind === 'add' && operation.ttlMs !== undefined;
 }
 
 /** Undefined: there are none. */
@@ -268,7 +287,8 @@ function addUp(keyspace: Keyspace, steps: readonly Step[]): Rejected | undefined
       return rejected(RejectCode.notAnInteger, keyspace.revision, detail, at.live);
     }
     const { contentType, tags } = before ?? { contentType: 'text/plain', tags: [] };
-    step.content = { value: encodeUtf8(String(step.sum)), contentType, tags, ttlMs: 'keep' };
+    const ttlMs = before === undefined ? operation.ttlMs : 'keep';
+    step.content = { value: encodeUtf8(String(step.sum)), contentType, tags, ttlMs };
   }
   return undefined;
 }
@@ -335,8 +355,7 @@ function invalidOperations(operations: readonly Operation[]): string | undefined
   const earlier = earlierWrites(operations);
   for (let place = 0; place < operations.length; place++) {
     const operation = operations[place] as Operation;
-    const reason = operation.kind === 'put' ? invalidContent(operation) : undefined;
-    const invalid = reason ?? invalidKey(operation.key);
+    const invalid = invalidFields(operation) ?? invalidKey(operation.key);
     if (invalid !== undefined) return `operation ${place}: ${invalid}`;
     if (
       operation.kind === 'put' &&
@@ -352,11 +371,17 @@ function invalidOperations(operations: readonly Operation[]): string | undefined
   return undefined;
 }
 
+function invalidFields(operation: Operation): string | undefined {
+  if (operation.kind === 'put') return invalidContent(operation);
+  return operation.kind === 'add' ? invalidTtl(operation.ttlMs) : undefined;
+}
+
 function levelOfOperations(operations: readonly Operation[]): number {
   let level = 2;
   for (const each of operations) {
+    if (isExpiringAdd(each)) return PATCH_LEVEL;
     if (each.kind !== 'put') continue;
-    if (each.uploaded !== undefined) return ETCD_LEVEL;
+    if (each.uploaded !== undefined) level = ETCD_LEVEL;
     level = Math.max(level, each.isStamped ? STAMPS_LEVEL : contentLevel(each));
   }
   return level;
@@ -375,10 +400,12 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
     if (operation.uploaded !== undefined) writeUploaded(writer, operation.uploaded);
   } else if (operation.kind === 'add') {
     writeInteger(writer, operation.by);
+    if (operation.ttlMs !== undefined) writer.u64(operation.ttlMs);
   }
 }
 
 function numberOf(operation: Operation): number {
+  if (isExpiringAdd(operation)) return OperationKind.expiringAdd;
   if (operation.kind !== 'put') return OperationKind[operation.kind];
   if (operation.uploaded !== undefined) return OperationKind.uploadedPut;
   return operation.isStamped ? OperationKind.stampedPut : OperationKind.put;
@@ -397,6 +424,9 @@ function readOperation(
   if (kind === OperationKind.uploadedPut && uploads !== undefined) {
     const content = readMore(reader, readContent(reader), level);
     return { kind: 'put', key, ...content, uploaded: uploads.next() };
+  }
+  if (kind === OperationKind.expiringAdd && level >= PATCH_LEVEL) {
+    return { kind: 'add', key, by: readInteger(reader), ttlMs: reader.u64() };
   }
   switch (kind) {
     case OperationKind.put:

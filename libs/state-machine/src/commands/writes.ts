@@ -15,6 +15,7 @@ import { leaseGrant } from './lease-grant.ts';
 import { leaseKeepAlive } from './lease-keep-alive.ts';
 import { leaseRevoke } from './lease-revoke.ts';
 import { markCompacted } from './mark-compacted.ts';
+import { patch } from './patch.ts';
 import { put } from './put.ts';
 import { putUpload } from './put-upload.ts';
 import { setAccess } from './set-access.ts';
@@ -31,6 +32,7 @@ const writes: {
   readonly [Kind in WriteCommand['kind']]: WriteType<Extract<WriteCommand, { kind: Kind }>>;
 } = {
   put,
+  patch,
   delete: del,
   'set-ttl': setTtl,
   'delete-range': deleteRange,

@@ -18,6 +18,7 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
   const isEdge = role === 'edge';
   switch (command.kind) {
     case 'put':
+    case 'patch':
     case 'delete':
     case 'set-ttl':
     case 'delete-range':

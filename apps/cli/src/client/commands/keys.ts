@@ -6,12 +6,15 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
-import { durationOf } from '../session.ts';
+import { durationOf, secondsOf } from '../session.ts';
 import { jsonIn, plainParts, readValue, VALUE_HELP } from '../values.ts';
 
-const CONDITIONS: Options = {
+const VERSION_CONDITIONS: Options = {
   'if-revision': { value: 'N', text: 'only if the key was last written at this revision' },
   'if-version': { value: 'N', text: 'only if the key has this version; 0: it does not exist' },
+};
+const CONDITIONS: Options = {
+  ...VERSION_CONDITIONS,
   'if-exists': { text: 'only if the key exists' },
 };
 
@@ -180,6 +183,35 @@ function tagsOf(texts: readonly string[]): Record<string, string> {
   return Object.fromEntries(tags);
 }
 
+const patch: ClientCommand = {
+  name: 'patch',
+  usage: 'KEY JSON',
+  operations: ['Patch'],
+  summary: 'Changes members of a JSON value',
+  details:
+    'JSON is a merge patch (RFC 7396), - for standard input or @FILE. Objects are merged, and null removes a member. Example:\n' +
+    `kvstore patch users/1 '{"theme": "dark", "trial": null}'`,
+  options: {
+    ttl: { value: 'DURATION', text: 'a new time to live, or none; by default the expiry stays' },
+    ...VERSION_CONDITIONS,
+  },
+  async run({ kv, output }, given) {
+    const [key = '', word = ''] = given.words;
+    const ttl = given.text('ttl');
+    const [ifRevision, ifVersion] = [given.number('if-revision', 1), given.number('if-version')];
+    const { version, revision } = await kv.call('Patch', {
+      key,
+      patch: jsonIn(await readValue(word, 'the patch'), 'the patch'),
+      ...(ttl !== undefined && { ttl_seconds: ttl === 'none' ? 0 : secondsOf(ttl, '--ttl') }),
+      conditions: {
+        ...(ifRevision !== undefined && { mod_revision_in: [ifRevision] }),
+        ...(ifVersion !== undefined && { version: ifVersion }),
+      },
+    });
+    await output.rows([{ key, version, revision }]);
+  },
+};
+
 const del: ClientCommand = {
   name: 'del',
   usage: 'KEY…',
@@ -239,4 +271,4 @@ const ttl: ClientCommand = {
   },
 };
 
-export const keyCommands: readonly ClientCommand[] = [get, put, del, incr, ttl];
+export const keyCommands: readonly ClientCommand[] = [get, put, patch, del, incr, ttl];

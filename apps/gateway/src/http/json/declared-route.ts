@@ -44,7 +44,7 @@ export function answerProblem(call: HttpCall, why: Failure, { path }: Route): vo
   const { raw } = call.reply;
   if (raw.headersSent) return void raw.destroy();
   call.reply.hijack();
-  const isOfKey = path === OF_ONE_KEY && why.code === 'CONDITION_FAILED';
+  const isOfKey = path === OF_ONE_KEY && why.code === 'CONDITION_FAILED' && why.http === undefined;
   const etag = isOfKey ? presentTag(why) : undefined;
   writeProblem(
     raw,

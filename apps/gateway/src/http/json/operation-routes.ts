@@ -2,13 +2,14 @@
  * The public operations over HTTP with JSON: one route of a Nest controller for each declared
  * route. `KeyRoutes` serves the values of single keys, because their bodies are raw.
  */
-import type { Calls } from '@kvstore/service';
+import type { Calls, DeclaredName, Endpoint } from '@kvstore/service';
 import { Controller, Delete, Get, Patch, Post, Put, Req, Res, type Type } from '@nestjs/common';
-import { operationNames, operationOf } from '@kvstore/api';
+import { operationNames, operationOf, type Route } from '@kvstore/api';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { HttpCall } from '../http-call.ts';
 import { declaredRoute } from './declared-route.ts';
 import { listRoute } from './list-route.ts';
+import { hasPatch } from './patch-body.ts';
 
 const METHODS = { GET: Get, PUT: Put, POST: Post, DELETE: Delete, PATCH: Patch } as const;
 
@@ -17,8 +18,10 @@ export function operationRoutes(calls: Calls): Type {
   class Routes {}
   for (const name of operationNames) {
     if (name === 'Put' || name === 'Get' || name === 'Delete') continue;
+    // It shares the route of `Patch`.
+    if (name === 'SetTtl') continue;
     for (const [i, route] of operationOf(name).routes.entries()) {
-      const serve = name === 'List' ? listRoute(calls, route) : declaredRoute(calls, name, route);
+      const serve = endpointOf(calls, name, route);
       const value = (request: HttpRequest, reply: HttpReply) => serve(new HttpCall(request, reply));
       const [{ prototype }, key] = [Routes, `${name}${i}`];
       Object.defineProperty(prototype, key, { value });
@@ -28,6 +31,18 @@ export function operationRoutes(calls: Calls): Type {
     }
   }
   return Routes;
+}
+
+function endpointOf(
+  calls: Calls,
+  name: DeclaredName | 'List' | 'Transaction',
+  route: Route,
+): Endpoint<HttpCall> {
+  if (name === 'List') return listRoute(calls, route);
+  const serve = declaredRoute(calls, name, route);
+  if (name !== 'Patch') return serve;
+  const setTtl = declaredRoute(calls, 'SetTtl', operationOf('SetTtl').routes[0] as Route);
+  return (call) => (hasPatch(call) ? serve(call) : setTtl(call));
 }
 
 /** Converts `{node}` to `:node` and `{key=**}` to `*` for the router. */

@@ -34,7 +34,10 @@ export interface QueryFields {
 export function queryFields({ fields }: MessageSchema, route: Route): QueryFields {
   const inPath = pathFields(route.path);
   const mayHave = ({ name }: FieldSchema): boolean =>
-    !inPath.has(name) && !NOT_IN_QUERY.has(name) && (route.body !== '*' || WITH_A_BODY.has(name));
+    !inPath.has(name) &&
+    name !== route.body &&
+    !NOT_IN_QUERY.has(name) &&
+    (route.body !== '*' || WITH_A_BODY.has(name));
   const parameters = fields.filter(mayHave).map((field) => [parameterOf(field), field] as const);
   const names = parameters.map(([name, { rule }]) => [
     name,

@@ -26,6 +26,7 @@ import { integerOf, orThrow, timeoutOf } from '../parameters.ts';
 import { parseQuery, type Query } from '../query.ts';
 import { parseKeyTarget, queryOf } from '../request-target.ts';
 import { leaseBody } from './lease-body.ts';
+import { patchIn } from './patch-body.ts';
 import { pathFields, queryFields } from './query-fields.ts';
 import { readJson } from './read-json.ts';
 import { transactionBody } from './transaction-body.ts';
@@ -47,6 +48,7 @@ export function requestDecoder<Message>(
       ...inQuery.read(query),
       ...headerValues(call, schema, query),
     };
+    if (route.body === 'patch') elsewhere['patch'] = patchIn(call, await bodyOf(request));
     const message =
       route.body === '*' ? messageIn(await bodyOf(request), schema, elsewhere) : newMessage(schema);
     call.timeoutMs = timeoutOf(query);

@@ -3,7 +3,8 @@
  * that the routes use, so it describes what is really served.
  *
  * Invariant: an operation's id is the name of its gRPC method, and a component's name is that of
- * its message. Generated clients use these names.
+ * its message. Generated clients use these names. OpenAPI has one operation for a route, so `Patch` is
+ * described within `SetTtl`, whose id was released first.
  *
  * Invariant: a response has one media type. Generated clients put all of them into `Accept`, or choose
  * one, and their types become unions. Other representations are named in the description.
@@ -17,6 +18,7 @@ import {
   type Route,
 } from '@kvstore/api';
 import { STREAM_TYPE } from '../json/entry-stream.ts';
+import { MERGE_PATCH_TYPE } from '../json/patch-body.ts';
 import { pathFields, queryFields } from '../json/query-fields.ts';
 import {
   answerHeaders,
@@ -60,7 +62,8 @@ export function openApiDocument(version: string): Schema {
   const schemas = new Schemas();
   const paths: Record<string, Record<string, unknown>> = {};
   for (const name of operationNames) {
-    for (const [i, route] of operationOf(name).routes.entries()) {
+    if (name === 'Patch') continue;
+    for (const [i, route] of operationOf(describedAs(name)).routes.entries()) {
       const id = i === 0 ? name : `${name}${i + 1}`;
       const item = (paths[route.path.replace('=**}', '}')] ??= {});
       for (const [method, operation] of operationsOf(name, route, schemas)) {
@@ -102,14 +105,17 @@ export function openApiDocument(version: string): Schema {
   };
 }
 
+const describedAs = (name: OperationName): OperationName => (name === 'SetTtl' ? 'Patch' : name);
+
 type Entry = readonly [method: string, operation: Schema];
 
 function operationsOf(name: OperationName, route: Route, schemas: Schemas): readonly Entry[] {
-  const { request } = operationOf(name);
+  const described = describedAs(name);
+  const { request } = operationOf(described);
   const [example = {}] = declarationTexts().examples[name] ?? [];
-  const common = { tags: [tagOf(route)], ...textsOf(name) };
+  const common = { tags: [tagOf(route)], ...textsOf(described) };
   const path = pathParameters(route.path, example);
-  const errors = problems(problemsOf(name, route, request));
+  const errors = problems(problemsOf(described, route, request));
   const method = route.method.toLowerCase();
   const ofValue = ({ table, headers, requestBody, responses }: ValueOperation): Schema => ({
     ...common,
@@ -140,10 +146,19 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
       ...headerParameters(headersOf(request, route)),
     ],
     ...(route.body === '*' && { requestBody: bodyOf(name, route, schemas) }),
+    ...(route.body === 'patch' && { requestBody: PATCH_BODY }),
     responses: { 200: successOf(name, route, schemas), ...errors },
   };
   return [[method, operation]];
 }
+
+const PATCH_BODY: Schema = {
+  required: false,
+  description:
+    'Objects are merged, `null` removes a member, and any other value replaces the stored one. ' +
+    'Without a body, only the time to live changes, and the value need not be JSON.',
+  content: { [MERGE_PATCH_TYPE]: { schema: { examples: [{ theme: 'dark', trial: null }] } } },
+};
 
 /** The first sentence becomes the title. */
 function textsOf(name: OperationName): Schema {
@@ -214,7 +229,7 @@ function problemsOf(
   const found: readonly (readonly [ProblemStatus, boolean])[] = [
     [400, true],
     [404, needsKey],
-    [409, name === 'Transaction' || name === 'LockAcquire'],
+    [409, name === 'Transaction' || name === 'Patch' || name === 'LockAcquire'],
     [410, byName.has('revision')],
     [412, hasConditions || changesMembers || name === 'LockRelease'],
     [413, body !== ''],

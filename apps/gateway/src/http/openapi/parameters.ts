@@ -65,8 +65,9 @@ const OF_MESSAGE: Readonly<Record<string, Told>> = {
       'Time to live, a duration such as `30m`. `keep` leaves it as it is. Without it the key does not expire.',
     schema: { type: 'string', pattern: `${String(DURATION['pattern'])}|^keep$` },
   },
-  'SetTtlRequest.ttl': {
-    description: 'Time to live from now on, a duration of whole seconds such as `30m`, or `none`.',
+  'PatchRequest.ttl': {
+    description:
+      'Time to live from now on, a duration of whole seconds such as `30m`, or `none`. A request without a body needs it.',
     schema: { type: 'string', pattern: '^[0-9]{1,16}(s|m|h|d)?$|^none$' },
   },
 };

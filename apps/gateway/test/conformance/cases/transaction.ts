@@ -34,10 +34,25 @@ const withLargeValues = (last: string): Fields => ({
   idempotency_key: 'x',
 });
 
+const countFor = (ttl_seconds: number) => ({
+  operations: [{ type: 'ADD', key: 'n', by: 1, ttl_seconds }],
+});
+
 export const transaction: OperationCases = {
   method: 'Transaction',
   route: 'POST /api/v1/transaction',
   cases: {
+    'an addition sets its time to live only when it creates the key': [
+      { ask: countFor(60), reply: { results: [{ number: 1 }] } },
+      { passMs: 59_000 },
+      { ask: countFor(60), reply: { results: [{ number: 2 }] } },
+      { passMs: 1_001 },
+      { ask: countFor(0), reply: { results: [{ number: 1 }] } },
+      { ask: countFor(60), reply: { results: [{ number: 2 }] } },
+      { passMs: 61_000 },
+      { ask: countFor(60), reply: { results: [{ number: 3 }] } },
+      { ask: countFor(-1), reply: 'INVALID_ARGUMENT' },
+    ],
     'all of it is one revision': [
       { put: 'a', value: 'old' },
       {
@@ -146,7 +161,7 @@ export const transaction: OperationCases = {
     'what an operation would not use is refused, and nothing is written': [
       ...(
         [
-          [{ type: 'ADD', key: 'a', by: 1, ttl_seconds: 60 }, /ADD does not take.*has by/],
+          [{ type: 'ADD', key: 'a', by: 1, lease: 60 }, /ADD does not take.*has by/],
           [{ type: 'ADD', key: 'a', by: 1, tags: { x: 'y' } }, /has tags/],
           [{ type: 'DELETE', key: 'a', by: 1 }, /has no more than a key/],
           [{ type: 'GET', key: 'a', content_type: 'text/plain' }, /has content_type/],

@@ -1,0 +1,32 @@
+/** `PATCH` of a key is two operations: `Patch` with a body, and `SetTtl` without one. */
+import { isUtf8 } from 'node:buffer';
+import { refuse } from '@kvstore/contract';
+import type { HttpCall } from '../http-call.ts';
+
+export const MERGE_PATCH_TYPE = 'application/merge-patch+json';
+
+/** What HTTP libraries send in place of no body. */
+const PLACEHOLDER = /^\s*(\{\s*\}|null|"")?\s*$/;
+const PLACEHOLDER_BYTES_MAX = 16;
+
+export function hasPatch(call: HttpCall): boolean {
+  const { body } = call.request as { readonly body?: Buffer };
+  if (body === undefined || body.length === 0) return false;
+  if (isMergePatch(call) || body.length > PLACEHOLDER_BYTES_MAX) return true;
+  return !PLACEHOLDER.test(body.toString());
+}
+
+/** Throws `FailureException`. Why no other type: a JSON Patch (RFC 6902) is a list, which would replace the value. */
+export function patchIn(call: HttpCall, body: Uint8Array): string {
+  if (!isMergePatch(call)) {
+    refuse(
+      `The body of a PATCH is a JSON merge patch: send it with Content-Type: ${MERGE_PATCH_TYPE}. ` +
+        'To change only the time to live, send ?ttl= without a body.',
+    );
+  }
+  return isUtf8(body) ? Buffer.from(body).toString() : refuse('The patch is not UTF-8.');
+}
+
+function isMergePatch(call: HttpCall): boolean {
+  return call.field('content-type')?.split(';')[0]?.trim().toLowerCase() === MERGE_PATCH_TYPE;
+}

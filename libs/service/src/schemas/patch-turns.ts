@@ -1,0 +1,85 @@
+/**
+ * Under a schema a patch is optimistic: the gateway reads the key and validates the result, and apply
+ * refuses the patch if the key was written in between. So the patches of one key take turns in a gateway,
+ * and conflict only with other gateways and other kinds of writes.
+ *
+ * Bounded: a patch waits no longer than its deadline, and a key has at most `WAITING_MAX` of them.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { WriteResult } from '@kvstore/cluster-client';
+import { failure } from '@kvstore/contract';
+import { RejectCode } from '@kvstore/state-machine';
+import { until } from './validator.ts';
+
+const WAITING_MAX = 1_000;
+/**
+ * After this many turns in a row, a gateway pauses for the time of `PAUSE_TURNS`. Otherwise the one that
+ * is nearest to the leader would win every conflict.
+ */
+const TURNS_IN_A_ROW = 16;
+const PAUSE_TURNS = 4;
+const PAUSE_MS_MAX = 250;
+
+const CONTENDED = failure(
+  'OVERLOADED',
+  'Nothing was changed: the key is written faster than its patches can be validated. Try again, or split the value into several keys.',
+  { retryAfterMs: 100 },
+);
+
+interface Queue {
+  /** Settles when all patches in the queue have ended. It never rejects. */
+  last: Promise<object>;
+  waiting: number;
+  turns: number;
+  /** The duration of the latest attempt. */
+  attemptMs: number;
+}
+
+export class PatchTurns {
+  readonly #queues = new Map<string, Queue>();
+
+  /** Repeats `attempt` while it conflicts. `endMs` is a time of `performance.now()`. */
+  async run(key: string, endMs: number, attempt: () => Promise<WriteResult>): Promise<WriteResult> {
+    const queue = this.#queues.get(key) ?? {
+      last: Promise.resolve({}),
+      waiting: 0,
+      turns: 0,
+      attemptMs: 0,
+    };
+    if (queue.waiting >= WAITING_MAX) return CONTENDED;
+    this.#queues.set(key, queue);
+    const earlier = queue.last;
+    const ended = Promise.withResolvers<object>();
+    queue.last = earlier.then(() => ended.promise);
+    queue.waiting++;
+    try {
+      if ('code' in (await until(endMs, earlier))) return CONTENDED;
+      return await takeTurn(queue, endMs, attempt);
+    } finally {
+      ended.resolve({});
+      if (--queue.waiting === 0) this.#queues.delete(key);
+    }
+  }
+}
+
+async function takeTurn(
+  queue: Queue,
+  endMs: number,
+  attempt: () => Promise<WriteResult>,
+): Promise<WriteResult> {
+  if (++queue.turns % TURNS_IN_A_ROW === 0) {
+    await sleep(Math.min(PAUSE_TURNS * queue.attemptMs, PAUSE_MS_MAX));
+  }
+  while (performance.now() < endMs) {
+    const startMs = performance.now();
+    const result = await attempt();
+    queue.attemptMs = performance.now() - startMs;
+    if (!isConflict(result)) return result;
+  }
+  return CONTENDED;
+}
+
+function isConflict(result: WriteResult): boolean {
+  if (result.kind === 'failure') return false;
+  return result.outcome.kind === 'rejected' && result.outcome.code === RejectCode.valueChanged;
+}

@@ -1,0 +1,127 @@
+/**
+ * JSON Merge Patch (RFC 7396) on text, in one pass over the patch and one over the value. Nothing is
+ * converted: numbers keep their digits, and members keep their order. New members come last.
+ *
+ * The bytes of a result are part of a feature level, and must never change.
+ */
+import { decodeUtf8, encodeUtf8, skipJsonValue, visitJsonMembers } from '@kvstore/std';
+import { JsonScanner } from '../indexes/json-scanner.ts';
+
+/** The limit for a patch and its result: the largest value that needs no chunks. */
+const BYTES_MAX = 320 * 1024;
+
+/** The members of an object, or the text of any other value. */
+type Patch = ReadonlyMap<string, Patch> | string;
+
+interface Target {
+  readonly value: Uint8Array;
+  readonly chunks?: object | undefined;
+  readonly contentEncoding?: string | undefined;
+}
+
+export type Merged =
+  | { readonly kind: 'merged'; readonly value: Uint8Array }
+  | { readonly kind: 'not-json' | 'too-large'; readonly detail: string };
+
+const scanner = new JsonScanner([]);
+
+/** Why these bytes are not a patch. Undefined if they are one. */
+export function invalidPatch(patch: Uint8Array): string | undefined {
+  const problem = patch.length > BYTES_MAX ? `has over ${BYTES_MAX} bytes` : scanner.scan(patch);
+  return problem && `the patch ${problem}`;
+}
+
+/** `patch` is valid. */
+export function mergePatch(target: Target, patch: Uint8Array): Merged {
+  if (target.chunks !== undefined) return TOO_LARGE;
+  const problem =
+    target.contentEncoding === undefined ? scanner.scan(target.value) : 'is compressed';
+  if (problem !== undefined) return { kind: 'not-json', detail: `the stored value ${problem}` };
+  const merge = new Merge(textOf(target.value));
+  merge.value(0, readPatch(textOf(patch), 0).patch);
+  if (merge.hasRepeatedMember) return REPEATED_MEMBER;
+  const value = encodeUtf8(merge.result);
+  return value.length > BYTES_MAX ? TOO_LARGE : { kind: 'merged', value };
+}
+
+const TOO_LARGE: Merged = {
+  kind: 'too-large',
+  detail: `a value has at most ${BYTES_MAX} bytes before and after a patch`,
+};
+const REPEATED_MEMBER: Merged = {
+  kind: 'not-json',
+  detail: 'the stored value has a patched member twice in one object',
+};
+
+/** `trim` also removes a byte order mark. */
+function textOf(json: Uint8Array): string {
+  return decodeUtf8(json).trim();
+}
+
+function readPatch(text: string, start: number): { readonly patch: Patch; readonly end: number } {
+  if (text[start] !== '{') {
+    const end = skipJsonValue(text, start);
+    return { patch: text.slice(start, end), end };
+  }
+  const members = new Map<string, Patch>();
+  const end = visitJsonMembers(text, start, (name, valueAt) => {
+    const member = readPatch(text, valueAt);
+    members.set(name, member.patch);
+    return member.end;
+  });
+  return { patch: members, end };
+}
+
+class Merge {
+  result = '';
+  hasRepeatedMember = false;
+  readonly #target: string;
+
+  constructor(target: string) {
+    this.#target = target;
+  }
+
+  /** Appends the patched form of the value at `start`, and returns the offset after that value. */
+  value(start: number, patch: Patch | undefined): number {
+    if (typeof patch === 'object' && this.#target[start] === '{') return this.#object(start, patch);
+    const end = skipJsonValue(this.#target, start);
+    this.result += patch === undefined ? this.#target.slice(start, end) : newValue(patch);
+    return end;
+  }
+
+  #object(start: number, patch: ReadonlyMap<string, Patch>): number {
+    const target = this.#target;
+    const unused = new Map(patch);
+    let separator = '';
+    let lastEnd = start + 1;
+    this.result += '{';
+    const end = visitJsonMembers(target, start, (name, valueAt, memberAt) => {
+      const change = unused.get(name);
+      if (patch.has(name) && !unused.delete(name)) this.hasRepeatedMember = true;
+      if (change === 'null') {
+        lastEnd = skipJsonValue(target, valueAt);
+      } else {
+        this.result += separator + target.slice(memberAt, valueAt);
+        separator = ',';
+        lastEnd = this.value(valueAt, change);
+      }
+      return lastEnd;
+    });
+    const added = newMembers(unused);
+    if (added !== '') this.result += separator + added;
+    this.result += target.slice(lastEnd, end);
+    return end;
+  }
+}
+
+/** The result of a patch whose target is missing, or is not an object. */
+function newValue(patch: Patch): string {
+  return typeof patch === 'string' ? patch : `{${newMembers(patch)}}`;
+}
+
+function newMembers(patch: ReadonlyMap<string, Patch>): string {
+  return [...patch]
+    .filter(([, member]) => member !== 'null')
+    .map(([name, member]) => `${JSON.stringify(name)}:${newValue(member)}`)
+    .join(',');
+}

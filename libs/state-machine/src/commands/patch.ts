@@ -1,0 +1,102 @@
+/**
+ * Applies a JSON merge patch to the value of a key. Apply does the merge, so concurrent patches never
+ * conflict. The key keeps its content type and tags.
+ *
+ *   u16+key · once · conditions · u8 keeps its expiry · [0: u64 ttl ms (0: none)] · u32+patch
+ *   · u8 was validated · [1: u64 mod revision]
+ */
+import { invalidKey, invalidTtl } from '../command-validity.ts';
+import { refusedBy } from '../conditions.ts';
+import { PATCH_LEVEL } from '../feature-level.ts';
+import { putRefusedByIndex } from '../indexes/index-refusals.ts';
+import { rejected, RejectCode } from '../outcome.ts';
+import { putRefusedByQuota } from '../quotas.ts';
+import type { Content } from './content.ts';
+import { invalidPatch, mergePatch } from './merge-patch.ts';
+import {
+  digestOf,
+  onKeyBytesMax,
+  readConditions,
+  readKey,
+  readOnce,
+  writeConditions,
+  writeOnce,
+} from './wire-fields.ts';
+import type { OnKey } from './write.ts';
+import type { WriteType } from './write-type.ts';
+
+const NUMBER = 31;
+
+export interface PatchCommand extends OnKey, Pick<Content, 'ttlMs'> {
+  readonly kind: 'patch';
+  readonly patch: Uint8Array;
+  /**
+   * Under a schema, the gateway has validated the result for the value with this mod revision, and the
+   * patch applies to no other. 0: the key was missing.
+   */
+  readonly validatedFor?: number | undefined;
+}
+
+export const patch: WriteType<PatchCommand> = {
+  number: NUMBER,
+  level: () => PATCH_LEVEL,
+  bytesMax: (request) => onKeyBytesMax(request.key, request.conditions) + request.patch.length + 22,
+  encode(writer, request) {
+    const { ttlMs, validatedFor } = request;
+    writer.bytes16(request.key);
+    writeOnce(writer, request.idempotencyKey);
+    writeConditions(writer, request.conditions);
+    if (ttlMs === 'keep') writer.u8(1);
+    else writer.u8(0).u64(ttlMs ?? 0);
+    writer.bytes32(request.patch);
+    if (validatedFor === undefined) writer.u8(0);
+    else writer.u8(1).u64(validatedFor);
+  },
+  decode(reader, { principal, namespace }) {
+    const key = readKey(reader);
+    const idempotencyKey = readOnce(reader);
+    const start = reader.offset;
+    return {
+      kind: 'patch',
+      namespace,
+      key,
+      principal,
+      idempotencyKey,
+      conditions: readConditions(reader),
+      ttlMs: reader.flag() ? 'keep' : reader.u64() || undefined,
+      patch: reader.bytes32(),
+      // Why before the revision: a retry of the request is validated for a later one.
+      digest: digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key }),
+      validatedFor: reader.flag() ? reader.u64() : undefined,
+    };
+  },
+  invalidReason: (command) =>
+    invalidKey(command.key) ?? invalidTtl(command.ttlMs) ?? invalidPatch(command.patch),
+  apply(keyspace, command) {
+    const { ttlMs, validatedFor } = command;
+    const at = keyspace.touch(command.namespace, command.key);
+    const refusal = refusedBy(keyspace, command.conditions, at);
+    if (refusal !== undefined) return refusal;
+    const { revision } = keyspace;
+    const before = keyspace.recordOf(at);
+    if (before === undefined) {
+      return rejected(RejectCode.keyNotFound, revision, 'there is no such key');
+    }
+    if (validatedFor !== undefined && validatedFor !== before.modRevision) {
+      const detail = 'the key was written while the patch was validated';
+      return rejected(RejectCode.valueChanged, revision, detail);
+    }
+    const merged = mergePatch(before, command.patch);
+    if (merged.kind !== 'merged') {
+      const code = merged.kind === 'not-json' ? RejectCode.notJson : RejectCode.tooLargeToPatch;
+      return rejected(code, revision, merged.detail);
+    }
+    const { contentType, tags } = before;
+    const content = { value: merged.value, contentType, tags, ttlMs };
+    return (
+      putRefusedByIndex(keyspace, at, content) ??
+      putRefusedByQuota(keyspace, at, content.value.length) ??
+      keyspace.put(at, content)
+    );
+  },
+};
