@@ -20,6 +20,7 @@ import { promisify } from 'node:util';
 import { Authority } from '@kvstore/tls/authority';
 import { testExamples } from '../package/examples.ts';
 import { brokenLinks, namedPages } from '../package/manual.ts';
+import { testNestService } from '../package/nest-service.ts';
 import { installTools } from '../package/tools.ts';
 import type { ClusterFile } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -76,12 +77,14 @@ afterAll(() => workspace.remove());
 describe.each(Object.entries(packages))('from the %s', (kind, make) => {
   const directory = join(workspace.path, kind);
   const project = join(directory, 'project');
+  let address: string;
 
   beforeAll(async () => {
     const source = join(directory, 'source');
     for (const path of [project, source]) mkdirSync(path, { recursive: true });
     writeFileSync(join(project, 'package.json'), '{}');
-    await run(project, 'npm', 'install', '--silent', await make(source));
+    address = await make(source);
+    await run(project, 'npm', 'install', '--silent', address);
   }, INSTALL_MS);
   afterAll(killLeftovers);
 
@@ -96,7 +99,7 @@ describe.each(Object.entries(packages))('from the %s', (kind, make) => {
     expect(own).toContain('deploy/systemd/kvstore.service');
     expect(
       own
-        .filter((path) => !String(path).startsWith('clients/typescript/examples/'))
+        .filter((path) => !/^(clients\/typescript\/)?examples\//.test(String(path)))
         .filter((path) => /(?<![.]d)[.]ts$|testdata|node_modules/.test(String(path))),
     ).toEqual([]);
     const files = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
@@ -115,6 +118,7 @@ describe.each(Object.entries(packages))('from the %s', (kind, make) => {
   });
 
   describe('the examples of the docs', () => testExamples(project, run, kind === 'tarball'));
+  if (kind === 'tarball') testNestService(project, run, () => address);
 
   for (const { name, binary, version } of kind === 'tarball' ? [PINNED, OLDEST] : [PINNED]) {
     const PATH = [dirname(binary ?? ''), env['PATH']].join(delimiter);

@@ -4,7 +4,11 @@ import { root } from '../support/node-process.ts';
 
 /** The text of every page of the documentation, by its path. */
 export function readPages(): ReadonlyMap<string, string> {
-  const patterns = ['{README,CONTRIBUTING}.md', 'docs/**/*.md', 'clients/*/README.md'];
+  const patterns = [
+    '{README,CONTRIBUTING}.md',
+    'docs/**/*.md',
+    '{clients/*,examples,examples/*}/README.md',
+  ];
   const paths = globSync([...patterns, 'deploy/systemd/*.service'], { cwd: root });
   return new Map(paths.sort().map((path) => [path, readFileSync(join(root, path), 'utf8')]));
 }
