@@ -2,9 +2,17 @@
  * Several changes that are made together or not at all: `kv.atomic().check(…).set(…).commit()`. Nothing is sent before
  * `commit`.
  */
-import { checkCount, checkInteger, checkName, checkOptions, rule } from './checks.ts';
+import {
+  checkCount,
+  checkInteger,
+  checkName,
+  checkOptions,
+  invalid,
+  rule,
+  shown,
+} from './checks.ts';
 import { wholeSeconds } from './duration.ts';
-import type { Entry, JsonEntry } from './entry.ts';
+import { Entry, type JsonEntry } from './entry.ts';
 import type { Compare, TransactionOperation, TransactionResult } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
 import { PLAIN_WRITE_RULES, SET_RULES, type SetOptions } from './options.ts';
@@ -57,22 +65,26 @@ export interface TransactionReply {
 export class Atomic {
   readonly #commit: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>;
   readonly #complete: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>;
+  readonly #namespace: string | undefined;
   readonly #compare: Compare[] = [];
   readonly #success: TransactionOperation[] = [];
 
   constructor(
     commit: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>,
     complete: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>,
+    namespace?: string,
   ) {
     this.#commit = commit;
     this.#complete = complete;
+    this.#namespace = namespace;
   }
 
   /** The keys are as they were read: `check(entry)`, or `check({ key, revision: 0 })` for one that was not there. */
   check(...checks: readonly Check[]): this {
     for (const check of checks) {
       checkIsCheck(check, 'a check');
-      const { key, revision } = check;
+      const key = this.#keyOf(check);
+      const { revision } = check;
       checkName(key, 'the key');
       checkCount(revision, 'the revision of a check');
       this.#compare.push({ key, target: 'mod_revision', number: revision });
@@ -137,5 +149,16 @@ export class Atomic {
       ...(entry && { entry: await this.#complete(entry as JsonEntry, options) }),
     }));
     return { ok: true, revision, results: await Promise.all(parsed) };
+  }
+
+  /** The entries and the watch events of a collection have a `key` without its prefix. */
+  #keyOf(check: Check): string {
+    const entry = 'entry' in check ? check.entry : check;
+    if (!(entry instanceof Entry) || entry.key !== check.key) return check.key;
+    const { fullKey, namespace } = entry;
+    if (this.#namespace === undefined || namespace === this.#namespace) return fullKey;
+    throw invalid(
+      `${shown(fullKey)} is in the namespace ${shown(namespace)}: a transaction in ${shown(this.#namespace)} cannot check it`,
+    );
   }
 }

@@ -2,37 +2,22 @@
  * Typed values below a prefix, checked by a schema that the program brings: of Zod, Valibot, ArkType or any other library of
  * https://standardschema.dev. Keys are without the prefix here.
  */
-import { checkFunction, checkObject, checkText, isThenable, rule } from './checks.ts';
+import { checkFunction, checkObject, checkOptions, checkText } from './checks.ts';
 import type { Entry } from './entry.ts';
-import { KvError } from './errors.ts';
 import type { FindOptions, Match } from './find.ts';
 import type { CallOptions } from './http/transport.ts';
-import type { DeleteOptions, ListOptions, PutOptions, ReadOptions } from './options.ts';
+import {
+  type DeleteOptions,
+  JSON_IF_REQUIRED,
+  type ListOptions,
+  PUT_RULES,
+  type PutOptions,
+  type ReadOptions,
+} from './options.ts';
+import { type InputOf, type OutputOf, type StandardSchema, ValueSchema } from './value-schema.ts';
 import { putEvent, type WatchEvent } from './watch/events.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
-
-/** What the standard has of a schema. */
-export interface StandardSchema<Input = unknown, Output = Input> {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
-
-type Validated<Output> =
-  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
-
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
-
-type Types<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>;
-export type InputOf<Schema extends StandardSchema> = Types<Schema>['input'];
-export type OutputOf<Schema extends StandardSchema> = Types<Schema>['output'];
 
 /** What a collection needs of a client. */
 interface Keys {
@@ -41,7 +26,7 @@ interface Keys {
   delete(key: string, options?: DeleteOptions): Promise<boolean>;
   update(
     key: string,
-    change: (value: unknown) => unknown,
+    change: (value: unknown, entry: Entry | undefined) => unknown,
     options?: CallOptions,
   ): Promise<Written | undefined>;
   list(prefix: string, options?: ListOptions): AsyncIterable<Entry>;
@@ -49,27 +34,20 @@ interface Keys {
   watch(prefix: string, options?: WatchOptions): Watch;
 }
 
-const checkSchema = rule(
-  'a Standard Schema, as Zod and Valibot make them',
-  (value) =>
-    typeof (value as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function',
-);
-
 /** Takes its place in the order of calls now, and writes when the value is there. */
 type PutLater = (key: string, value: Promise<unknown>, options?: PutOptions) => Promise<Written>;
 
 export class Collection<Schema extends StandardSchema> {
   readonly #kv: Keys;
   readonly #prefix: string;
-  readonly #schema: Schema;
+  readonly #schema: ValueSchema;
   readonly #putLater: PutLater;
 
   constructor(kv: Keys, prefix: string, schema: Schema, putLater?: PutLater) {
     checkText(prefix, 'the prefix');
-    checkSchema(schema, 'the schema');
     this.#kv = kv;
     this.#prefix = prefix;
-    this.#schema = schema;
+    this.#schema = new ValueSchema(schema);
     this.#putLater = putLater ?? (async (key, value, options) => kv.put(key, await value, options));
   }
 
@@ -78,37 +56,33 @@ export class Collection<Schema extends StandardSchema> {
     return entry && this.#checked(entry);
   }
 
-  async put(key: string, value: InputOf<Schema>, options?: PutOptions): Promise<Written> {
+  async put(key: string, value: InputOf<Schema>, options: PutOptions = {}): Promise<Written> {
     const whole = this.#keyOf(key);
-    const result = this.#schema['~standard'].validate(value);
-    const valid = (validated: Validated<unknown>): unknown => {
-      this.#outputOf(key, validated);
-      return value;
-    };
-    if (!isThenable(result)) return this.#kv.put(whole, valid(result), options);
-    return this.#putLater(whole, result.then(valid), options);
+    const given = writeOptions(options);
+    const checking = this.#schema.checkWrite(whole, value, given.contentType);
+    if (checking === undefined) return this.#kv.put(whole, value, given);
+    const checked = checking.then(() => value);
+    return this.#putLater(whole, checked, given);
   }
 
   async delete(key: string, options?: DeleteOptions): Promise<boolean> {
     return this.#kv.delete(this.#keyOf(key), options);
   }
 
-  /** Changes a value that others change, too: see `KvClient.update`. */
+  /** Changes a value that others change, too: see `KvClient.update`. Members that the schema does not know are kept. */
   async update(
     key: string,
     change: (value: OutputOf<Schema> | undefined) => InputOf<Schema> | undefined,
-    options?: CallOptions,
+    options: CallOptions = {},
   ): Promise<Written | undefined> {
     checkFunction(change, 'change');
-    return this.#kv.update(
-      this.#keyOf(key),
-      async (value) => {
-        const next = change(value === undefined ? undefined : await this.#check(key, value));
-        if (next !== undefined) await this.#check(key, next);
-        return next;
-      },
-      options,
-    );
+    const whole = this.#keyOf(key);
+    const checkedChange = async (_value: unknown, entry: Entry | undefined) => {
+      const next = await (entry ? this.#schema.change(entry, change) : change(undefined));
+      if (next !== undefined) await this.#schema.checkWrite(whole, next);
+      return next;
+    };
+    return this.#kv.update(whole, checkedChange, writeOptions(options));
   }
 
   async *list(options?: ListOptions): AsyncGenerator<Entry<OutputOf<Schema>>, void, undefined> {
@@ -158,27 +132,18 @@ export class Collection<Schema extends StandardSchema> {
 
   async #checked(entry: Entry): Promise<Entry<OutputOf<Schema>>> {
     const key = entry.key.slice(this.#prefix.length);
-    let value: unknown;
     try {
-      ({ value } = entry);
+      void entry.value;
     } catch (thrown) {
       // Invalid JSON, or a large value that was left out: a listing continues.
       return entry.unreadable(key, thrown);
     }
-    return entry.as(key, await this.#check(key, value));
+    return entry.as(key, await this.#schema.read(entry));
   }
+}
 
-  async #check(key: string, value: unknown): Promise<OutputOf<Schema>> {
-    return this.#outputOf(key, await this.#schema['~standard'].validate(value));
-  }
-
-  #outputOf(key: string, result: Validated<unknown>): OutputOf<Schema> {
-    if (result.issues === undefined) return result.value;
-    const issues = result.issues.map(({ message, path = [] }) => {
-      const place = path.map((part) => String(typeof part === 'object' ? part.key : part));
-      return place.length === 0 ? message : `${place.join('.')}: ${message}`;
-    });
-    const detail = `${JSON.stringify(this.#prefix + key)} does not fit its schema: ${issues.join('; ')}`;
-    throw new KvError('INVALID_ARGUMENT', detail, { problem: { issues: result.issues } });
-  }
+function writeOptions(options: PutOptions): PutOptions {
+  checkOptions(options, PUT_RULES);
+  const marked = { ...options, [JSON_IF_REQUIRED]: true };
+  return options.contentType === undefined ? marked : options;
 }

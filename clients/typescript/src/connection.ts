@@ -71,9 +71,9 @@ function checkHeaders(headers: unknown, name: string): void {
 export class Connection {
   readonly transport: Transport;
   readonly order: CallOrder;
-  readonly writes: Batches<WriteItem>;
   readonly gets: Batches<GetItem>;
   readonly large: LargeValues;
+  readonly #writes: Batches<WriteItem>;
   readonly #leases = new Set<Lease>();
   readonly #closing = new AbortController();
   readonly #webSocket: typeof WebSocket | undefined;
@@ -97,9 +97,20 @@ export class Connection {
     this.#webSocket = options.WebSocket;
     // Large values wait for each other here, and not in the store, which has only so much room for them.
     const slots = new Slots(LARGE_AT_ONCE);
-    this.writes = new Batches(this.transport, writes, slots);
+    this.#writes = new Batches(this.transport, writes, slots);
     this.gets = new Batches(this.transport, gets, slots);
     this.large = new LargeValues(this.transport, slots);
+  }
+
+  /** The caller holds the key's place in the order of calls. */
+  write(item: WriteItem): Promise<unknown> {
+    const { asJson } = item;
+    const written = this.#writes.run(item);
+    if (asJson === undefined) return written;
+    return written.catch((thrown: unknown) => {
+      if (!KvError.is(thrown, 'SCHEMA_VIOLATION')) throw thrown;
+      return this.#writes.run(asJson());
+    });
   }
 
   /** Why not before the first watch: Node.js loads a whole HTTP client with the class. */

@@ -19,6 +19,8 @@ interface More<Value> {
   readonly why?: KvError;
   /** What `value` throws. */
   readonly valueError?: unknown;
+  /** The key in the store, if the entry has another name. */
+  readonly fullKey?: string;
 }
 
 /** Its data are own properties, so that `toEqual`, a spread and `structuredClone` see them. */
@@ -73,6 +75,11 @@ export class Entry<Value = unknown> {
     Object.defineProperty(this, 'value', value);
   }
 
+  /** The key in the store. In a collection, `key` lacks the prefix. */
+  get fullKey(): string {
+    return this.#more.fullKey ?? this.key;
+  }
+
   text(): string {
     const { value = '', encoding, omitted_bytes: omitted } = this.#json;
     const isText = omitted === undefined && encoding !== 'base64';
@@ -106,13 +113,16 @@ export class Entry<Value = unknown> {
 
   /** The same with another name, and a value that was checked. */
   as<Checked>(key: string, is: Checked): Entry<Checked> {
-    return new Entry<Checked>({ ...this.#json, key }, { ...this.#more, is });
+    return new Entry<Checked>({ ...this.#json, key }, { ...this.#more, is, fullKey: this.fullKey });
   }
 
   /** The same with another name, and a value that throws when it is used. */
   unreadable<Checked>(key: string, why: unknown): Entry<Checked> {
     const { is: _, ...more } = this.#more;
-    return new Entry<Checked>({ ...this.#json, key }, { ...more, valueError: why });
+    return new Entry<Checked>(
+      { ...this.#json, key },
+      { ...more, valueError: why, fullKey: this.fullKey },
+    );
   }
 
   #decoded(): unknown {

@@ -3,7 +3,7 @@ export type { Aggregate, AggregateOptions, Figures, Usage, UsageOptions } from '
 export { Atomic } from './atomic.ts';
 export type { Check, Committed, OperationResult } from './atomic.ts';
 export { Collection } from './collection.ts';
-export type { InputOf, OutputOf, StandardSchema } from './collection.ts';
+export type { InputOf, OutputOf, StandardSchema } from './value-schema.ts';
 export { Counter } from './counter.ts';
 export { millisecondsOf } from './duration.ts';
 export type { Duration } from './duration.ts';

@@ -13,7 +13,7 @@ import { Atomic } from './atomic.ts';
 import type { Claim } from './call-order.ts';
 import { checkArray, checkFunction, checkName, checkOptions, invalid, rule } from './checks.ts';
 import { claimOf } from './claims.ts';
-import { Collection, type StandardSchema } from './collection.ts';
+import { Collection } from './collection.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { Counter } from './counter.ts';
 import { type Duration, wholeSeconds } from './duration.ts';
@@ -50,6 +50,7 @@ import {
 import { type ByteSource, collected, isByteSource } from './parts.ts';
 import { type KeyRange, rangeOf } from './range.ts';
 import { additionOf, deleteOf, orAbsent, putOf, readOf, type WriteItem } from './single-keys.ts';
+import type { StandardSchema } from './value-schema.ts';
 import { isBytes, suits } from './value.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
@@ -194,7 +195,7 @@ export class KvClient implements AsyncDisposable {
     const place = { namespace: this.#namespace, key };
     const given = { ...options };
     const read = readOf(place, callOptionsOf(given));
-    const { order, gets, writes } = this.#connection;
+    const { order, gets } = this.#connection;
     return order.runSteps(this.#claim(key, true), read.options, async (position) => {
       for (;;) {
         const found = (await orAbsent(position.step(() => gets.run(read)))) as
@@ -204,7 +205,7 @@ export class KvClient implements AsyncDisposable {
         if (value === undefined) return undefined;
         const item = putOf(place, value, replacing(entry, value, given));
         try {
-          return (await position.step(() => writes.run(item))) as Written;
+          return (await position.step(() => this.#connection.write(item))) as Written;
         } catch (thrown) {
           if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
         }
@@ -303,6 +304,7 @@ export class KvClient implements AsyncDisposable {
     return new Atomic(
       (transaction, options) => this.call('Transaction', transaction, options),
       (json, options) => this.#entryOf(json, options),
+      this.#namespace,
     );
   }
 
@@ -370,8 +372,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   #write(item: WriteItem): Promise<unknown> {
-    const { order, writes } = this.#connection;
-    return order.run(this.#claim(item.key, true), item.options, () => writes.run(item));
+    const { order } = this.#connection;
+    return order.run(this.#claim(item.key, true), item.options, () => this.#connection.write(item));
   }
 
   /** Takes its place in the order of calls now, and writes when the value is there. */
@@ -380,10 +382,10 @@ export class KvClient implements AsyncDisposable {
     value.catch(() => undefined);
     checkOptions(options, PUT_RULES);
     const given = { ...options };
-    const { order, writes } = this.#connection;
+    const { order } = this.#connection;
     return order.runSteps(this.#claim(key, true), callOptionsOf(given), async (position) => {
       const item = putOf({ namespace: this.#namespace, key }, await position.hold(value), given);
-      return position.step(() => writes.run(item)) as Promise<Written>;
+      return position.step(() => this.#connection.write(item)) as Promise<Written>;
     });
   }
 

@@ -48,6 +48,9 @@ export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
   readonly ttl?: Duration | 'keep';
 }
 
+/** Marks the options of a collection's put: a string that a schema of the store refuses as text is sent again as JSON. */
+export const JSON_IF_REQUIRED = Symbol('JSON if required');
+
 export type DeleteOptions = WriteOptions;
 
 export interface ReadOptions extends CallOptions {

@@ -17,6 +17,7 @@ import { callOf, isAddressable } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import {
   callOptionsOf,
+  JSON_IF_REQUIRED,
   PLAIN_WRITE_RULES,
   PUT_RULES,
   READ_RULES,
@@ -28,7 +29,7 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './options.ts';
-import { bytesOf, encodeValue, jsonBytesOf } from './value.ts';
+import { bytesOf, encodeValue, JSON_TYPE, jsonBytesOf } from './value.ts';
 import type { Written } from './written.ts';
 
 interface Place {
@@ -42,6 +43,8 @@ export interface WriteItem extends KeyItem {
   /** Of a write that goes alone. */
   readonly once?: { readonly idempotency_key?: string };
   readonly operation: TransactionOperation;
+  /** The write to send instead if a schema of the store refuses this one. */
+  readonly asJson?: (() => WriteItem) | undefined;
 }
 
 export interface GetItem extends KeyItem {
@@ -154,12 +157,16 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   const units = encoded.text?.length ?? 0;
   const isApart = bytes > BYTES_TOGETHER_MAX || units > TEXT_TOGETHER_MAX;
   const isWhole = seconds === undefined || Number.isInteger(seconds);
+  const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...itemOf(place, options),
     isAlone: needsRequest(options) || isApart || !isWhole || keeps,
     // Of a text at least: it has up to three bytes for each unit.
     isLarge: bytes > SMALL_MAX || units > SMALL_MAX / 3,
     once,
+    asJson: mayBeJson
+      ? () => putOf(place, value, { ...options, contentType: JSON_TYPE })
+      : undefined,
     // Why not at once: a large value that goes alone is not written as text.
     get operation() {
       const value = jsonBytesOf(encoded);

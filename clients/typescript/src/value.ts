@@ -19,7 +19,7 @@ export interface Encoded {
 }
 
 const TEXT = 'text/plain';
-const JSON_TYPE = 'application/json';
+export const JSON_TYPE = 'application/json';
 const BYTES = 'application/octet-stream';
 /** Of JSON, or of a format that is written in it. */
 const IS_JSON = /^application\/(json|[^;]+\+json)\s*(;|$)/i;
@@ -80,6 +80,17 @@ export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
   const text = contentType === BYTES ? undefined : textIn(bytes);
   if (text === undefined) return bytes;
   return IS_JSON.test(contentType) ? JSON.parse(text) : text;
+}
+
+/** Parses a decoded value that is not marked as JSON. Returns undefined if it is marked so, or is not JSON. */
+export function asJson(decoded: unknown, contentType: string): unknown {
+  if (IS_JSON.test(contentType)) return undefined;
+  const text = typeof decoded === 'string' ? decoded : textIn(decoded as Uint8Array);
+  try {
+    return decodeValue({ value: text ?? '' }, JSON_TYPE);
+  } catch {
+    return undefined;
+  }
 }
 
 /** As the store has these bytes in JSON. */

@@ -218,7 +218,7 @@ export function testClient(store: Store): void {
     await flags.put('a', true);
     const watch = flags.watch({ current: true, previous: true });
     await watch.ready;
-    await Promise.all([kv.put('flags/a', 'false'), flags.put('a', false), flags.delete('a')]);
+    await Promise.all([kv.put('flags/a', 'no'), flags.put('a', false), flags.delete('a')]);
     const next = async () => (await watch.next()).value;
     expect(await next()).toMatchObject({ key: 'a', value: true });
     const wrong = await next();

@@ -2,6 +2,7 @@
 import { KvClient } from '@kvstore/client';
 import { type Store, type StoreKind, storeForTests } from '../../support/store.ts';
 import { testAnalytics } from './analytics.ts';
+import { testCollections } from './client-collections.ts';
 import { testClient } from './client.ts';
 import { testLargeValues } from './client-large-values.ts';
 import { testExamplesOf } from './examples.ts';
@@ -22,6 +23,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   analytics: testAnalytics,
   'time series': (store) => testExamplesOf('docs/series.md', store),
   'the client in TypeScript': testClient,
+  'its collections': testCollections,
   'its recipes': testRecipes,
   'its large values': testLargeValues,
   'its sessions': testSessions,

@@ -1,0 +1,108 @@
+/**
+ * Keeps the members that a schema strips, such as those that a newer version of the program has written, through an update.
+ *
+ * Invariants
+ *   1. a member that the program has seen or set is never restored
+ *   2. a member returns to the object that it came from, also if that was moved or spread. A new object gets the members of
+ *      the one at its path, but never by a position in an array
+ */
+import { isRecord, isSame } from './plain-data.ts';
+
+/** What a stored object or array has beyond the schema's output. */
+export interface Stripped {
+  /** The output, as the program gets it. */
+  readonly shown: unknown;
+  readonly members: readonly (readonly [name: string, value: unknown])[];
+  readonly nested: ReadonlyMap<string, Stripped>;
+}
+
+/** Marks a nested object with its `Stripped`. A spread copies the mark, and JSON leaves it out. */
+const ORIGIN = Symbol('origin');
+
+interface Marked {
+  readonly [ORIGIN]?: () => Stripped;
+}
+
+/** Why a function: a log of the value does not print what is behind it. */
+function marked(stripped: Stripped): unknown {
+  return Object.assign(stripped.shown as object, { [ORIGIN]: () => stripped });
+}
+
+function originOf(value: unknown): Stripped | undefined {
+  return (value as Marked | null | undefined)?.[ORIGIN]?.();
+}
+
+/** Returns undefined if the schema has stripped nothing. */
+export function findStripped(stored: unknown, output: unknown): Stripped | undefined {
+  if (Array.isArray(stored) && Array.isArray(output)) return findInArray(stored, output);
+  if (!isRecord(stored) || !isRecord(output)) return undefined;
+  const shown = { ...output };
+  const members: [string, unknown][] = [];
+  const nested = new Map<string, Stripped>();
+  for (const [name, value] of Object.entries(stored)) {
+    if (!Object.hasOwn(output, name)) {
+      members.push([name, value]);
+      continue;
+    }
+    const inner = findStripped(value, output[name]);
+    if (inner === undefined) continue;
+    nested.set(name, inner);
+    shown[name] = marked(inner);
+  }
+  return members.length + nested.size === 0 ? undefined : { shown, members, nested };
+}
+
+function findInArray(stored: readonly unknown[], output: readonly unknown[]): Stripped | undefined {
+  if (stored.length !== output.length) return undefined;
+  const nested = new Map<string, Stripped>();
+  const shown = output.map((item, i) => {
+    const inner = findStripped(stored[i], item);
+    if (inner === undefined) return item;
+    nested.set(String(i), inner);
+    return marked(inner);
+  });
+  return nested.size === 0 ? undefined : { shown, members: [], nested };
+}
+
+/** The names of the stripped members at any depth. */
+export function strippedNames({ members, nested }: Stripped): string[] {
+  return [...members.map(([name]) => name), ...[...nested.values()].flatMap(strippedNames)];
+}
+
+/** Returns a copy of `next` without marks, and with the stripped members that `names` lists. */
+export function restore(
+  next: unknown,
+  stripped: Stripped | undefined,
+  names: ReadonlySet<string>,
+): unknown {
+  if (Array.isArray(next)) return restoreItems(next, stripped, names);
+  if (!isRecord(next)) return next;
+  const given = Object.entries(next).map(
+    ([name, value]) =>
+      [name, restore(value, originOf(value) ?? stripped?.nested.get(name), names)] as const,
+  );
+  const kept = (stripped?.members ?? []).filter(
+    ([name]) => names.has(name) && !Object.hasOwn(next, name),
+  );
+  return Object.fromEntries([...given, ...kept]);
+}
+
+/** An item that has lost its mark, as in `structuredClone`, is recognized if it is unchanged. */
+function restoreItems(
+  items: readonly unknown[],
+  stripped: Stripped | undefined,
+  names: ReadonlySet<string>,
+): unknown[] {
+  const origins = items.map(originOf);
+  const unclaimed = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
+  for (const origin of origins) if (origin !== undefined) unclaimed.delete(origin);
+  const claim = (item: unknown): Stripped | undefined => {
+    for (const candidate of unclaimed) {
+      if (!isSame(candidate.shown, item)) continue;
+      unclaimed.delete(candidate);
+      return candidate;
+    }
+    return undefined;
+  };
+  return items.map((item, i) => restore(item, origins[i] ?? claim(item), names));
+}

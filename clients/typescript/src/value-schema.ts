@@ -1,0 +1,141 @@
+/**
+ * The schema of a collection, applied to what is read and written. Keys are whole here, and only appear in errors.
+ *
+ * Invariant: a value that may be written can be read again.
+ */
+import { isThenable, rule } from './checks.ts';
+import type { Entry } from './entry.ts';
+import { KvError } from './errors.ts';
+import { isSame } from './plain-data.ts';
+import { findStripped, restore, type Stripped, strippedNames } from './stripped-members.ts';
+import { asJson, bytesOf, decodeBytes, encodeValue } from './value.ts';
+
+/** What the standard has of a schema. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+type Validated<Output> =
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
+
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+type Types<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>;
+export type InputOf<Schema extends StandardSchema> = Types<Schema>['input'];
+export type OutputOf<Schema extends StandardSchema> = Types<Schema>['output'];
+
+/** A stored value as the schema got it, and the schema's verdict. */
+interface Reading {
+  readonly input: unknown;
+  readonly result: Validated<unknown>;
+}
+
+type MaybePromise<Value> = Value | Promise<Value>;
+
+const checkSchema = rule(
+  'a Standard Schema, as Zod and Valibot make them',
+  (value) =>
+    typeof (value as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function',
+);
+
+const UNREADABLE =
+  'would not fit its schema when it is read (JSON stores a Date as a string: accept that form, as z.coerce.date() does)';
+
+export class ValueSchema {
+  readonly #schema: StandardSchema;
+
+  constructor(schema: StandardSchema) {
+    checkSchema(schema, 'the schema');
+    this.#schema = schema;
+  }
+
+  /** Returns the schema's output for a stored value. */
+  async read(entry: Entry): Promise<unknown> {
+    const { result } = await this.#reading(entry.value, entry.contentType);
+    return outputOf(entry.key, result);
+  }
+
+  /** Throws if the value does not fit, now or once it is stored. It is synchronous if the schema is. */
+  checkWrite(key: string, value: unknown, contentType?: string): MaybePromise<void> {
+    return andThen(this.#validate(value), (result) => {
+      outputOf(key, result);
+      const encoded = encodeValue(value, contentType);
+      const stored = decodeBytes(bytesOf(encoded), encoded.contentType);
+      if (isSame(stored, value)) return undefined;
+      return andThen(this.#reading(stored, encoded.contentType), (reading) => {
+        outputOf(key, reading.result, UNREADABLE);
+      });
+    });
+  }
+
+  /** Returns what `change` makes of the entry, with the members that the schema does not know. */
+  async change(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
+    const { input, result } = await this.#reading(entry.value, entry.contentType);
+    const output = outputOf(entry.key, result);
+    const stripped = findStripped(input, output);
+    if (stripped === undefined) return change(output);
+    const next = await change(stripped.shown);
+    return next === undefined ? undefined : this.#restored(entry.key, next, stripped);
+  }
+
+  /** A member that is missing from the output may still be known, as to a transform that renames it. Those stay out. */
+  async #restored(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
+    const withMembers = (names: Iterable<string>) => restore(next, stripped, new Set(names));
+    const bare = withMembers([]);
+    const intended = outputOf(key, await this.#validate(bare));
+    const areIgnored = async (names: Iterable<string>): Promise<boolean> => {
+      const result = await this.#validate(withMembers(names));
+      if (result.issues !== undefined) return false;
+      if (isSame(result.value, intended)) return true;
+      // A difference proves nothing if the output differs each time, as with a random default.
+      return !isSame(outputOf(key, await this.#validate(bare)), intended);
+    };
+    const names = new Set(strippedNames(stripped));
+    if (await areIgnored(names)) return withMembers(names);
+    const ignored: string[] = [];
+    for (const name of names) if (await areIgnored([name])) ignored.push(name);
+    return withMembers(ignored);
+  }
+
+  /** Text and bytes that do not fit as they are may be JSON that was written without its content type. */
+  #reading(input: unknown, contentType: string): MaybePromise<Reading> {
+    return andThen(this.#validate(input), (result): MaybePromise<Reading> => {
+      const parsed = result.issues === undefined ? undefined : asJson(input, contentType);
+      if (parsed === undefined) return { input, result };
+      return andThen(this.#validate(parsed), (second) => ({ input: parsed, result: second }));
+    });
+  }
+
+  #validate(value: unknown): MaybePromise<Validated<unknown>> {
+    return this.#schema['~standard'].validate(value);
+  }
+}
+
+function andThen<Value, Result>(
+  value: MaybePromise<Value>,
+  step: (value: Value) => MaybePromise<Result>,
+): MaybePromise<Result> {
+  return isThenable(value) ? Promise.resolve(value).then(step) : step(value);
+}
+
+function outputOf(
+  key: string,
+  result: Validated<unknown>,
+  fault = 'does not fit its schema',
+): unknown {
+  if (result.issues === undefined) return result.value;
+  const issues = result.issues.map(({ message, path = [] }) => {
+    const place = path.map((part) => String(typeof part === 'object' ? part.key : part));
+    return place.length === 0 ? message : `${place.join('.')}: ${message}`;
+  });
+  const detail = `${JSON.stringify(key)} ${fault}: ${issues.join('; ')}`;
+  throw new KvError('INVALID_ARGUMENT', detail, { problem: { issues: result.issues } });
+}
