@@ -49,6 +49,7 @@ import {
   type MirrorState,
   MIRRORS_LEVEL,
   type NestedOperation,
+  PATCH_LEVEL,
   quotaId,
   SCHEMA_KIND,
   schemaDigest,
@@ -68,7 +69,7 @@ const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
   readonly level:
-    1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18 | 19;
+    1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18 | 19 | 20;
   readonly hasLives: boolean;
 }
 
@@ -94,6 +95,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-17': { level: 17, hasLives: true },
   'level-18': { level: 18, hasLives: true },
   'level-19': { level: 19, hasLives: true },
+  'level-20': { level: 20, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
@@ -296,6 +298,28 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       ttlMs: 1 + random.below(10 * HOUR_MS),
     };
   };
+  const patchOrAdd = (): Encodable => {
+    const write = {
+      principal: 'alice',
+      namespace: pick('indexed', 'indexed', 'indexed', 'active'),
+      idempotencyKey: pick(undefined, undefined, `patch-${random.below(50)}`),
+    };
+    if (random.below(5) === 0) {
+      const add = { kind: 'add', key: encodeUtf8('sum'), by: 1, ttlMs: pick(0, HOUR_MS) } as const;
+      return { kind: 'transaction', ...write, compares: [], success: [add], failure: [] };
+    }
+    return {
+      kind: 'patch',
+      ...write,
+      key: encodeUtf8(`j${random.below(30)}`),
+      conditions: pick([], conditions()),
+      patch: encodeUtf8(
+        pick('{"\\u0073":"é"}', '{ "n":null, "o":{"p":1.10,"q":null} }', '[ 1 ]', '{'),
+      ),
+      ttlMs: pick<number | 'keep' | undefined>('keep', undefined, HOUR_MS),
+      validatedFor: pick(undefined, undefined, undefined, machine.revision),
+    };
+  };
   const ofActive = (): Encodable => {
     const write = { principal: 'mirror', namespace: 'active', ...NOT_ONCE };
     const key = encodeUtf8(`k${random.below(30)}`);
@@ -464,6 +488,9 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       const write = { principal: 'restore', namespace: 'default', ...NOT_ONCE };
       const to = { revision: revision(index * pick(0, 20_000)), idBase: index * pick(1, 2 ** 32) };
       return encodeCommand(writer, { kind: 'skip-ahead', ...write, ...to });
+    }
+    if (level >= PATCH_LEVEL && random.below(3) === 0) {
+      return encodeCommand(writer, random.below(3) === 0 ? putJson() : patchOrAdd());
     }
     if (level >= ETCD_LEVEL && random.below(2) === 0) return encodeCommand(writer, ofEtcd());
     if (level >= STAMPS_LEVEL && random.below(15) === 0) return encodeCommand(writer, putStamped());

@@ -51,7 +51,13 @@ export type { Condition, Tag } from './commands/write.ts';
 export type { Compare } from './compare.ts';
 export { DEFINITION_BYTES_MAX, DEFINITIONS_LEVEL } from './definition-table.ts';
 export type { DefinitionId } from './definition-table.ts';
-export { ETCD_LEVEL, FEATURE_LEVEL, FeatureLevelError, RELEASED_LEVEL } from './feature-level.ts';
+export {
+  ETCD_LEVEL,
+  FEATURE_LEVEL,
+  FeatureLevelError,
+  PATCH_LEVEL,
+  RELEASED_LEVEL,
+} from './feature-level.ts';
 export type { ActiveAction } from './active/active-active.ts';
 export { ACTIVE_LEVEL } from './active/active-table.ts';
 export type { ActivePosition, ActiveState } from './active/active-table.ts';
