@@ -1,11 +1,11 @@
-/**
- * `JSON.stringify` that refuses what it would lose. `toJSON`, class instances and `undefined` members are written as
- * `JSON.stringify` writes them.
- */
+/** Writes and reads the JSON of values. */
 import { invalid, shown, typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
-/** Undefined for `undefined`. */
+/**
+ * `JSON.stringify` that refuses what it would lose. `toJSON`, class instances and `undefined` members are written as
+ * `JSON.stringify` writes them. Undefined for `undefined`.
+ */
 export function toJson(value: unknown): string | undefined {
   try {
     // A replacer makes JSON.stringify several times slower.
@@ -63,4 +63,51 @@ function isLost(value: unknown, holder: object): boolean {
 function isPlain(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+/** Matches the last escape of a name, and rarely something else. */
+const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
+
+/**
+ * `JSON.parse`, without its bug in Node.js 24 and 25: it may replace a member name that has an escape by
+ * a name from an earlier text (nodejs/node#63785).
+ */
+export function fromJson(text: string): unknown {
+  const value: unknown = JSON.parse(text);
+  return text.includes('\\') && ESCAPED_NAME.test(text) ? build(text) : value;
+}
+
+/** The text is valid. An open object is a list of names and values in turn. */
+function build(text: string): unknown {
+  const tokens = /[[\]{}"]|[\w.+-]+/g;
+  const outer: unknown[][] = [];
+  let items: unknown[] = [];
+  for (let match = tokens.exec(text); match !== null; match = tokens.exec(text)) {
+    const [token] = match;
+    if (token === '{' || token === '[') {
+      outer.push(items);
+      items = [];
+    } else if (token === '}' || token === ']') {
+      const value = token === '}' ? objectOf(items) : items;
+      items = outer.pop() as unknown[];
+      items.push(value);
+    } else {
+      if (token === '"') tokens.lastIndex = stringEnd(text, match.index);
+      items.push(JSON.parse(text.slice(match.index, tokens.lastIndex)));
+    }
+  }
+  return items[0];
+}
+
+function stringEnd(text: string, start: number): number {
+  let at = start + 1;
+  while (text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
+  return at + 1;
+}
+
+/** Why not by assignment: a member may be named `__proto__`. */
+function objectOf(items: readonly unknown[]): object {
+  const members: [string, unknown][] = [];
+  for (let at = 0; at < items.length; at += 2) members.push([items[at] as string, items[at + 1]]);
+  return Object.fromEntries(members);
 }

@@ -3,7 +3,7 @@
  * as, so that what was put comes back.
  */
 import { checkText, invalid, shown, typeOf } from './checks.ts';
-import { toJson } from './json.ts';
+import { fromJson, toJson } from './json.ts';
 import { isByteSource } from './parts.ts';
 
 /** As the store's JSON has bytes. */
@@ -71,7 +71,7 @@ export function fromJsonBytes({ value = '', encoding }: JsonBytes): Uint8Array {
 /** Bytes that are UTF-8 are read as text unless they were stored as bytes. */
 export function decodeValue(stored: JsonBytes, contentType: string): unknown {
   if (stored.encoding === 'base64') return fromJsonBytes(stored);
-  if (IS_JSON.test(contentType)) return JSON.parse(stored.value ?? '');
+  if (IS_JSON.test(contentType)) return fromJson(stored.value ?? '');
   return contentType === BYTES ? fromJsonBytes(stored) : (stored.value ?? '');
 }
 
@@ -79,7 +79,7 @@ export function decodeValue(stored: JsonBytes, contentType: string): unknown {
 export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
   const text = contentType === BYTES ? undefined : textIn(bytes);
   if (text === undefined) return bytes;
-  return IS_JSON.test(contentType) ? JSON.parse(text) : text;
+  return IS_JSON.test(contentType) ? fromJson(text) : text;
 }
 
 /** Parses a decoded value that is not marked as JSON. Returns undefined if it is marked so, or is not JSON. */

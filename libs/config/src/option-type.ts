@@ -3,7 +3,7 @@
  * and how the reference describes it. YAML may give numbers where text is expected.
  */
 import { isIP } from 'node:net';
-import { isNodeId, parseHostPort } from '@kvstore/std';
+import { isNodeId, parseHostPort, parseJsonText } from '@kvstore/std';
 import { parseByteSize, parseDuration } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
 
@@ -77,7 +77,7 @@ function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
 
 function parsedJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseJsonText(text);
   } catch {
     return text;
   }

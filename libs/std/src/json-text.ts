@@ -59,6 +59,6 @@ export function visitJsonMembers(
   return at + 1;
 }
 
-function unquote(quoted: string): string {
+export function unquote(quoted: string): string {
   return quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1);
 }

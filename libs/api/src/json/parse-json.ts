@@ -3,7 +3,7 @@
  * refused, as the first value would be lost. A byte-order mark and UTF-16 with one are read, as editors and shells
  * write them. Throws `FieldError`.
  */
-import { DecodeError, decodeText } from '@kvstore/std';
+import { DecodeError, decodeText, parseJsonText, skipJsonString } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';
 
 export function parseJson(bytes: Uint8Array): unknown {
@@ -11,7 +11,7 @@ export function parseJson(bytes: Uint8Array): unknown {
   if (text === '') throw new FieldError('The body is not JSON: it is empty.');
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = parseJsonText(text);
   } catch (error) {
     const why = FILE_NAME.test(text) ? fileHint(text) : placeIn(String(error));
     throw new FieldError(`The body is not JSON${why}.`);
@@ -61,7 +61,7 @@ export function repeatedName(text: string): string | undefined {
     else if (code === OPEN_ARRAY) open.push(undefined);
     else if (code === CLOSE_OBJECT || code === CLOSE_ARRAY) open.pop();
     else if (code === QUOTE) {
-      const end = endOfString(text, at);
+      const end = skipJsonString(text, at);
       const names = open.at(-1);
       if (names !== undefined && isName(text, end)) {
         const written = text.slice(at + 1, end - 1);
@@ -73,15 +73,6 @@ export function repeatedName(text: string): string | undefined {
     }
   }
   return undefined;
-}
-
-/** After its closing quote. */
-function endOfString(text: string, start: number): number {
-  for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
-    let escapes = end - 1;
-    while (text.charCodeAt(escapes) === BACKSLASH) escapes--;
-    if ((end - escapes) % 2 === 1) return end + 1;
-  }
 }
 
 function isName(text: string, end: number): boolean {

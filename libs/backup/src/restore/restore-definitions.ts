@@ -18,7 +18,7 @@ import {
   SCHEMA_KIND,
   SINK_KIND,
 } from '@kvstore/state-machine';
-import { decodeUtf8, equalBytes } from '@kvstore/std';
+import { decodeUtf8, equalBytes, parseJsonText } from '@kvstore/std';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { outcomeOf } from './settings-plan.ts';
@@ -102,7 +102,7 @@ async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
 function isEquivalent(old: FoundDefinition, own: FoundDefinition): boolean {
   if (old.id.kind !== SCHEMA_KIND) return equalBytes(old.body, own.body);
   const enforced = ({ body }: FoundDefinition): unknown =>
-    (JSON.parse(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
+    (parseJsonText(decodeUtf8(body)) as readonly { readonly schema: unknown }[])[0]?.schema;
   return isDeepStrictEqual(enforced(old), enforced(own));
 }
 

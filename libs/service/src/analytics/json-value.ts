@@ -1,7 +1,7 @@
 /** Reads stored values as JSON for an aggregate. What readers could disagree on is not read. */
 import { levelsIn, NESTING_MAX, repeatedName } from '@kvstore/api';
 import type { ValueRecord } from '@kvstore/state-machine';
-import { decodeText } from '@kvstore/std';
+import { decodeText, parseJsonText } from '@kvstore/std';
 import { refuseField } from '../operations/fields.ts';
 
 export type Unreadable = 'large' | 'compressed' | 'not_json' | 'too_deep' | 'duplicate_member';
@@ -20,7 +20,7 @@ export function jsonOf(record: Stored): { readonly json: unknown } | Unreadable 
     const text = decodeText(record.value);
     // Why first: parsing many brackets is slow.
     if (levelsIn(text) > NESTING_MAX) return /^\s*[[{]/.test(text) ? 'too_deep' : 'not_json';
-    const json: unknown = JSON.parse(text);
+    const json: unknown = parseJsonText(text);
     return repeatedName(text) === undefined ? { json } : 'duplicate_member';
   } catch {
     return 'not_json';

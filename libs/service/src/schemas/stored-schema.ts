@@ -8,6 +8,7 @@ import {
   type FoundDefinition,
   SCHEMA_KIND,
 } from '@kvstore/state-machine';
+import { parseJsonText } from '@kvstore/std';
 import type { Compatibility } from './worker/task.ts';
 
 export const SCHEMA_BYTES_MAX = 60 * 1024;
@@ -33,7 +34,7 @@ export function schemaId(namespace: string, prefix: string): DefinitionId {
 export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
   const stored = versions
     .slice(0, VERSIONS_MAX)
-    .map((each) => ({ ...each, schema: JSON.parse(each.schema) as unknown }));
+    .map((each) => ({ ...each, schema: parseJsonText(each.schema) }));
   for (; ; stored.pop()) {
     const body = Buffer.from(JSON.stringify(stored));
     if (body.length <= DEFINITION_BYTES_MAX || stored.length === 1) return body;
@@ -41,7 +42,7 @@ export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
 }
 
 export function decodeVersions({ body }: Pick<FoundDefinition, 'body'>): readonly SchemaVersion[] {
-  const stored = JSON.parse(new TextDecoder().decode(body)) as readonly SchemaVersion[];
+  const stored = parseJsonText(new TextDecoder().decode(body)) as readonly SchemaVersion[];
   return stored.map((each) => ({ ...each, schema: JSON.stringify(each.schema) }));
 }
 

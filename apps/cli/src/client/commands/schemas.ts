@@ -1,5 +1,6 @@
 /** Schema commands. An empty prefix stands for the whole namespace. */
 import type { ReplyOf } from '@kvstore/client';
+import { parseJsonText } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -56,7 +57,7 @@ const get: ClientCommand = {
     const request = { prefix: given.words[0] ?? '', version: given.number('version') ?? 0 };
     const { schema = {} } = await kv.call('SchemaGet', request);
     if (output.isJson) return output.json(schema);
-    await output.write(`${JSON.stringify(JSON.parse(schema.schema ?? ''), undefined, 2)}\n`);
+    await output.write(`${JSON.stringify(parseJsonText(schema.schema ?? ''), undefined, 2)}\n`);
   },
 };
 

@@ -6,6 +6,7 @@
  * that allowed any: values are assumed not to have used its name.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { parseJsonText } from '@kvstore/std';
 import { below, isObject, type Json, type JsonObject, shortName } from './json.ts';
 import { resolve } from './references.ts';
 import type { Compatibility } from './task.ts';
@@ -156,7 +157,7 @@ function choicesOf({ const: only, enum: list }: JsonObject): ReadonlySet<string>
 
 function typesOfChoices(schema: JsonObject): readonly string[] | undefined {
   const choices = choicesOf(schema);
-  return choices && Array.from(choices, (text) => typeOf(JSON.parse(text) as Json));
+  return choices && Array.from(choices, (text) => typeOf(parseJsonText(text) as Json));
 }
 
 function typeOf(json: Json): string {

@@ -1,5 +1,6 @@
 /** Reads JSON strictly. What parsers disagree about is refused, so that every reader sees the value that was validated. */
 import { repeatedName } from '@kvstore/api';
+import { parseJsonText } from '@kvstore/std';
 import type { Mismatch } from './task.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
@@ -17,7 +18,7 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
   let json: Json;
   try {
     text = decoder.decode(bytes);
-    json = JSON.parse(text) as Json;
+    json = parseJsonText(text) as Json;
   } catch (error) {
     if (!(error instanceof SyntaxError)) return refusal('is not JSON: it is not UTF-8');
     const [, place] = /\((line \d+ column \d+)\)$/.exec(error.message) ?? [];

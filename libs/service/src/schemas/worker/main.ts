@@ -6,6 +6,7 @@
 import { performance } from 'node:perf_hooks';
 import { createContext, Script } from 'node:vm';
 import { parentPort } from 'node:worker_threads';
+import { parseJsonText } from '@kvstore/std';
 import { incompatibility } from './compatibility.ts';
 import { compile, compileNew, type Validate } from './compile.ts';
 import { type Json, readJson } from './json.ts';
@@ -70,14 +71,14 @@ function vetNow(text: string, previous: VetTask['previous']): Vetted {
   if (invalid !== undefined) return { kind: 'invalid', why: invalid };
   const why =
     previous &&
-    incompatibility(JSON.parse(previous.schema) as Json, read.json, previous.compatibility);
+    incompatibility(parseJsonText(previous.schema) as Json, read.json, previous.compatibility);
   return why === undefined
     ? { kind: 'accepted', schema: JSON.stringify(read.json) }
     : { kind: 'incompatible', why };
 }
 
 function compiledFor(schema: string): Validate {
-  const found = compiled.get(schema) ?? compile(JSON.parse(schema) as Json);
+  const found = compiled.get(schema) ?? compile(parseJsonText(schema) as Json);
   if (!compiled.delete(schema)) compiledCharacters += schema.length;
   for (const oldest of compiled.keys()) {
     if (compiledCharacters <= COMPILED_CHARACTERS_MAX) break;

@@ -1,0 +1,35 @@
+import fc from 'fast-check';
+import { fromJson } from '../src/json.ts';
+
+test('a name with an escape is not taken for a name of an earlier text', () => {
+  const earlier = fromJson('{"a":1,"por\\\\":1}');
+  const later = fromJson('{"a":1,"por\\u0074":"x"}');
+  expect([earlier, later]).toEqual([
+    { a: 1, 'por\\': 1 },
+    { a: 1, port: 'x' },
+  ]);
+});
+
+test('random values with such names are read as they were written', () => {
+  const name = fc.constantFrom('a', '\\', '"', '\n', 'a\\', 'a"', '\\":', '__proto__', '1');
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 },
+      name,
+      fc.jsonValue({ maxDepth: 1 }),
+      fc.array(tie('value')),
+      fc.dictionary(name, tie('value')),
+    ),
+  }));
+  const roundTrip = fc.property(value, fc.nat(1), (written, indent) => {
+    const text = JSON.stringify(written, null, indent);
+    expect(JSON.stringify(fromJson(text), null, indent)).toBe(text);
+  });
+  fc.assert(roundTrip, { numRuns: 1_000 });
+});
+
+test('such a text may have any depth, and its syntax is checked', () => {
+  const deep = `${'['.repeat(50_000)}{"\\n" :1}${']'.repeat(50_000)}`;
+  expect(Array.isArray(fromJson(deep))).toBe(true);
+  expect(() => fromJson('{"\\n":1,}')).toThrow(/JSON/);
+});

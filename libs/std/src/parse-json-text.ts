@@ -1,0 +1,91 @@
+/**
+ * Parses the JSON of users. `JSON.parse` alone is wrong for that in Node.js 24 and 25: it may replace a member
+ * name that has an escape by a name from an earlier text (nodejs/node#63785). For texts with such a name it
+ * only checks the syntax, and the value is built here. Both functions throw its `SyntaxError`.
+ */
+import { skipJsonString, skipJsonValue, unquote } from './json-text.ts';
+
+/** A number that `JSON.stringify` writes with its original digits. */
+export interface ExactNumber {
+  readonly rawJSON: string;
+}
+
+/** TypeScript does not declare these functions yet. */
+const { rawJSON, isRawJSON } = JSON as unknown as {
+  readonly rawJSON: (text: string) => ExactNumber;
+  readonly isRawJSON: (value: unknown) => value is ExactNumber;
+};
+
+export const isExactNumber = isRawJSON;
+
+/** Matches the last escape of a name, and rarely something else. */
+const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
+/** Matches all numbers but short integers, also within strings. */
+const LONG_NUMBER = /(?:^|[:,[])\s*((?:-0|-?\d+[.eE]|-?\d{16})[\d.eE+-]*)/g;
+
+export function parseJsonText(text: string): unknown {
+  const value: unknown = JSON.parse(text);
+  return text.includes('\\') && ESCAPED_NAME.test(text) ? build(text, false) : value;
+}
+
+/**
+ * A number that would be written differently after parsing, such as `1.10` or `9007199254740993`, becomes
+ * an `ExactNumber`. With `within`, that holds only inside of members with this name.
+ */
+export function parseExactJson(text: string, within?: string): unknown {
+  const mayHaveMember =
+    within === undefined || text.includes(`"${within}"`) || text.includes('\\u00');
+  if (!mayHaveMember || !hasChangingNumber(text)) return parseJsonText(text);
+  JSON.parse(text);
+  return build(text, within === undefined, within);
+}
+
+function hasChangingNumber(text: string): boolean {
+  for (const [, number] of text.matchAll(LONG_NUMBER)) {
+    if (String(Number(number)) !== number) return true;
+  }
+  return false;
+}
+
+/** An object or array whose end has not come yet. */
+interface Open {
+  readonly isObject: boolean;
+  readonly isExact: boolean;
+  /** For an object, names and values in turn. */
+  readonly items: unknown[];
+}
+
+/** The text is valid. Why no recursion: it may have any depth. */
+function build(text: string, isExact: boolean, exactMember?: string): unknown {
+  const outer: Open[] = [];
+  let open: Open = { isObject: false, isExact, items: [] };
+  const isNextExact = () => open.isExact || (open.isObject && open.items.at(-1) === exactMember);
+  for (let at = 0; at < text.length;) {
+    const start = at++;
+    const char = text[start] as string;
+    if (char === '{' || char === '[') {
+      outer.push(open);
+      open = { isObject: char === '{', isExact: isNextExact(), items: [] };
+    } else if (char === '}' || char === ']') {
+      const value = open.isObject ? objectOf(open.items) : open.items;
+      open = outer.pop() as Open;
+      open.items.push(value);
+    } else if (char === '"') {
+      at = skipJsonString(text, start);
+      open.items.push(unquote(text.slice(start, at)));
+    } else if (char > ' ' && char !== ',' && char !== ':') {
+      at = skipJsonValue(text, start);
+      const source = text.slice(start, at);
+      const value: unknown = JSON.parse(source);
+      open.items.push(isNextExact() && String(value) !== source ? rawJSON(source) : value);
+    }
+  }
+  return open.items[0];
+}
+
+/** Why not by assignment: a member may be named `__proto__`. */
+function objectOf(items: readonly unknown[]): object {
+  const members: [string, unknown][] = [];
+  for (let at = 0; at < items.length; at += 2) members.push([items[at] as string, items[at + 1]]);
+  return Object.fromEntries(members);
+}
