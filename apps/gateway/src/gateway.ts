@@ -187,7 +187,7 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
       });
     });
   serve('/api/v1/watch', async (request) => {
-    const caller = await service.calls.authenticate(originOfSocket(request).credentials);
+    const caller = await service.calls.authenticateWatcher(originOfSocket(request).credentials);
     return (socket) => {
       if (caller.kind === 'caller') return new WatchSocket(socket, service);
       service.audit?.refused('websocket', 'Connect', socket.sender, caller);

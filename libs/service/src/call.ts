@@ -11,7 +11,7 @@
  *   3. Only the handler is always awaited. Other steps return a promise only if they have to wait.
  */
 import { FieldError } from '@kvstore/api';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
 import type { Trace, TraceFields } from '@kvstore/tracing';
@@ -172,6 +172,17 @@ export class Calls {
       authenticator.verify(credentials)?.then(() => authenticator.admit(credentials)) ??
       authenticator.admit(credentials)
     );
+  }
+
+  /**
+   * For a connection with watches, whose credentials are not checked again when a request is refused. A gateway that has
+   * just started knows no users yet, and would take a user for anonymous. So this reads the access rules first.
+   */
+  async authenticateWatcher(credentials: Credentials): Promise<Caller | Failure> {
+    const caller = await this.authenticate(credentials);
+    if (caller.kind === 'failure' || caller.verify === undefined) return caller;
+    const outage = await this.#parts.stores.access.confirm(Limits.timeoutMsDefault);
+    return outage ?? this.authenticate(credentials);
   }
 
   /** Counts a request that was refused before any call for the rate limit of its user. Returns the refusal of that limit. */

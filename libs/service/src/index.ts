@@ -89,6 +89,7 @@ export {
   jsonOf,
   messageOf,
 } from './watch/shown-revision.ts';
+export { isOutage } from './watch/outage.ts';
 export type { WatchOutput } from './watch/watch-output.ts';
 export { TransactionAnswer } from './operations/transaction-answer.ts';
 export { Watches } from './watch/watches.ts';

@@ -8,6 +8,7 @@ import {
   asMessage,
   type Before,
   eventsOf,
+  isOutage,
   messageOf,
   type Service,
   type WatchOutput,
@@ -36,9 +37,14 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     }
   };
   return (message, call) => {
-    const caller = calls.authenticate(originOfCall(call).credentials);
-    if (caller instanceof Promise) call.run(() => caller.then(() => begin(message, call)));
-    else begin(message, call);
+    call.run(async () => {
+      const caller = await calls.authenticateWatcher(originOfCall(call).credentials);
+      if (call.isEnded) return;
+      // Other refusals are reported and audited when the watch begins.
+      if (caller.kind === 'failure' && isOutage(caller))
+        new StreamOutput(call).end(caller, undefined);
+      else begin(message, call);
+    });
   };
 }
 

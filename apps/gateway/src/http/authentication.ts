@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Failure } from '@kvstore/contract';
-import type { Service } from '@kvstore/service';
+import { isOutage, type Service } from '@kvstore/service';
 import { wantsPage } from './accept.ts';
 import { originOfRequest } from '../tls/client-certificate.ts';
 import { PAGE_FILES } from './pages/page-files.ts';
@@ -28,6 +28,8 @@ const PAGES: ReadonlySet<string> = new Set([
 /** With the ticket of a restore, which the operation checks. */
 const BACKUPS = '/api/v1/admin/backups';
 
+const EVENT_STREAM_ROUTE = '/api/v1/watch/*';
+
 /** Undefined: the request may go on to `route`. */
 export async function refusalBeforeRoute(
   { calls, stores, audit }: Service,
@@ -42,6 +44,8 @@ export async function refusalBeforeRoute(
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const why = caller.kind === 'failure' ? caller : stores.of(caller).client.refusalOfStatus;
   if (why === undefined) return undefined;
+  // That route authenticates again, and reports an outage so that an EventSource reconnects.
+  if (route === EVENT_STREAM_ROUTE && isOutage(why)) return undefined;
   const { method = '', url: target, socket } = request;
   const protocol = route === '/graphql' ? 'graphql' : 'rest';
   audit?.refused(protocol, method, { ...origin, requestId, socket, target }, why, caller);

@@ -45,7 +45,7 @@ const SLICE_MS = 5;
 /** Answers of storages that are behind `delivered`: perhaps their history is another one. */
 const DOUBTS_MAX = 10;
 /** A client that has taken nothing for so long has gone. */
-const RESTED_MAX_MS = 60_000;
+export const STALLED_MS_MAX = 60_000;
 const SWEEP_MS = 5_000;
 
 export class WatchHub {
@@ -208,7 +208,7 @@ export class WatchHub {
 
   #sweep(): void {
     for (const watcher of this.#watchers) {
-      if (watcher.hasRested(this.nowMs, RESTED_MAX_MS)) watcher.end(gone());
+      if (watcher.hasRested(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
     }
   }
 }
@@ -218,7 +218,7 @@ function tooMany(): Failure {
   return failure('OVERLOADED', detail, { retryAfterMs: SWEEP_MS });
 }
 
-function gone(): Failure {
-  const detail = `the client has read nothing for ${RESTED_MAX_MS / 1_000} s; watch again from the last revision that came`;
+export function stalledReader(): Failure {
+  const detail = `the client has read nothing for ${STALLED_MS_MAX / 1_000} s; watch again from the last revision that came`;
   return failure('OVERLOADED', detail);
 }

@@ -19,6 +19,8 @@ export interface WatchRequest {
   readonly after: Revision | undefined;
   /** Until it is open. */
   readonly timeoutMs: number;
+  /** During an outage it keeps trying to open, and `timeoutMs` limits each attempt. */
+  readonly waitsForStore?: boolean;
 }
 
 /** What the caller holds. */

@@ -102,7 +102,7 @@ export class Watcher implements Watch, Listener {
 
   /** Until it has caught up with the hub, has to rest, or ends. For the hub to call. */
   async read(): Promise<void> {
-    const { range, after, timeoutMs } = this.#request;
+    const { range, after, timeoutMs, waitsForStore = false } = this.#request;
     const revisions = new Revisions();
     const delivered = this.#delivered ?? after;
     let at = delivered === undefined ? undefined : positionAfter(delivered);
@@ -111,8 +111,8 @@ export class Watcher implements Watch, Listener {
       const answer = await this.#hub.read(query, this.#hasDoubts ? timeoutMs : undefined);
       if (this.#state !== 'reading') return;
       if (answer.kind === 'failure') {
-        if (this.#delivered === undefined || !errorRow(answer.code).retryable)
-          return this.end(answer);
+        const mayWait = waitsForStore || this.#delivered !== undefined;
+        if (!mayWait || !errorRow(answer.code).retryable) return this.end(answer);
         await this.#hub.pause();
         continue;
       }

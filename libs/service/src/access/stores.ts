@@ -22,7 +22,7 @@ export class Stores {
   readonly schemas: SchemaGate;
   readonly #client: KvClient;
   readonly #kv: KvApi;
-  readonly #access: Access;
+  readonly access: Access;
   readonly #limits: Limits;
   readonly #sampler = new KeySampler();
   /** As long as an authenticator keeps its callers. */
@@ -32,7 +32,7 @@ export class Stores {
   constructor(client: KvClient, kv: KvApi, access: Access) {
     this.#client = client;
     this.#kv = kv;
-    this.#access = access;
+    this.access = access;
     this.#limits = new Limits(access);
     this.schemas = new SchemaGate(client);
   }
@@ -48,7 +48,7 @@ export class Stores {
     if (store === undefined) {
       const client = new GuardedClient(
         this.#client,
-        this.#access,
+        this.access,
         this.#limits,
         this.schemas,
         this.#sampler,

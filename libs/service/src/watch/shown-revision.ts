@@ -8,6 +8,7 @@ import {
   encodeJson,
   encodeMessage,
   streamOf,
+  type WatchResponse,
 } from '@kvstore/api';
 import type { KvEntry, WatchedRevision } from '@kvstore/cluster-client';
 import type { Change } from '@kvstore/state-machine';
@@ -59,7 +60,10 @@ export function messageOf(revision: Revision, events: readonly Draft<ShownChange
   return encodeMessage(reply, { revision, events });
 }
 
-export const asJson = (watched: WatchedRevision): string =>
-  jsonOf(watched.revision, eventsOf(watched));
+export const asJson = (watched: WatchedRevision): string => encodeJson(reply, responseOf(watched));
 export const asMessage = (watched: WatchedRevision): Buffer =>
-  messageOf(watched.revision, eventsOf(watched));
+  encodeMessage(reply, responseOf(watched));
+
+function responseOf(watched: WatchedRevision): Draft<WatchResponse> {
+  return { revision: watched.revision, events: eventsOf(watched), snapshot: watched.snapshot };
+}

@@ -15,10 +15,14 @@ export interface WatchTarget {
   readonly after: Revision | undefined;
   readonly previous: boolean;
   readonly progressMs: number;
+  /** Begins with a snapshot, unless it can resume at `after`. */
+  readonly current?: boolean;
+  /** It waits through an outage even before it is open. */
+  readonly waitsForStore?: boolean;
 }
 
 export function watchTargetOf(request: StreamRequestOf<'Watch'>): WatchTarget {
-  const { from_revision: after, progress_ms: progressMs, previous } = request;
+  const { from_revision: after, progress_ms: progressMs, previous, current } = request;
   if (after !== undefined && !isCount(after)) refuseField('from_revision is above 2^53-1');
   const isRare = progressMs === 0 || progressMs >= PROGRESS_MS_MIN;
   if (!isRare || progressMs > PROGRESS_MS_MAX) {
@@ -28,6 +32,7 @@ export function watchTargetOf(request: StreamRequestOf<'Watch'>): WatchTarget {
     range: rangeOf(request),
     after: after as Revision | undefined,
     previous,
+    current,
     progressMs: progressMs || PROGRESS_MS_DEFAULT,
   };
 }

@@ -72,7 +72,8 @@ export class Watches {
       if (caller.kind === 'failure') throw new FailureException(caller);
       const { client } = this.#stores.of(caller);
       audited?.decoded(request, client);
-      const target = watchTargetOf(request);
+      // GraphQL clients take every error of a subscription as final.
+      const target = { ...watchTargetOf(request), waitsForStore: protocol === 'graphql' };
       const refusal = checkTimeout(timeoutMs);
       if (refusal !== undefined) throw new FailureException(refusal);
       const open = this.#open[protocol];

@@ -7,6 +7,7 @@
 import type { Failure } from '@kvstore/contract';
 import type { KvClient, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
 import type { Revision } from '@kvstore/std';
+import { CurrentWatch } from './current-watch.ts';
 import type { WatchTarget } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
 import { WithPrevious } from './with-previous.ts';
@@ -28,13 +29,14 @@ export class Watching implements WatchSink {
     onOver: () => void,
   ) {
     this.#onOver = onOver;
-    const { range, after, previous, progressMs } = target;
+    const { range, after, previous, progressMs, current = false, waitsForStore = false } = target;
     this.#output = output;
     this.#progressMs = progressMs;
     this.#previous = previous
       ? new WithPrevious(client, output, () => this.#watch.resume())
       : undefined;
-    this.#watch = client.watch({ range, after, timeoutMs }, this);
+    const request = { range, after, timeoutMs, waitsForStore };
+    this.#watch = current ? new CurrentWatch(client, request, this) : client.watch(request, this);
   }
 
   /** By the store. With `previous`, some of that may not have reached the output yet. */

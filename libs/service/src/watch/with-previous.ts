@@ -77,8 +77,7 @@ export class WithPrevious {
   }
 
   async #give(revision: WatchedRevision): Promise<void> {
-    const { changes } = revision;
-    const before: Before = await Promise.all(changes.map((change) => this.#before(change)));
+    const before = await this.#allBefore(revision);
     this.#isReading = false;
     if (this.#isClosed) return;
     const wasFull = this.#waiting.length >= WAITING_MAX;
@@ -87,6 +86,12 @@ export class WithPrevious {
     this.#isFull = !this.#output.changes(revision, before);
     if (wasFull) this.#resumeWatch();
     this.#readOn();
+  }
+
+  /** The keys of a snapshot are not changes, and have no previous entry. */
+  async #allBefore({ changes, snapshot }: WatchedRevision): Promise<Before | undefined> {
+    if (snapshot !== undefined) return undefined;
+    return Promise.all(changes.map((change) => this.#before(change)));
   }
 
   /** Also undefined if the history does not reach back so far. */

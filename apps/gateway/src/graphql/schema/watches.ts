@@ -14,6 +14,8 @@ type Subscription {
     end: String
     "Changes above this revision: the last one that came, to go on after an interruption. 0: from the first one on."
     fromRevision: BigInt
+    "Begins with a snapshot of the current keys, or resumes at a fromRevision above 0. Whenever history lacks the changes that come next, a new snapshot is sent."
+    current: Boolean
     "Whether each event also has what was there before."
     previous: Boolean
     "\\"default\\" when it is left out."
@@ -23,10 +25,20 @@ type Subscription {
 
 "What one revision did to the keys that are watched."
 type Change {
-  "All up to it has been told now. Give it as fromRevision to go on here."
+  "All up to it has been told now. Give it as fromRevision to go on here. With current it is 0 until the last page of a snapshot."
   revision: BigInt!
   "None in the first answer, which says where the watch begins, and every 30 seconds while nothing happens."
   events: [KeyEvent!]!
+  "Not null if the events are a page of the current keys, as PUTs in key order."
+  snapshot: SnapshotPage
+}
+
+"The position of a page in a snapshot. All its pages show one revision, and no change comes between them."
+type SnapshotPage {
+  "The snapshot begins: discard the keys that came before."
+  first: Boolean!
+  "The snapshot is complete with this page."
+  last: Boolean!
 }
 
 "What happened to a key. After DELETE and EXPIRE there is no value, content type, version or creation."

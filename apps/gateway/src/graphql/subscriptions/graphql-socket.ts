@@ -3,8 +3,8 @@
  * `graphql-ws` implements. Documents are checked like those of requests. Queries and mutations must
  * be sent by POST.
  */
-import { type Failure, refuse } from '@kvstore/contract';
-import type { Sender, Service } from '@kvstore/service';
+import { type Failure, FailureException, refuse } from '@kvstore/contract';
+import { isOutage, type Sender, type Service } from '@kvstore/service';
 import {
   type ExecutionArgs,
   type ExecutionResult,
@@ -23,7 +23,11 @@ import {
   type SubscribePayload,
 } from 'graphql-ws';
 import { credentialsFrom } from '../../tls/client-certificate.ts';
-import type { OpenSocket, SocketHandler } from '../../http/websocket/open-socket.ts';
+import {
+  type OpenSocket,
+  type SocketHandler,
+  TRY_AGAIN_LATER,
+} from '../../http/websocket/open-socket.ts';
 import { parseWithinLimits } from '../document-limits.ts';
 import { answeredErrors } from '../errors.ts';
 import { Slots } from './slots.ts';
@@ -53,10 +57,11 @@ export function newSubscriptionServer(
     onConnect: async (context) => {
       const { socket } = context.extra;
       socket.connected(context);
-      const caller = await calls.authenticate(socket.sender.credentials);
+      const caller = await calls.authenticateWatcher(socket.sender.credentials);
       if (caller.kind === 'caller') return true;
       audit?.refused('graphql', 'Connect', socket.sender, caller);
-      socket.refuse(caller);
+      if (isOutage(caller)) socket.askToReconnect(caller);
+      else socket.refuse(caller);
       return false;
     },
     onSubscribe: (context, id, payload) => {
@@ -73,7 +78,11 @@ export function newSubscriptionServer(
       const result = await subscribe(args);
       return Symbol.asyncIterator in result ? result : failed(result);
     },
-    onError: (context, _id, _payload, errors) => shown(errors, context),
+    onError: (context, _id, _payload, errors) => {
+      const why = failureIn(errors[0]);
+      if (why !== undefined && isOutage(why)) context.extra.socket.askToReconnect(why);
+      return shown(errors, context);
+    },
     onNext: (context, _id, _payload, _args, result) =>
       result.errors && {
         data: result.data ?? null,
@@ -83,6 +92,8 @@ export function newSubscriptionServer(
 }
 
 export class GraphqlSocket implements SocketHandler {
+  /** graphql-ws does not reconnect after 1008, which a laptop would get when it wakes up. */
+  readonly silenceCode = TRY_AGAIN_LATER;
   readonly #socket: OpenSocket;
   #context: SocketContext | undefined;
   #receive = async (_message: string): Promise<void> => undefined;
@@ -120,6 +131,11 @@ export class GraphqlSocket implements SocketHandler {
   refuse({ code }: Failure): void {
     const remedy = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
     this.#socket.close(CloseCode.Forbidden, `${code}: ${remedy}`);
+  }
+
+  /** Clients subscribe again after this close code, but never after an error message. */
+  askToReconnect({ code }: Failure): void {
+    this.#socket.close(TRY_AGAIN_LATER, `${code}: connect again`);
   }
 
   get isIdle(): boolean {
@@ -175,6 +191,11 @@ function errorsOf(error: unknown): readonly GraphQLError[] {
 function failed({ errors = [] }: ExecutionResult): AsyncIterable<ExecutionResult> {
   const error = errors[0] ?? new Error('a subscription without events or errors');
   return { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(error) }) };
+}
+
+function failureIn(error: unknown): Failure | undefined {
+  if (error instanceof GraphQLError) return failureIn(error.originalError);
+  return error instanceof FailureException ? error.failure : undefined;
 }
 
 /** The original error, without the wrapper that GraphQL adds to errors of an iterator. */

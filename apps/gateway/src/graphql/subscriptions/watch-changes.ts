@@ -8,7 +8,7 @@
  *      slots that its socket shares.
  */
 import type { Change, Draft } from '@kvstore/api';
-import type { WatchedRevision } from '@kvstore/cluster-client';
+import type { SnapshotMarks, WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
 import { type Before, entryOf, eventsOf, type Watching, type WatchOutput } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
@@ -17,6 +17,7 @@ import type { Slots } from './slots.ts';
 export interface ToldChange {
   readonly revision: Revision;
   readonly events: readonly Draft<Change>[];
+  readonly snapshot?: SnapshotMarks | undefined;
 }
 
 const WAITING_BYTES_MAX = 64 * 1024;
@@ -83,11 +84,12 @@ export class WatchChanges implements AsyncIterableIterator<ToldChange>, WatchOut
   }
 
   changes(watched: WatchedRevision, before?: Before): boolean {
-    const { revision, changes } = watched;
+    const { revision, changes, snapshot } = watched;
     for (const { record } of this.#isAsked ? [] : changes) {
       this.#waitingBytes += CHANGE_BYTES + (record.kind === 'value' ? record.value.length : 0);
     }
-    this.#add({ revision, events: before ? asEvents(watched, before) : watched.as(asEvents) });
+    const events = before ? asEvents(watched, before) : watched.as(asEvents);
+    this.#add({ revision, events, snapshot });
     return this.#waitingBytes <= WAITING_BYTES_MAX;
   }
 

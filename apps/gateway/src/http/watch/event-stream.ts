@@ -81,6 +81,13 @@ export class EventStream implements WatchOutput {
     this.#opened(undefined);
   }
 
+  /** Reports why the watch did not open as an event, because an `EventSource` gives up on an error status. */
+  askToReconnect(why: Failure): void {
+    this.#begin();
+    this.#write(`retry: ${RETRY_MS}\n`);
+    this.end(why, undefined);
+  }
+
   #begin(): void {
     if (this.#isOpen) return;
     this.#isOpen = true;

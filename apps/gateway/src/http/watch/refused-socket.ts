@@ -4,7 +4,8 @@
  */
 import type { Failure } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
-import type { OpenSocket, SocketHandler } from '../websocket/open-socket.ts';
+import { isOutage } from '@kvstore/service';
+import { type OpenSocket, type SocketHandler, TRY_AGAIN_LATER } from '../websocket/open-socket.ts';
 
 /** As the protocols of GraphQL have it; codes from 4000 on are free. */
 const UNAUTHORIZED = 4401;
@@ -19,6 +20,11 @@ const IGNORING: SocketHandler = {
 
 export function refuseSocket(socket: OpenSocket, why: Failure): SocketHandler {
   socket.send(JSON.stringify({ op: 'error', ...problemOf(why, socket.requestId) }));
-  socket.close(why.code === 'WRONG_STORE' ? OTHER_STORE : UNAUTHORIZED, why.code);
+  socket.close(closeCodeOf(why), why.code);
   return IGNORING;
+}
+
+function closeCodeOf(why: Failure): number {
+  if (isOutage(why)) return TRY_AGAIN_LATER;
+  return why.code === 'WRONG_STORE' ? OTHER_STORE : UNAUTHORIZED;
 }

@@ -1,5 +1,5 @@
 /** `GET /api/v1/watch/{prefix}`: changes as server-sent events. */
-import { Service, type Watches } from '@kvstore/service';
+import { isOutage, Service } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';
 import { type Route, type StreamRequestOf, streamOf } from '@kvstore/api';
 import { type Failure, FailureException, refuse } from '@kvstore/contract';
@@ -14,10 +14,10 @@ const decode = requestDecoder<StreamRequestOf<'Watch'>>(asked, routes[0] as Rout
 
 @Controller('api/v1/watch')
 export class WatchController {
-  readonly #watches: Watches;
+  readonly #service: Service;
 
-  constructor(@Inject(Service) { watches }: Service) {
-    this.#watches = watches;
+  constructor(@Inject(Service) service: Service) {
+    this.#service = service;
   }
 
   /** Refuses plain requests. WebSockets arrive as `upgrade` and never get here. */
@@ -37,17 +37,27 @@ export class WatchController {
     }
     const call = new HttpCall(request, reply);
     const wanted = withLastEvent(await decode(call), request);
-    const refusal = await new Promise<Failure | undefined>((resolve) => {
-      const output = new EventStream(request, reply, resolve);
-      const watching = this.#watches.watch('sse', call, wanted, output, call.timeoutMs);
+    const opened = Promise.withResolvers<Failure | undefined>();
+    const output = new EventStream(request, reply, opened.resolve);
+    const { calls, watches } = this.#service;
+    const caller = await calls.authenticateWatcher(call.credentials);
+    if (reply.raw.destroyed) return;
+    if (caller.kind === 'failure' && isOutage(caller)) opened.resolve(caller);
+    else {
+      const watching = watches.watch('sse', call, wanted, output, call.timeoutMs);
       reply.raw
         .on('drain', () => watching.resume())
         .on('close', () => {
           watching.close();
-          resolve(undefined);
+          opened.resolve(undefined);
         });
-    });
-    if (refusal !== undefined) throw new FailureException(refusal);
+    }
+    const refusal = await opened.promise;
+    if (refusal === undefined) return;
+    // Other clients rely on the status, for example to try another gateway.
+    const reconnects = wanted.current || 'last-event-id' in request.raw.headers;
+    if (!reconnects || !isOutage(refusal)) throw new FailureException(refusal);
+    output.askToReconnect(refusal);
   }
 }
 

@@ -19,7 +19,12 @@ export interface SocketHandler {
   closed(code: number, reason: string): void;
   /** Whether nothing is under way. */
   readonly isIdle: boolean;
+  /** The close code for a peer that answers no ping. Default: 1008. */
+  readonly silenceCode?: number;
 }
+
+/** The close code for an outage. Clients reconnect after it. */
+export const TRY_AGAIN_LATER = 1013;
 
 /** If the peer has not read this much, nothing more is sent for now. */
 const UNREAD_BYTES_MAX = 256 * 1024;
@@ -106,7 +111,8 @@ export class OpenSocket {
   tick(): void {
     if (this.#silentTicks++ >= SILENT_TICKS_MAX) {
       // If the peer does not read this, the library cuts the connection within half a minute.
-      this.close(POLICY, 'nothing was read or answered for about a minute');
+      const code = this.#handler?.silenceCode ?? POLICY;
+      this.close(code, 'nothing was read or answered for about a minute');
       return;
     }
     this.#idleTicks = this.#handler?.isIdle === true ? this.#idleTicks + 1 : 0;

@@ -1,0 +1,121 @@
+/** One connection with one watch, in each protocol. It does not reconnect. */
+import { get } from 'node:http';
+import { createInterface } from 'node:readline';
+import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
+import { createClient } from 'graphql-ws';
+import { WebSocket } from 'ws';
+import type { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { GrpcTestClient } from '../../test-support/grpc-client.ts';
+
+export interface Request {
+  readonly prefix?: string;
+  readonly key?: string;
+  readonly current?: boolean;
+  readonly previous?: boolean;
+  readonly from?: number;
+  readonly authorization?: string;
+}
+
+export interface Message {
+  /** In server-sent events, the id. */
+  readonly revision: number;
+  readonly events?: readonly {
+    readonly type: string;
+    readonly key: string;
+    readonly version?: number;
+  }[];
+  readonly snapshot?: { readonly first?: boolean; readonly last?: boolean } | null;
+}
+
+type JsonMessage = Message & { readonly code?: string; readonly id?: number };
+
+interface Receiver {
+  message(message: Message): void;
+  /** With an error code, a close code or a status. It may be called more than once. */
+  end(why: string): void;
+}
+
+/** Returns a function that disconnects. */
+type Connect = (harness: GatewayHarness, request: Request, receiver: Receiver) => () => void;
+
+const sse: Connect = ({ gateway }, { prefix = '', from, authorization, ...rest }, receiver) => {
+  const query = Object.entries(rest).map(([name, value]) => `${name}=${value}`);
+  const path = `/api/v1/watch/${prefix}?${query.join('&')}`;
+  const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
+  if (from !== undefined) headers['last-event-id'] = String(from);
+  const request = get({ port: gateway.httpPort, path, headers, agent: false }, (response) => {
+    if (response.statusCode !== 200) receiver.end(`status ${response.statusCode}`);
+    let revision = NaN;
+    createInterface(response)
+      .on('error', () => undefined)
+      .on('line', (line) => {
+        if (line.startsWith('id: ')) revision = Number(line.slice(4));
+        if (!line.startsWith('data: ')) return;
+        const data = JSON.parse(line.slice(6)) as JsonMessage;
+        if (data.code === undefined) receiver.message({ ...data, revision });
+        else receiver.end(data.code);
+      });
+  });
+  request.on('error', () => undefined);
+  return () => request.destroy();
+};
+
+const websocket: Connect = ({ gateway }, { from, authorization, ...rest }, receiver) => {
+  const headers = authorization === undefined ? {} : { authorization };
+  const socket = new WebSocket(`ws://127.0.0.1:${gateway.httpPort}/api/v1/watch`, [], { headers });
+  socket
+    .on('open', () =>
+      socket.send(JSON.stringify({ op: 'subscribe', id: 1, from_revision: from, ...rest })),
+    )
+    .on('close', (code) => receiver.end(`close ${code}`))
+    .on('message', (text: Buffer) => {
+      const data = JSON.parse(text.toString()) as JsonMessage;
+      if (data.code === undefined) receiver.message(data);
+      else if (data.id !== undefined) receiver.end(data.code);
+    });
+  return () => socket.terminate();
+};
+
+const QUERY = `subscription ($prefix: String, $key: String, $current: Boolean, $previous: Boolean, $from: BigInt) {
+  watch(prefix: $prefix, key: $key, current: $current, previous: $previous, fromRevision: $from) {
+    revision snapshot { first last } events { type key version }
+  }
+}`;
+
+const graphql: Connect = ({ gateway }, { authorization, ...variables }, receiver) => {
+  const client = createClient({
+    url: `ws://127.0.0.1:${gateway.httpPort}/graphql`,
+    webSocketImpl: WebSocket,
+    connectionParams: { authorization },
+    retryAttempts: 0,
+  });
+  return client.subscribe<{ readonly watch: Message }>(
+    { query: QUERY, variables },
+    {
+      next: ({ data }) => data && receiver.message(data.watch),
+      error(error) {
+        if (Array.isArray(error)) receiver.end(error[0].extensions.code);
+        else receiver.end(`close ${(error as { readonly code: number }).code}`);
+      },
+      complete: () => undefined,
+    },
+  );
+};
+
+const grpc: Connect = ({ gateway }, { from, authorization, ...rest }, receiver) => {
+  const client = new GrpcTestClient(gateway.grpcPort);
+  const metadata = new Metadata();
+  if (authorization !== undefined) metadata.set('authorization', authorization);
+  const call = client.stream('Watch', { from_revision: from, ...rest }, metadata);
+  call.on('data', (data: Partial<Message>) =>
+    receiver.message({ ...data, revision: Number(data.revision ?? 0) }),
+  );
+  call.on('error', ({ code }: ServiceError) => receiver.end(status[code]));
+  return () => {
+    call.cancel();
+    client.close();
+  };
+};
+
+export const WATCHERS = { sse, websocket, graphql, grpc };
+export type Protocol = keyof typeof WATCHERS;
