@@ -3,9 +3,15 @@
  * bad argument fails that call alone. Limits that the store may change are left to the store.
  */
 import { KvError } from './errors.ts';
+import { remedyFor, warnOnce } from './warnings.ts';
 
 /** Throws `INVALID_ARGUMENT`. `name` is that of the argument or option. */
-export type Rule = (value: unknown, name: string) => void;
+export interface Rule {
+  (value: unknown, name: string): void;
+  /** It refuses every value, so no message recommends its option. */
+  readonly isUnsupported?: boolean;
+}
+
 export type Rules = Readonly<Record<string, Rule>>;
 
 export function invalid(message: string, cause?: unknown): KvError {
@@ -20,10 +26,14 @@ export function rule(expected: string, holds: (value: unknown) => boolean): Rule
 
 /** For an option that the caller would rely on, although this call cannot carry it out. */
 export function unsupported(remedy: string): Rule {
-  return (_value, name) => {
+  const refuse: Rule = (_value, name) => {
     throw invalid(`this call does not support ${name}: ${remedy}`);
   };
+  return Object.assign(refuse, { isUnsupported: true });
 }
+
+/** For an option that is checked where it is used. */
+export const checkedElsewhere: Rule = () => undefined;
 
 const SHOWN_MAX = 60;
 
@@ -80,13 +90,20 @@ export const checkPrintable = rule(
   (value) => typeof value === 'string' && /^[\x20-\x7e]*$/.test(value),
 );
 
-/** Members that are undefined are not given. Members without a rule are tolerated. */
+/** Members that are undefined are not given. Members without a rule are ignored, with a warning. */
 export function checkOptions(options: unknown, rules: Rules): void {
   checkObject(options, 'options');
   for (const name in options as object) {
     const value = (options as Readonly<Record<string, unknown>>)[name];
-    if (value !== undefined && Object.hasOwn(rules, name)) rules[name]?.(value, name);
+    if (value === undefined) continue;
+    if (Object.hasOwn(rules, name)) rules[name]?.(value, name);
+    else warnOfUnknown(name, rules);
   }
+}
+
+function warnOfUnknown(name: string, rules: Rules): void {
+  const known = Object.keys(rules).filter((option) => rules[option]?.isUnsupported !== true);
+  warnOnce(`the option ${shown(name)} has no effect: ${remedyFor(name, known)}`);
 }
 
 /** As `checkOptions`, where a misspelled member would change which keys are affected. */

@@ -3,9 +3,9 @@ import { Batches } from './batches.ts';
 import { CallOrder } from './call-order.ts';
 import {
   checkBoolean,
+  checkedElsewhere,
   checkFunction,
   checkObject,
-  checkOptions,
   invalid,
   type Rules,
   shown,
@@ -46,10 +46,11 @@ export interface ConnectionOptions {
   readonly WebSocket?: typeof WebSocket;
 }
 
-const RULES: Rules = {
+export const CONNECTION_RULES: Rules = {
   timeout: checkTimeout,
   retry: checkBoolean,
   token: (token) => typeof token === 'function' || checkedToken(token),
+  user: checkedElsewhere,
   headers: checkHeaders,
   fetch: (value, name) => value === null || checkFunction(value, name),
   WebSocket: (value, name) => value === null || checkFunction(value, name),
@@ -80,8 +81,8 @@ export class Connection {
   readonly #token: Token | undefined;
   #socket: WatchSocket | undefined;
 
+  /** The options have passed `CONNECTION_RULES`. */
   constructor(endpoints: readonly string[], options: ConnectionOptions) {
-    checkOptions(options, RULES);
     const { timeout = '10s', retry = true, headers = {}, user } = options;
     if (user !== undefined && options.token) throw invalid('give either user or token, not both');
     const token = user === undefined ? options.token : userToken(user);

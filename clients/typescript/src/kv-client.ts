@@ -11,10 +11,19 @@ import {
 import { Series, seriesNames } from './series.ts';
 import { Atomic } from './atomic.ts';
 import type { Claim } from './call-order.ts';
-import { checkArray, checkFunction, checkName, checkOptions, invalid, rule } from './checks.ts';
+import {
+  checkArray,
+  checkFunction,
+  checkName,
+  checkObject,
+  checkOptions,
+  invalid,
+  rule,
+  type Rules,
+} from './checks.ts';
 import { claimOf } from './claims.ts';
 import { Collection } from './collection.ts';
-import { Connection, type ConnectionOptions } from './connection.ts';
+import { Connection, CONNECTION_RULES, type ConnectionOptions } from './connection.ts';
 import { Counter } from './counter.ts';
 import { type Duration, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
@@ -60,6 +69,8 @@ export interface KvClientOptions extends ConnectionOptions {
   readonly namespace?: string;
 }
 
+export const CLIENT_RULES: Rules = { ...CONNECTION_RULES, namespace: checkName };
+
 const checkSource = rule('a stream, a Blob or a File', isByteSource);
 
 export class KvClient implements AsyncDisposable {
@@ -68,10 +79,15 @@ export class KvClient implements AsyncDisposable {
 
   /** `endpoints`: the addresses of one or more gateways. */
   constructor(endpoints: string | readonly string[] | Connection, options: KvClientOptions = {}) {
-    checkOptions(options, { namespace: checkName });
+    checkOptions(options, CLIENT_RULES);
     this.#namespace = options.namespace ?? 'default';
     this.#connection =
       endpoints instanceof Connection ? endpoints : new Connection([endpoints].flat(), options);
+  }
+
+  /** The namespace of this client's keys. */
+  get namespaceName(): string {
+    return this.#namespace;
   }
 
   /** The same store with other keys. */
@@ -177,7 +193,10 @@ export class KvClient implements AsyncDisposable {
         `${ttl} is not a valid time to live here: remove the expiry (null), or delete the key`,
       );
     }
-    return (await orAbsent(this.call('SetTtl', { key, ttl_seconds }, options))) !== undefined;
+    return (
+      (await orAbsent(this.call('SetTtl', { key, ttl_seconds }, callOptionsOf(options)))) !==
+      undefined
+    );
   }
 
   /**
@@ -255,7 +274,7 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: Omit<FindOptions, 'limit'> = {},
   ): Promise<Entry<Value> | undefined> {
-    checkOptions(options, READ_RULES);
+    checkObject(options, 'options');
     for await (const entry of this.find<Value>(index, match, { ...options, limit: 1 }))
       return entry;
     return undefined;
@@ -264,13 +283,13 @@ export class KvClient implements AsyncDisposable {
   async count(range: KeyRange = '', options: ReadOptions = {}): Promise<number> {
     checkOptions(options, READ_RULES);
     const request = { ...rangeOf(range), ...readFields(options), count_only: true };
-    return (await this.call('List', request, options)).count ?? 0;
+    return (await this.call('List', request, callOptionsOf(options))).count ?? 0;
   }
 
   /** How many there were. More than 1,000 keys are removed in several steps. */
   async deleteRange(range: KeyRange, options: CallOptions = {}): Promise<number> {
     checkOptions(options, PLAIN_WRITE_RULES);
-    return (await this.call('DeleteRange', rangeOf(range), options)).deleted ?? 0;
+    return (await this.call('DeleteRange', rangeOf(range), callOptionsOf(options))).deleted ?? 0;
   }
 
   /** The versions of a key that are kept, the newest first; a removal is one, too. */
@@ -282,7 +301,11 @@ export class KvClient implements AsyncDisposable {
     checkOptions(options, HISTORY_RULES);
     let cursor: string | undefined = '';
     while (cursor !== undefined) {
-      const page: ReplyOf<'History'> = await this.call('History', { key, cursor }, options);
+      const page: ReplyOf<'History'> = await this.call(
+        'History',
+        { key, cursor },
+        callOptionsOf(options),
+      );
       const { entries = [], next_cursor } = page;
       for (const json of entries) yield await this.#entryOf<Value>(json as JsonEntry, options);
       cursor = next_cursor;
@@ -302,7 +325,7 @@ export class KvClient implements AsyncDisposable {
   /** Several changes, all or none of them. */
   atomic(): Atomic {
     return new Atomic(
-      (transaction, options) => this.call('Transaction', transaction, options),
+      (transaction, options) => this.call('Transaction', transaction, callOptionsOf(options)),
       (json, options) => this.#entryOf(json, options),
       this.#namespace,
     );

@@ -2,14 +2,14 @@
  * A lease that is kept alive until it is released: keys that are written with it expire when this program exits. `signal` aborts
  * when it may have ended: what depends on it has to stop then.
  */
-import { checkOptions } from './checks.ts';
+import { checkOptions, type Rules } from './checks.ts';
 import { clearTimeout, nowMs, setTimeout } from './clock.ts';
 import { checkDuration, type Duration, wholeSeconds } from './duration.ts';
 import { KvError } from './errors.ts';
 import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 import { sleep, unref } from './http/timer.ts';
 import type { CallOptions } from './http/transport.ts';
-import { CALL_RULES } from './options.ts';
+import { CALL_RULES, callOptionsOf } from './options.ts';
 
 export type Call = <Name extends OperationName>(
   name: Name,
@@ -21,6 +21,8 @@ export interface LeaseOptions extends CallOptions {
   /** Its signal aborts this long before it can expire: time to stop what depends on it. By default none. */
   readonly margin?: Duration;
 }
+
+export const LEASE_RULES: Rules = { ...CALL_RULES, margin: checkDuration };
 
 /** It is asked for more time so often within its time to live: two requests may be lost. */
 const RENEWALS = 3;
@@ -37,8 +39,8 @@ export class Lease implements AsyncDisposable {
   #limitTimer: ReturnType<typeof setTimeout> | undefined;
 
   static async grant(call: Call, ttl: Duration, given: LeaseOptions = {}): Promise<Lease> {
-    checkOptions(given, CALL_RULES);
-    const { margin = 0, ...options } = given;
+    checkOptions(given, LEASE_RULES);
+    const { margin = 0 } = given;
     const marginMs = checkDuration(margin, 'margin');
     const ttl_seconds = wholeSeconds(ttl);
     if (marginMs > ttl_seconds * 500) {
@@ -46,7 +48,7 @@ export class Lease implements AsyncDisposable {
       throw new KvError('INVALID_ARGUMENT', message);
     }
     const startedAt = nowMs();
-    const { lease = 0 } = await call('LeaseGrant', { ttl_seconds }, options);
+    const { lease = 0 } = await call('LeaseGrant', { ttl_seconds }, callOptionsOf(given));
     return new Lease(call, lease, { ttlMs: ttl_seconds * 1_000, marginMs }, startedAt);
   }
 

@@ -2,14 +2,14 @@
  * A lock that has one holder at a time, over all programs that use the store. It is lost when its lease expires, and when its key
  * is deleted or replaced.
  */
-import { checkName, checkOptions } from './checks.ts';
+import { checkedElsewhere, checkName, checkOptions, type Rules } from './checks.ts';
 import { nowMs } from './clock.ts';
 import { checkDuration, type Duration } from './duration.ts';
 import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
 import { sleep, unref } from './http/timer.ts';
-import type { Call, Lease, LeaseOptions } from './lease.ts';
-import { CALL_RULES, callOptionsOf, type ReadOptions } from './options.ts';
+import { type Call, type Lease, LEASE_RULES, type LeaseOptions } from './lease.ts';
+import { callOptionsOf, type ReadOptions } from './options.ts';
 import { encodeValue, type JsonBytes, jsonBytesOf } from './value.ts';
 
 /** What a lock needs of a client. */
@@ -30,6 +30,13 @@ export interface LockOptions extends LeaseOptions {
   /** What others read of the holder, such as its address. */
   readonly value?: unknown;
 }
+
+const RULES: Rules = {
+  ...LEASE_RULES,
+  ttl: checkDuration,
+  wait: checkDuration,
+  value: checkedElsewhere,
+};
 
 /** Of one request that waits. */
 const WAIT_MS = 30_000;
@@ -59,7 +66,7 @@ export class Lock implements AsyncDisposable {
 
   static async acquire(kv: Leasing, name: string, options: LockOptions = {}): Promise<Lock> {
     checkName(name, 'the name of a lock');
-    checkOptions(options, CALL_RULES);
+    checkOptions(options, RULES);
     const { ttl = '15s', wait = options.timeout, value = '', signal, margin } = options;
     const waiting = new Waiting(kv, name, jsonBytesOf(encodeValue(value)), options);
     const endsAt = nowMs() + (wait === undefined ? Infinity : checkDuration(wait, 'wait'));

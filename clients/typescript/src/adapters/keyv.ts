@@ -4,10 +4,12 @@
  * Keyv 5 and 6 ask a store for different things, and say in no call which of them asks. But only keyv 5 reads `opts`, before its
  * first call.
  */
+import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkOptions, checkText, invalid, shown } from '../checks.ts';
 import { KvClient } from '../kv-client.ts';
+import { callOptionsOf } from '../options.ts';
 
-export interface KeyvKvStoreOptions {
+export interface KeyvKvStoreOptions extends AdapterCallOptions {
   /** Of the store, not of keyv: it is to have nothing else, since `clear` removes all of it. By default `keyv`. */
   readonly namespace?: string;
 }
@@ -25,6 +27,7 @@ export class KeyvKvStore {
   /** Keyv 6 gives points in time to a store that has this. */
   readonly capabilities = { expires: true };
   readonly #kv: KvClient;
+  readonly #call: AdapterCallOptions;
   readonly #listeners: ((error: unknown) => void)[] = [];
   /** Keyv 5 has an iterator for the dialects that it knows. */
   readonly #opts = { dialect: 'etcd' };
@@ -36,10 +39,10 @@ export class KeyvKvStore {
 
   /** `store`: the addresses of one or more gateways, or a client. */
   constructor(store: string | readonly string[] | KvClient, options: KeyvKvStoreOptions = {}) {
-    checkOptions(options, {});
-    const { namespace = 'keyv' } = options;
+    checkOptions(options, ADAPTER_RULES);
     const kv = store instanceof KvClient ? store : new KvClient(store);
-    this.#kv = kv.namespace(namespace);
+    this.#kv = adapterClient(kv, options.namespace, 'keyv');
+    this.#call = callOptionsOf(options);
   }
 
   get opts(): object {
@@ -73,7 +76,7 @@ export class KeyvKvStore {
 
   async get(key: string): Promise<unknown> {
     try {
-      return (await this.#kv.get(this.#placeOf(key)))?.value;
+      return (await this.#kv.get(this.#placeOf(key), this.#call))?.value;
     } catch (thrown) {
       // Keyv takes the error for a missing key, and does not pass it on.
       if (this.#isOfKeyv5) for (const listener of this.#listeners) listener(thrown);
@@ -82,25 +85,28 @@ export class KeyvKvStore {
   }
 
   async getMany(keys: readonly string[]): Promise<unknown[]> {
-    const entries = await this.#kv.getMany(keys.map((key) => this.#placeOf(key)));
+    const places = keys.map((key) => this.#placeOf(key));
+    const entries = await this.#kv.getMany(places, this.#call);
     return entries.map((entry) => entry?.value);
   }
 
   async has(key: string): Promise<boolean> {
-    return (await this.#kv.get(this.#placeOf(key), { omitLarge: true })) !== undefined;
+    return (
+      (await this.#kv.get(this.#placeOf(key), { ...this.#call, omitLarge: true })) !== undefined
+    );
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
     const places = keys.map((key) => this.#placeOf(key));
-    const entries = await this.#kv.getMany(places, { omitLarge: true });
+    const entries = await this.#kv.getMany(places, { ...this.#call, omitLarge: true });
     return entries.map((entry) => entry !== undefined);
   }
 
   /** `end`: milliseconds from now on for keyv 5, and since 1970 for keyv 6. */
   async set(key: string, value: unknown, end?: number): Promise<boolean> {
     const ttl = this.#secondsUntil(end);
-    if (ttl === undefined) await this.#kv.put(this.#placeOf(key), value);
-    else if (ttl > 0) await this.#kv.put(this.#placeOf(key), value, { ttl });
+    if (ttl === undefined) await this.#kv.put(this.#placeOf(key), value, this.#call);
+    else if (ttl > 0) await this.#kv.put(this.#placeOf(key), value, { ...this.#call, ttl });
     else await this.delete(key);
     return true;
   }
@@ -111,7 +117,7 @@ export class KeyvKvStore {
   }
 
   delete(key: string): Promise<boolean> {
-    return this.#kv.delete(this.#placeOf(key));
+    return this.#kv.delete(this.#placeOf(key), this.#call);
   }
 
   async deleteMany(keys: readonly string[]): Promise<boolean | boolean[]> {
@@ -120,14 +126,14 @@ export class KeyvKvStore {
   }
 
   async clear(): Promise<void> {
-    await this.#kv.deleteRange(this.#prefix === '' ? { start: '\0' } : this.#prefix);
+    await this.#kv.deleteRange(this.#prefix === '' ? { start: '\0' } : this.#prefix, this.#call);
   }
 
   async *iterator(): AsyncGenerator<[key: string, value: unknown], void> {
     const prefix = this.#prefix;
     // Keyv 5 takes all up to the first colon for the namespace. No key begins like this one.
     const lead = this.#isOfKeyv5 ? '\0:' : '';
-    for await (const { key, value } of this.#kv.list(prefix)) {
+    for await (const { key, value } of this.#kv.list(prefix, this.#call)) {
       yield [lead + key.slice(prefix.length), value];
     }
   }

@@ -40,7 +40,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
 
   constructor(kv: KvClient, options: KvSinkOptions) {
     super();
-    checkOptions(options, { lock: checkName });
+    checkOptions(options, { sink: checkName, lock: checkName });
     checkName(options.sink, 'sink');
     this.#kv = kv;
     this.#options = options;

@@ -13,6 +13,7 @@ import {
   checkName,
   checkObject,
   checkOptions,
+  type Rules,
 } from '../checks.ts';
 import { KvClient, type KvClientOptions } from '../kv-client.ts';
 
@@ -37,6 +38,14 @@ export interface KvModuleAsyncOptions extends KvPlace {
   readonly useFactory: Factory['useFactory'];
 }
 
+const ASYNC_RULES: Rules = {
+  name: checkName,
+  isGlobal: checkBoolean,
+  imports: checkArray,
+  inject: checkArray,
+  useFactory: checkFunction,
+};
+
 /** Of the connection: the class itself when it has no name. */
 export function kvToken(name?: string): typeof KvClient | string {
   return name === undefined ? KvClient : `KvClient:${name}`;
@@ -58,7 +67,7 @@ export class KvModule {
   }
 
   static forRootAsync(options: KvModuleAsyncOptions): DynamicModule {
-    checkOptions(options, { name: checkName, isGlobal: checkBoolean, inject: checkArray });
+    checkOptions(options, ASYNC_RULES);
     checkFunction(options.useFactory, 'useFactory');
     const { name, isGlobal = true, imports = [], inject = [], useFactory } = options;
     const token = kvToken(name);

@@ -4,14 +4,16 @@
  * A request that began before its session was destroyed, and ends later, does not recreate it. Extending a session writes no
  * data.
  */
+import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkFunction, checkName, checkObject, checkOptions, invalid } from '../checks.ts';
 import { setTimeout } from '../clock.ts';
 import { checkDuration, type Duration, millisecondsOf } from '../duration.ts';
 import { KvError } from '../errors.ts';
 import { toJson } from '../json.ts';
 import { KvClient } from '../kv-client.ts';
+import { callOptionsOf } from '../options.ts';
 
-export interface SessionStoreOptions<Store> {
+export interface SessionStoreOptions<Store> extends AdapterCallOptions {
   /** That of `express-session`, which has methods that Express needs. Fastify needs none. */
   readonly Store?: abstract new () => Store;
   /** Of the store. By default `sessions`. */
@@ -52,9 +54,11 @@ export function sessionStore<Store = object>(
   store: string | readonly string[] | KvClient,
   options: SessionStoreOptions<Store> = {},
 ): Store & SessionMethods {
-  checkOptions(options, { Store: checkFunction, ttl: checkDuration });
-  const { Store = Object, namespace = 'sessions', ttl = '1d' } = options;
-  const kv = (store instanceof KvClient ? store : new KvClient(store)).namespace(namespace);
+  checkOptions(options, { ...ADAPTER_RULES, Store: checkFunction, ttl: checkDuration });
+  const { Store = Object, namespace, ttl = '1d' } = options;
+  const client = store instanceof KvClient ? store : new KvClient(store);
+  const kv = adapterClient(client, namespace, 'sessions');
+  const call = callOptionsOf(options);
 
   /** 0: it does not expire. Undefined: its cookie has expired. */
   const secondsOf = (session: Session): number | undefined => {
@@ -69,20 +73,20 @@ export function sessionStore<Store = object>(
   const writeLarge = async (id: string, session: Session, ttl: number): Promise<void> => {
     const place = placeOf(id);
     for (;;) {
-      const before = await kv.get(place, { omitLarge: true });
-      if ((await kv.get(endOf(id))) !== undefined) return;
+      const before = await kv.get(place, { ...call, omitLarge: true });
+      if ((await kv.get(endOf(id), call)) !== undefined) return;
       let ifRevision = before?.revision;
       if (ifRevision === undefined) {
         // Why written twice: destroying what is not there would change no revision.
         const make = kv
           .atomic()
           .check({ key: endOf(id), revision: 0 }, { key: place, revision: 0 });
-        const made = await make.set(place, { cookie: session.cookie }, { ttl }).commit();
+        const made = await make.set(place, { cookie: session.cookie }, { ttl }).commit(call);
         if (!made.ok) continue;
         ifRevision = made.revision;
       }
       try {
-        await kv.put(place, session, { ttl, ifRevision });
+        await kv.put(place, session, { ...call, ttl, ifRevision });
         return;
       } catch (thrown) {
         if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
@@ -90,10 +94,10 @@ export function sessionStore<Store = object>(
     }
   };
   const end = (id: string) =>
-    kv.atomic().delete(placeOf(id)).set(endOf(id), '', { ttl: REQUEST_MAX }).commit();
+    kv.atomic().delete(placeOf(id)).set(endOf(id), '', { ttl: REQUEST_MAX }).commit(call);
 
   const read = async (id: string): Promise<Session | undefined> => {
-    const entry = await kv.get<Session>(placeOf(id));
+    const entry = await kv.get<Session>(placeOf(id), call);
     if (entry === undefined) return undefined;
     const { value: session, expiresAt } = entry;
     // Why: Express extends a session by `touch`, which leaves the old time in the stored cookie.
@@ -106,9 +110,11 @@ export function sessionStore<Store = object>(
     if (ttl === undefined) {
       if (!(Number(session.cookie.originalMaxAge) > 0)) return end(id);
       // The cookie has expired during this request, but others may have extended the session.
-      return kv.put(place, session, { ttl: 'keep', ifExists: true }).catch((thrown: unknown) => {
-        if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
-      });
+      return kv
+        .put(place, session, { ...call, ttl: 'keep', ifExists: true })
+        .catch((thrown: unknown) => {
+          if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+        });
     }
     // Why a third: a unit of a text may have so many bytes.
     if ((toJson(session) ?? '').length > SMALL_MAX / 3) return writeLarge(id, session, ttl);
@@ -116,11 +122,11 @@ export function sessionStore<Store = object>(
       .atomic()
       .check({ key: endOf(id), revision: 0 })
       .set(place, session, { ttl })
-      .commit();
+      .commit(call);
   };
   const extend = (id: string, session: Session): Promise<unknown> => {
     const ttl = secondsOf(session);
-    return ttl === undefined ? end(id) : kv.expire(placeOf(id), ttl === 0 ? null : ttl);
+    return ttl === undefined ? end(id) : kv.expire(placeOf(id), ttl === 0 ? null : ttl, call);
   };
 
   class SessionStore extends (Store as new () => object) implements SessionMethods {

@@ -1,10 +1,19 @@
 /** A driver for unstorage, and so for the storage of Nitro and Nuxt: `createStorage({ driver: kvstore({ endpoints }) })`. */
+import { adapterClient } from '../adapter-client.ts';
 import { Backoff } from '../backoff.ts';
-import { checkFunction, checkOptions, checkText, invalid, rule, type Rules } from '../checks.ts';
+import {
+  checkedElsewhere,
+  checkFunction,
+  checkOptions,
+  checkText,
+  invalid,
+  rule,
+  type Rules,
+} from '../checks.ts';
 import { checkDuration } from '../duration.ts';
 import { KvError } from '../errors.ts';
 import { sleep } from '../http/timer.ts';
-import { KvClient, type KvClientOptions } from '../kv-client.ts';
+import { CLIENT_RULES, KvClient, type KvClientOptions } from '../kv-client.ts';
 import type { Watch } from '../watch/watch.ts';
 
 export interface KvDriverOptions extends KvClientOptions {
@@ -34,6 +43,10 @@ interface Item {
 type Changed = (event: 'update' | 'remove', key: string) => unknown;
 
 const RULES: Rules = {
+  ...CLIENT_RULES,
+  endpoints: checkedElsewhere,
+  // The configuration of Nitro names this module here.
+  driver: checkedElsewhere,
   client: rule(
     'a KvClient',
     (value) => typeof (value as KvClient | null)?.namespace === 'function',
@@ -66,14 +79,20 @@ function logError(error: unknown): void {
 // oxlint-disable-next-line import/no-default-export
 export default function kvstore(options: KvDriverOptions) {
   checkOptions(options, RULES);
-  const { endpoints, client, namespace = 'unstorage', base = '', ttl, ...more } = options;
-  const { onError = logError } = options;
+  const { endpoints, client, namespace, base = '', ttl, onError = logError } = options;
   if (endpoints === undefined && client === undefined) {
     throw invalid('the driver needs endpoints or a client');
   }
   const unused = client && CONNECTION.find((name) => options[name] !== undefined);
   if (unused) throw invalid(`${unused} has no effect beside client: give it to that client`);
-  const kv = client?.namespace(namespace) ?? new KvClient(endpoints ?? [], { ...more, namespace });
+  const connection = Object.fromEntries(
+    Object.entries(options).filter(([name]) => name in CLIENT_RULES),
+  );
+  const kv = adapterClient(
+    client ?? new KvClient(endpoints ?? [], connection),
+    namespace,
+    'unstorage',
+  );
   const prefix = base === '' ? '' : `${base.replace(/:$/, '')}:`;
 
   const put = async (key: string, value: unknown, given?: ItemOptions): Promise<void> => {

@@ -52,7 +52,7 @@ const ls: ClientCommand = {
       omitLarge: true,
     };
     if (given.has('count')) {
-      const count = await kv.count(range, options);
+      const count = await kv.count(range, revision === undefined ? {} : { revision });
       await (output.isJson ? output.json({ count }) : output.write(`${count}\n`));
     } else if (given.has('folders')) {
       const { omitLarge: _, ...fields } = options;

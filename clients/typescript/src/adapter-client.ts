@@ -1,0 +1,32 @@
+/** The client of an adapter. An adapter keeps its keys in a namespace of its own, because it may clear all of them. */
+import { checkBoolean, checkName, type Rules, shown } from './checks.ts';
+import { checkTimeout } from './duration.ts';
+import type { CallOptions } from './http/transport.ts';
+import type { KvClient } from './kv-client.ts';
+import { warnOnce } from './warnings.ts';
+
+/** They apply to each call of the adapter. With `retry: false` a call fails at once while the store is down. */
+export type AdapterCallOptions = Pick<CallOptions, 'timeout' | 'retry'>;
+
+export const ADAPTER_RULES: Rules = {
+  namespace: checkName,
+  timeout: checkTimeout,
+  retry: checkBoolean,
+};
+
+/** `chosen` is the adapter's option. Why not the client's namespace: programs have their data in `byDefault`. */
+export function adapterClient(
+  kv: KvClient,
+  chosen: string | undefined,
+  byDefault: string,
+): KvClient {
+  // A client of an older copy of this package does not tell its namespace.
+  const own = (kv as Partial<KvClient>).namespaceName ?? 'default';
+  if (chosen === undefined && own !== 'default' && own !== byDefault) {
+    warnOnce(
+      `the adapter for ${byDefault} ignores the namespace of its client: give it the option { namespace: ${shown(own)} } ` +
+        `to use that one, or { namespace: ${shown(byDefault)} } to keep the keys that it has stored`,
+    );
+  }
+  return kv.namespace(chosen ?? byDefault);
+}

@@ -1,0 +1,76 @@
+/** What has no effect is named once, with its remedy. Valid calls are silent. */
+import { KvClient } from '@kvstore/client';
+import { KeyvKvStore } from '@kvstore/client/keyv';
+import { KvModule } from '@kvstore/client/nest';
+import { KvSinkServer } from '@kvstore/client/nest-microservice';
+import { sessionStore } from '@kvstore/client/sessions';
+import kvstore from '@kvstore/client/unstorage';
+
+let urls: string[];
+let warnings: unknown[];
+const fetch = (url: string) => {
+  urls.push(url);
+  return Promise.resolve(Response.json({ lease: 1, revision: 1 }));
+};
+const kv = new KvClient('store.invalid', { fetch });
+
+let spy: jest.SpyInstance;
+beforeEach(() => {
+  urls = [];
+  warnings = [];
+  spy = jest.spyOn(console, 'warn').mockImplementation((text) => warnings.push(text));
+});
+afterEach(() => spy.mockRestore());
+
+test.each<[object, string, (options: object) => unknown]>([
+  [{ nx: true }, '{ ifExists: false }', (options) => kv.put('k', 1, options)],
+  [{ EX: 1 }, '{ ttl:', (options) => kv.put('k', 1, options)],
+  [{ expireIn: 1 }, '{ ttl:', (options) => kv.atomic().set('k', 1, options)],
+  [{ if_revision: 1 }, 'use ifRevision', (options) => kv.delete('k', options)],
+  [{ namespace: 'a' }, 'kv.namespace(', (options) => kv.get('k', options)],
+  [{ xx: true }, 'takes timeout, signal, retry', (options) => kv.expire('k', 1, options)],
+  [{ password: 'a' }, 'user', (options) => new KvClient('store.invalid', options)],
+])('%j warns once, and names %s', async (options, remedy, call) => {
+  await call(options);
+  await call(options);
+  expect(warnings).toEqual([expect.stringContaining(remedy)]);
+});
+
+test.each<[string, (client: KvClient, options?: { namespace: string }) => Promise<unknown>]>([
+  ['keyv', (client, options) => new KeyvKvStore(client, options).get('k')],
+  ['unstorage', (client, options) => kvstore({ client, ...options }).getItem('k')],
+  [
+    'sessions',
+    (client, options) => new Promise((done) => sessionStore(client, options).get('k', done)),
+  ],
+])(
+  'the adapter for %s stays in its namespace, and names the option for another',
+  async (own, read) => {
+    await read(kv);
+    await read(kv.namespace('shop'), { namespace: 'shop' });
+    expect(warnings).toEqual([]);
+    await read(kv.namespace('shop'));
+    await read(kv.namespace('shop'));
+    expect(warnings).toEqual([expect.stringContaining('{ namespace: "shop" }')]);
+    expect(urls.map((url) => new URL(url).searchParams.get('namespace'))).toEqual([
+      own,
+      'shop',
+      own,
+      own,
+    ]);
+  },
+);
+
+test('options that a call passes on to another cause no warning', async () => {
+  const user = { username: 'ann', password: 'secret' };
+  const options = { fetch, user, namespace: 'a', timeout: 5 };
+  await using client = new KvClient('store.invalid', options);
+  await client.count('', { revision: 1 });
+  await client.history('k', { omitLarge: true }).next();
+  await client.findOne('index', 1, { prefix: 'a', reverse: true });
+  await client.lock('lock', { ttl: 9, wait: 1, margin: 1, value: 1 });
+  kvstore({ ...options, endpoints: 'store.invalid', base: 'a', ttl: 1, onError: () => undefined });
+  KvModule.forRootAsync({ imports: [], useFactory: () => ({ endpoints: 'store.invalid' }) });
+  await new KvSinkServer(client, { sink: 'sink' }).close();
+  expect(warnings).toEqual([]);
+});
