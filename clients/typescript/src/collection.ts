@@ -4,7 +4,7 @@
  */
 import { checkFunction, checkObject, checkOptions, checkText } from './checks.ts';
 import type { Entry } from './entry.ts';
-import type { FindOptions, Match } from './find.ts';
+import { checkSelective, type FindOptions, type Match } from './find.ts';
 import type { CallOptions } from './http/transport.ts';
 import {
   type DeleteOptions,
@@ -107,6 +107,7 @@ export class Collection<Schema extends StandardSchema> {
     options: Omit<ListOptions, 'limit'> = {},
   ): Promise<Entry<OutputOf<Schema>> | undefined> {
     checkObject(options, 'options');
+    checkSelective(match);
     for await (const entry of this.find(index, match, { ...options, limit: 1 })) return entry;
     return undefined;
   }

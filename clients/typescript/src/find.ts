@@ -1,5 +1,13 @@
 /** Queries of an index: what to match, and the pages of the result, all of one revision. */
-import { checkMembers, checkName, checkOptions, checkText, rule, typeOf } from './checks.ts';
+import {
+  checkMembers,
+  checkName,
+  checkOptions,
+  checkText,
+  invalid,
+  rule,
+  typeOf,
+} from './checks.ts';
 import type { JsonEntry } from './entry.ts';
 import type { ReplyOf } from './http/operation-call.ts';
 import type { Call } from './lease.ts';
@@ -39,7 +47,7 @@ export function textsOf(values: unknown, name: string): string[] {
   });
 }
 
-function fieldsOf(match: Match) {
+function fieldsOf(match: Match): { eq: string[]; from?: string; to?: string } {
   if (typeOf(match) !== 'Object') return { eq: textsOf(match, 'the value to find') };
   checkMembers(match, 'the range to find', { eq: textsOf, from: checkValue, to: checkValue });
   const range = match as FieldRange;
@@ -49,6 +57,15 @@ function fieldsOf(match: Match) {
     ...(range.from !== undefined && { from: String(range.from) }),
     ...(range.to !== undefined && { to: String(range.to) }),
   };
+}
+
+/** Why: `findOne('token', body.token)` must not return the first user for `{}`. */
+export function checkSelective(match: Match): void {
+  const { eq, from, to } = fieldsOf(match);
+  if (eq.length > 0 || Boolean(from) || to !== undefined) return;
+  throw invalid(
+    'findOne needs a value or a bound to match: for the first entry of an index, use find(index, {}, { limit: 1 })',
+  );
 }
 
 export async function* found(

@@ -37,7 +37,7 @@ import {
 } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
-import { type FieldValue, type FindOptions, found, type Match } from './find.ts';
+import { checkSelective, type FieldValue, type FindOptions, found, type Match } from './find.ts';
 import { type Traversal, traverse, type TraverseOptions } from './traverse.ts';
 import { pagesOf } from './listing.ts';
 import { Lock, type LockOptions } from './lock.ts';
@@ -275,6 +275,7 @@ export class KvClient implements AsyncDisposable {
     options: Omit<FindOptions, 'limit'> = {},
   ): Promise<Entry<Value> | undefined> {
     checkObject(options, 'options');
+    checkSelective(match);
     for await (const entry of this.find<Value>(index, match, { ...options, limit: 1 }))
       return entry;
     return undefined;

@@ -1,6 +1,7 @@
 /** An index shows nothing of keys that the caller may not read. */
 import 'reflect-metadata';
 import { KvClient, type Match } from '@kvstore/client';
+import { z } from 'zod';
 import { encodeDocument, type User } from '@kvstore/service';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -82,10 +83,23 @@ test('a collection finds only its own keys, and a value that is missing does not
   } as const;
   const own = kv.collection('u/own/', anything);
   expect(await keysOf(kv.find('mail', {}, { reverse: true }))).toEqual(['u/own/1', 'u/secret']);
-  expect(await own.findOne('mail', {})).toMatchObject({ key: '1', value: { mail: 'b' } });
+  expect(await own.findOne('mail', { from: 'a' })).toMatchObject({
+    key: '1',
+    value: { mail: 'b' },
+  });
   expect(await keysOf(own.find('mail', { to: '' }))).toEqual([]);
   for (const match of [undefined, null, { eq: undefined }, [undefined], { mail: 'b' }, NaN]) {
     const finding = own.findOne('mail', match as Match);
     await expect(finding).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   }
+});
+
+test('findOne never returns the first key for a match without a value', async () => {
+  const kv = as('admin');
+  const users = kv.collection('u/', z.unknown());
+  for (const match of [{}, [], { eq: [] }, { from: '' }, { from: undefined, to: undefined }]) {
+    await expect(kv.findOne('mail', match as Match)).rejects.toThrow('needs a value or a bound');
+    await expect(users.findOne('mail', match as Match)).rejects.toThrow('needs a value or a bound');
+  }
+  expect(await kv.findOne('mail', '')).toBeUndefined();
 });
