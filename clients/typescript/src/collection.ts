@@ -14,6 +14,7 @@ import {
   type PutOptions,
   type ReadOptions,
 } from './options.ts';
+import type { Page, PageOptions } from './page.ts';
 import { type InputOf, type OutputOf, type StandardSchema, ValueSchema } from './value-schema.ts';
 import { putEvent, type WatchEvent } from './watch/events.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
@@ -31,6 +32,8 @@ interface Keys {
   ): Promise<Written | undefined>;
   list(prefix: string, options?: ListOptions): AsyncIterable<Entry>;
   find(index: string, match: Match, options?: FindOptions): AsyncIterable<Entry>;
+  listPage(prefix: string, options?: PageOptions): Promise<Page<Entry>>;
+  findPage(index: string, match: Match, options?: FindOptions): Promise<Page<Entry>>;
   watch(prefix: string, options?: WatchOptions): Watch;
 }
 
@@ -100,6 +103,22 @@ export class Collection<Schema extends StandardSchema> {
     for await (const entry of entries) yield this.#checked(entry);
   }
 
+  /** One page of `list`. */
+  async listPage(options?: PageOptions): Promise<Page<Entry<OutputOf<Schema>>>> {
+    return this.#checkedPage(await this.#kv.listPage(this.#prefix, options));
+  }
+
+  /** One page of `find`. */
+  async findPage(
+    index: string,
+    match: Match,
+    options: PageOptions = {},
+  ): Promise<Page<Entry<OutputOf<Schema>>>> {
+    checkObject(options, 'options');
+    const page = await this.#kv.findPage(index, match, { ...options, prefix: this.#prefix });
+    return this.#checkedPage(page);
+  }
+
   /** The first entry of `find`. Undefined when there is none. */
   async findOne(
     index: string,
@@ -129,6 +148,10 @@ export class Collection<Schema extends StandardSchema> {
   #keyOf(key: string): string {
     checkText(key, 'the key');
     return this.#prefix + key;
+  }
+
+  async #checkedPage(page: Page<Entry>): Promise<Page<Entry<OutputOf<Schema>>>> {
+    return { ...page, items: await Promise.all(page.items.map((entry) => this.#checked(entry))) };
   }
 
   async #checked(entry: Entry): Promise<Entry<OutputOf<Schema>>> {

@@ -12,6 +12,7 @@ import type { JsonEntry } from './entry.ts';
 import type { ReplyOf } from './http/operation-call.ts';
 import type { Call } from './lease.ts';
 import { callOptionsOf, LIST_RULES, type ListOptions, readFields } from './options.ts';
+import { type JsonPage, PAGE_MAX } from './page.ts';
 
 /** Of the type that the index has for its field. */
 export type FieldValue = string | number | bigint | boolean;
@@ -32,7 +33,6 @@ export interface FindOptions extends ListOptions {
   readonly prefix?: string;
 }
 
-const PAGE = 1_000;
 const FIND_RULES = { ...LIST_RULES, prefix: checkText };
 
 const checkValue = rule(
@@ -68,24 +68,26 @@ export function checkSelective(match: Match): void {
   );
 }
 
-export async function* found(
+export async function* foundPages(
   call: Call,
   name: string,
   match: Match,
   options: FindOptions,
-): AsyncGenerator<JsonEntry, void, undefined> {
+): AsyncGenerator<JsonPage, void, undefined> {
   checkName(name, 'the name of the index');
   checkOptions(options, FIND_RULES);
   const { reverse = false, limit = Infinity, prefix = '' } = options;
   const fields = { name, ...fieldsOf(match), ...readFields(options), reverse };
   // In a request it would mean no bound.
-  if ('to' in fields && fields.to === '') return;
-  for (let left = limit, cursor: string | undefined = ''; cursor !== undefined && left > 0;) {
-    const request = { ...fields, limit: Math.min(limit, PAGE), cursor };
+  if (fields.to === '') return;
+  let left = limit;
+  let cursor: string | undefined = options.cursor ?? '';
+  while (cursor !== undefined && left > 0) {
+    const request = { ...fields, limit: Math.min(limit, PAGE_MAX), cursor };
     const page: ReplyOf<'IndexQuery'> = await call('IndexQuery', request, callOptionsOf(options));
     const entries = (page.entries ?? []) as readonly JsonEntry[];
     const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, left);
-    yield* wanted;
+    yield { entries: wanted, nextCursor: page.next_cursor, revision: page.revision ?? 0 };
     left -= wanted.length;
     cursor = page.next_cursor;
   }

@@ -30,6 +30,7 @@ export type {
   SetOptions,
   WriteConditions,
 } from './options.ts';
+export type { Page, PageOptions } from './page.ts';
 export type { ByteSource } from './parts.ts';
 export type { KeyRange, Range } from './range.ts';
 export { Series } from './series.ts';

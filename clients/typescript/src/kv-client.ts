@@ -37,7 +37,13 @@ import {
 } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
-import { checkSelective, type FieldValue, type FindOptions, found, type Match } from './find.ts';
+import {
+  checkSelective,
+  type FieldValue,
+  type FindOptions,
+  foundPages,
+  type Match,
+} from './find.ts';
 import { type Traversal, traverse, type TraverseOptions } from './traverse.ts';
 import { pagesOf } from './listing.ts';
 import { Lock, type LockOptions } from './lock.ts';
@@ -56,6 +62,7 @@ import {
   UPDATE_RULES,
   type WriteConditions,
 } from './options.ts';
+import { type Page, type PageOptions, readPage } from './page.ts';
 import { type ByteSource, collected, isByteSource } from './parts.ts';
 import { type KeyRange, rangeOf } from './range.ts';
 import { additionOf, deleteOf, orAbsent, putOf, readOf, type WriteItem } from './single-keys.ts';
@@ -254,9 +261,34 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: FindOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
-    for await (const json of found(this.#call, index, match, options)) {
-      yield await this.#entryOf<Value>(json, options);
+    for await (const { entries } of foundPages(this.#call, index, match, options)) {
+      for (const json of entries) yield await this.#entryOf<Value>(json, options);
     }
+  }
+
+  /** One page of `list`: `await kv.listPage('users/', { limit: 20, cursor })`. */
+  listPage<Value = unknown>(
+    range: KeyRange = '',
+    options: PageOptions = {},
+  ): Promise<Page<Entry<Value>>> {
+    const pages = (given: PageOptions) => pagesOf(this.#call, rangeOf(range), given);
+    return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
+  }
+
+  /** One page of `keys`. */
+  keysPage(range: KeyRange = '', options: PageOptions = {}): Promise<Page<string>> {
+    const pages = (given: PageOptions) => pagesOf(this.#call, rangeOf(range), given, true);
+    return readPage(pages, options, ({ key }) => key);
+  }
+
+  /** One page of `find`. */
+  findPage<Value = unknown>(
+    index: string,
+    match: Match,
+    options: PageOptions & FindOptions = {},
+  ): Promise<Page<Entry<Value>>> {
+    const pages = (given: PageOptions) => foundPages(this.#call, index, match, given);
+    return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
   }
 
   /** The nodes that the edges of an index lead to: `await kv.traverse('follows', 'ann', { follow: '/to' })`. */

@@ -3,25 +3,19 @@ import { checkOptions } from './checks.ts';
 import type { JsonEntry } from './entry.ts';
 import type { Call } from './lease.ts';
 import { callOptionsOf, LIST_RULES, type ListOptions, readFields } from './options.ts';
+import { type JsonPage, PAGE_MAX } from './page.ts';
 import type { Range } from './range.ts';
-
-export interface Page {
-  readonly revision: number;
-  readonly entries: readonly JsonEntry[];
-}
-
-const PAGE = 1_000;
 
 export async function* pagesOf(
   call: Call,
   range: Range,
   options: ListOptions,
   keysOnly = false,
-): AsyncGenerator<Page, void, undefined> {
+): AsyncGenerator<JsonPage, void, undefined> {
   checkOptions(options, LIST_RULES);
   const { reverse = false, limit = Infinity } = options;
   let left = limit;
-  let cursor: string | undefined;
+  let { cursor } = options;
   while (left > 0) {
     // Why the same limit for each: a cursor goes with the request that it came from.
     const request = {
@@ -29,7 +23,7 @@ export async function* pagesOf(
       ...readFields(options),
       reverse,
       keys_only: keysOnly,
-      limit: Math.min(limit, PAGE),
+      limit: Math.min(limit, PAGE_MAX),
       ...(cursor !== undefined && { cursor }),
     };
     const {
@@ -37,7 +31,11 @@ export async function* pagesOf(
       revision = 0,
       next_cursor,
     } = await call('List', request, callOptionsOf(options));
-    yield { revision, entries: entries.slice(0, left) as readonly JsonEntry[] };
+    yield {
+      revision,
+      entries: entries.slice(0, left) as readonly JsonEntry[],
+      nextCursor: next_cursor,
+    };
     left -= entries.length;
     if (next_cursor === undefined) return;
     cursor = next_cursor;

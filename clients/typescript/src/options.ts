@@ -71,6 +71,8 @@ export interface ListOptions extends ReadOptions {
   readonly reverse?: boolean;
   /** Of what is listed, all pages together. */
   readonly limit?: number;
+  /** Continues after the page that had it as `nextCursor`. */
+  readonly cursor?: string | undefined;
 }
 
 /** Null is no signal, as in `fetch`. */
@@ -109,6 +111,7 @@ export const READ_RULES: Rules = {
 export const LIST_RULES: Rules = {
   ...READ_RULES,
   reverse: checkBoolean,
+  cursor: (value, name) => value === null || checkText(value, name),
   limit: (value, name) => value === Infinity || checkCount(value, name),
 };
 

@@ -1,6 +1,6 @@
 /** Collections with schemas of Zod, beside other programs that write the same keys. */
 import { randomUUID } from 'node:crypto';
-import { KvClient } from '@kvstore/client';
+import { KvClient, type Page, type PageOptions } from '@kvstore/client';
 import { z } from 'zod';
 import type { Store } from '../../support/store.ts';
 
@@ -87,6 +87,44 @@ export function testCollections(store: Store): void {
       .collection('', z.object({ lead: User }))
       .update('team', () => ({ lead: { name: 'A.' } }));
     expect(await stored('team')).toEqual({ lead: { name: 'A.', age: 36 }, plan: 'pro' });
+  });
+
+  test('pages have each key once, at one revision, and a listing continues from their cursor', async () => {
+    await kv.call('IndexAdd', { name: 'name', prefix: 'p/', fields: ['/name'] });
+    const ids = ['1', '2', '3', '4', '5'];
+    const keys = ids.map((id) => `p/u/${id}`);
+    await Promise.all([...keys, 'p/other'].map((key) => kv.put(key, { name: key })));
+    const users = kv.collection('p/u/', User);
+    type Item = string | { key: string };
+    const keysOf = (items: Item[]) =>
+      items.map((item) => (typeof item === 'string' ? item : item.key));
+    const walk = async (read: (options: PageOptions) => Promise<Page<Item>>) => {
+      const items: Item[] = [];
+      let cursor: string | undefined;
+      do {
+        const page = await read({ limit: 2, cursor });
+        expect(page.items.length).toBeLessThanOrEqual(2);
+        items.push(...page.items);
+        cursor = page.nextCursor;
+        await users.put('late', { name: 'z' });
+      } while (cursor !== undefined);
+      await users.delete('late');
+      return keysOf(items);
+    };
+    expect(await walk((page) => kv.keysPage('p/u/', page))).toEqual(keys);
+    expect(await walk((page) => users.listPage({ ...page, reverse: true }))).toEqual(
+      ids.toReversed(),
+    );
+    expect(await walk((page) => users.findPage('name', {}, page))).toEqual(ids);
+
+    const listed = { cursor: (await kv.listPage('p/u/', { limit: 2 })).nextCursor };
+    expect(await Array.fromAsync(kv.keys('p/u/', listed))).toEqual(keys.slice(2));
+    const found = { cursor: (await kv.findPage('name', {}, { limit: 1 })).nextCursor };
+    expect(keysOf(await Array.fromAsync(kv.find('name', {}, found)))).toEqual(keys);
+    await expect(kv.listPage('p/', listed)).rejects.toMatchObject({ code: 'CURSOR_INVALID' });
+    for (const limit of [0, 1_001])
+      await expect(kv.keysPage('', { limit })).rejects.toThrow('1 to 1000');
+    await kv.call('IndexRemove', { name: 'name' });
   });
 
   const ada = { name: 'Ada', admin: true };

@@ -7,7 +7,7 @@ import { deferred } from '../deferred.ts';
 import { Entry } from '../entry.ts';
 import { KvError } from '../errors.ts';
 import { sleep } from '../http/timer.ts';
-import type { Page } from '../listing.ts';
+import type { JsonPage } from '../page.ts';
 import { checkSignal } from '../options.ts';
 import type { Range } from '../range.ts';
 import {
@@ -43,7 +43,7 @@ export interface WatchOf {
   readonly namespace: string;
   readonly range: Range;
   /** Pages of one revision. */
-  readonly list: () => AsyncIterable<Page>;
+  readonly list: () => AsyncIterable<JsonPage>;
   /** Reads a large value. */
   readonly complete: (entry: Entry) => Promise<Entry>;
 }
