@@ -1,4 +1,5 @@
 /** The store below keyv: what keyv's own tests ask of a store, in the versions that are in use. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite';
 import { KvClient } from '@kvstore/client';
 import { KeyvKvStore } from '@kvstore/client/keyv';
@@ -44,6 +45,13 @@ interface Keyv {
   iterator?: (argument?: unknown) => AsyncIterable<[string, unknown]>;
 }
 type KeyvClass = new (options: { store: object; namespace?: string }) => Keyv;
+
+test('disconnect waits for a write that was not awaited', async () => {
+  const cache = store();
+  const writing = cache.set('late', 1);
+  await cache.disconnect();
+  expect(await Promise.race([writing, nextTurn('pending')])).toBe(true);
+});
 
 async function keysOf(keyv: Keyv): Promise<string[]> {
   const keys: string[] = [];

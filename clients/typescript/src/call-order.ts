@@ -12,6 +12,7 @@ import { deferred } from './deferred.ts';
 import { millisecondsOf } from './duration.ts';
 import { KvError } from './errors.ts';
 import type { CallOptions, Transport } from './http/transport.ts';
+import { PendingCalls } from './pending-calls.ts';
 import { type Interval, intervalOf, isWithin, overlaps, type Range } from './range.ts';
 
 /** What a call reads or writes. */
@@ -51,6 +52,8 @@ export class CallOrder {
   readonly #transport: Transport;
   /** By namespace. Only what has not ended. */
   readonly #pending = new Map<string, Pending>();
+  /** These may go on after they have given up their position. */
+  readonly #withSteps = new PendingCalls();
 
   constructor(transport: Transport) {
     this.#transport = transport;
@@ -96,7 +99,7 @@ export class CallOrder {
     options: CallOptions,
     steps: (position: Position) => Promise<Result>,
   ): Promise<Result> {
-    return this.run(claim, options, (leave) => {
+    const call = this.run(claim, options, (leave) => {
       let isHeld = true;
       const giveUp = (): void => {
         isHeld = false;
@@ -115,6 +118,21 @@ export class CallOrder {
         step: (job) => (isHeld ? job() : this.run(claim, options, job)),
       });
     });
+    return this.#withSteps.track(call);
+  }
+
+  /** Resolves when the calls made until now have ended. Code of the program gets one timeout: it may be waiting for this. */
+  async settled(): Promise<void> {
+    const ends: End[] = [];
+    for (const { keys, ranges } of this.#pending.values()) {
+      for (const end of ranges.keys()) ends.push(end);
+      for (const { write, reads = [] } of keys.values()) {
+        if (write !== undefined) ends.push(write);
+        for (const read of reads) ends.push(read);
+      }
+    }
+    await Promise.all(ends);
+    await this.#withSteps.settled(this.#transport.timeoutMs);
   }
 
   #enter({ namespace, keys, range, writes }: Claim): { earlier: End[]; leave: () => void } {

@@ -17,6 +17,7 @@ import { checkedToken, type Token, type User, userToken } from './http/token.ts'
 import { Transport } from './http/transport.ts';
 import { LargeValues } from './large-values.ts';
 import type { Lease } from './lease.ts';
+import { PendingCalls } from './pending-calls.ts';
 import { type GetItem, gets, type WriteItem, writes } from './single-keys.ts';
 import { Slots } from './slots.ts';
 import { WatchSocket } from './watch/watch-socket.ts';
@@ -72,6 +73,8 @@ function checkHeaders(headers: unknown, name: string): void {
 export class Connection {
   readonly transport: Transport;
   readonly order: CallOrder;
+  /** The calls that have no place in `order`. */
+  readonly unordered = new PendingCalls();
   readonly gets: Batches<GetItem>;
   readonly large: LargeValues;
   readonly #writes: Batches<WriteItem>;
@@ -143,6 +146,8 @@ export class Connection {
 
   async close(): Promise<void> {
     this.#closing.abort(new KvError('UNAVAILABLE', 'the client was closed'));
+    // Why first: a lock has to outlast the writes that it guards.
+    await Promise.all([this.order.settled(), this.unordered.settled()]);
     // Those that cannot be released now end by themselves.
     await Promise.allSettled([...this.#leases].map((lease) => lease.release()));
   }

@@ -78,6 +78,13 @@ export interface KvClientOptions extends ConnectionOptions {
 
 export const CLIENT_RULES: Rules = { ...CONNECTION_RULES, namespace: checkName };
 
+/** `close` does not wait for long polls, nor for the renewal of a lease that it releases. */
+const NOT_AWAITED: ReadonlySet<OperationName> = new Set([
+  'Changes',
+  'LockAcquire',
+  'LeaseKeepAlive',
+]);
+
 const checkSource = rule('a stream, a Blob or a File', isByteSource);
 
 export class KvClient implements AsyncDisposable {
@@ -375,8 +382,11 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** `await using lock = await kv.lock('report')` releases it at the end of the block. */
-  lock(name: string, options?: LockOptions): Promise<Lock> {
-    return Lock.acquire(this, name, options);
+  async lock(name: string, options?: LockOptions): Promise<Lock> {
+    const lock = await Lock.acquire(this, name, options);
+    // `close` is about to release it.
+    this.#connection.closing.throwIfAborted();
+    return lock;
   }
 
   /** Runs `job` while it has the lock; the signal of the lock aborts when it is lost. */
@@ -407,14 +417,18 @@ export class KvClient implements AsyncDisposable {
   ): Promise<ReplyOf<Name>> {
     checkOptions(options, CALL_RULES);
     const call = callOf(name, request, { namespace: this.#namespace });
-    const { order, transport } = this.#connection;
+    const { order, unordered, transport } = this.#connection;
     const given = callOptionsOf(options);
     const send = () => transport.run(call, given, (answer) => replyOf(name, answer));
     const claim = claimOf(name, request, this.#namespace);
-    return claim === undefined ? send() : order.run(claim, given, send);
+    if (claim !== undefined) return order.run(claim, given, send);
+    return NOT_AWAITED.has(name) ? send() : unordered.track(send());
   }
 
-  /** Ends the watches, leases and locks of this client, and of all that share its connection through `namespace`. */
+  /**
+   * Ends the watches, waits for the calls in progress, and releases the leases and locks. That covers all clients that share
+   * the connection through `namespace`.
+   */
   close(): Promise<void> {
     return this.#connection.close();
   }

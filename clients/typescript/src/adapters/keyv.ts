@@ -27,6 +27,7 @@ export class KeyvKvStore {
   /** Keyv 6 gives points in time to a store that has this. */
   readonly capabilities = { expires: true };
   readonly #kv: KvClient;
+  readonly #ownsClient: boolean;
   readonly #call: AdapterCallOptions;
   readonly #listeners: ((error: unknown) => void)[] = [];
   /** Keyv 5 has an iterator for the dialects that it knows. */
@@ -42,6 +43,7 @@ export class KeyvKvStore {
     checkOptions(options, ADAPTER_RULES);
     const kv = store instanceof KvClient ? store : new KvClient(store);
     this.#kv = adapterClient(kv, options.namespace, 'keyv');
+    this.#ownsClient = kv !== store;
     this.#call = callOptionsOf(options);
   }
 
@@ -136,6 +138,11 @@ export class KeyvKvStore {
     for await (const { key, value } of this.#kv.list(prefix, this.#call)) {
       yield [lead + key.slice(prefix.length), value];
     }
+  }
+
+  /** Waits for the calls in progress. A client that was given is left for its owner to close. */
+  async disconnect(): Promise<void> {
+    if (this.#ownsClient) await this.#kv.close();
   }
 
   get #prefix(): string {
