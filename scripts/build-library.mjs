@@ -29,6 +29,7 @@ await compile(globSync('{src,testing}/**/*.ts', { cwd: client }), {
 if (isClientAlone) {
   rmSync(join(out, 'testing'), { recursive: true });
 } else {
+  await compile(globSync('testing/bundled/*.ts', { cwd: client }), { format: 'cjs', bundle: true });
   const entries = globSync('{src/index,src/adapters/*,testing/*}.ts', { cwd: client });
   await compile(entries, { format: 'esm', outExtension: { '.js': '.mjs' } });
   for (const entry of entries) {

@@ -21,6 +21,7 @@ import { Authority } from '@kvstore/tls/authority';
 import { testExamples } from '../package/examples.ts';
 import { brokenLinks, namedPages } from '../package/manual.ts';
 import { testNestService } from '../package/nest-service.ts';
+import { testRuntimes } from '../package/runtimes.ts';
 import { installTools } from '../package/tools.ts';
 import type { ClusterFile } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -118,7 +119,10 @@ describe.each(Object.entries(packages))('from the %s', (kind, make) => {
   });
 
   describe('the examples of the docs', () => testExamples(project, run, kind === 'tarball'));
-  if (kind === 'tarball') testNestService(project, run, () => address);
+  if (kind === 'tarball') {
+    testNestService(project, run, () => address);
+    testRuntimes(project, run);
+  }
 
   for (const { name, binary, version } of kind === 'tarball' ? [PINNED, OLDEST] : [PINNED]) {
     const PATH = [dirname(binary ?? ''), env['PATH']].join(delimiter);

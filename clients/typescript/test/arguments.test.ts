@@ -127,7 +127,9 @@ test('toJSON, class instances, undefined members and extra options are taken', a
     move = (): number => this.x++;
   }
   const value = { at: new Date(0), point: new Point(), none: undefined, bytes: Buffer.of(1) };
-  await kv.put('k', value, any({ ttl: undefined, color: 'red', limit: 'x' }));
+  const warn = jest.spyOn(console, 'warn').mockReturnValue();
+  const options = any({ ttl: undefined, color: 'red', limit: 'x' });
+  await kv.put('k', value, options).finally(() => warn.mockRestore());
   expect(sent[0]?.body).toBe(JSON.stringify(value));
 });
 

@@ -14,6 +14,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { checkMembers, checkName } from '../src/checks.ts';
 import { KvError } from '../src/errors.ts';
 import { KvClient } from '../src/kv-client.ts';
+import { FallbackWebSocket } from './bundled/web-socket.ts';
 
 export interface StoreOptions {
   /** Keeps the data in this directory. By default it is in a temporary one, which is removed when the store stops. */
@@ -92,7 +93,10 @@ export async function startStore(options: StoreOptions = {}): Promise<Store> {
   output = '';
   keepProcessAlive(child, 'unref');
 
-  const client = new KvClient(url);
+  const client = new KvClient(
+    url,
+    'WebSocket' in globalThis ? {} : { WebSocket: FallbackWebSocket },
+  );
   const stop = async (): Promise<void> => {
     keepProcessAlive(child, 'ref');
     await client.close();
@@ -113,12 +117,18 @@ function pageOrigin(): readonly string[] {
 
 function environment(): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name));
-  const PATH = [dirname(process.execPath), process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter);
+  const own = dirname(process.execPath);
+  const others = process.env['PATH'] ?? '/usr/bin:/bin';
+  // An old Node.js must not hide one that can run the store: the launcher would download another.
+  const isOld = Number.parseInt(process.versions.node) < 24;
+  const PATH = (isOld ? [others, own] : [own, others]).join(delimiter);
   return { ...Object.fromEntries(inherited), PATH };
 }
 
 /** A store that is never closed does not keep its program running. */
 function keepProcessAlive(child: ChildProcessWithoutNullStreams, method: 'ref' | 'unref'): void {
   child[method]();
-  for (const pipe of [child.stdin, child.stdout, child.stderr]) (pipe as Socket)[method]();
+  // Under Bun, a pipe is not a socket and may lack the method.
+  for (const pipe of [child.stdin, child.stdout, child.stderr])
+    (pipe as Partial<Socket>)[method]?.();
 }
