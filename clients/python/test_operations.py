@@ -100,6 +100,19 @@ class Operations(unittest.TestCase):
             with self.assertRaisesRegex(KvError, 'counter'):
                 refused()
 
+    def test_an_increment_sets_a_ttl_only_when_it_creates_the_key(self):
+        self.kv.counter('n').increment(ttl=600)
+        expires_at = self.kv.get('n').expires_at
+        self.assertIsNotNone(expires_at)
+        self.assertEqual((self.kv.increment('n', ttl=900), self.kv.get('n').expires_at), (2, expires_at))
+
+    def test_a_patch_merges_members(self):
+        first = self.kv.put('a', {'kept': 1, 'removed': 2})
+        revision = self.kv.patch('a', {'removed': None, 'added': 3}, if_revision=first)
+        self.assertEqual((self.kv.get('a').value, self.kv.get('a').revision), ({'kept': 1, 'added': 3}, revision))
+        with self.assertFails('CONDITION_FAILED'):
+            self.kv.patch('a', {}, if_revision=first)
+
     def test_update_keeps_what_it_does_not_change(self):
         self.kv.put('a', 'x', ttl=600, tags={'a': 'b'}, content_type='text/csv')
         before = self.kv.get('a')

@@ -186,6 +186,15 @@ class KvClient:
                     raise
             time.sleep(random.uniform(0, next(pauses)))
 
+    def patch(self, key: str, members: Mapping[str, Any], *, if_revision: Optional[int] = None) -> int:
+        """Applies a JSON merge patch, in which None removes a member, and returns the revision. The key must exist."""
+        if not isinstance(members, Mapping):
+            raise invalid(f'a patch must be a mapping, not {type(members).__name__}')
+        data, _ = encode_value(dict(members))
+        headers = {'content-type': 'application/merge-patch+json', **_precondition(if_revision)}
+        path = f"/keys/{escape(check_text('a key', key))}"
+        return int(self._api.call('PATCH', path, headers=headers, data=data)['revision'])
+
     def delete(self, key: str, *, if_revision: Optional[int] = None) -> bool:
         """Whether it was there."""
         change = self.transaction().delete(key, if_revision=if_revision)
@@ -200,9 +209,12 @@ class KvClient:
         """How many keys there were. It needs a prefix or a bound. More than 1,000 keys are deleted in several steps."""
         return int(self._api.call('DELETE', '/keys', check_range(prefix, start, end))['deleted'])
 
-    def increment(self, key: str, by: int = 1) -> int:
-        """Adds to an integer, which a missing key has as 0, and returns the sum. A new key is text: see `counter`."""
-        change = self.transaction().increment(key, by)
+    def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None) -> int:
+        """Adds to an integer, which a missing key has as 0, and returns the sum. A new key is text: see `counter`.
+
+        `ttl` applies only if this creates the key.
+        """
+        change = self.transaction().increment(key, by, ttl=ttl)
         change.commit()
         return int(change.results[0])
 
@@ -326,9 +338,7 @@ class KvClient:
             'tag': [f'{name}={text}' for name, text in fields.get('tags', {}).items()],
             'lease': fields.get('lease'),
         }
-        revision = check_count('if_revision', if_revision)
-        if revision is not None:
-            headers = {**headers, **({'if-match': f'"{revision}"'} if revision else {'if-none-match': '*'})}
+        headers = {**headers, **_precondition(if_revision)}
         path = f"/keys/{escape(check_text('a key', key))}"
         return int(self._api.call('PUT', path, query, headers=headers, data=data)['revision'])
 
@@ -365,6 +375,13 @@ def _read_fields(revision: Optional[int], consistency: Optional[str], min_revisi
         'consistency': None if consistency is None else check_text('consistency', consistency),
         'min_revision': check_count('min_revision', min_revision),
     }
+
+
+def _precondition(if_revision: Optional[int]) -> dict[str, str]:
+    revision = check_count('if_revision', if_revision)
+    if revision is None:
+        return {}
+    return {'if-match': f'"{revision}"'} if revision else {'if-none-match': '*'}
 
 
 def _direction(reverse: bool) -> dict[str, str]:

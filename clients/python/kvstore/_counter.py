@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Callable
+from typing import TYPE_CHECKING, Any, Callable, Optional
 
 from ._checks import check_text
 from ._errors import invalid
@@ -26,9 +26,9 @@ class Counter:
         entry = self._client.get(self.key)
         return 0 if entry is None else self._integer_of(entry.value)
 
-    def increment(self, by: int = 1) -> int:
-        """Returns the sum."""
-        return self._client.increment(self.key, by)
+    def increment(self, by: int = 1, *, ttl: Optional[int] = None) -> int:
+        """Returns the sum. `ttl` applies only if this creates the key."""
+        return self._client.increment(self.key, by, ttl=ttl)
 
     def update(self, change: Callable[[int], int]) -> int:
         """An atomic read-modify-write, as `KvClient.update`. Returns the new value."""

@@ -46,8 +46,8 @@ class Transaction:
     def delete(self, key: str, *, if_revision: Optional[int] = None) -> Transaction:
         return self._add('delete', key, if_revision)
 
-    def increment(self, key: str, by: int = 1) -> Transaction:
-        return self._add('add', key, None, by=by)
+    def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None) -> Transaction:
+        return self._add('add', key, None, by=by, **put_fields(ttl, None, None))
 
     def get(self, key: str) -> Transaction:
         """Reads the key as the operations before this one leave it."""

@@ -11,7 +11,7 @@ import {
   rule,
   shown,
 } from './checks.ts';
-import { wholeSeconds } from './duration.ts';
+import { checkDuration, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import type { Compare, TransactionOperation, TransactionResult } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
@@ -121,11 +121,18 @@ export class Atomic {
     return this;
   }
 
-  /** Adds to an integer; a missing key counts as 0. */
-  add(key: string, by = 1): this {
+  /** Adds to an integer; a missing key counts as 0. `ttl` applies only if this creates the key. */
+  add(key: string, by = 1, options: Pick<SetOptions, 'ttl'> = {}): this {
     checkName(key, 'the key');
     checkInteger(by, 'the amount');
-    this.#success.push({ type: 'add', key, by });
+    checkOptions(options, { ttl: checkDuration });
+    const { ttl } = options;
+    this.#success.push({
+      type: 'add',
+      key,
+      by,
+      ...(ttl !== undefined && { ttl_seconds: wholeSeconds(ttl) }),
+    });
     return this;
   }
 

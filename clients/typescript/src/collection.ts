@@ -15,6 +15,7 @@ import {
   type ReadOptions,
 } from './options.ts';
 import type { Page, PageOptions } from './page.ts';
+import { CHECK_RESULT, type MergePatch, type PatchOptions } from './patch.ts';
 import { type InputOf, type OutputOf, type StandardSchema, ValueSchema } from './value-schema.ts';
 import { putEvent, type WatchEvent } from './watch/events.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
@@ -24,6 +25,7 @@ import type { Written } from './written.ts';
 interface Keys {
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   put(key: string, value: unknown, options?: PutOptions): Promise<Written>;
+  patch(key: string, patch: unknown, options?: PatchOptions): Promise<Written>;
   delete(key: string, options?: DeleteOptions): Promise<boolean>;
   update(
     key: string,
@@ -66,6 +68,19 @@ export class Collection<Schema extends StandardSchema> {
     if (checking === undefined) return this.#kv.put(whole, value, given);
     const checked = checking.then(() => value);
     return this.#putLater(whole, checked, given);
+  }
+
+  /** As `KvClient.patch`. It reads the key first, and refuses a result that does not fit the schema. */
+  async patch(
+    key: string,
+    patch: MergePatch<InputOf<Schema>>,
+    options: Omit<PatchOptions, 'idempotencyKey'> = {},
+  ): Promise<Written> {
+    checkObject(options, 'options');
+    const whole = this.#keyOf(key);
+    const check = (result: unknown) => this.#schema.checkWrite(whole, result);
+    const checked = { ...options, [CHECK_RESULT]: check };
+    return this.#kv.patch(whole, patch, checked);
   }
 
   async delete(key: string, options?: DeleteOptions): Promise<boolean> {

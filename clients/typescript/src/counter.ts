@@ -2,12 +2,12 @@
 import { checkFunction, checkInteger, checkName, invalid, shown } from './checks.ts';
 import type { Entry } from './entry.ts';
 import type { CallOptions } from './http/transport.ts';
-import type { ReadOptions } from './options.ts';
+import type { IncrementOptions, ReadOptions } from './options.ts';
 
 /** What a counter needs of a client. */
 interface Keys {
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
-  increment(key: string, by?: number, options?: CallOptions): Promise<number>;
+  increment(key: string, by?: number, options?: IncrementOptions): Promise<number>;
   update(
     key: string,
     change: (value: unknown, entry: Entry | undefined) => unknown,
@@ -31,7 +31,7 @@ export class Counter {
   }
 
   /** Returns the sum. */
-  increment(by = 1, options?: CallOptions): Promise<number> {
+  increment(by = 1, options?: IncrementOptions): Promise<number> {
     return this.#kv.increment(this.key, by, options);
   }
 

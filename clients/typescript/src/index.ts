@@ -24,6 +24,7 @@ export { Lock } from './lock.ts';
 export type { LockOptions } from './lock.ts';
 export type {
   DeleteOptions,
+  IncrementOptions,
   ListOptions,
   PutOptions,
   ReadOptions,
@@ -32,6 +33,7 @@ export type {
 } from './options.ts';
 export type { Page, PageOptions } from './page.ts';
 export type { ByteSource } from './parts.ts';
+export type { MergePatch, PatchOptions } from './patch.ts';
 export type { KeyRange, Range } from './range.ts';
 export { Series } from './series.ts';
 export type { AppendOptions, NewSample, Sample, SeriesReadOptions } from './series.ts';

@@ -52,6 +52,7 @@ import {
   callOptionsOf,
   type DeleteOptions,
   HISTORY_RULES,
+  type IncrementOptions,
   type ListOptions,
   PLAIN_WRITE_RULES,
   PUT_RULES,
@@ -64,6 +65,7 @@ import {
 } from './options.ts';
 import { type Page, type PageOptions, readPage } from './page.ts';
 import { type ByteSource, collected, isByteSource } from './parts.ts';
+import { Patch, type PatchOptions } from './patch.ts';
 import { type KeyRange, rangeOf } from './range.ts';
 import { additionOf, deleteOf, orAbsent, putOf, readOf, type WriteItem } from './single-keys.ts';
 import type { StandardSchema } from './value-schema.ts';
@@ -159,6 +161,11 @@ export class KvClient implements AsyncDisposable {
     return this.#putLater(key, collected(source), { ...options, contentType });
   }
 
+  /** Changes members of a JSON value atomically: objects are merged, and `null` removes a member. The key must exist. */
+  async patch(key: string, patch: unknown, options: PatchOptions = {}): Promise<Written> {
+    return new Patch(this.#connection, { namespace: this.#namespace, key }, patch, options).apply();
+  }
+
   /** Whether it was there. */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
     const item = deleteOf({ namespace: this.#namespace, key }, options);
@@ -166,7 +173,7 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** Adds to an integer, which a missing key has as 0, and answers the sum. */
-  async increment(key: string, by = 1, options: CallOptions = {}): Promise<number> {
+  async increment(key: string, by = 1, options: IncrementOptions = {}): Promise<number> {
     const item = additionOf({ namespace: this.#namespace, key }, by, options);
     return this.#write(item) as Promise<number>;
   }

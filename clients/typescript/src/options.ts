@@ -53,6 +53,11 @@ export const JSON_IF_REQUIRED = Symbol('JSON if required');
 
 export type DeleteOptions = WriteOptions;
 
+export interface IncrementOptions extends CallOptions {
+  /** Applies only if the increment creates the key. An existing key keeps its expiry, so `keep` is the default. */
+  readonly ttl?: Duration | 'keep';
+}
+
 export interface ReadOptions extends CallOptions {
   /** By default `linearizable`: all that any client has written before. */
   readonly consistency?: Consistency;
@@ -134,10 +139,14 @@ const CONTENT_RULES: Rules = {
   lease: checkCount,
 };
 
+function checkTtlOrKeep(ttl: unknown, name: string): void {
+  if (ttl !== 'keep') checkDuration(ttl, name);
+}
+
 export const PUT_RULES: Rules = {
   ...WRITE_RULES,
   ...CONTENT_RULES,
-  ttl: (value, name) => value === 'keep' || checkDuration(value, name),
+  ttl: checkTtlOrKeep,
 };
 
 function noConditions(remedy: string): Rules {
@@ -159,6 +168,8 @@ export const PLAIN_WRITE_RULES: Rules = {
   idempotencyKey: unsupported('use call() with the field idempotency_key'),
   ttl: unsupported('use expire(key, ttl)'),
 };
+
+export const INCREMENT_RULES: Rules = { ...PLAIN_WRITE_RULES, ttl: checkTtlOrKeep };
 
 /** Without what else the options have. */
 export function callOptionsOf({ timeout, signal, retry }: CallOptions): CallOptions {

@@ -4,7 +4,7 @@
  */
 import type { AloneCall, BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
-import { millisecondsOf } from './duration.ts';
+import { millisecondsOf, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import { errorOf, KvError, type Problem } from './errors.ts';
 import type {
@@ -18,7 +18,8 @@ import type { CallOptions } from './http/transport.ts';
 import {
   callOptionsOf,
   JSON_IF_REQUIRED,
-  PLAIN_WRITE_RULES,
+  INCREMENT_RULES,
+  type IncrementOptions,
   PUT_RULES,
   READ_RULES,
   WRITE_RULES,
@@ -32,7 +33,7 @@ import {
 import { bytesOf, encodeValue, JSON_TYPE, jsonBytesOf } from './value.ts';
 import type { Written } from './written.ts';
 
-interface Place {
+export interface Place {
   readonly namespace: string;
   readonly key: string;
 }
@@ -220,11 +221,17 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
   };
 }
 
-export function additionOf(place: Place, by: number, options: CallOptions): WriteItem {
+export function additionOf(place: Place, by: number, options: IncrementOptions): WriteItem {
   checkName(place.key, 'the key');
   checkInteger(by, 'the amount');
-  checkOptions(options, PLAIN_WRITE_RULES);
-  const operation = { type: 'add', key: place.key, by } as const;
+  checkOptions(options, INCREMENT_RULES);
+  const { ttl = 'keep' } = options;
+  const operation = {
+    type: 'add',
+    key: place.key,
+    by,
+    ...(ttl !== 'keep' && { ttl_seconds: wholeSeconds(ttl) }),
+  } as const;
   return { ...itemOf(place, options), operation, alone: undefined };
 }
 

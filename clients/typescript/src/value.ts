@@ -83,7 +83,7 @@ export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
 }
 
 /** Parses a decoded value that is not marked as JSON. Returns undefined if it is marked so, or is not JSON. */
-export function asJson(decoded: unknown, contentType: string): unknown {
+export function asJson(decoded: unknown, contentType = TEXT): unknown {
   if (IS_JSON.test(contentType)) return undefined;
   const text = typeof decoded === 'string' ? decoded : textIn(decoded as Uint8Array);
   try {

@@ -22,6 +22,7 @@ function connect(options: KvClientOptions = {}) {
 test.each<[string, (kv: KvClient) => Promise<unknown>]>([
   ['put', (kv) => kv.namespace('other').put('k', 1)],
   ['update', (kv) => kv.update('k', () => 1)],
+  ['patch', (kv) => kv.patch('k', {})],
   ['putStream', (kv) => kv.putStream('k', new Blob(['a']))],
   [
     'a collection',

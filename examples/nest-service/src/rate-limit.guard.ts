@@ -20,8 +20,8 @@ export class RateLimitGuard implements CanActivate {
   async canActivate(context: ExecutionContext): Promise<boolean> {
     const { ip } = context.switchToHttp().getRequest<Request>();
     const key = `rate/${context.getHandler().name}/${ip}`;
-    const count = await this.kv.increment(key);
-    if (count === 1) await this.kv.expire(key, WINDOW);
+    // Only the request that creates the counter sets its time to live.
+    const count = await this.kv.increment(key, 1, { ttl: WINDOW });
     if (count <= REQUESTS_MAX) return true;
     throw new HttpException('Too many requests', HttpStatus.TOO_MANY_REQUESTS);
   }

@@ -127,6 +127,32 @@ export function testCollections(store: Store): void {
     await kv.call('IndexRemove', { name: 'name' });
   });
 
+  test('a patch is checked by its result, and unknown numbers keep their digits', async () => {
+    await kv.put('users/1', '{"name":"Ada","id":12345678901234567890}');
+    await kv.put('users/text', 'Ada');
+    const users = kv.collection('users/', User);
+    await users.patch('1', { nick: 'a' });
+    await expect(users.patch('1', { name: null })).rejects.toThrow('does not fit');
+    const failed = { code: 'CONDITION_FAILED' };
+    await expect(users.patch('1', { nick: 'b' }, { ifVersion: 1 })).rejects.toMatchObject(failed);
+    await expect(users.patch('text', {})).rejects.toMatchObject(failed);
+    await expect(users.patch('none', {})).rejects.toMatchObject({ code: 'KEY_NOT_FOUND' });
+    expect(await stored('users/1')).toBe('{"name":"Ada","id":12345678901234567890,"nick":"a"}');
+  });
+
+  test('a patch is checked again if another write comes first', async () => {
+    await using other = new KvClient(store.endpoints, { namespace: kv.namespaceName });
+    await kv.put('range', { min: 0, max: 9 });
+    const Range = z.object({ min: z.number(), max: z.number() }).refine(async ({ min, max }) => {
+      if (max === 9) await other.patch('range', { max: 3 });
+      return min <= max;
+    });
+    await expect(kv.collection('', Range).patch('range', { min: 5 })).rejects.toThrow(
+      'does not fit',
+    );
+    expect(await stored('range')).toEqual({ min: 0, max: 3 });
+  });
+
   const ada = { name: 'Ada', admin: true };
   const bob = { name: 'Bob', age: 7 };
   type Users = z.infer<typeof User>[];

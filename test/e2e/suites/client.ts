@@ -229,6 +229,35 @@ export function testClient(store: Store): void {
     watch.close();
   });
 
+  test('an increment sets a time to live only when it creates the key', async () => {
+    await kv.put('old', 1);
+    await Promise.all([
+      kv.increment('a', 1, { ttl: '1h' }),
+      kv.counter('b').increment(1, { ttl: '1h' }),
+      kv.atomic().add('c', 1, { ttl: '1h' }).commit(),
+      kv.increment('old', 1, { ttl: '1h' }),
+    ]);
+    const expiries = (await kv.getMany(['a', 'b', 'c', 'old'])).map((entry) => entry?.expiresAt);
+    expect(expiries.map(Boolean)).toEqual([true, true, true, false]);
+    expect(await kv.increment('a', 1, { ttl: '2h' })).toBe(2);
+    expect((await kv.get('a'))?.expiresAt).toEqual(expiries[0]);
+  });
+
+  test('a patch merges members in the order of calls, once, and under its conditions', async () => {
+    const once = { idempotencyKey: crypto.randomUUID() };
+    const [put, patched, entry] = await Promise.all([
+      kv.put('k', { a: 1, b: { c: 2 } }, { ttl: '1h' }),
+      kv.patch('k', { a: null, b: { d: 3 } }, once),
+      kv.get('k'),
+    ]);
+    expect(entry?.value).toEqual({ b: { c: 2, d: 3 } });
+    expect(entry).toMatchObject({ ...patched, expiresAt: expect.any(Date) });
+    expect(await kv.patch('k', { a: null, b: { d: 3 } }, once)).toEqual(patched);
+    const stale = kv.patch('k', {}, { ifRevision: put.revision });
+    await expect(stale).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
+    await expect(kv.patch('none', {})).rejects.toMatchObject({ code: 'KEY_NOT_FOUND' });
+  });
+
   test('a lease that ends tells it', async () => {
     const lease = await kv.lease('2s');
     await kv.put('mine', 'x', { lease: lease.id });

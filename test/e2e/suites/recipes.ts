@@ -93,8 +93,7 @@ export function testRecipes(store: Store): void {
       outputOf('A rate limit', ask),
     ]);
     const passed = answers.flat().map(Number);
-    // A minute may begin between them.
-    expect([10, 16]).toContain((passed[0] ?? 0) + (passed[1] ?? 0));
+    expect((passed[0] ?? 0) + (passed[1] ?? 0)).toBe(10);
   });
 
   test('streams and files', async () => {

@@ -1,0 +1,133 @@
+/** JSON merge patches (RFC 7396). The store applies them, so the members that a patch does not name keep their text. */
+import { checkName, checkOptions, invalid, type Rules, shown, unsupported } from './checks.ts';
+import type { Connection } from './connection.ts';
+import type { Entry } from './entry.ts';
+import { KvError } from './errors.ts';
+import { callOf, replyOf } from './http/operation-call.ts';
+import { toJson } from './json.ts';
+import { callOptionsOf, conditionsOf, WRITE_RULES, type WriteOptions } from './options.ts';
+import { isRecord } from './plain-data.ts';
+import { orAbsent, type Place, readOf } from './single-keys.ts';
+import { asJson, isBytes } from './value.ts';
+import type { Written } from './written.ts';
+
+/** Every member is optional, and `null` removes it. An array is replaced as a whole. */
+export type MergePatch<Value> = Value extends readonly unknown[] | Date
+  ? Value
+  : Value extends object
+    ? { readonly [Name in keyof Value]?: MergePatch<Value[Name]> | null | undefined }
+    : Value;
+
+export type PatchOptions = WriteOptions;
+
+/** The option in which a collection passes its check. */
+export const CHECK_RESULT = Symbol('check result');
+
+/** Throws to refuse the value that a patch would result in. */
+type ResultCheck = (result: unknown) => unknown;
+
+const RULES: Rules = {
+  ...WRITE_RULES,
+  // Why: given a time to live, a gateway without patches would set it, drop the patch, and report success.
+  ttl: unsupported('the key keeps its time to live, which expire() and update() change'),
+  tags: unsupported('use update()'),
+  lease: unsupported('use update()'),
+};
+
+export class Patch {
+  readonly #connection: Connection;
+  readonly #place: Place;
+  readonly #json: string;
+  readonly #options: PatchOptions & { readonly [CHECK_RESULT]?: ResultCheck };
+
+  constructor(connection: Connection, place: Place, patch: unknown, options: PatchOptions) {
+    checkName(place.key, 'the key');
+    checkOptions(options, RULES);
+    const json = isBytes(patch) ? undefined : toJson(patch);
+    if (json === undefined) throw invalid(`a patch must be a value of JSON, not ${shown(patch)}`);
+    this.#connection = connection;
+    this.#place = place;
+    this.#json = json;
+    this.#options = { ...options };
+  }
+
+  apply(): Promise<Written> {
+    const options = this.#options;
+    const check = options[CHECK_RESULT];
+    if (check !== undefined) return this.#applyChecked(check);
+    return this.#connection.order.run(this.#claim, options, () => this.#send(options));
+  }
+
+  /** Applies it to the revision whose result has passed `check`. It starts again if another write came first. */
+  #applyChecked(check: ResultCheck): Promise<Written> {
+    const options = this.#options;
+    // Why: a repetition would name another revision, and so be another request.
+    if (options.idempotencyKey !== undefined) {
+      throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
+    }
+    return this.#connection.order.runSteps(this.#claim, options, async (position) => {
+      let entry = await position.step(() => this.#read());
+      for (;;) {
+        const stored = asJson(entry.text());
+        // The store refuses a value that is not JSON.
+        if (stored !== undefined) await position.hold(check(merged(stored, asJson(this.#json))));
+        const { revision } = entry;
+        const guarded = { ...options, ifRevision: options.ifRevision ?? revision };
+        try {
+          return await position.step(() => this.#send(guarded));
+        } catch (thrown) {
+          if (!KvError.is(thrown, 'CONDITION_FAILED') || conditionsFail(options, entry))
+            throw thrown;
+          entry = await position.step(() => this.#read());
+          if (entry.revision === revision) throw thrown;
+        }
+      }
+    });
+  }
+
+  get #claim() {
+    return { namespace: this.#place.namespace, keys: [this.#place.key], writes: true };
+  }
+
+  async #read(): Promise<Entry> {
+    const { gets, large } = this.#connection;
+    const read = readOf(this.#place, callOptionsOf(this.#options));
+    const entry = (await orAbsent(gets.run(read))) as Entry | undefined;
+    if (entry !== undefined) return large.complete(entry, read.options);
+    throw new KvError('KEY_NOT_FOUND', `there is no key ${shown(this.#place.key)} to patch`);
+  }
+
+  #send(options: PatchOptions): Promise<Written> {
+    const { idempotencyKey = '' } = options;
+    const call = callOf('Patch', {
+      ...this.#place,
+      patch: this.#json,
+      conditions: conditionsOf(options) ?? {},
+      idempotency_key: idempotencyKey,
+    });
+    return this.#connection.transport.run(call, options, (answer) => {
+      const { version = 0, revision = 0 } = replyOf('Patch', answer);
+      return { version, revision };
+    });
+  }
+}
+
+/** Whether the caller's own conditions rule out this entry. */
+function conditionsFail({ ifRevision, ifVersion, ifExists }: PatchOptions, entry: Entry): boolean {
+  const { revision, version } = entry;
+  return (
+    ifExists === false ||
+    (ifRevision ?? revision) !== revision ||
+    (ifVersion ?? version) !== version
+  );
+}
+
+function merged(target: unknown, patch: unknown): unknown {
+  if (!isRecord(patch)) return patch;
+  const members = new Map(Object.entries(isRecord(target) ? target : {}));
+  for (const [name, value] of Object.entries(patch)) {
+    if (value === null) members.delete(name);
+    else members.set(name, merged(members.get(name), value));
+  }
+  return Object.fromEntries(members);
+}
