@@ -29,6 +29,15 @@ test('the document is valid OpenAPI 3.1', async () => {
   expect(validator.version).toBe('3.1');
 });
 
+test('operations are in small declared groups, with keys first', async () => {
+  const { tags } = (await gateway.request('/openapi.json')).json() as { tags: { name: string }[] };
+  const operations = Object.values(documented.paths).flatMap((item) => Object.values(item));
+  const groups = Map.groupBy(operations, (operation) => operation.tags.join());
+  expect(tags[0]?.name).toBe('Keys');
+  expect([...groups.keys()].sort()).toEqual(tags.map(({ name }) => name).sort());
+  for (const group of groups.values()) expect(group.length).toBeLessThanOrEqual(12);
+});
+
 /** Not in the document: pages, files that describe the API, and the path of WebSockets. */
 const PAGES =
   /^GET \/(console\/.*|docs(\/.*)?|graphql|openapi.json|kvstore.protoset|api\/v1\/watch)?$|^POST \/graphql$/;

@@ -36,6 +36,7 @@ import {
   queryParameters,
 } from './parameters.ts';
 import { type Schema, Schemas } from './schemas.ts';
+import { TAG_OF, TAGS } from './tags.ts';
 import { type ValueOperation, valueOperations } from './value-operations.ts';
 import { watchPath } from './watch-path.ts';
 
@@ -47,16 +48,6 @@ const DESCRIPTION = `A durable, strictly serializable key-value store.
 - Errors are \`application/problem+json\`: see the schema \`Problem\`.
 - A duration is an integer with \`ms\`, \`s\`, \`m\`, \`h\` or \`d\` behind it; without a unit it is seconds.
 - Query parameters and JSON members that a route does not know are refused.`;
-
-const TAGS = {
-  Keys: 'Single keys, listings and history.',
-  Batches: 'Many keys in one request: each by itself, or all in one transaction.',
-  Leases: 'Keys that end with the client that wrote them, and locks.',
-  Cluster:
-    'Members and status. A change of members waits until it is committed, and answers with the members as they are ' +
-    'then; asking again is harmless.',
-  Health: 'For load balancers and supervisors.',
-} as const;
 
 export function openApiDocument(version: string): Schema {
   const schemas = new Schemas();
@@ -113,7 +104,7 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   const described = describedAs(name);
   const { request } = operationOf(described);
   const [example = {}] = declarationTexts().examples[name] ?? [];
-  const common = { tags: [tagOf(route)], ...textsOf(described) };
+  const common = { tags: [TAG_OF[name]], ...textsOf(described) };
   const path = pathParameters(route.path, example);
   const errors = problems(problemsOf(described, route, request));
   const method = route.method.toLowerCase();
@@ -165,12 +156,6 @@ function textsOf(name: OperationName): Schema {
   const [title = '', ...rest] = (declarationTexts().comments[name] ?? '').split(/(?<=\.) /);
   const summary = title.replace(/\.$/, '');
   return { summary, ...(rest.length > 0 && { description: rest.join(' ') }) };
-}
-
-function tagOf({ path }: Route): keyof typeof TAGS {
-  if (path.startsWith('/api/v1/admin/')) return 'Cluster';
-  if (/\/(leases|locks)/.test(path)) return 'Leases';
-  return /\/(batch|transaction)/.test(path) ? 'Batches' : 'Keys';
 }
 
 const inQuery = ({ body }: Route, example: Fields): Fields => (body === '*' ? {} : example);

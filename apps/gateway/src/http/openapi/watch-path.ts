@@ -5,6 +5,7 @@ import { queryFields } from '../json/query-fields.ts';
 import { problems } from './answers.ts';
 import { headerParameters, pathParameters, queryParameters } from './parameters.ts';
 import type { Schema, Schemas } from './schemas.ts';
+import { TAG_OF } from './tags.ts';
 
 const EVENTS =
   'Server-sent events: `open`, then `change` for each revision, `progress` while there is none, and `compacted` where ' +
@@ -18,7 +19,7 @@ export function watchPath(schemas: Schemas): Readonly<Record<string, Schema>> {
   const [summary = '', ...rest] = (comments[name] ?? '').split(/\.(?: |$)/);
   const get = {
     operationId: name,
-    tags: ['Keys'],
+    tags: [TAG_OF.Watch],
     summary,
     description: rest.join('. '),
     parameters: [
