@@ -154,7 +154,14 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
     'the types are found by the module resolution that TypeScript 5 has for CommonJS',
     async () => {
       const old = ['--moduleResolution', 'node10', '--ignoreDeprecations', '6.0'];
-      const entries = ['client', 'client/keyv', 'client/sessions', 'client/unstorage', 'testing'];
+      const entries = [
+        'client',
+        'client/graphql',
+        'client/keyv',
+        'client/sessions',
+        'client/unstorage',
+        'testing',
+      ];
       const imports = entries.map((entry, i) => `export * as entry${i} from 'kvstore/${entry}';`);
       writeFileSync(join(project, 'entries.ts'), imports.join('\n'));
       const options = [

@@ -1,0 +1,60 @@
+/**
+ * The keys of a `watch(current: true)`, built from its results.
+ *
+ * Invariant: `entries` shows one revision of the store. A snapshot replaces it only when it is complete.
+ */
+import { KvError } from '../errors.ts';
+
+export interface KeyEvent {
+  readonly type: string;
+  readonly key: string;
+}
+
+/** The field `watch` of a result. */
+export interface WatchChange<Event extends KeyEvent = KeyEvent> {
+  readonly snapshot?: { readonly first: boolean; readonly last: boolean } | null | undefined;
+  readonly events: readonly Event[];
+}
+
+const MISSING_FIELDS =
+  'a LiveView needs the fields snapshot { first last } and events { type key }';
+const MISSING_SNAPSHOT =
+  'a LiveView has missed the beginning of its snapshot: subscribe with current: true and no revision, ' +
+  'and do not join a subscription that is already running';
+
+export class LiveView<Event extends KeyEvent = KeyEvent> {
+  #entries = new Map<string, Event>();
+  #loading: Map<string, Event> | undefined;
+  #isLoaded = false;
+
+  /** The last PUT of each key. Later changes modify this map, so copy it to keep a state. */
+  get entries(): ReadonlyMap<string, Event> {
+    return this.#entries;
+  }
+
+  /** Takes every result, in order. Returns whether there is a new state to show. */
+  apply(change: WatchChange<Event>): boolean {
+    if (!hasFields(change)) throw new KvError('INVALID_ARGUMENT', MISSING_FIELDS);
+    const { snapshot, events } = change;
+    if (!snapshot && events.length === 0) return false;
+    if (snapshot?.first === true) this.#loading = new Map();
+    const loaded = this.#isLoaded ? this.#entries : undefined;
+    const target = snapshot ? this.#loading : loaded;
+    if (target === undefined) throw new KvError('INVALID_ARGUMENT', MISSING_SNAPSHOT);
+    for (const event of events) {
+      if (event.type === 'PUT') target.set(event.key, event);
+      else target.delete(event.key);
+    }
+    if (snapshot?.last === false) return false;
+    this.#entries = target;
+    this.#loading = undefined;
+    this.#isLoaded = true;
+    return true;
+  }
+}
+
+function hasFields({ snapshot, events }: Partial<WatchChange>): boolean {
+  if (snapshot === undefined || events === undefined) return false;
+  const hasMarks = snapshot === null || ('first' in snapshot && 'last' in snapshot);
+  return hasMarks && events.every((event) => 'type' in event && 'key' in event);
+}

@@ -1,0 +1,178 @@
+/**
+ * One `watch` subscription, over as many connections as it takes.
+ *
+ * Invariant: each attempt starts at the revision of the last result that the sink has received, and an attempt that was
+ * abandoned delivers nothing. So no change is lost or repeated.
+ */
+import { Backoff, withJitter } from '../backoff.ts';
+import { clearTimeout, setTimeout } from '../clock.ts';
+import { KvError } from '../errors.ts';
+import { isInterruption, isUnauthenticated } from './interruptions.ts';
+
+export interface Payload {
+  readonly query: string;
+  readonly variables?: Record<string, unknown> | null | undefined;
+}
+
+export interface Result {
+  readonly data?: unknown;
+  readonly errors?: readonly unknown[] | undefined;
+}
+
+export interface Sink {
+  next(result: Result): void;
+  error(error: unknown): void;
+  complete(): void;
+}
+
+/** What the clients of graphql-ws and graphql-sse have in common. */
+export interface SubscriptionClient {
+  subscribe(payload: Payload, sink: Sink): () => void;
+  dispose(): unknown;
+  /** Drops the WebSocket. */
+  terminate?(): void;
+}
+
+export interface ResumingHooks {
+  /** Called when a subscription is interrupted, and after each failed attempt. Its next result shows that it is back. */
+  readonly onRetry?: (error: unknown) => void;
+}
+
+const RETRY = { pauseMsMin: 100, pauseMsMax: 3_000 };
+/** The store sends a result every 30 seconds. After this time the connection is dead, although nothing has closed it. */
+const SILENCE_MS = 75_000;
+const STRINGS_AND_COMMENTS = /"""[^]*?"""|"(?:[^"\\\n]|\\.)*"|#.*/g;
+const FROM_REVISION = /(?<![$\w])fromRevision\s*:\s*\$(\w+)/g;
+const NOT_RESUMABLE =
+  'to resume, a subscription needs one variable for fromRevision and the field revision, as in ' +
+  'subscription ($from: BigInt) { watch(fromRevision: $from) { revision } }';
+
+export class ResumingSubscription {
+  readonly #client: SubscriptionClient;
+  readonly #payload: Payload;
+  readonly #sink: Sink;
+  readonly #hooks: ResumingHooks;
+  /** It is updated in place, so that a client which is configured to retry by itself resumes too. */
+  readonly #variables: Record<string, unknown>;
+  readonly #revisionVariable: string;
+  readonly #backoff = new Backoff(RETRY);
+  #attempt = 0;
+  #hasResults = false;
+  #isOver = false;
+  #unsubscribe: (() => void) | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** Throws `KvError` if the document has no variable to resume with. */
+  constructor(client: SubscriptionClient, payload: Payload, sink: Sink, hooks: ResumingHooks) {
+    this.#client = client;
+    this.#revisionVariable = revisionVariableOf(payload.query);
+    this.#variables = { ...payload.variables };
+    this.#payload = { ...payload, variables: this.#variables };
+    this.#sink = sink;
+    this.#hooks = hooks;
+    this.#subscribe();
+  }
+
+  close(): void {
+    if (this.#finish()) this.#sink.complete();
+  }
+
+  #subscribe(): void {
+    const attempt = this.#attempt;
+    const isCurrent = (): boolean => attempt === this.#attempt;
+    this.#hasResults = false;
+    this.#expectResult();
+    this.#unsubscribe = this.#client.subscribe(this.#payload, {
+      next: (result) => {
+        if (isCurrent()) this.#receive(result);
+      },
+      error: (error) => {
+        if (isCurrent() && !this.#recover(error)) this.#fail(error);
+      },
+      // A watch never completes by itself.
+      complete: () => {
+        if (isCurrent()) this.#retry(new KvError('UNAVAILABLE', 'the connection was closed'));
+      },
+    });
+  }
+
+  #receive(result: Result): void {
+    const [change] = Object.values(result.data ?? {}) as ({ revision?: unknown } | null)[];
+    if (!change) {
+      // graphql-sse reports the error that ends a subscription as a result.
+      const { errors = [] } = result;
+      if (!this.#recover(errors)) this.#fail(errors);
+      return;
+    }
+    if (change.revision === undefined) return this.#fail(notResumable());
+    this.#variables[this.#revisionVariable] = change.revision;
+    this.#hasResults = true;
+    this.#backoff.reset();
+    this.#expectResult();
+    try {
+      this.#sink.next(result);
+    } catch (error) {
+      // The client would report it as a broken connection, and a retry would hide it.
+      this.#fail(error);
+    }
+  }
+
+  /** Returns false if the error is final. */
+  #recover(error: unknown): boolean {
+    // Credentials that have expired may have successors, which only a new connection sends.
+    if (this.#hasResults && isUnauthenticated(error)) this.#reconnect(error);
+    else if (isInterruption(error)) this.#retry(error);
+    else return false;
+    return true;
+  }
+
+  #expectResult(): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      this.#reconnect(
+        new KvError('UNAVAILABLE', `the store has sent nothing for ${SILENCE_MS / 1_000} s`),
+      );
+    }, SILENCE_MS);
+  }
+
+  #reconnect(error: unknown): void {
+    this.#client.terminate?.();
+    this.#retry(error);
+  }
+
+  #retry(error: unknown): void {
+    this.#abandon();
+    this.#timer = setTimeout(() => this.#subscribe(), withJitter(this.#backoff.nextMs()));
+    this.#hooks.onRetry?.(error);
+  }
+
+  #fail(error: unknown): void {
+    if (this.#finish()) this.#sink.error(error);
+  }
+
+  /** Returns false if it had ended before. */
+  #finish(): boolean {
+    if (this.#isOver) return false;
+    this.#isOver = true;
+    this.#abandon();
+    return true;
+  }
+
+  #abandon(): void {
+    this.#attempt++;
+    clearTimeout(this.#timer);
+    this.#unsubscribe?.();
+    this.#unsubscribe = undefined;
+  }
+}
+
+function revisionVariableOf(query: string): string {
+  const uses = query.replace(STRINGS_AND_COMMENTS, ' ').matchAll(FROM_REVISION);
+  const [name, other] = new Set(Array.from(uses, (use) => use[1]));
+  if (name === undefined || other !== undefined) throw notResumable();
+  return name;
+}
+
+function notResumable(): KvError {
+  return new KvError('INVALID_ARGUMENT', NOT_RESUMABLE);
+}

@@ -1,0 +1,91 @@
+/** A client of graphql-ws or graphql-sse whose subscriptions wait through any outage and resume exactly. */
+import { KvError } from '../errors.ts';
+import {
+  type Payload,
+  type Result,
+  type ResumingHooks,
+  ResumingSubscription,
+  type Sink,
+  type SubscriptionClient,
+} from './resuming-subscription.ts';
+
+/**
+ * Use `resuming(createClient, options)` in place of `createClient(options)`. Each subscription has to pass a variable as
+ * `fromRevision` and select `revision`.
+ */
+export function resuming<Create extends (options: never) => SubscriptionClient>(
+  createClient: Create,
+  options: Parameters<Create>[0],
+  hooks: ResumingHooks = {},
+): ReturnType<Create> {
+  // The libraries' own retries give up after five attempts, and their pauses have no upper limit.
+  const client = createClient({
+    retryAttempts: 0,
+    ...(options as object),
+  } as never);
+  const open = new Set<ResumingSubscription>();
+  let isDisposed = false;
+
+  function subscribe(payload: Payload, sink: Sink): () => void {
+    if (isDisposed)
+      throw new KvError('INVALID_ARGUMENT', 'the client was disposed: create a new one');
+    const tracked: Sink = {
+      next: (result) => sink.next(result),
+      error(error) {
+        open.delete(subscription);
+        sink.error(error);
+      },
+      complete() {
+        open.delete(subscription);
+        sink.complete();
+      },
+    };
+    const subscription = new ResumingSubscription(client, payload, tracked, hooks);
+    open.add(subscription);
+    return () => subscription.close();
+  }
+
+  async function dispose(): Promise<void> {
+    isDisposed = true;
+    for (const subscription of open) subscription.close();
+    // graphql-ws rejects if its last attempt to connect fails, which leaves nothing to close.
+    await Promise.allSettled([client.dispose()]);
+  }
+
+  const iterate = (payload: Payload) => iteratorOf((sink) => subscribe(payload, sink));
+  return { ...client, subscribe, iterate, dispose } as ReturnType<Create>;
+}
+
+/** Neither library can pause a subscription, so results wait here until they are taken, as in their own `iterate`. */
+function iteratorOf(subscribe: (sink: Sink) => () => void): AsyncIterableIterator<Result> {
+  let queue: ReadableStreamDefaultController<Result>;
+  const reader = new ReadableStream<Result>({
+    start: (controller) => void (queue = controller),
+  }).getReader();
+  let failure: { readonly error: unknown } | undefined;
+  const unsubscribe = subscribe({
+    next: (result) => queue.enqueue(result),
+    complete: () => queue.close(),
+    error(error) {
+      // An error of the stream would discard the results that came before it.
+      failure = { error };
+      queue.close();
+    },
+  });
+  return {
+    async next() {
+      const { done, value } = await reader.read();
+      if (!done) return { done, value };
+      if (failure !== undefined) throw failure.error;
+      return { done, value: undefined };
+    },
+    async return() {
+      unsubscribe();
+      await reader.cancel();
+      return { done: true, value: undefined };
+    },
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+  };
+}
