@@ -57,7 +57,7 @@ const RULES: Rules = {
 };
 
 const EVENTS_MAX = 10_000;
-/** Before a large value is asked for again. */
+/** Before a large value or a listing is asked for again. */
 const PAUSE_MS = 200;
 
 export class Watch<Value = unknown>
@@ -69,8 +69,9 @@ export class Watch<Value = unknown>
   readonly #options: WatchOptions;
   readonly #ready = deferred<number>();
   readonly #subscription: Subscription;
-  /** With `current`, the keys that the program has received. */
-  readonly #known: Set<string> | undefined;
+  /** With `current`, the keys that the program has received, each with the revision of its value. */
+  readonly #known: Map<string, number> | undefined;
+  #hasListed = false;
   #convert: ((event: WatchEvent) => Promise<WatchEvent<Value>>) | undefined;
   #id: number | undefined;
   #queue: WatchEvent<Value>[] = [];
@@ -86,7 +87,7 @@ export class Watch<Value = unknown>
     checkOptions(options, RULES);
     this.#of = of;
     this.#options = options;
-    this.#known = options.current === true ? new Set() : undefined;
+    this.#known = options.current === true ? new Map() : undefined;
     this.ready = this.#ready.promise;
     // Why: a program that does not wait for it hears of a failure as it reads.
     this.ready.catch(() => undefined);
@@ -206,7 +207,7 @@ export class Watch<Value = unknown>
 
   #changed(revision: number, events: readonly JsonEvent[]): void {
     for (const event of events) {
-      if (event.type === 'put') this.#known?.add(event.key);
+      if (event.type === 'put') this.#known?.set(event.key, revision);
       else this.#known?.delete(event.key);
       this.#queue.push(eventOf(event, revision) as WatchEvent<Value>);
     }
@@ -234,19 +235,37 @@ export class Watch<Value = unknown>
     this.close();
   }
 
+  /** Waits for the store by subscribing, because the socket can tell an outage from a refusal that will not pass. */
+  async #listAgain(): Promise<void> {
+    await sleep(PAUSE_MS);
+    if (this.#isDone) return;
+    const id = this.#of.socket.add({
+      ...this.#subscription,
+      from: undefined,
+      subscribed: () => {
+        this.#of.socket.remove(id);
+        this.#id = undefined;
+        void this.#deliverCurrent();
+      },
+    });
+    this.#id = id;
+  }
+
   async #deliverCurrent(): Promise<void> {
-    const known = this.#known as Set<string>;
-    const since = this.#subscription.from ?? 0;
-    const gone = new Set(known);
+    const known = this.#known as Map<string, number>;
+    const since = this.#hasListed ? 0 : (this.#options.fromRevision ?? 0);
+    const gone = new Set(known.keys());
     let at = 0;
     try {
       for await (const { revision, entries } of this.#of.list()) {
         at = revision;
         for (const json of entries) {
           gone.delete(json.key);
-          known.add(json.key);
           const { mod_revision: changedAt = 0 } = json;
-          if (changedAt > since) this.#queue.push(putEvent(new Entry<Value>(json), changedAt));
+          // After a restore, a key may also have gone back to an older value.
+          const isNew = changedAt > since && changedAt !== known.get(json.key);
+          known.set(json.key, changedAt);
+          if (isNew) this.#queue.push(putEvent(new Entry<Value>(json), changedAt));
         }
         this.#wakeUp();
         if (this.#queue.length >= EVENTS_MAX && !this.#isDone) {
@@ -255,8 +274,11 @@ export class Watch<Value = unknown>
         if (this.#isDone) return;
       }
     } catch (thrown) {
-      return this.#fail(thrown);
+      const mayPass =
+        KvError.is(thrown) && (thrown.retryable || thrown.code === 'REVISION_COMPACTED');
+      return mayPass ? this.#listAgain() : this.#fail(thrown);
     }
+    this.#hasListed = true;
     for (const key of gone) {
       known.delete(key);
       this.#queue.push({ type: 'delete', key, revision: at });
