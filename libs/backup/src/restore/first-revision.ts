@@ -5,18 +5,11 @@
  */
 import { randomInt } from 'node:crypto';
 import { REVISIONS_AHEAD } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
-import type { SourceCluster } from './restore-source.ts';
 
 /** Two clusters with a million writes each overlap with a chance of one in two million. */
 const SPREAD = 2 ** 42;
 /** The limit of `advance-revision`. */
 const REVISION_MAX = 2 ** 52;
-
-/** The highest revision that the old cluster is known to have reached, also after the restored point `at`. */
-export function lastKnownRevision({ backups }: SourceCluster, at: Revision): Revision {
-  return backups.reduce((last, { revision }) => (revision > last ? revision : last), at);
-}
 
 export function firstRevisionAfter(known: number): number {
   const least = known + REVISIONS_AHEAD;

@@ -10,6 +10,7 @@ import { idBaseAfter } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
 import type { KeyChoice } from '../scratch/live-keys.ts';
 import { firstRevisionAfter } from './first-revision.ts';
+import type { LastIssued } from './last-issued.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
 
@@ -20,29 +21,24 @@ export interface RoomOptions {
   readonly progress: RestoreProgress;
 }
 
-/** How far the cluster of the backup had come. */
-export interface RestoredState {
-  readonly history: string;
-  readonly revision: Revision;
-  readonly lastId: number;
-}
-
 const EMPTYING_TRIES_MAX = 5;
 const EMPTYING_PAUSE_MS = 500;
 const IDS_WARNING =
-  'This cluster has processes of an older version, so it may issue the ids of leases of the old cluster again. Restart the clients that held leases or locks there.';
+  'This cluster has processes of an older version, so it may issue the ids of leases of the old cluster again. Finish the upgrade before you let clients in, or restart the clients that held leases or locks there.';
 
+/** `foreign` is undefined if the backup is of the cluster's own history. */
 export async function makeRoom(
   options: RoomOptions,
   range: KeyChoice,
-  restored: RestoredState,
+  foreign: LastIssued | undefined,
 ): Promise<void> {
   const { cluster, clusterId, progress } = options;
   const isWhole = range.namespace === undefined;
   const present = await cluster.revision();
+  const old = foreign?.revision ?? present;
   // A cluster that is in use keeps its revisions and its history, unless everything is restored.
   const startsOver = isWhole || (await cluster.isNew());
-  const first = startsOver ? firstRevisionAfter(Math.max(restored.revision, present)) : undefined;
+  const first = startsOver ? firstRevisionAfter(Math.max(old, present)) : undefined;
   const { base = first, undo = { history: clusterId, revision: present } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Otherwise receivers and mirrors would get the removal of every key, and none of the restored ones.
@@ -53,17 +49,16 @@ export async function makeRoom(
   await removeKeys(options, range);
 
   const warnings: string[] = [];
-  // Why: a cluster never issues an id of its own history again.
-  const isForeign = restored.history !== clusterId;
+  const isForeign = foreign !== undefined;
   if (isForeign || base !== undefined) {
-    const idBase = isForeign ? idBaseAfter(restored.lastId, randomInt) : 0;
+    const idBase = isForeign ? idBaseAfter(foreign.lastId, randomInt) : 0;
     if (!(await cluster.skipAhead(revision(base ?? 0), idBase))) {
       if (base !== undefined) await advanceWhenEmpty(options, range, revision(base));
       if (isForeign) warnings.push(IDS_WARNING);
     }
   }
   const reached = await cluster.revision();
-  if (reached < restored.revision) warnings.push(revisionWarning(reached, restored.revision));
+  if (reached < old) warnings.push(revisionWarning(reached, old));
   progress.update({ warnings: [...(progress.note.state.warnings ?? []), ...warnings] });
   await progress.save({ isEmptied: true });
 }

@@ -16,7 +16,8 @@ import {
   ScratchStore,
   type ScratchStoreOptions,
 } from '../scratch/scratch-store.ts';
-import { firstRevisionAfter, lastKnownRevision } from './first-revision.ts';
+import { firstRevisionAfter } from './first-revision.ts';
+import { lastIssued } from './last-issued.ts';
 import { pausedSinkWarnings, planDefinitions } from './restore-definitions.ts';
 import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
 import { sourceCluster, type SourceOptions } from './restore-source.ts';
@@ -61,9 +62,10 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const { outcome } = planSettings(settingsOf(scratch), OF_EMPTY_CLUSTER, true);
     const settings = { ...outcome, ...definitions };
     const { sinks } = scratch.machine;
-    const newRevision = revision(firstRevisionAfter(lastKnownRevision(source, at)));
+    const issued = await lastIssued(source, backup, scratch.machine, signal);
+    const newRevision = revision(firstRevisionAfter(issued.revision));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
-    const idBase = idBaseAfter(scratch.machine.lastId, randomInt);
+    const idBase = idBaseAfter(issued.lastId, randomInt);
     const counts = await scratch.startOver({ revision: newRevision, idBase, logTime });
     const time = new Date(rebuilt.logTime).toISOString();
     return {

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
 import type { RestoreRequest } from '@kvstore/contract';
-import { decodeUtf8, encodeUtf8, SeededRandom } from '@kvstore/std';
+import { decodeUtf8, encodeUtf8, logIndex, SeededRandom } from '@kvstore/std';
 import { longTest, realClock, realTimers, some } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
+import { encodeEntries } from '../repository/log-entries.ts';
 import { Repository } from '../repository/repository.ts';
 import {
   cleanUp,
@@ -165,6 +166,31 @@ test('an old point continues above the revision of the newest backup', async () 
   await restore({ backup: old!.id }, undefined, from);
   expect(cluster.present).toBeGreaterThan(2 ** 50);
 });
+
+test.each(['the log', 'the log after damage', 'the log before a backup that hides it'])(
+  'an old point continues above a skip of revisions in %s',
+  async (where) => {
+    const skipping = await TestHistory.begin(12);
+    const backups = [await skipping.backup()];
+    await skipping.write(5);
+    const { revision } = skipping;
+    const before = skipping.entries.length;
+    await skipping.beginAnew(2 ** 50);
+    if (where.endsWith('hides it')) backups.push({ ...(await skipping.backup()), revision });
+    await skipping.close();
+    const from = new MemoryTarget();
+    const [old] = await archive(from, OLD, skipping, backups);
+    if (where.endsWith('damage')) {
+      const { log } = new Repository(from, OLD.id, []);
+      const rest = { first: logIndex(before + 1), last: logIndex(skipping.entries.length) };
+      await log.remove(await log.list(0));
+      await log.put({ first: logIndex(1), last: logIndex(before) }, encodeEntries([]));
+      await log.put(rest, encodeEntries(skipping.entries.slice(before)));
+    }
+    await restore({ backup: old!.id }, undefined, from);
+    expect(cluster.present).toBeGreaterThan(2 ** 50);
+  },
+);
 
 test('the latest, a time and a backup alone are different points', async () => {
   await restore({});

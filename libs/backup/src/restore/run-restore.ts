@@ -11,7 +11,7 @@ import { type KeyChoice, LiveKeys } from '../scratch/live-keys.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
-import { lastKnownRevision } from './first-revision.ts';
+import { lastIssued } from './last-issued.ts';
 import { makeRoom } from './make-room.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
@@ -69,6 +69,11 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.update({
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
+    // Why not for its own history: a cluster never issues those revisions and ids again.
+    const foreign =
+      isEmptied === true || id === options.clusterId
+        ? undefined
+        : await lastIssued(source, backup, scratch.machine, options.signal);
     // Why not when it resumes: keys may be removed by then, and a refusal would leave it at that.
     if (isUntouched) {
       await expectEmpty(options, range);
@@ -84,14 +89,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       );
       await restoreSettings(settingsOf(scratch), options.cluster, progress, planned);
     }
-    if (isEmptied !== true) {
-      const { lastId } = scratch.machine;
-      await makeRoom(options, range, {
-        history: id,
-        revision: lastKnownRevision(source, at),
-        lastId,
-      });
-    }
+    if (isEmptied !== true) await makeRoom(options, range, foreign);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
     if (range.namespace === undefined) {

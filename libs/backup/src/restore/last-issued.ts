@@ -1,0 +1,81 @@
+/**
+ * Finds how far the revisions and ids of the old cluster had come, also after the restored point.
+ *
+ * A restore's margin covers ordinary writes, but not a skip: a restore in the old cluster, or its turn into
+ * a mirror. The records of later backups show most skips of the revision, and the archived log has the rest.
+ *
+ * Invariant: a log that cannot be read after the point fails no restore. Its damage may be why that point was chosen.
+ */
+import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
+import { type Command, FeatureLevelError, type StateMachine } from '@kvstore/state-machine';
+import { logIndex, revision, type Revision } from '@kvstore/std';
+import { BackupError } from '../backup-error.ts';
+import type { BackupRecord } from '../repository/backup-record.ts';
+import { entriesSince } from '../scratch/entries-since.ts';
+import type { SourceCluster } from './restore-source.ts';
+
+export interface LastIssued {
+  readonly revision: Revision;
+  readonly lastId: number;
+}
+
+/** Each failure lists the pieces again, and all of them fail if the log has another key. */
+const FAILURES_MAX = 16;
+
+/** `machine` has the restored state, which began with `backup`. Rejects if the destination does not answer. */
+export async function lastIssued(
+  source: SourceCluster,
+  backup: BackupRecord,
+  machine: StateMachine,
+  signal: AbortSignal,
+): Promise<LastIssued> {
+  const recorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
+  // Why not the newest backup: its record does not show a skip that no write has followed.
+  const earlier = source.backups.find((each) => each.revision < recorded);
+  const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
+  const start = { ...backup, position: { ...backup.position, index } };
+  let highest = Math.max(recorded, machine.revision);
+  let { lastId } = machine;
+  for await (const commands of readableCommands(source, start)) {
+    signal.throwIfAborted();
+    for (const command of commands) {
+      highest = Math.max(highest, revisionSkippedTo(command));
+      if (command.kind === 'skip-ahead') lastId = Math.max(lastId, command.idBase);
+    }
+  }
+  return { revision: revision(highest), lastId };
+}
+
+/** Returns 0 for a command that skips no revisions. */
+function revisionSkippedTo(command: Command): number {
+  if (command.kind === 'skip-ahead') return command.revision;
+  if (command.kind === 'advance-revision') return command.to;
+  const isFollow = command.kind === 'mirror-control' && command.action.kind === 'follow';
+  return isFollow ? command.action.base : 0;
+}
+
+/** Yields the commands of each entry after `start`. After a gap or damage it continues with the next piece. */
+async function* readableCommands(
+  { repository }: SourceCluster,
+  start: BackupRecord,
+): AsyncGenerator<readonly Command[], void, undefined> {
+  let { index } = start.position;
+  for (let failures = 0; failures < FAILURES_MAX; failures++) {
+    try {
+      const position = { ...start.position, index };
+      for await (const entry of entriesSince(repository, { ...start, position })) {
+        yield decodeEntryBody(entry.body).batches.flatMap((batch) => decodeBatch(batch).commands);
+        ({ index } = entry);
+      }
+      return;
+    } catch (error) {
+      // The old cluster was upgraded beyond this build after the point.
+      if (error instanceof FeatureLevelError) return;
+      if (!(error instanceof BackupError) || error.retryable) throw error;
+      const unreadable = index + 1;
+      const [next] = await repository.log.list(unreadable + 1);
+      if (next === undefined) return;
+      index = logIndex(next.first - 1);
+    }
+  }
+}
