@@ -11,6 +11,7 @@ Without --yes it only says what that data has, and what may be missing. The old 
   --data-dir <folder>   the data_dir of the node: has a folder like node-1 or standalone (default ./data)
   --from <folder>       which one, if there are several
   --without-log         uses only what storage has, if the log is damaged
+  --older-copy          the data was put back from a copy or a snapshot: skips the revisions of later writes
   --member              for kvstore consensus and storage, in place of kvstore start
   --yes                 makes the new cluster
 
@@ -24,6 +25,7 @@ const OPTIONS: Options = {
   'data-dir': { value: 'FOLDER' },
   from: { value: 'FOLDER' },
   'without-log': {},
+  'older-copy': {},
   member: {},
   yes: {},
   help: { short: 'h' },
@@ -41,6 +43,7 @@ export function parseOptions(
     dataDir: resolve(given.text('data-dir') ?? (env['KVSTORE_DATA_DIR'] || 'data')),
     from: given.text('from'),
     withoutLog: given.has('without-log'),
+    isOlderCopy: given.has('older-copy'),
     isMember: given.has('member'),
     isConfirmed: given.has('yes'),
     keyFlags: KEY_FLAGS.filter((name) => given.has(name)).map(

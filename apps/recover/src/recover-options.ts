@@ -7,6 +7,8 @@ export interface RecoverOptions {
   /** The folder of the node, if there are several. */
   readonly from: string | undefined;
   readonly withoutLog: boolean;
+  /** The store went on after this data was copied, which the data cannot show. */
+  readonly isOlderCopy: boolean;
   /** The new data directory is that of a member of a cluster, not of one node alone. */
   readonly isMember: boolean;
   /** Opens encrypted data. With it, the new data is encrypted. */

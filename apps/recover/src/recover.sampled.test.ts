@@ -57,7 +57,15 @@ async function put(node: NodeProcess, key: string): Promise<number> {
 
 const run = (options: Partial<RecoverOptions> = {}, move?: typeof renameSync): Promise<string> =>
   recover(
-    { dataDir, from: undefined, withoutLog: false, isMember: false, isConfirmed: true, ...options },
+    {
+      dataDir,
+      from: undefined,
+      withoutLog: false,
+      isOlderCopy: false,
+      isMember: false,
+      isConfirmed: true,
+      ...options,
+    },
     move,
   );
 
@@ -137,6 +145,12 @@ test('it says what it found and changes nothing, then serves all of it under ano
   expect(contentOf(join(dataDir, 'before-recovery/node-1'))).toEqual(before);
 });
 
+test('of an older copy it says that writes may be missing, and keeps the flag in its command', async () => {
+  const said = await run({ isOlderCopy: true, isConfirmed: false });
+  expect(said).toMatch(/may be missing +writes after/);
+  expect(said).toContain('--older-copy --yes');
+});
+
 test('of a member it makes one on request, whose consensus and storage have the same identity', async () => {
   asMember('node-1');
   expect(await run({ isMember: true })).toMatch(/node-1 is now node-1 of a new cluster/);
@@ -156,7 +170,7 @@ longTest()('of storage alone it serves what storage had', async () => {
   rmSync(join(dataDir, 'node-1/consensus'), { recursive: true });
   expect(await run()).toMatch(/log +not used/);
   // Clients may remember revisions of what is missing.
-  expect(await expectServed({ stored: 200, logged: 404 })).toBe(1_000_000_002);
+  expect(await expectServed({ stored: 200, logged: 404 })).toBeGreaterThanOrEqual(1_000_000_002);
 });
 
 longTest()('interrupted between any two steps, nothing starts until it is run again', async () => {

@@ -57,7 +57,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
 async function build(
   root: string,
   survivor: Survivor,
-  { dataDir, withoutLog, keyring }: RecoverOptions,
+  { dataDir, withoutLog, isOlderCopy, keyring }: RecoverOptions,
 ): Promise<Found> {
   const { folder, cluster, node, founders } = survivor;
   const path = join(dataDir, folder);
@@ -77,7 +77,8 @@ async function build(
       const end = { revision: machine.revision, logTime: machine.logTime };
       const voters = log === undefined ? founders : votersOf(log, survivor);
       const others = voters.filter((other) => other !== node).toSorted();
-      const isWhole = rest !== undefined && others.length === 0 && founders.length > 0;
+      const isWhole =
+        !isOlderCopy && rest !== undefined && others.length === 0 && founders.length > 0;
       if (!isWhole) passOverLost(store, machine);
       const { applied: position } = store;
       return { survivor, stored, rest, ...end, position, others, isWhole };

@@ -117,11 +117,12 @@ function timeText(logTime: LogTimeMs): string {
   return new Date(logTime).toISOString();
 }
 
-function commandOf({ dataDir, from, withoutLog, isMember }: RecoverOptions): string {
+function commandOf({ dataDir, from, withoutLog, isOlderCopy, isMember }: RecoverOptions): string {
   return [
     `kvstore recover --data-dir ${shellWord(dataDir)}`,
     ...(from === undefined ? [] : [`--from ${shellWord(from)}`]),
     ...(withoutLog ? ['--without-log'] : []),
+    ...(isOlderCopy ? ['--older-copy'] : []),
     ...(isMember ? ['--member'] : []),
   ].join(' ');
 }

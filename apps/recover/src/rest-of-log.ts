@@ -8,12 +8,13 @@
  * always may mean.
  */
 import { randomInt } from 'node:crypto';
+import { firstRevisionAfter } from '@kvstore/backup';
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { LsmStore } from '@kvstore/lsm';
 import { Applier } from '@kvstore/replica';
 import { decodeBaseNote, LogError, type LogStore } from '@kvstore/sequencer';
 import { idBaseAfter, type StateMachine } from '@kvstore/state-machine';
-import { logIndex, nextChain } from '@kvstore/std';
+import { logIndex, nextChain, revision } from '@kvstore/std';
 
 const READ_BYTES = 1024 * 1024;
 const NO_ENTRY = new Uint8Array(0);
@@ -63,7 +64,8 @@ export async function applyRest(
  */
 export function passOverLost(store: LsmStore, machine: StateMachine): void {
   const { term, chain } = store.applied;
-  machine.passOverLost(idBaseAfter(machine.lastId, randomInt));
+  const first = revision(firstRevisionAfter(machine.revision));
+  machine.passOverLost(first, idBaseAfter(machine.lastId, randomInt));
   const index = machine.appliedIndex;
   store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, NO_ENTRY) }, 0);
 }

@@ -47,5 +47,6 @@ export { RestoreService } from './service/restore-service.ts';
 export type { RestoreServiceOptions } from './service/restore-service.ts';
 export { copyTargetOf, destinationOf } from './destination.ts';
 export type { Destination } from './destination.ts';
+export { firstRevisionAfter } from './restore/first-revision.ts';
 export { restoreFiles } from './restore/restore-files.ts';
 export type { RestoredFiles, RestoreFilesOptions } from './restore/restore-files.ts';

@@ -63,7 +63,7 @@ test.each<[string, (store: TestMachine) => unknown]>([
       ...startOver(store, { revision: revision(1e9), idBase: 0, logTime: logTimeMs(1) }),
     ],
   ],
-  ['of a recovery that has lost writes', ({ machine }) => machine.passOverLost(0)],
+  ['of a recovery that has lost writes', ({ machine }) => machine.passOverLost(revision(1e9), 0)],
   [
     'of a restore',
     (store) => store.run([{ kind: 'advance-revision', ...write, to: revision(1e9) }]),

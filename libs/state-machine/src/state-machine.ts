@@ -25,7 +25,6 @@ import {
   logIndex,
   type LogTimeMs,
   type Revision,
-  revision,
   type Term,
 } from '@kvstore/std';
 import { refusedAsActive } from './active/refusals.ts';
@@ -60,7 +59,7 @@ import { type Query, runQuery } from './queries/query.ts';
 import type { Quota } from './quota-table.ts';
 import { countUsage } from './quotas.ts';
 import { withRestoredRecords } from './restore/restored-records.ts';
-import { type Retained, REVISIONS_AHEAD, type SinkLag } from './retention.ts';
+import type { Retained, SinkLag } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './upload-table.ts';
@@ -300,15 +299,15 @@ export class StateMachine {
 
   /**
    * Takes the place of the next entry, in a store whose later entries may be lost: the revision continues
-   * far ahead, and what was before it cannot be read any more. Ids continue above `idBase`, which needs the
+   * at `first`, and what was before it cannot be read any more. Ids continue above `idBase`, which needs the
    * feature level of this build. Values stay as they are.
    */
-  passOverLost(idBase: number): void {
+  passOverLost(first: Revision, idBase: number): void {
     const state = this.#state;
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     this.#raiseLevel({ kind: 'raise-level', level: FEATURE_LEVEL, sessions: 'any' });
     this.#keyspace.skipIdsTo(idBase);
-    this.#keyspace.retention.beginAt(revision(state.revision + REVISIONS_AHEAD));
+    this.#keyspace.retention.beginAt(first);
     this.#keyspace.mirror.startsOver();
     this.#keyspace.active.stopAll();
     state.save(this.#store);

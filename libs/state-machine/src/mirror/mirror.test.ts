@@ -254,7 +254,7 @@ test('a store that starts over has another lineage, and one from the files of a 
   const store = new Store();
   store.do({ kind: 'restore' });
   store.run([{ kind: 'advance-revision', ...write, to: revision(9) }]);
-  store.machine.passOverLost(0);
+  store.machine.passOverLost(revision(store.machine.revision + 1e9), 0);
   expect(store.state.lineage).toBe(3);
   const copy = standby();
   Array.from(
