@@ -65,6 +65,22 @@ export async function restoreInPlace(life: Life): Promise<void> {
   expect(await api.verify(id)).toEqual({ filesOnly: true });
 }
 
+/** Only the log has the skips of these restores. There are several, so that a random revision does not pass them. */
+export async function restoreBeforeSkips(life: Life): Promise<void> {
+  const point = life.pick(life.points);
+  for (let skips = 0; skips < SKIPS; skips++) {
+    const { revision, state } = life.points.at(-1) as Point;
+    const restored = restoredInPlace(life.state, state);
+    if (breachesOf(restored).length === 0) {
+      await restoreAskingForSource(life, life.api, { revision, replace: true });
+      life.state = restored;
+    }
+    await life.settle();
+  }
+  await restoreElsewhere(life, point);
+  await restoreFromFiles(life, 'first', point);
+}
+
 /** They write keys that no point has, in a namespace that the model does not read. */
 async function whileClientsWrite(api: StoreApi, work: () => Promise<void>): Promise<void> {
   const done = new AbortController();
@@ -129,24 +145,24 @@ export async function restoreFromFiles(
   expect(await site.run(folder, 'restore', ...source)).not.toContain('skipped');
   const { api, process } = await site.startOpen(folder);
   await expectState(api, restoredWhole(point?.state ?? life.state));
-  await expectNewIds(life, api, point);
+  await expectNewIds(life, api);
   await process.kill();
   site.removeSourcesBut(sources);
 }
 
 /** A restored store knows nothing of them, and has fewer entries than it takes to pass their ids by chance. */
-async function grantLeases(life: Life): Promise<void> {
+export async function grantLeases(life: Life): Promise<void> {
   for (let lease = 0; lease < LOST_LEASES; lease++) await life.grant('default');
 }
 
-/** The revision of an old `point` may be lower if the store has skipped revisions since its last backup. */
-async function expectNewIds({ issued }: Life, restored: StoreApi, point?: Point): Promise<void> {
+async function expectNewIds({ issued }: Life, restored: StoreApi): Promise<void> {
   const successor = issued.copy();
   successor.lease(await restored.grant('default'));
-  if (point === undefined) successor.revision(await restored.revision());
+  successor.revision(await restored.revision());
 }
 
 const LOST_LEASES = 20;
+const SKIPS = 3;
 const DONE = { outcome: 'done' };
 /** The revisions of two restored stores must not meet within this many writes. */
 const WRITES_MAX = 10_000;
@@ -154,13 +170,16 @@ const WRITES_MAX = 10_000;
 async function restoreWhole(life: Life, point: Point | undefined): Promise<Node> {
   const node = await life.site.startOpen();
   const { api } = node;
+  // Clients may find the new store before it is restored.
+  const early = life.issued.unrelated();
+  for (let lease = 0; lease < LOST_LEASES; lease++) early.lease(await api.grant('default'));
   const hasLimit = life.pick([true, true, false]);
   if (hasLimit) await api.json('PUT', 'admin/limits/batch', { requests_per_second: 1_000 });
   await restoreAskingForSource(life, api, point === undefined ? {} : fieldsOf(life, point));
 
   const expected = restoredWhole(point?.state ?? life.state);
   const revisions = await expectState(api, expected);
-  await expectNewIds(life, api, point);
+  await expectNewIds(life, api);
   const status = expected.users.length === 0 ? 200 : 401;
   expect(await api.as(undefined).access()).toEqual([status, status]);
   if (hasLimit) {

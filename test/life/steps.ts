@@ -7,8 +7,10 @@ import type { Life } from './life.ts';
 import { backUp } from './operations.ts';
 import {
   beSingle,
+  grantLeases,
   loseEverything,
   restoreAPrefix,
+  restoreBeforeSkips,
   restoreElsewhere,
   restoreFromFiles,
   restoreInPlace,
@@ -35,7 +37,9 @@ export const STEPS = {
   restoreNamespacesElsewhere,
   loseEverything,
   restoreFromFiles: (life: Life) => restoreFromFiles(life, 'first', life.pick(life.points)),
+  restoreBeforeSkips,
   recoverAnOlderDisk,
+  recoverACopyTwice,
   changeRules,
   restoreAgainstIndex,
   restoreAgainstQuota,
@@ -101,11 +105,14 @@ async function putBackACopy(life: Life): Promise<void> {
   const { state } = life;
   const issued = life.issued.copy();
   await life.settle();
+  await grantLeases(life);
   if (life.pick([true, false])) await backUp(life);
   await life.node.process.stop();
   life.site.putBack(copy, life.node.folder);
   life.nodes = [await life.site.start(life.node.folder)];
-  Object.assign(life, { state, issued, points: [] });
+  Object.assign(life, { state, points: [] });
+  life.issued.forgetRevisionsSince(issued);
+  await life.putLeased();
   await life.settle();
   await restoreElsewhere(life);
 }
@@ -181,4 +188,22 @@ async function recoverAnOlderDisk(life: Life): Promise<void> {
   await life.site.run(survivor, 'recover', '--without-log', '--yes');
   Object.assign(life, { nodes: [await life.site.start(survivor)], state, points: [] });
   await life.putLeased();
+}
+
+/** The operator says that the directory is an older copy. Both recoveries skip the lost revisions, each to its own. */
+async function recoverACopyTwice(life: Life): Promise<void> {
+  const copy = await copyData(life);
+  const { state, issued } = life;
+  await life.write();
+  const recover = async (): Promise<number> => {
+    const { folder, process } = life.node;
+    await process.stop();
+    life.site.putBack(copy, folder);
+    await life.site.run(folder, 'recover', '--older-copy', '--yes');
+    const nodes = [await life.site.start(folder)];
+    Object.assign(life, { nodes, state, issued: issued.copy(), points: [] });
+    await life.grant('default');
+    return life.write(1);
+  };
+  expect(await recover()).not.toBe(await recover());
 }
