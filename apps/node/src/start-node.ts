@@ -41,6 +41,8 @@ import { NodeBackups } from './node-backups.ts';
 import { replaceMember } from './replace-member.ts';
 
 const GROUP = 'g0';
+const NO_STORE =
+  'this node has no store yet: run kvstore init to found a new one, or kvstore member add if a cluster exists';
 
 /** Resolves when all parts run. Throws `StartError`. `program`: see `ConsensusProcess`. */
 export async function startNode(start: ServiceStart, program: URL): Promise<Addresses> {
@@ -107,6 +109,11 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     frames: framesOf(SenderRole.backup, incarnation),
   });
   const replica = gateway.http.get<Replica>(REPLICA);
+  if (config.waitForInit === 'true') {
+    // Why the client, too: the gateway of a node that is no member may serve from the other nodes.
+    const isWaiting = () => (context.directory.clusterTag ?? client.clusterTag) === undefined;
+    health.addReadiness('store', () => (isWaiting() ? NO_STORE : undefined));
+  }
   await gateway.listen();
   observeStorage(metrics, replica, GROUP);
   const catchUp = new CatchUp(node, client, context.clock);
