@@ -7,6 +7,8 @@ const DEPLOY = join(import.meta.dirname, '../deploy');
 const TEMPLATES = ['config', 'certificates', 'services', 'nodes'];
 const HEADER =
   '# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.\n';
+const FOUNDING =
+  '# Pods on empty volumes wait until you run `kvstore init`: see "Plain manifests" there.\n';
 const NAMESPACE = 'apiVersion: v1\nkind: Namespace\nmetadata:\n  name: kvstore\n---\n';
 
 /** The text of each file, by its name. */
@@ -20,7 +22,10 @@ export function plainManifests(): Readonly<Record<string, string>> {
       const own = documents.flatMap(([, source, text = '']) =>
         source === template ? [`${text.trim()}\n`] : [],
       );
-      return [`${i + 1}-${template}.yaml`, HEADER + (i === 0 ? NAMESPACE : '') + own.join('---\n')];
+      return [
+        `${i + 1}-${template}.yaml`,
+        HEADER + (i === 0 ? FOUNDING + NAMESPACE : '') + own.join('---\n'),
+      ];
     }),
   );
 }

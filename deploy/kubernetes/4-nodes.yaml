@@ -59,6 +59,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: KVSTORE_LINK_ADDRESS
               value: $(KVSTORE_GATEWAY_NAME).kvstore
+            - { name: KVSTORE_WAIT_FOR_INIT, value: "true" }
           ports:
             - { name: https, containerPort: 8080 }
             - { name: grpc, containerPort: 9090 }

@@ -1,5 +1,8 @@
-/** When a release of the chart founds a store, and when it does not. */
+/** When the chart and the plain manifests found a store, and when they do not. */
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../support/node-process.ts';
 import { CHART } from './chart.ts';
 import { hasControlPlane, NEEDS } from './control-plane.ts';
 import { TestKubernetes } from './test-kubernetes.ts';
@@ -57,5 +60,25 @@ const VALUES = {
     await kubectl('delete pvc/data-kvstore-0');
     await upgrade({}, '--wait', '--wait-for-jobs');
     await kube.untilRolledOut('default', 'kvstore');
+  });
+
+  test('the plain manifests found a store only by the command of the manual, on any volumes', async () => {
+    await kube.plane.run('helm', ['uninstall', 'kvstore']);
+    await kubectl('delete pvc/data-kvstore-0');
+    const apply = () => kube.plane.run('kubectl', ['apply', '-f', join(root, 'deploy/kubernetes')]);
+    const manual = readFileSync(join(root, 'docs/kubernetes.md'), 'utf8');
+    const words = /-- kvstore (init [^`]*)\n`/.exec(manual)![1]!.split(/[\s\\]+/);
+    const init = () => kube.exec('kvstore-0', ...words);
+    await apply();
+    await kube.createSecrets('kvstore', 'kvstore');
+    expect(await init()).toContain('a new store is founded');
+    await apply();
+    expect(await init()).not.toContain('a new store is founded');
+
+    await kubectl('-n kvstore delete statefulset,pvc --all');
+    kube.pods.output = '';
+    await apply();
+    await kube.until('the pods wait', () => kube.pods.output.includes('kvstore init'));
+    expect(await init()).toContain('a new store is founded');
   });
 });

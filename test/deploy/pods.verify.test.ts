@@ -74,6 +74,7 @@ test('they found a cluster, make backups, come back at other addresses, and one 
   await until(() => running['kvstore-0']!.passes('livenessProbe'));
   expect(await running['kvstore-0']!.passes('readinessProbe')).toBe(false);
   for (const pod of NAMES.slice(1)) start(pod);
+  await kvstore('kvstore-0', 'init', '--timeout=2m');
   for (const pod of NAMES) await until(() => running[pod]!.passes('readinessProbe'));
   await kvstore('kvstore-1', 'put', 'greeting', 'hello');
   await until(async () => (await kvstore('kvstore-2', 'backup', 'list')).includes('Z-'));
@@ -112,6 +113,7 @@ async function install(founders: number, replicas: number): Promise<void> {
     peers: nodes.map((node, i) => `${node}=kvstore-${i}.kvstore:4300`),
   });
   for (const i of nodes.keys()) start(`kvstore-${i}`);
+  await kvstore('kvstore-0', 'init', '--timeout=2m');
   for (const node of nodes.slice(founders)) await addVoter('kvstore-0', node);
   await kvstore('kvstore-0', 'put', 'greeting', 'hello');
 }
