@@ -121,9 +121,20 @@ async function ended({ kv }: Session, begun: State, progress: Progress): Promise
     }
   }
   progress.end();
-  const { message = '', remedy = '', code = '' } = state.trouble ?? {};
-  if (state.phase === 'failed') throw failed(`${message}. ${remedy}`, code);
-  return state;
+  if (state.phase === 'done') return state;
+  const { message = '', remedy = '', code = '' } = (await withKeyName(kv, state)).trouble ?? {};
+  throw failed(`${message}. ${remedy}`, code);
+}
+
+/** A ticket does not show the key at which a restore has failed. The caller's own credentials may. */
+async function withKeyName(kv: Session['kv'], state: State): Promise<State> {
+  try {
+    const shown = (await kv.call('BackupList', {})).backups?.restore;
+    return shown !== undefined && shown.since === state.since ? shown : state;
+  } catch (error) {
+    if (error instanceof KvError) return state;
+    throw error;
+  }
 }
 
 const UNITS: Readonly<Record<string, string>> = {
