@@ -12,7 +12,6 @@ import type { BackupError } from '../backup-error.ts';
 import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
 import type { Repository } from '../repository/repository.ts';
 import { fileName } from '../repository/stored-files.ts';
-import { BACKUPS_MAX } from '../scratch/rebuild.ts';
 import { type Fault, faultOf, type HealthRecord, isOfSetup } from './health-record.ts';
 import { proveLog } from './prove-log.ts';
 
@@ -95,7 +94,7 @@ export class Inspection {
     backups: readonly BackupRecord[],
     provenId: string | undefined,
   ): Promise<BackupRecord | undefined> {
-    for (const backup of backups.slice(0, BACKUPS_MAX)) {
+    for (const backup of backups) {
       if (this.#faultOf(backup) !== undefined) continue;
       if (backup.id !== provenId) await this.#readFiles(backup);
       if (this.#faultOf(backup) === undefined) return backup;

@@ -3,8 +3,10 @@ import type { RestoreRequest } from '@kvstore/contract';
 import { decodeUtf8, encodeUtf8, logIndex, SeededRandom } from '@kvstore/std';
 import { longTest, realClock, realTimers, some } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
+import { UNCHECKED } from '../health/health-record.ts';
+import { Inspection } from '../health/inspection.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
-import type { BackupRecord } from '../repository/backup-record.ts';
+import { backupIdOf, type BackupRecord } from '../repository/backup-record.ts';
 import { encodeEntries } from '../repository/log-entries.ts';
 import { Repository } from '../repository/repository.ts';
 import {
@@ -237,6 +239,26 @@ longTest()('keys of a cluster stay without replace, and go with it', async () =>
   expect(await cluster.lines()).toEqual(before);
   await restore({ from: OLD.id, replace: true });
   expect(await cluster.lines()).toEqual(history.at(history.revision));
+});
+
+test('the last good backup is proven and restored after any number of damaged ones', async () => {
+  const from = new MemoryTarget();
+  const [good] = await archive(from, OLD, history, [await history.backup()]);
+  const repository = new Repository(from, OLD.id, []);
+  for (let n = 1; n <= 8; n++) {
+    const timeMs = Date.parse(good!.time) + n * 1_000;
+    const manifest = String(n).repeat(64);
+    from.objects.set(`${OLD.id}/files/${manifest}`, Buffer.from('damaged'));
+    await repository.backups.finish({
+      ...good!,
+      id: backupIdOf(timeMs, good!.revision),
+      time: new Date(timeMs).toISOString(),
+      manifest,
+    });
+  }
+  const health = await new Inspection(repository, UNCHECKED).run({}, 0);
+  const { state } = await restore({}, undefined, from);
+  expect([health.point?.backup, state.source?.backup]).toEqual([good!.id, good!.id]);
 });
 
 longTest()('a backup with a missing part is passed over, and alone it is an error', async () => {

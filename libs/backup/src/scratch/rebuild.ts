@@ -34,8 +34,8 @@ export interface RebuildOptions {
   readonly signal: AbortSignal;
 }
 
-/** A restore tries so many backups. */
-export const BACKUPS_MAX = 5;
+/** Warnings and errors name so many backups. */
+const NAMED_MAX = 5;
 /** Errors that an older backup may not have. */
 const OF_ONE_BACKUP = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
 
@@ -58,14 +58,14 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
       if (!isOfThis) throw error;
       failure ??= error;
       // Why some do not count: the record of an empty cluster that skipped revisions has a lower one.
-      if (error.code !== 'OUT_OF_RANGE' && skipped.push({ backup, error }) === BACKUPS_MAX) break;
+      if (error.code !== 'OUT_OF_RANGE') skipped.push({ backup, error });
       continue;
     }
     const entries = request.backup === undefined ? entriesAfter(backup, options) : NO_ENTRIES;
     const replayed = await replay(scratch, await entries, point);
-    const unreadable = request.backup === undefined ? source.unreadable.slice(0, BACKUPS_MAX) : [];
+    const unreadable = request.backup === undefined ? source.unreadable.slice(0, NAMED_MAX) : [];
     const warnings = [
-      ...skipped.map((each) => skippedWarning(each, replayed)),
+      ...skipped.slice(0, NAMED_MAX).map((each) => skippedWarning(each, replayed)),
       ...unreadable.map(({ message }) => `A backup that cannot be read was skipped: ${message}.`),
       ...lostEndWarnings(proven, replayed),
     ];
@@ -132,7 +132,7 @@ async function backupsBefore(
 function notThere(wanted: string, backups: readonly BackupRecord[]): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof BackupError && error.code === 'NOT_FOUND')) throw error;
-    const ids = backups.slice(0, BACKUPS_MAX).map(({ id }) => id);
+    const ids = backups.slice(0, NAMED_MAX).map(({ id }) => id);
     const { cluster } = backups[0] as BackupRecord;
     const what = `the cluster ${cluster.name} (${cluster.id}) has no complete backup ${wanted}`;
     throw new BackupError('NOT_FOUND', what, `Its newest ones are ${ids.join(', ')}.`, error);
