@@ -27,9 +27,8 @@ const EXTERNAL = [
   // Nest looks for these, and accepts that they are not installed.
   '@apollo/subgraph',
   '@fastify/multipart',
+  '@fastify/static',
   '@fastify/view',
-  '@mercuriusjs/federation',
-  '@mercuriusjs/gateway',
   '@nats-io/transport-node',
   '@nestjs/platform-express',
   '@nestjs/websockets',
@@ -201,8 +200,6 @@ const UNUSED = [
   [/^\.\/(?!better-sqlite3)[\w-]+\/\w+Driver$/, 'typeorm/driver/DriverFactory.js'],
   // Formatted SQL in logs.
   [/^@sqltools\/formatter$/, 'typeorm/platform/PlatformTools.js'],
-  // Static files: the gateway serves its pages itself.
-  [/^@fastify\/static$/, 'mercurius/lib/routes.js'],
   // Kafka's schema registry.
   [/^avsc$/, 'registries/confluent-schema-registry.js'],
   // The generated classes for all of Kubernetes' API, and their HTTP client.

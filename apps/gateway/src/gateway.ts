@@ -15,6 +15,7 @@ import {
 } from './http/expected-store.ts';
 import type { EtcdServer } from './etcd/etcd-server.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
+import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
 import { originOfSocket } from './http/websocket/socket-credentials.ts';
 import { refuseSocket } from './http/watch/refused-socket.ts';
 import { WatchSocket } from './http/watch/watch-socket.ts';
@@ -57,7 +58,10 @@ export class Gateway {
     this.http = http;
     this.#options = options;
     this.#openGateways = openGateways;
-    const hotRoutes = withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls);
+    const graphql = http.get(GraphqlController);
+    graphql.observe(options.metrics);
+    const restRoutes = withJsonRoutes(hotKeyRoutes(http.get(KeyRoutes)), service.calls);
+    const hotRoutes = withGraphqlRoute(restRoutes, service, graphql);
     http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
     this.#sockets = serveSockets(http, service, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);

@@ -162,18 +162,49 @@ test('the requests of a batch run in order, and each fails by itself', async () 
 });
 
 test.each([false, true])(
-  'Apollo falls back from persisted queries; by GET: %p',
+  'Apollo sends a persisted query once, and then only its hash; by GET: %p',
   async (useGETForHashedQueries) => {
     await put('persisted', 'found');
     const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
     const link = new PersistedQueryLink({ sha256, useGETForHashedQueries });
-    const client = apollo(link.concat(new HttpLink({ uri })));
-    const { data } = await client.query({ query: gql(read('persisted')) });
-    expect(data).toMatchObject({ key: { text: 'found' } });
+    const sentText: boolean[] = [];
+    const recording: typeof fetch = (url, init) => {
+      sentText.push(JSON.stringify([url, init?.body]).includes('__typename'));
+      return fetch(url, init);
+    };
+    const client = apollo(link.concat(new HttpLink({ uri, fetch: recording })));
+    const query = gql(`query get_${useGETForHashedQueries} ${read('persisted')}`);
+    for (let times = 0; times < 2; times++) {
+      const { data } = await client.query({ query, fetchPolicy: 'network-only' });
+      expect(data).toMatchObject({ key: { text: 'found' } });
+    }
+    expect(sentText).toEqual([false, true, false]);
   },
 );
 
-test('urql falls back from persisted queries, and its cache shows a new value and a history', async () => {
+test('a hash runs only the document that it is the hash of, and a mutation not by GET', async () => {
+  const mutation = 'mutation { delete(input: { key: "none" }) { existed } }';
+  const sha256Hash = createHash('sha256').update(mutation).digest('hex');
+  const extensions = { persistedQuery: { version: 1, sha256Hash } };
+  const post = async (query?: string) => {
+    const init = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ query, extensions }),
+    };
+    return (await gateway.request('/graphql?timeout=60s', init)).json();
+  };
+  expect(await post('{ __typename }')).toEqual({ data: { __typename: 'Query' } });
+  expect(await post()).toMatchObject({ errors: [{ message: 'PersistedQueryNotFound' }] });
+  await post(mutation);
+  expect(await post()).toEqual({ data: { delete: { existed: false } } });
+  const byGet = await gateway.request(
+    `/graphql?extensions=${encodeURIComponent(JSON.stringify(extensions))}`,
+  );
+  expect(byGet.status).toBe(405);
+});
+
+test('urql uses persisted queries, and its cache shows a new value and a history', async () => {
   await put('urql', '1');
   await put('urql', '2');
   const cache = cacheExchange({ keys: { EntryConnection: () => null, PutPayload: () => null } });

@@ -10,12 +10,14 @@ import { FailureException, refuse } from '@kvstore/contract';
 import { checkTimeout } from '@kvstore/service';
 import { nearestName } from '@kvstore/std';
 import { refuseCoding } from '../http/content-coding.ts';
-import { verifyBodyBy } from '../http/digests.ts';
-import type { HttpCall } from '../http/http-call.ts';
+import { digestsIn, verifyBody } from '../http/digests.ts';
+import type { KeyExchange } from '../http/keys/key-exchange.ts';
 import { orThrow, timeoutOf } from '../http/parameters.ts';
 import { parseQuery, type ParameterTable } from '../http/query.ts';
 import { queryOf } from '../http/request-target.ts';
 import { readJson } from '../http/json/read-json.ts';
+import type { GraphqlCall } from './execution/document-cache.ts';
+import type { PersistedQueries } from './persisted-queries.ts';
 
 export interface GraphqlRequest {
   /** What `decodeCall` takes, or a list of them. */
@@ -25,10 +27,9 @@ export interface GraphqlRequest {
   readonly mayWrite: boolean;
 }
 
-export interface GraphqlCall {
-  readonly document: string;
-  readonly variables: Readonly<Record<string, unknown>>;
-  readonly operationName: string | undefined;
+interface DecodedCall extends GraphqlCall {
+  /** The client will name the document by its hash from now on. */
+  readonly persists: boolean;
 }
 
 /** As many as Apollo Client puts into a batch by default. */
@@ -45,17 +46,16 @@ const GET_PARAMETERS: ParameterTable = {
 const MEMBERS = ['query', 'variables', 'operationName', 'extensions'];
 /** Some clients label each request with an id of their own. It does not change what is asked. */
 const IGNORED_MEMBER = 'id';
-const NO_BODY = new Uint8Array(0);
 const EXAMPLE = '{"query": "{ status { version } }"}';
 
-export function decodeRequest(request: HttpCall): GraphqlRequest {
-  const call = request.method === 'POST' ? decodePost(request) : decodeGet(request);
+export function decodeRequest(request: KeyExchange, body: Uint8Array): GraphqlRequest {
+  const call = request.method === 'POST' ? decodePost(request, body) : decodeGet(request);
   const refusal = checkTimeout(call.timeoutMs);
   if (refusal !== undefined) throw new FailureException(refusal);
   return call;
 }
 
-function decodeGet({ target }: HttpCall): GraphqlRequest {
+function decodeGet({ target }: KeyExchange): GraphqlRequest {
   const query = orThrow(parseQuery(queryOf(target), GET_PARAMETERS));
   const json = (name: string): unknown => {
     const text = query.get(name);
@@ -65,8 +65,7 @@ function decodeGet({ target }: HttpCall): GraphqlRequest {
     query: query.get('query'),
     variables: json('variables'),
     operationName: query.get('operationName'),
-    // They matter only to a request without a query.
-    extensions: query.get('query') === undefined ? json('extensions') : undefined,
+    extensions: query.get('extensions') ? json('extensions') : undefined,
   };
   if (body.query === undefined && body.extensions === undefined) {
     return refuse(
@@ -77,13 +76,12 @@ function decodeGet({ target }: HttpCall): GraphqlRequest {
   return { body, timeoutMs: timeoutOf(query), mayWrite: false };
 }
 
-function decodePost({ target, request }: HttpCall): GraphqlRequest {
-  const { headers } = request.raw;
-  const { body = NO_BODY } = request as { readonly body?: Uint8Array };
-  const timeoutMs = timeoutOf(orThrow(parseQuery(queryOf(target), POST_PARAMETERS)));
-  checkType(headers['content-type']);
-  refuseCoding(headers['content-encoding']);
-  verifyBodyBy(headers, body);
+function decodePost(request: KeyExchange, body: Uint8Array): GraphqlRequest {
+  const timeoutMs = timeoutOf(orThrow(parseQuery(queryOf(request.target), POST_PARAMETERS)));
+  checkType(request.field('content-type'));
+  refuseCoding(request.field('content-encoding'));
+  const digests = digestsIn(request);
+  if (digests !== undefined) verifyBody(body, digests);
   if (body.length === 0) return refuse(`The body is empty: send JSON such as ${EXAMPLE}.`);
   const members = jsonOf(body, 'The body');
   if (Array.isArray(members) && (members.length === 0 || members.length > BATCH_MAX)) {
@@ -94,7 +92,7 @@ function decodePost({ target, request }: HttpCall): GraphqlRequest {
   return { body: members, timeoutMs, mayWrite: true };
 }
 
-export function decodeCall(members: unknown): GraphqlCall {
+export function decodeCall(members: unknown, persisted: PersistedQueries): DecodedCall {
   if (typeof members !== 'object' || members === null || Array.isArray(members)) {
     return refuse(`The body is no JSON object such as ${EXAMPLE}.`);
   }
@@ -105,21 +103,22 @@ export function decodeCall(members: unknown): GraphqlCall {
       `The body has no member ${JSON.stringify(name.slice(0, 64))}; the nearest is "${nearest}".`,
     );
   }
-  return callOf(members);
+  return callOf(members, persisted);
 }
 
-function callOf(members: {
-  readonly query?: unknown;
-  readonly variables?: unknown;
-  readonly operationName?: unknown;
-  readonly extensions?: unknown;
-}): GraphqlCall {
+function callOf(
+  members: {
+    readonly query?: unknown;
+    readonly variables?: unknown;
+    readonly operationName?: unknown;
+    readonly extensions?: unknown;
+  },
+  persisted: PersistedQueries,
+): DecodedCall {
   const { query, variables = null, operationName = null, extensions } = members;
-  if (typeof query !== 'string') {
-    // Clients that try a stored query first read this error, and then send the text of the query.
-    if (typeof extensions === 'object' && extensions !== null && 'persistedQuery' in extensions) {
-      return refuse('PersistedQueryNotSupported');
-    }
+  const { persistedQuery } = (extensions ?? {}) as { readonly persistedQuery?: object };
+  const document = query ?? (persistedQuery && persisted.textOf(hashOf(persistedQuery)));
+  if (typeof document !== 'string') {
     return refuse(`The member query is missing or no text: send JSON such as ${EXAMPLE}.`);
   }
   if (typeof variables !== 'object' || Array.isArray(variables)) {
@@ -129,14 +128,28 @@ function callOf(members: {
     return refuse('The operationName is no text.');
   }
   return {
-    document: query,
+    document,
+    persists: Boolean(query && persistedQuery),
     variables: { ...variables },
     // Some clients send an empty name instead of none.
     operationName: operationName || undefined,
   };
 }
 
+function hashOf({
+  version,
+  sha256Hash,
+}: {
+  readonly version?: unknown;
+  readonly sha256Hash?: unknown;
+}): string {
+  if (version === 1 && typeof sha256Hash === 'string') return sha256Hash;
+  // After this message a client sends the text of its documents.
+  return refuse('PersistedQueryNotSupported');
+}
+
 function checkType(contentType: string | undefined): void {
+  if (contentType === 'application/json') return;
   const [type = '', ...parameters] = (contentType ?? '').toLowerCase().split(';');
   if (type.trim() !== 'application/json') {
     const given = type.trim() === '' ? 'none' : JSON.stringify(type.trim().slice(0, 64));

@@ -4,45 +4,45 @@
  *
  * A request that is refused before it runs has the HTTP status of its error. Once a document runs,
  * the status is 200, and `errors` lists the fields that failed. So does a batch, with an answer
- * for each of its requests.
+ * for each of its requests, and a stream of events.
  */
 import { failure, FailureException, refuse } from '@kvstore/contract';
 import type { RequestCode } from '@kvstore/metrics';
-import { ProblemException } from '@kvstore/nest-kit';
 import type { Calls, OperationMonitor, Service } from '@kvstore/service';
-import { getOperationAST, OperationTypeNode } from 'graphql';
-import { namedType, requireJson } from '../http/accept.ts';
-import type { HttpCall } from '../http/http-call.ts';
-import { decodeCall, decodeRequest } from './decode.ts';
-import { parseWithinLimits } from './document-limits.ts';
-import { Engine } from './engine.ts';
-import { answeredErrors } from './errors.ts';
-import { Endpoints, GraphqlContext } from './graphql-context.ts';
-import { GraphqlSocket, newSubscriptionServer } from './subscriptions/graphql-socket.ts';
+import { OperationTypeNode } from 'graphql';
+import {
+  acceptsJson,
+  EVENT_STREAM,
+  GRAPHQL_TYPES,
+  namedType,
+  requireJson,
+} from '../http/accept.ts';
+import type { KeyExchange, NodeExchange } from '../http/keys/key-exchange.ts';
 import type { SocketHandlerFactory } from '../http/websocket/web-sockets.ts';
+import { decodeCall, decodeRequest, type GraphqlRequest } from './decode.ts';
+import { answeredErrors, refusalErrors, resultJson } from './errors.ts';
+import { DocumentCache } from './execution/document-cache.ts';
+import { Engine } from './execution/engine.ts';
+import { execute, type Prepared } from './execution/execute.ts';
+import { Endpoints, GraphqlContext } from './graphql-context.ts';
+import { PersistedQueries, PersistedQueryNotFound } from './persisted-queries.ts';
+import { respond } from './respond.ts';
+import { ChangeEncoder } from './subscriptions/change-encoder.ts';
+import { GraphqlSocket } from './subscriptions/graphql-socket.ts';
+import { GraphqlStream } from './subscriptions/graphql-stream.ts';
+import type { SubscriptionParts } from './subscriptions/subscription.ts';
 
-/** Clients that distinguish a refused request from a failed server ask for the first type. */
-const TYPES = ['application/graphql-response+json', 'application/json'] as const;
-type AnswerType = (typeof TYPES)[number];
+const NEEDS_STREAM = `A subscription needs a WebSocket to /graphql that speaks graphql-transport-ws, or a request of its own with Accept: ${EVENT_STREAM}.`;
 
-export interface GraphqlAnswer {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string | number>>;
-  readonly body: string;
-  /** Must be called when it is sent, or the client has gone. */
-  readonly sent?: () => void;
-}
-
-/** With the code of its first error. */
-type CodedAnswer = GraphqlAnswer & { readonly code: RequestCode };
-
-/** An answer before it is encoded. */
 interface Outcome {
   readonly status: number;
-  readonly body: object;
+  /** Undefined: a subscription has begun, and writes to its stream. */
+  readonly json: string | undefined;
+  /** The code of its first error. */
   readonly code: RequestCode;
-  readonly headers?: GraphqlAnswer['headers'];
 }
+
+const SUBSCRIBED: Outcome = { status: 200, json: undefined, code: 'OK' };
 
 export async function startEdge(service: Service): Promise<GraphqlEdge> {
   return new GraphqlEdge(service, await Engine.start());
@@ -51,9 +51,12 @@ export async function startEdge(service: Service): Promise<GraphqlEdge> {
 export class GraphqlEdge {
   /** Handles a WebSocket. */
   readonly handlerFactory: SocketHandlerFactory;
+  readonly documents: DocumentCache;
   readonly #calls: Calls;
   readonly #engine: Engine;
   readonly #endpoints: Endpoints;
+  readonly #persisted = new PersistedQueries();
+  readonly #subscriptions: SubscriptionParts;
   /** Counts requests that were refused as a whole. */
   readonly #refused: OperationMonitor;
   readonly #loadedMs = performance.now();
@@ -63,116 +66,111 @@ export class GraphqlEdge {
     this.#refused = service.monitor.operation('graphql', 'document');
     this.#engine = engine;
     this.#endpoints = new Endpoints(service.calls);
-    const subscriptions = newSubscriptionServer(engine.schema, service);
-    this.handlerFactory = (socket) => new GraphqlSocket(socket, subscriptions);
+    this.#subscriptions = { service, encoder: new ChangeEncoder(service.calls) };
+    this.documents = new DocumentCache(engine.schema);
+    this.handlerFactory = (socket) =>
+      new GraphqlSocket(socket, this.#subscriptions, this.documents);
   }
 
-  /** Never rejects. */
-  async answer(request: HttpCall): Promise<GraphqlAnswer> {
-    const accept = request.field('accept');
-    return this.#calls.group('graphql document', request, () => this.#answer(request, accept));
+  /** Answers with JSON. */
+  answer(exchange: KeyExchange, body: Uint8Array): Promise<unknown> {
+    return this.#calls.group('graphql document', exchange, () => this.#answer(exchange, body));
   }
 
-  async #answer(request: HttpCall, accept: string | undefined): Promise<CodedAnswer> {
-    let type: AnswerType = 'application/json';
-    try {
-      type = typeOf(accept);
-      const { body, timeoutMs, mayWrite } = decodeRequest(request);
-      // The first requests have waited for this code to load, which is not taken from their time.
-      const deadlineMs = Math.max(request.arrivedMs, this.#loadedMs) + timeoutMs;
-      // A batch shares it, and so the limits of time and of values.
-      const context = new GraphqlContext(this.#endpoints, request, deadlineMs);
-      const run = (members: unknown): Promise<Outcome> =>
-        this.#run(members, mayWrite, context, request).catch((error: unknown) =>
-          this.#refusal(error, request),
-        );
-      const outcome = await (Array.isArray(body) ? runBatch(body, run) : run(body));
-      const sent = (): void => context.sent();
-      try {
-        return { ...answerOf(outcome, type), sent };
-      } catch (error) {
-        sent();
-        throw error;
-      }
-    } catch (error) {
-      return answerOf(await this.#refusal(error, request), type);
-    }
+  /** For a client that prefers server-sent events. If it accepts JSON too, only a subscription gets events. */
+  answerWithEvents(exchange: NodeExchange, body: Uint8Array): Promise<unknown> {
+    const stream = new GraphqlStream(exchange, this.#subscriptions);
+    return this.#calls.group('graphql document', exchange, () =>
+      this.#answer(exchange, body, stream),
+    );
   }
 
   async close(): Promise<void> {
     await this.#engine.close();
   }
 
-  async #run(
-    members: unknown,
-    mayWrite: boolean,
-    context: GraphqlContext,
-    request: HttpCall,
-  ): Promise<Outcome> {
-    const call = decodeCall(members);
-    const document = parseWithinLimits(call.document, call.variables);
-    const operation = getOperationAST(document, call.operationName)?.operation;
-    if (!mayWrite && operation === OperationTypeNode.MUTATION) {
-      const detail = 'A GET only reads: send a mutation as POST with a JSON body.';
-      throw new ProblemException(failure('METHOD_NOT_ALLOWED', detail), { allow: 'POST' });
+  async #answer(exchange: KeyExchange, body: Uint8Array, stream?: GraphqlStream): Promise<Outcome> {
+    const accept = exchange.field('accept');
+    const type = namedType(accept, GRAPHQL_TYPES);
+    let context: GraphqlContext | undefined;
+    let outcome: Outcome;
+    try {
+      if (type === undefined && stream === undefined) requireJson(accept);
+      const request = decodeRequest(exchange, body);
+      // The first requests have waited for this code to load, which is not taken from their time.
+      const deadlineMs = Math.max(exchange.arrivedMs, this.#loadedMs) + request.timeoutMs;
+      // A batch shares it, and so the limits of time and of values.
+      context = new GraphqlContext(this.#endpoints, exchange, deadlineMs);
+      outcome = Array.isArray(request.body)
+        ? await this.#runBatch(request, exchange, context)
+        : await this.#run(request, exchange, context, stream);
+    } catch (error) {
+      outcome = await this.#refusal(error, exchange);
     }
-    if (operation === OperationTypeNode.SUBSCRIPTION) {
-      refuse('A subscription needs a WebSocket to /graphql that speaks graphql-transport-ws.');
+    const { status, json } = outcome;
+    if (json === undefined) return outcome;
+    const takesOnlyEvents = stream !== undefined && type === undefined && !acceptsJson(accept);
+    try {
+      if (takesOnlyEvents) await stream.complete(json);
+      else await respond(exchange, status, type, json, context?.holdsValues === true);
+    } finally {
+      context?.sent();
     }
-    const { data, errors } = await this.#engine.run(
-      call.document,
-      context,
-      call.variables,
-      call.operationName,
-    );
-    const told = errors && { errors: answeredErrors(errors, this.#calls, request.requestId) };
-    return { status: 200, body: { ...told, data }, code: told?.errors[0]?.extensions.code ?? 'OK' };
+    return outcome;
   }
 
-  async #refusal(error: unknown, request: HttpCall): Promise<Outcome> {
-    const limited = await this.#calls.countRefused(request.credentials);
+  /** One after another, so that each request sees the writes of those before it. */
+  async #runBatch(
+    batch: GraphqlRequest,
+    exchange: KeyExchange,
+    context: GraphqlContext,
+  ): Promise<Outcome> {
+    const outcomes: Outcome[] = [];
+    for (const body of batch.body as readonly unknown[]) {
+      const running = this.#run({ ...batch, body }, exchange, context);
+      outcomes.push(await running.catch((error: unknown) => this.#refusal(error, exchange)));
+    }
+    const code = outcomes.find((each) => each.code !== 'OK')?.code ?? 'OK';
+    return { status: 200, json: `[${outcomes.map(({ json }) => json).join(',')}]`, code };
+  }
+
+  async #run(
+    request: GraphqlRequest,
+    exchange: KeyExchange,
+    context: GraphqlContext,
+    stream?: GraphqlStream,
+  ): Promise<Outcome> {
+    const prepared = this.#prepare(request);
+    if (prepared.plan.operation === OperationTypeNode.SUBSCRIPTION) {
+      if (stream === undefined) refuse(NEEDS_STREAM);
+      await stream.subscribe(prepared);
+      return SUBSCRIBED;
+    }
+    const executed = await execute(prepared, context);
+    const errors = answeredErrors(executed.errors, this.#calls, exchange.requestId);
+    const code = errors[0]?.extensions.code ?? 'OK';
+    return { status: 200, json: resultJson(errors, executed.data), code };
+  }
+
+  #prepare({ body, mayWrite }: GraphqlRequest): Prepared {
+    const call = decodeCall(body, this.#persisted);
+    const prepared = this.documents.prepare(call);
+    if (call.persists) this.#persisted.keep(call.document);
+    if (mayWrite || prepared.plan.operation !== OperationTypeNode.MUTATION) return prepared;
+    const detail = 'A GET only reads: send a mutation as POST with a JSON body.';
+    throw new FailureException(failure('METHOD_NOT_ALLOWED', detail));
+  }
+
+  async #refusal(error: unknown, exchange: KeyExchange): Promise<Outcome> {
+    const limited = await this.#calls.countRefused(exchange.credentials);
     const thrown = limited === undefined ? error : new FailureException(limited);
-    const { requestId, arrivedMs, socket, forwardedFor } = request;
-    const errors = answeredErrors(causesOf(thrown), this.#calls, requestId);
+    const { requestId, arrivedMs, socket, forwardedFor } = exchange;
+    const errors = refusalErrors(thrown, this.#calls, requestId);
+    const json = resultJson(errors);
+    // It is a step of the protocol, and not a failed request.
+    if (thrown instanceof PersistedQueryNotFound) return { status: 200, json, code: 'OK' };
     const { code, status } = errors[0]?.extensions ?? { code: 'INTERNAL' as const, status: 500 };
     this.#refused.record(code, arrivedMs, { requestId, socket, forwardedFor });
-    const headers = thrown instanceof ProblemException ? thrown.headers : {};
-    return { status: Number(status), body: { errors }, code, headers };
+    return { status: Number(status), json, code };
   }
-}
-
-/** One after another, so that each request sees the writes of those before it. */
-async function runBatch(
-  batch: readonly unknown[],
-  run: (members: unknown) => Promise<Outcome>,
-): Promise<Outcome> {
-  const outcomes: Outcome[] = [];
-  for (const members of batch) outcomes.push(await run(members));
-  const code = outcomes.find((each) => each.code !== 'OK')?.code ?? 'OK';
-  return { status: 200, body: outcomes.map(({ body }) => body), code };
-}
-
-/** The engine throws all errors of a document as one. */
-function causesOf(thrown: unknown): readonly unknown[] {
-  if (thrown instanceof Error && 'errors' in thrown && Array.isArray(thrown.errors)) {
-    return thrown.errors;
-  }
-  return [thrown];
-}
-
-function typeOf(accept: string | undefined): AnswerType {
-  const named = namedType(accept, TYPES);
-  if (named === undefined) requireJson(accept);
-  return named ?? 'application/json';
-}
-
-function answerOf({ status, body, code, headers: more }: Outcome, type: AnswerType): CodedAnswer {
-  const headers = {
-    'content-type': `${type}; charset=utf-8`,
-    'cache-control': 'no-store',
-    'x-content-type-options': 'nosniff',
-    vary: 'Accept',
-    ...more,
-  };
-  return { status, headers, body: JSON.stringify(body), code };
 }

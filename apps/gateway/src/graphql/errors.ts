@@ -6,7 +6,7 @@
 import { type ErrorCode, type Failure, failure, FailureException } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
 import type { Calls } from '@kvstore/service';
-import { GraphQLError } from 'graphql';
+import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 
 /** Limits the answer: a listing could have an error for each entry. */
 const ERRORS_MAX = 20;
@@ -19,10 +19,25 @@ const MESSAGE_MAX = 1_000;
 const ABORTED = 'Validation aborted.';
 const REPEATED = 'The document repeats its fields too often to be checked: name each of them once.';
 
-interface AnsweredError extends Pick<GraphQLError, 'message'> {
-  readonly locations?: GraphQLError['locations'];
-  readonly path?: GraphQLError['path'];
+interface AnsweredError extends GraphQLFormattedError {
   readonly extensions: Readonly<Record<string, unknown>> & { readonly code: ErrorCode };
+}
+
+/** `data` is JSON text. Without it, nothing has run. */
+export function resultJson(errors: readonly AnsweredError[], data?: string): string {
+  if (data === undefined) return JSON.stringify({ errors });
+  if (errors.length === 0) return `{"data":${data}}`;
+  return `{"errors":${JSON.stringify(errors)},"data":${data}}`;
+}
+
+/** All errors of a document, or of its variables, are thrown as one. */
+export function refusalErrors(
+  thrown: unknown,
+  calls: Calls,
+  requestId: string,
+): readonly AnsweredError[] {
+  const errors: readonly unknown[] = thrown instanceof AggregateError ? thrown.errors : [thrown];
+  return answeredErrors(errors, calls, requestId);
 }
 
 export function answeredErrors(

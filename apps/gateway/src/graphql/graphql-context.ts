@@ -37,6 +37,7 @@ export class GraphqlContext {
   readonly #deadlineMs: number;
   readonly #room = new ValueRoom();
   readonly #held: (() => void)[] = [];
+  #isSent = false;
   #running = 0;
   readonly #waiting: (() => void)[] = [];
 
@@ -61,9 +62,14 @@ export class GraphqlContext {
     const { credentials, requestId, socket, forwardedFor } = this.#document;
     const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
     const answer = await this.#endpoints.of(name)({
-      ...{ credentials, requestId, socket, forwardedFor, arrivedMs, timeoutMs },
+      credentials,
+      requestId,
+      socket,
+      forwardedFor,
+      arrivedMs,
+      timeoutMs,
       hasLeft: () => this.#document.hasLeft(),
-      holdValue: needsValue ? (release) => void this.#held.push(release) : undefined,
+      holdValue: needsValue ? (release) => this.#hold(release) : undefined,
       request() {
         if (timeoutMs < 1) throw new FailureException(failure('DEADLINE_EXCEEDED', LATE));
         return request;
@@ -75,12 +81,23 @@ export class GraphqlContext {
     return answer;
   }
 
+  get holdsValues(): boolean {
+    return this.#held.length > 0;
+  }
+
   /** The answer is sent. Large values count for the memory of the gateway until then. */
   sent(): void {
+    this.#isSent = true;
     for (const release of this.#held.splice(0)) release();
   }
 
   countValue(bytes: number): void {
-    this.#room.take(bytes);
+    this.#room.countValue(bytes);
+  }
+
+  /** A read ends after the answer if the error of another field has made all data null. */
+  #hold(release: () => void): void {
+    if (this.#isSent) release();
+    else this.#held.push(release);
   }
 }

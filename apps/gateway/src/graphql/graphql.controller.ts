@@ -2,20 +2,25 @@
  * `/graphql`. The code that answers it is loaded with the first request, so that unused processes
  * save the memory.
  */
+import type { MetricRegistry } from '@kvstore/metrics';
 import { Service } from '@kvstore/service';
 import { Controller, Get, Inject, Post, Req, Res, type OnModuleDestroy } from '@nestjs/common';
-import { REQUEST_ID_HEADER, type HttpReply, type HttpRequest } from '@kvstore/nest-kit';
-import { wantsPage } from '../http/accept.ts';
-import { HttpCall } from '../http/http-call.ts';
+import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
+import { wantsEvents, wantsPage } from '../http/accept.ts';
+import { NodeExchange } from '../http/keys/key-exchange.ts';
 import { answerFramedPage } from '../http/pages/page-frame.ts';
 import type { SocketHandlerFactory } from '../http/websocket/web-sockets.ts';
 import type { GraphqlEdge } from './edge.ts';
+import type { DocumentCache } from './execution/document-cache.ts';
 import { GRAPHIQL_PAGE } from './graphiql-page.ts';
+
+const NO_BODY = new Uint8Array(0);
 
 @Controller('graphql')
 export class GraphqlController implements OnModuleDestroy {
   readonly #service: Service;
   #edge: Promise<GraphqlEdge> | undefined;
+  #documents: DocumentCache | undefined;
 
   constructor(@Inject(Service) service: Service) {
     this.#service = service;
@@ -36,9 +41,22 @@ export class GraphqlController implements OnModuleDestroy {
     await this.#answer(request, reply);
   }
 
+  observe(metrics: MetricRegistry): void {
+    metrics.gauge(
+      'kvstore_graphql_cache_bytes',
+      'Estimated memory of the compiled GraphQL documents.',
+      () => this.#documents?.bytes ?? 0,
+    );
+    metrics.observedCounter(
+      'kvstore_graphql_cache_misses_total',
+      'GraphQL documents that had to be parsed. It grows with the requests if clients do not use variables.',
+      () => this.#documents?.misses ?? 0,
+    );
+  }
+
   /** The handler for WebSockets. */
   async handlerFactory(): Promise<SocketHandlerFactory> {
-    return (await this.#load()).handlerFactory;
+    return (await this.edge()).handlerFactory;
   }
 
   async onModuleDestroy(): Promise<void> {
@@ -46,23 +64,21 @@ export class GraphqlController implements OnModuleDestroy {
   }
 
   async #answer(request: HttpRequest, reply: HttpReply): Promise<void> {
-    const call = new HttpCall(request, reply);
-    const answer = await (await this.#load()).answer(call);
-    const bytes = Buffer.from(answer.body);
-    reply.hijack();
-    if (answer.sent !== undefined) reply.raw.once('close', answer.sent);
-    reply.raw.writeHead(answer.status, {
-      ...answer.headers,
-      'content-length': bytes.length,
-      [REQUEST_ID_HEADER]: request.id,
-    });
-    reply.raw.end(bytes);
+    const edge = await this.edge();
+    const exchange = new NodeExchange(request, reply);
+    const { body = NO_BODY } = request as { readonly body?: Uint8Array };
+    if (wantsEvents(exchange.field('accept'))) await edge.answerWithEvents(exchange, body);
+    else await edge.answer(exchange, body);
   }
 
   /** If loading fails, the next request tries again. */
-  #load(): Promise<GraphqlEdge> {
+  edge(): Promise<GraphqlEdge> {
     this.#edge ??= import('./edge.ts')
-      .then(({ startEdge }) => startEdge(this.#service))
+      .then(async ({ startEdge }) => {
+        const edge = await startEdge(this.#service);
+        this.#documents = edge.documents;
+        return edge;
+      })
       .catch((error: unknown) => {
         this.#edge = undefined;
         throw error;

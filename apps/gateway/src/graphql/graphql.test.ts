@@ -2,7 +2,7 @@ import 'reflect-metadata';
 import { failure } from '@kvstore/contract';
 import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
-import { Engine } from './engine.ts';
+import { Engine } from './execution/engine.ts';
 import { Endpoints, GraphqlContext } from './graphql-context.ts';
 
 let gateway: GatewayHarness;

@@ -29,14 +29,13 @@ export function watchRequestOf(args: Fields): StreamRequestOf<'Watch'> {
   return messageOf(streamOf('Watch').request, args) as unknown as StreamRequestOf<'Watch'>;
 }
 
-/**
- * The value of a schema field in a reply. If it is a function, GraphQL calls it when the field is
- * requested.
- */
-export function replyField(reply: unknown, name: string): unknown {
-  const message = reply as Fields;
-  const value = message[name] ?? message[protoName(name)];
-  return typeof value === 'function' ? (value as () => unknown)() : value;
+/** The resolver of a field of a reply. A value that is a function is called for the value. */
+export function replyField(name: string): (reply: Fields) => unknown {
+  const declared = protoName(name);
+  return (reply) => {
+    const value = reply[name] ?? reply[declared];
+    return typeof value === 'function' ? (value as () => unknown)() : value;
+  };
 }
 
 export function tagsOf(tags: Readonly<Record<string, string>> = {}): readonly Tag[] {
@@ -87,8 +86,16 @@ function mapOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
   return Object.fromEntries(tags.map(({ name, value }) => [checkedText(name), checkedText(value)]));
 }
 
-function schemaName(name: string): string {
-  return name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+/** Has only names of declared fields, so it is bounded. */
+const schemaNames = new Map<string, string>();
+
+function schemaName(declared: string): string {
+  let name = schemaNames.get(declared);
+  if (name === undefined) {
+    name = declared.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+    schemaNames.set(declared, name);
+  }
+  return name;
 }
 
 function protoName(name: string): string {

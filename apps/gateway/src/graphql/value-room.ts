@@ -9,7 +9,7 @@ export class ValueRoom {
   /**
    * Must be called each time that a value is added to the answer. With aliases, that may be often.
    */
-  take(bytes: number): void {
+  countValue(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= VALUE_BYTES_MAX) return;
     refuse(`The values of one answer have at most ${VALUE_BYTES_MAX} bytes: ask for fewer.`);

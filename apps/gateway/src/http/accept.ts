@@ -2,6 +2,9 @@
 import { failure, FailureException } from '@kvstore/contract';
 
 export const ENTRY_TYPE = 'application/vnd.kvstore.entry+json';
+export const EVENT_STREAM = 'text/event-stream';
+/** Clients that distinguish a refused request from a failed server ask for the first type. */
+export const GRAPHQL_TYPES = ['application/graphql-response+json', 'application/json'] as const;
 
 interface MediaRange {
   readonly type: string;
@@ -24,12 +27,15 @@ export function wantsEntry(accept: string | undefined): boolean {
 
 /** For answers that exist only as JSON. */
 export function requireJson(accept: string | undefined): void {
-  if (accept === undefined || accept === '*/*' || accept === 'application/json') return;
-  const accepted = parse(accept).some(
+  if (!acceptsJson(accept)) throw notAcceptable('application/json');
+}
+
+export function acceptsJson(accept: string | undefined): boolean {
+  if (accept === undefined || accept === '*/*' || accept === 'application/json') return true;
+  return parse(accept).some(
     ({ type, quality }) =>
       quality > 0 && (type === '*/*' || type === 'application/*' || type === 'application/json'),
   );
-  if (!accepted) throw notAcceptable('application/json');
 }
 
 /**
@@ -42,8 +48,17 @@ export function isPageRequest(accept: string | undefined): boolean {
 
 /** Whether a GET of `/graphql` asks for the page and not for the answer to a query. */
 export function wantsPage(accept: string | undefined): boolean {
-  const types = ['text/html', 'application/graphql-response+json', 'application/json'] as const;
-  return namedType(accept, types) === 'text/html';
+  return prefersToJson(accept, 'text/html');
+}
+
+/** Whether a request to `/graphql` prefers server-sent events. urql accepts them with every query. */
+export function wantsEvents(accept: string | undefined): boolean {
+  return prefersToJson(accept, EVENT_STREAM);
+}
+
+function prefersToJson(accept: string | undefined, type: string): boolean {
+  if (accept?.toLowerCase().includes(type) !== true) return false;
+  return namedType(accept, [type, ...GRAPHQL_TYPES]) === type;
 }
 
 /** The type in `types` that the client names with the highest weight. Of equal ones, the first. */

@@ -8,13 +8,8 @@
 import type { Draft, Entry } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 import { DEFAULT_NAMESPACE } from '@kvstore/service';
-import {
-  Kind,
-  type FieldNode,
-  type FragmentDefinitionNode,
-  type GraphQLResolveInfo,
-  type SelectionSetNode,
-} from 'graphql';
+import { Kind, type FieldNode, type SelectionSetNode } from 'graphql';
+import type { FieldInfo, Fragments } from '../execution/plan.ts';
 
 export type ListedEntry = Draft<Entry>;
 
@@ -73,7 +68,7 @@ interface AskedFields {
   readonly ofEntries: readonly string[];
 }
 
-export function askedFields({ fieldNodes, fragments }: GraphQLResolveInfo): AskedFields {
+export function askedFields({ fieldNodes, fragments }: FieldInfo): AskedFields {
   const below = (fields: readonly FieldNode[], name: string): readonly FieldNode[] =>
     fields.filter((each) => each.name.value === name).flatMap(fieldsOf);
   const fieldsOf = ({ selectionSet }: FieldNode): readonly FieldNode[] =>
@@ -85,12 +80,10 @@ export function askedFields({ fieldNodes, fragments }: GraphQLResolveInfo): Aske
 }
 
 /** Requested fields of a field that is one object. */
-export function fieldsBelow({ fieldNodes, fragments }: GraphQLResolveInfo): readonly string[] {
+export function fieldsBelow({ fieldNodes, fragments }: FieldInfo): readonly string[] {
   const fields = fieldNodes.flatMap(({ selectionSet }) => fieldsIn(selectionSet, fragments));
   return fields.map(({ name }) => name.value);
 }
-
-type Fragments = Readonly<Record<string, FragmentDefinitionNode>>;
 
 function fieldsIn(set: SelectionSetNode | undefined, fragments: Fragments): readonly FieldNode[] {
   return (set?.selections ?? []).flatMap((selection) => {

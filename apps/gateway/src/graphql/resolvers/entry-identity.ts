@@ -5,7 +5,7 @@
  * the present value in a cache, and all its versions would be one object.
  */
 import { DEFAULT_NAMESPACE } from '@kvstore/service';
-import type { GraphQLResolveInfo } from 'graphql';
+import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { readEntry } from './read-entry.ts';
 
@@ -35,7 +35,7 @@ export function writtenEntry(
   { namespace, key }: KeyPlace,
   revision: number | undefined,
   context: GraphqlContext,
-  info: GraphQLResolveInfo,
+  info: FieldInfo,
 ): Promise<object | null> | null {
   if (!revision) return null;
   const read = { namespace, key, revision, consistency: 'SESSION', minRevision: revision };

@@ -4,11 +4,11 @@ import { checksumOf } from '@kvstore/service';
 import type { GraphQLFieldResolver } from 'graphql';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { tagsOf } from '../messages.ts';
-import type { SubscriptionContext } from '../subscriptions/subscription-context.ts';
+import type { ValueRoom } from '../value-room.ts';
 import { asPast, entryId, type KeyPlace, writtenEntry } from './entry-identity.ts';
 
 /** Part of the context of an answer or an event. */
-type Counting = Pick<SubscriptionContext, 'countValue'>;
+type Counting = Pick<ValueRoom, 'countValue'>;
 
 interface StoredValue {
   readonly value?: Uint8Array;

@@ -6,11 +6,10 @@ import type { ReplyOf } from '@kvstore/api';
 import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
 import { cursorBehind, historyCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
-import type { GraphQLResolveInfo } from 'graphql';
+import type { FieldInfo } from '../execution/plan.ts';
 import { askedFields, connectionOf, limitOf, type ListedEntry } from './connection.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { asPast } from './entry-identity.ts';
-import { listInTurns } from './list-in-turns.ts';
 import { requestOf } from '../messages.ts';
 import { readEntry, VALUE_FIELDS } from './read-entry.ts';
 
@@ -26,7 +25,7 @@ export class QueryResolver {
   async key(
     @Args() args: Arguments,
     @Context() context: GraphqlContext,
-    @Info() info: GraphQLResolveInfo,
+    @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
     const entry = await readEntry(args, context, info);
     return entry && args['revision'] ? asPast(entry) : entry;
@@ -36,7 +35,7 @@ export class QueryResolver {
   async keys(
     @Args() args: Arguments,
     @Context() context: GraphqlContext,
-    @Info() info: GraphQLResolveInfo,
+    @Info() info: FieldInfo,
   ): Promise<object> {
     const { ofPage, ofEntries } = askedFields(info);
     const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
@@ -76,13 +75,12 @@ export class QueryResolver {
   @Query()
   async batchGet(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<unknown> {
     const { results } = await context.run('BatchGet', args);
-    const entries = results?.map(({ status, code, detail, ...entry }) => {
+    return results?.map(({ status, code, detail, ...entry }) => {
       if (status !== 'error') return entry;
       if (code === 'KEY_NOT_FOUND') return null;
       // In a list, an error takes the place of its item.
       return new FailureException(failure(code as ErrorCode, detail ?? ''));
     });
-    return listInTurns(entries);
   }
 
   @Query()

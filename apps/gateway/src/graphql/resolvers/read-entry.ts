@@ -1,7 +1,7 @@
 /** Reads one key for a field of the type `Entry`. A large value is read only if the field selects it. */
 import type { ReplyOf } from '@kvstore/api';
 import { FailureException } from '@kvstore/contract';
-import type { GraphQLResolveInfo } from 'graphql';
+import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { fieldsBelow } from './connection.ts';
 
@@ -11,7 +11,7 @@ export const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'text']);
 export async function readEntry(
   args: Readonly<Record<string, unknown>>,
   context: GraphqlContext,
-  info: GraphQLResolveInfo,
+  info: FieldInfo,
 ): Promise<ReplyOf<'Get'> | null> {
   const needsValue = fieldsBelow(info).some((name) => VALUE_FIELDS.has(name));
   try {

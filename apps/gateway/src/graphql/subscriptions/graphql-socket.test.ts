@@ -244,8 +244,8 @@ test('a client that does not read costs no memory, and has missed nothing when i
   for (let i = 0; i < 10; i++) await put('key', value);
   await eventually('the other one has all', () => quick.events.length === 10);
   spy.mockRestore();
-  // At most 16 messages for all subscriptions together.
-  expect(unread).toBeLessThan(17 * 101_000);
+  // The buffer and one message, for all subscriptions together.
+  expect(unread).toBeLessThan(256 * 1024 + 101_000);
   sockets[0]?.resume();
   await eventually('the slow one has all', () => slow.every(({ events }) => events.length === 10));
 });
@@ -267,6 +267,30 @@ test('another protocol, or none, is told so by the code for it', async () => {
     const socket = new WebSocket(`ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`, protocols);
     expect((await once(socket, 'close'))[0]).toBe(4406);
   }
+});
+
+const INIT = '{"type": "connection_init"}';
+const SUBSCRIBE =
+  '{"type": "subscribe", "id": "1", "payload": {"query": "subscription { watch { revision } }"}}';
+
+test.each([
+  [4400, ['not JSON']],
+  [4400, [INIT, '{"type": "connection_ack"}']],
+  [4401, [SUBSCRIBE]],
+  [4408, []],
+  [4409, [INIT, SUBSCRIBE, SUBSCRIBE]],
+  [4429, [INIT, '{"type": "ping"}', INIT]],
+])('a violation of the protocol closes the socket with %i: %j', async (code, messages) => {
+  const socket = new WebSocket(`ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`, [
+    'graphql-transport-ws',
+  ]);
+  const left = [...messages];
+  const sendNext = (): void => {
+    const message = left.shift();
+    if (message !== undefined) socket.send(message);
+  };
+  socket.on('open', sendNext).on('message', sendNext);
+  expect((await once(socket, 'close'))[0]).toBe(code);
 });
 
 (browserPath === undefined ? test.skip : test)(

@@ -1,205 +1,204 @@
 /**
- * Subscriptions over a WebSocket with the protocol graphql-transport-ws, which the library
- * `graphql-ws` implements. Documents are checked like those of requests. Queries and mutations must
- * be sent by POST.
+ * Subscriptions over a WebSocket, in the protocol graphql-transport-ws. Queries and mutations must be
+ * sent by POST.
+ *
+ * The library `graphql-ws` checks the messages. Its server is not used, because it encodes each
+ * result for each subscriber.
  */
-import { type Failure, FailureException, refuse } from '@kvstore/contract';
-import { isOutage, type Sender, type Service } from '@kvstore/service';
-import {
-  type ExecutionArgs,
-  type ExecutionResult,
-  getOperationAST,
-  GraphQLError,
-  type GraphQLSchema,
-  OperationTypeNode,
-  subscribe,
-  validate,
-} from 'graphql';
+import { type Failure, refuse } from '@kvstore/contract';
+import { isOutage, type Sender } from '@kvstore/service';
+import { OperationTypeNode } from 'graphql';
 import {
   CloseCode,
-  type Context,
-  makeServer,
-  type Server,
-  type SubscribePayload,
+  type Message,
+  MessageType,
+  parseMessage,
+  type SubscribeMessage,
 } from 'graphql-ws';
-import { credentialsFrom } from '../../tls/client-certificate.ts';
 import {
   type OpenSocket,
   type SocketHandler,
   TRY_AGAIN_LATER,
 } from '../../http/websocket/open-socket.ts';
-import { parseWithinLimits } from '../document-limits.ts';
-import { answeredErrors } from '../errors.ts';
-import { Slots } from './slots.ts';
-import { SubscriptionContext } from './subscription-context.ts';
+import { GRAPHQL_PROTOCOL } from '../../http/websocket/web-sockets.ts';
+import { credentialsFrom } from '../../tls/client-certificate.ts';
+import { refusalErrors } from '../errors.ts';
+import type { DocumentCache } from '../execution/document-cache.ts';
+import type { Prepared } from '../execution/execute.ts';
+import { Outbox } from './outbox.ts';
+import { type Subscriber, Subscription, type SubscriptionParts } from './subscription.ts';
 
 export const SUBSCRIPTIONS_MAX = 1_000;
 const ID_LENGTH_MAX = 128;
-/** Limit for encoded changes that the peer has not accepted yet. */
-const UNREAD_MAX = 16;
-
-interface Extra {
-  readonly socket: GraphqlSocket;
-  readonly requestId: string;
-  readonly slots: Slots;
-}
-type SocketContext = Context<Record<string, unknown> | undefined, Extra>;
-export type SubscriptionServer = Server<Extra>;
-
-/** Shared by all sockets. */
-export function newSubscriptionServer(
-  schema: GraphQLSchema,
-  { calls, watches, audit }: Service,
-): SubscriptionServer {
-  const shown = (errors: readonly unknown[], { extra }: SocketContext): never[] =>
-    answeredErrors(errors.map(withoutWrapper), calls, extra.requestId) as never[];
-  return makeServer<Record<string, unknown> | undefined, Extra>({
-    onConnect: async (context) => {
-      const { socket } = context.extra;
-      socket.connected(context);
-      const caller = await calls.authenticateWatcher(socket.sender.credentials);
-      if (caller.kind === 'caller') return true;
-      audit?.refused('graphql', 'Connect', socket.sender, caller);
-      if (isOutage(caller)) socket.askToReconnect(caller);
-      else socket.refuse(caller);
-      return false;
-    },
-    onSubscribe: (context, id, payload) => {
-      try {
-        const { slots, socket } = context.extra;
-        checkRoom(context, id);
-        const contextValue = new SubscriptionContext(watches, socket.sender, slots);
-        return { ...argumentsOf(schema, payload), contextValue };
-      } catch (error) {
-        return errorsOf(error);
-      }
-    },
-    subscribe: async (args) => {
-      const result = await subscribe(args);
-      return Symbol.asyncIterator in result ? result : failed(result);
-    },
-    onError: (context, _id, _payload, errors) => {
-      const why = failureIn(errors[0]);
-      if (why !== undefined && isOutage(why)) context.extra.socket.askToReconnect(why);
-      return shown(errors, context);
-    },
-    onNext: (context, _id, _payload, _args, result) =>
-      result.errors && {
-        data: result.data ?? null,
-        errors: shown(result.errors, context),
-      },
-  });
-}
+const INIT_TIMEOUT_MS = 3_000;
+const MESSAGE_END = Buffer.from('}');
 
 export class GraphqlSocket implements SocketHandler {
   /** graphql-ws does not reconnect after 1008, which a laptop would get when it wakes up. */
   readonly silenceCode = TRY_AGAIN_LATER;
   readonly #socket: OpenSocket;
-  #context: SocketContext | undefined;
-  #receive = async (_message: string): Promise<void> => undefined;
-  readonly #closed: (code: number, reason: string) => Promise<void>;
+  readonly #parts: SubscriptionParts;
+  readonly #documents: DocumentCache;
+  readonly #outbox: Outbox;
+  readonly #subscriptions = new Map<string, Subscription>();
+  /** Set until `connection_init` arrives. */
+  #initTimer: NodeJS.Timeout | undefined;
+  /** Set once the connection is acknowledged. */
+  #sender: Sender | undefined;
 
-  constructor(socket: OpenSocket, server: SubscriptionServer) {
+  constructor(socket: OpenSocket, parts: SubscriptionParts, documents: DocumentCache) {
     this.#socket = socket;
-    const { protocol, requestId } = socket;
-    const ends = server.opened(
-      {
-        protocol,
-        send: (message) => new Promise((resolve) => socket.send(message, resolve)),
-        close: (code = CloseCode.InternalServerError, reason = '') => socket.close(code, reason),
-        onMessage: (receive) => (this.#receive = receive),
-      },
-      { socket: this, requestId, slots: new Slots(UNREAD_MAX) },
-    );
-    this.#closed = async (code, reason) => ends(code, reason);
-  }
-
-  connected(context: SocketContext): void {
-    this.#context = context;
-  }
-
-  /** A browser can send credentials only as a parameter of `connection_init`. */
-  get sender(): Sender {
-    const { authorization, Authorization = authorization } = this.#context?.connectionParams ?? {};
-    const { sender } = this.#socket;
-    return typeof Authorization === 'string'
-      ? { ...sender, credentials: credentialsFrom(sender, Authorization) }
-      : sender;
-  }
-
-  /** The reason is what a client shows, and has at most 123 bytes. */
-  refuse({ code }: Failure): void {
-    const remedy = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
-    this.#socket.close(CloseCode.Forbidden, `${code}: ${remedy}`);
-  }
-
-  /** Clients subscribe again after this close code, but never after an error message. */
-  askToReconnect({ code }: Failure): void {
-    this.#socket.close(TRY_AGAIN_LATER, `${code}: connect again`);
+    this.#parts = parts;
+    this.#documents = documents;
+    this.#outbox = new Outbox(socket);
+    this.#initTimer = setTimeout(() => {
+      socket.close(CloseCode.ConnectionInitialisationTimeout, 'Connection initialisation timeout');
+    }, INIT_TIMEOUT_MS);
+    if (socket.protocol !== GRAPHQL_PROTOCOL) {
+      socket.close(CloseCode.SubprotocolNotAcceptable, 'Subprotocol not acceptable');
+    }
   }
 
   get isIdle(): boolean {
-    return Object.keys(this.#context?.subscriptions ?? {}).length === 0;
+    return this.#subscriptions.size === 0;
   }
 
-  /** For a subscription, the promise is pending until the subscription ends. */
-  receive(message: Buffer): void {
-    this.#receive(message.toString()).catch(() =>
-      this.#socket.close(CloseCode.BadRequest, 'Invalid message received'),
-    );
+  receive(bytes: Buffer): void {
+    this.#handle(bytes).catch(() => this.#refuseMessage());
   }
 
-  /** Nothing to do: each subscription waits for its own message. */
-  drained(): void {}
+  drained(): void {
+    this.#outbox.flush();
+  }
 
-  closed(code: number, reason: string): void {
-    void this.#closed(code, reason);
+  closed(): void {
+    clearTimeout(this.#initTimer);
+    for (const id of this.#subscriptions.keys()) this.#unsubscribe(id);
+  }
+
+  async #handle(bytes: Buffer): Promise<void> {
+    const message = parseMessage(bytes.toString());
+    switch (message.type) {
+      case MessageType.ConnectionInit:
+        return this.#connect(message.payload ?? {});
+      case MessageType.Subscribe:
+        return this.#subscribe(message);
+      case MessageType.Complete:
+        return this.#unsubscribe(message.id);
+      case MessageType.Ping:
+        return this.#send({
+          type: MessageType.Pong,
+          ...(message.payload && { payload: message.payload }),
+        });
+      case MessageType.Pong:
+        return undefined;
+      default:
+        return this.#refuseMessage();
+    }
+  }
+
+  async #connect(parameters: Readonly<Record<string, unknown>>): Promise<void> {
+    if (this.#initTimer === undefined) {
+      return this.#socket.close(
+        CloseCode.TooManyInitialisationRequests,
+        'Too many initialisation requests',
+      );
+    }
+    clearTimeout(this.#initTimer);
+    this.#initTimer = undefined;
+    const { calls, audit } = this.#parts.service;
+    const sender = withCredentials(this.#socket.sender, parameters);
+    const caller = await calls.authenticateWatcher(sender.credentials);
+    if (caller.kind === 'caller') {
+      this.#sender = sender;
+      return this.#send({ type: MessageType.ConnectionAck });
+    }
+    audit?.refused('graphql', 'Connect', sender, caller);
+    if (isOutage(caller)) return this.#askToReconnect(caller);
+    // A client shows the reason, which may have 123 bytes.
+    const remedy = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
+    return this.#socket.close(CloseCode.Forbidden, `${caller.code}: ${remedy}`);
+  }
+
+  #subscribe(message: SubscribeMessage): void {
+    const { id } = message;
+    if (this.#sender === undefined)
+      return this.#socket.close(CloseCode.Unauthorized, 'Unauthorized');
+    if (this.#subscriptions.has(id)) {
+      return this.#socket.close(
+        CloseCode.SubscriberAlreadyExists,
+        'A subscriber with this id already exists',
+      );
+    }
+    try {
+      const subscription = new Subscription(
+        this.#parts,
+        this.#prepare(message),
+        this.#subscriber(id, this.#sender),
+      );
+      this.#subscriptions.set(id, subscription);
+      subscription.start();
+    } catch (error) {
+      this.#fail(id, error);
+    }
+  }
+
+  #prepare({ id, payload }: SubscribeMessage): Prepared {
+    if (id.length > ID_LENGTH_MAX) refuse(`An id has at most ${ID_LENGTH_MAX} characters.`);
+    if (this.#subscriptions.size >= SUBSCRIPTIONS_MAX) {
+      refuse(
+        `This connection has ${SUBSCRIPTIONS_MAX} subscriptions, which is the limit: watch a longer range with one of them, or open another connection.`,
+      );
+    }
+    const prepared = this.#documents.prepare({
+      document: payload.query,
+      variables: payload.variables ?? {},
+      operationName: payload.operationName || undefined,
+    });
+    const { operation } = prepared.plan;
+    if (operation === OperationTypeNode.SUBSCRIPTION) return prepared;
+    return refuse(`A WebSocket is for subscriptions: send a ${operation} by POST to /graphql.`);
+  }
+
+  #subscriber(id: string, sender: Sender): Subscriber {
+    const start = Buffer.from(`{"id":${JSON.stringify(id)},"type":"next","payload":`);
+    return {
+      sender,
+      outbox: this.#outbox,
+      next: (result) => this.#socket.sendBatched(Buffer.concat([start, result, MESSAGE_END])),
+      fail: (error) => this.#fail(id, error),
+      askToReconnect: (why) => this.#askToReconnect(why),
+    };
+  }
+
+  #unsubscribe(id: string): void {
+    this.#subscriptions.get(id)?.close();
+    this.#subscriptions.delete(id);
+  }
+
+  #fail(id: string, error: unknown): void {
+    this.#unsubscribe(id);
+    const payload = refusalErrors(error, this.#parts.service.calls, this.#socket.requestId);
+    this.#send({ id, type: MessageType.Error, payload });
+  }
+
+  #askToReconnect({ code }: Failure): void {
+    // Why later: a gateway that stops ends its watches, and then closes its sockets with 1001.
+    queueMicrotask(() => this.#socket.close(TRY_AGAIN_LATER, `${code}: connect again`));
+  }
+
+  #refuseMessage(): void {
+    this.#socket.close(CloseCode.BadRequest, 'Invalid message received');
+  }
+
+  #send(message: Message): void {
+    this.#socket.send(JSON.stringify(message));
   }
 }
 
-function checkRoom({ subscriptions }: SocketContext, id: string): void {
-  if (id.length > ID_LENGTH_MAX) refuse(`An id has at most ${ID_LENGTH_MAX} characters.`);
-  // The new subscription is already included.
-  if (Object.keys(subscriptions).length <= SUBSCRIPTIONS_MAX) return;
-  refuse(
-    `This connection has ${SUBSCRIPTIONS_MAX} subscriptions, which is the limit: watch a longer range with one of them, or open another connection.`,
-  );
-}
-
-function argumentsOf(
-  schema: GraphQLSchema,
-  { query, variables, operationName }: SubscribePayload,
-): ExecutionArgs {
-  const document = parseWithinLimits(query, variables ?? {});
-  const operation = getOperationAST(document, operationName)?.operation;
-  if (operation !== undefined && operation !== OperationTypeNode.SUBSCRIPTION) {
-    refuse(`A WebSocket is for subscriptions: send a ${operation} by POST to /graphql.`);
-  }
-  const errors = validate(schema, document);
-  if (errors.length > 0) throw new AggregateError(errors);
-  return { schema, document, variableValues: variables, operationName };
-}
-
-/** The library reports only errors of its own class. */
-function errorsOf(error: unknown): readonly GraphQLError[] {
-  if (error instanceof AggregateError) return error.errors as readonly GraphQLError[];
-  if (error instanceof GraphQLError) return [error];
-  return [new GraphQLError('', { originalError: error as Error })];
-}
-
-/** Throws the error, so that it is sent as an error of the subscription and not as an event. */
-function failed({ errors = [] }: ExecutionResult): AsyncIterable<ExecutionResult> {
-  const error = errors[0] ?? new Error('a subscription without events or errors');
-  return { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(error) }) };
-}
-
-function failureIn(error: unknown): Failure | undefined {
-  if (error instanceof GraphQLError) return failureIn(error.originalError);
-  return error instanceof FailureException ? error.failure : undefined;
-}
-
-/** The original error, without the wrapper that GraphQL adds to errors of an iterator. */
-function withoutWrapper(error: unknown): unknown {
-  const cause = error instanceof GraphQLError ? error.originalError : undefined;
-  return cause instanceof GraphQLError ? cause : error;
+/** A browser can send credentials only as a parameter of `connection_init`. */
+function withCredentials(sender: Sender, parameters: Readonly<Record<string, unknown>>): Sender {
+  const { authorization, Authorization = authorization } = parameters;
+  if (typeof Authorization !== 'string') return sender;
+  return { ...sender, credentials: credentialsFrom(sender, Authorization) };
 }

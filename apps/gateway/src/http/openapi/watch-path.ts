@@ -1,6 +1,6 @@
 /** The route that answers with a stream, for the document. */
 import { declarationTexts, type Route, streamOf } from '@kvstore/api';
-import { EVENT_STREAM } from '../watch/event-stream.ts';
+import { EVENT_STREAM } from '../accept.ts';
 import { queryFields } from '../json/query-fields.ts';
 import { problems } from './answers.ts';
 import { headerParameters, pathParameters, queryParameters } from './parameters.ts';

@@ -86,10 +86,19 @@ export class OpenSocket {
     return this.#socket.bufferedAmount > UNREAD_BYTES_MAX;
   }
 
-  /** `taken` is called when the system has accepted the message or the socket has closed. */
-  send(message: string, taken?: () => void): void {
-    if (this.isOpen) this.#socket.send(message, taken);
-    else taken?.();
+  send(message: string): void {
+    if (this.isOpen) this.#socket.send(message);
+  }
+
+  /** Sends UTF-8 as a text message. Those of one tick leave in one system call. */
+  sendBatched(message: Buffer): void {
+    if (!this.isOpen) return;
+    const { connection } = this;
+    if (connection.writableCorked === 0) {
+      connection.cork();
+      process.nextTick(() => connection.uncork());
+    }
+    this.#socket.send(message, { binary: false });
   }
 
   /** Sends one message in two parts. `end` is shared with other sockets and is not copied. */

@@ -4,7 +4,8 @@
  * than parsing.
  *
  * Complexity estimates the number of fields in the answer. A field counts 1. Fields below a listing
- * are multiplied by the number of requested entries.
+ * are multiplied by the number of requested entries. That may be a variable, so this one limit is
+ * checked for each request.
  */
 import { failure, FailureException } from '@kvstore/contract';
 import {
@@ -20,6 +21,7 @@ import {
   type OperationDefinitionNode,
   type SelectionSetNode,
 } from 'graphql';
+import type { Variables } from './plan.ts';
 
 export const DocumentLimits = {
   characters: 64 * 1024,
@@ -33,15 +35,28 @@ export const DocumentLimits = {
   complexity: 50_000,
 } as const;
 
-type Variables = Readonly<Record<string, unknown>>;
+export interface ParsedDocument {
+  readonly syntax: DocumentNode;
+  /** Throws `FailureException`. */
+  readonly checkComplexity: (variables: Variables) => void;
+}
 
 interface Measure {
   readonly depth: number;
   readonly aliases: number;
-  readonly complexity: number;
+  /** The number of fields, if each root field has one entry. */
+  readonly fields: number;
+  /** For each root field, what each further entry adds. */
+  readonly fieldsPerEntry: ReadonlyMap<FieldNode, number>;
 }
 
-const NOTHING: Measure = { depth: 0, aliases: 0, complexity: 0 };
+interface MeasuredOperation extends Measure {
+  /** How messages about it begin. */
+  readonly what: string;
+  readonly defaults: Variables;
+}
+
+const NOTHING: Measure = { depth: 0, aliases: 0, fields: 0, fieldsPerEntry: new Map() };
 
 /** Number of entries in a listing without a limit. */
 export const PAGE_SIZE = 100;
@@ -49,17 +64,35 @@ export const PAGE_SIZE = 100;
 const INTROSPECTION = 100;
 
 /** Throws `FailureException`, or `GraphQLError` if the text is not a valid document. */
-export function parseWithinLimits(text: string, variables: Variables): DocumentNode {
+export function parseWithinLimits(text: string): ParsedDocument {
   if (text.length > DocumentLimits.characters) {
     const hint = 'send long values as variables';
     refuse('document has', text.length, 'characters', DocumentLimits.characters, hint);
   }
   const source = new Source(text, 'document');
   checkNesting(source);
-  const document = parse(source);
-  checkDefinitions(document);
-  new Walk(document, variables).check();
-  return document;
+  const syntax = parse(source);
+  checkDefinitions(syntax);
+  const operations = new Walk(syntax).check();
+  return {
+    syntax,
+    checkComplexity(variables) {
+      for (const operation of operations) checkComplexity(operation, variables);
+    },
+  };
+}
+
+function checkComplexity(operation: MeasuredOperation, given: Variables): void {
+  const variables = { ...operation.defaults, ...given };
+  let complexity = operation.fields;
+  for (const [root, fields] of operation.fieldsPerEntry) {
+    const further = entriesOf(root, variables) - 1;
+    if (further > 0) complexity += further * fields;
+  }
+  if (complexity > DocumentLimits.complexity) {
+    const hint = 'ask for fewer entries or fields';
+    refuse(operation.what, complexity, 'fields to answer', DocumentLimits.complexity, hint);
+  }
 }
 
 function checkNesting(source: Source): void {
@@ -112,39 +145,33 @@ class Walk {
   readonly #measured = new Map<string, Measure>();
   /** The fragments that are being measured. Each is used by the one before it. */
   readonly #path: string[] = [];
-  readonly #given: Variables;
-  #variables: Variables = {};
 
-  constructor({ definitions }: DocumentNode, variables: Variables) {
-    this.#given = variables;
+  constructor({ definitions }: DocumentNode) {
     this.#operations = definitions.filter((each) => each.kind === Kind.OPERATION_DEFINITION);
     const fragments = definitions.filter((each) => each.kind === Kind.FRAGMENT_DEFINITION);
     this.#fragments = new Map(fragments.map((each) => [each.name.value, each]));
   }
 
-  check(): void {
+  check(): readonly MeasuredOperation[] {
     // Why also unused fragments: the validation of the document would follow a cycle in them.
     for (const name of this.#fragments.keys()) this.#fragment(name);
-    for (const operation of this.#operations) {
-      this.#measured.clear();
-      this.#variables = { ...defaultsOf(operation), ...this.#given };
-      const { depth, aliases, complexity } = this.#selections(operation.selectionSet, true);
+    return this.#operations.map((operation) => {
+      const measure = this.#selections(operation.selectionSet, true);
+      const { depth, aliases } = measure;
       const name = operation.name === undefined ? 'operation' : `operation ${operation.name.value}`;
       const what = `${name} has`;
       if (depth > DocumentLimits.depth) refuse(what, depth, 'levels', DocumentLimits.depth);
       if (aliases > DocumentLimits.aliases) {
         refuse(what, aliases, 'aliases', DocumentLimits.aliases);
       }
-      if (complexity > DocumentLimits.complexity) {
-        const hint = 'ask for fewer entries or fields';
-        refuse(what, complexity, 'fields to answer', DocumentLimits.complexity, hint);
-      }
-    }
+      return { ...measure, what, defaults: defaultsOf(operation) };
+    });
   }
 
   /** `isRoot`: the selections of the operation itself, whose fields are the store's operations. */
   #selections({ selections }: SelectionSetNode, isRoot: boolean): Measure {
-    let { depth, aliases, complexity } = NOTHING;
+    let { depth, aliases, fields } = NOTHING;
+    const fieldsPerEntry = new Map<FieldNode, number>();
     for (const selection of selections) {
       let inner: Measure;
       if (selection.kind === Kind.FIELD) inner = this.#field(selection, isRoot);
@@ -153,18 +180,22 @@ class Walk {
       else inner = this.#selections(selection.selectionSet, isRoot);
       depth = Math.max(depth, inner.depth);
       aliases += inner.aliases;
-      complexity += inner.complexity;
+      fields += inner.fields;
+      for (const [root, count] of inner.fieldsPerEntry) {
+        fieldsPerEntry.set(root, count + (fieldsPerEntry.get(root) ?? 0));
+      }
     }
-    return { depth, aliases, complexity };
+    return { depth, aliases, fields, fieldsPerEntry };
   }
 
   #field(field: FieldNode, isRoot: boolean): Measure {
     const below = field.selectionSet ? this.#selections(field.selectionSet, false) : NOTHING;
-    const times = isRoot ? this.#entriesOf(field) : 1;
+    const hasEntries = isRoot && below.fields > 0;
     return {
       depth: below.depth + 1,
       aliases: below.aliases + (field.alias === undefined ? 0 : 1),
-      complexity: 1 + times * below.complexity,
+      fields: 1 + below.fields,
+      fieldsPerEntry: hasEntries ? new Map([[field, below.fields]]) : NOTHING.fieldsPerEntry,
     };
   }
 
@@ -188,23 +219,24 @@ class Walk {
     this.#measured.set(name, measure);
     return measure;
   }
+}
 
-  /** The highest number of entries that a root field can return. */
-  #entriesOf({ name, arguments: given = [] }: FieldNode): number {
-    if (name.value === '__schema' || name.value === '__type') return INTROSPECTION;
-    const values = given.map((each) => valueFromASTUntyped(each.value, this.#variables));
-    const argument = (wanted: string): unknown =>
-      values[given.findIndex((each) => each.name.value === wanted)];
-    const first = argument('first');
-    const keys = argument('keys');
-    // Each of these may read the entry that it wrote.
-    const { entries, operations, success, failure } = (argument('input') ?? {}) as Variables;
-    const writes = [entries, operations, success, failure].filter((each) => Array.isArray(each));
-    if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));
-    if (Array.isArray(keys)) return Math.max(1, keys.length);
-    if (typeof first === 'number' && first >= 0) return Math.max(1, first);
-    return PAGED.includes(name.value) ? PAGE_SIZE : 1;
-  }
+/** The highest number of entries that a root field can return. */
+function entriesOf({ name, arguments: given = [] }: FieldNode, variables: Variables): number {
+  if (name.value === '__schema' || name.value === '__type') return INTROSPECTION;
+  const argument = (wanted: string): unknown => {
+    const found = given.find((each) => each.name.value === wanted);
+    return found && valueFromASTUntyped(found.value, variables);
+  };
+  const first = argument('first');
+  const keys = argument('keys');
+  // Each of these may read the entry that it wrote.
+  const { entries, operations, success, failure } = (argument('input') ?? {}) as Variables;
+  const writes = [entries, operations, success, failure].filter((each) => Array.isArray(each));
+  if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));
+  if (Array.isArray(keys)) return Math.max(1, keys.length);
+  if (typeof first === 'number' && first >= 0) return Math.max(1, first);
+  return PAGED.includes(name.value) ? PAGE_SIZE : 1;
 }
 
 const ROOT_TYPES = ['Query', 'Mutation', 'Subscription'];

@@ -1,7 +1,7 @@
 import 'reflect-metadata';
 import { getIntrospectionQuery } from 'graphql';
-import { ask } from '../../test-support/graphql-client.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { ask } from '../../../test-support/graphql-client.ts';
+import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
 import { DocumentLimits } from './document-limits.ts';
 
 let gateway: GatewayHarness;

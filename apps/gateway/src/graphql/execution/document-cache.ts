@@ -1,0 +1,58 @@
+/**
+ * Keeps the documents that were used last, so that each is parsed, checked and planned once.
+ *
+ * Invariant: together they need at most `CACHE_BYTES_MAX`, whatever clients send.
+ */
+import type { GraphQLSchema } from 'graphql';
+import { LRUCache } from 'lru-cache';
+import { Document } from './document.ts';
+import type { Prepared } from './execute.ts';
+import type { Variables } from './plan.ts';
+
+export interface GraphqlCall {
+  readonly document: string;
+  readonly variables: Variables;
+  readonly operationName: string | undefined;
+}
+
+export const CACHE_BYTES_MAX = 16 * 1024 * 1024;
+
+export class DocumentCache {
+  readonly #schema: GraphQLSchema;
+  readonly #documents = new LRUCache<string, Document>({
+    maxSize: CACHE_BYTES_MAX,
+    // One document must not evict all others.
+    maxEntrySize: CACHE_BYTES_MAX / 4,
+    sizeCalculation: ({ bytes }) => bytes,
+  });
+  #misses = 0;
+
+  constructor(schema: GraphQLSchema) {
+    this.#schema = schema;
+  }
+
+  get bytes(): number {
+    return this.#documents.calculatedSize;
+  }
+
+  get misses(): number {
+    return this.#misses;
+  }
+
+  /** Throws if the document or the variables are invalid. */
+  prepare({ document: text, variables, operationName }: GraphqlCall): Prepared {
+    let document = this.#documents.get(text);
+    if (document === undefined) {
+      this.#misses++;
+      document = new Document(this.#schema, text, variables);
+    }
+    const { bytes } = document;
+    const prepared = document.prepare(operationName, variables);
+    if (document.bytes > bytes) {
+      // The cache measures an entry only when it is added.
+      this.#documents.delete(text);
+      this.#documents.set(text, document);
+    }
+    return prepared;
+  }
+}

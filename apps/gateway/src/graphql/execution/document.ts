@@ -1,0 +1,119 @@
+/** A document that is valid and within the limits, with the plans of its operations. */
+import {
+  type DocumentNode,
+  getOperationAST,
+  getVariableValues,
+  GraphQLError,
+  type GraphQLSchema,
+  Kind,
+  type OperationDefinitionNode,
+  validate,
+  visit,
+} from 'graphql';
+import { parseWithinLimits } from './document-limits.ts';
+import type { Prepared } from './execute.ts';
+import { type Fragments, type Plan, planOf, type Variables } from './plan.ts';
+
+/** Upper estimates of the memory. A test compares them with the heap. */
+const DOCUMENT_BYTES = 2_048;
+const CHARACTER_BYTES = 4;
+/** The lexer joins a string from the pieces between its escapes, and V8 keeps those. */
+const ESCAPE_BYTES = 128;
+const TOKEN_BYTES = 512;
+const PLANNED_FIELD_BYTES = 640;
+
+const VARIABLE_ERRORS = { maxErrors: 50 };
+
+export class Document {
+  /** Estimated memory. It grows with each plan. */
+  bytes: number;
+  readonly #schema: GraphQLSchema;
+  readonly #syntax: DocumentNode;
+  readonly #checkComplexity: (variables: Variables) => void;
+  readonly #fragments: Fragments;
+  /** The variables of `@skip` and `@include`. */
+  readonly #conditions: readonly string[];
+  /** By the name of the operation and the values of the conditions. */
+  readonly #plans = new Map<string, Plan>();
+
+  /** Throws `FailureException`, `GraphQLError`, or an `AggregateError` of those. */
+  constructor(schema: GraphQLSchema, text: string, variables: Variables) {
+    const { syntax, checkComplexity } = parseWithinLimits(text);
+    // Why first: the limits bound the time that the validation takes.
+    checkComplexity(variables);
+    const errors = validate(schema, syntax);
+    if (errors.length > 0) throw new AggregateError(errors);
+    this.#schema = schema;
+    this.#syntax = syntax;
+    this.#checkComplexity = checkComplexity;
+    this.#fragments = fragmentsOf(syntax);
+    this.#conditions = conditionsOf(syntax);
+    this.bytes = DOCUMENT_BYTES + textBytes(text) + tokensOf(syntax) * TOKEN_BYTES;
+  }
+
+  /** Throws as the constructor does. */
+  prepare(operationName: string | undefined, given: Variables): Prepared {
+    this.#checkComplexity(given);
+    const operation = this.#operation(operationName);
+    const definitions = operation.variableDefinitions ?? [];
+    const { coerced, errors } = getVariableValues(
+      this.#schema,
+      definitions,
+      given,
+      VARIABLE_ERRORS,
+    );
+    if (errors !== undefined) throw new AggregateError(errors);
+    return { plan: this.#plan(operation, coerced), variables: coerced };
+  }
+
+  #operation(name: string | undefined): OperationDefinitionNode {
+    const operation = getOperationAST(this.#syntax, name);
+    if (operation) return operation;
+    if (name !== undefined) throw new GraphQLError(`Unknown operation named "${name}".`);
+    throw new GraphQLError('Must provide operation name if query contains multiple operations.');
+  }
+
+  #plan(operation: OperationDefinitionNode, variables: Variables): Plan {
+    let key = operation.name?.value ?? '';
+    for (const name of this.#conditions) key += ` ${conditionText(variables[name])}`;
+    let plan = this.#plans.get(key);
+    if (plan === undefined) {
+      plan = planOf(this.#schema, operation, this.#fragments, variables);
+      this.#plans.set(key, plan);
+      this.bytes += key.length * CHARACTER_BYTES + (plan.size + 1) * PLANNED_FIELD_BYTES;
+    }
+    return plan;
+  }
+}
+
+/** Another operation may declare a variable of the same name with any type. */
+function conditionText(value: unknown): string {
+  return typeof value === 'boolean' ? String(value) : '';
+}
+
+function fragmentsOf({ definitions }: DocumentNode): Fragments {
+  const fragments = definitions.filter((each) => each.kind === Kind.FRAGMENT_DEFINITION);
+  return Object.fromEntries(fragments.map((each) => [each.name.value, each]));
+}
+
+function conditionsOf(syntax: DocumentNode): readonly string[] {
+  const names = new Set<string>();
+  visit(syntax, {
+    Directive({ arguments: given = [] }) {
+      for (const { value } of given) if (value.kind === Kind.VARIABLE) names.add(value.name.value);
+    },
+  });
+  return [...names];
+}
+
+function textBytes(text: string): number {
+  const escapes = text.split('\\').length - 1;
+  return text.length * CHARACTER_BYTES + escapes * ESCAPE_BYTES;
+}
+
+/** With comments, which the syntax tree keeps, too. */
+function tokensOf({ loc }: DocumentNode): number {
+  let count = 0;
+  for (let token = loc?.startToken ?? null; token !== null; token = token.next) count++;
+  return count;
+}

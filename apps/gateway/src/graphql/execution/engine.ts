@@ -1,0 +1,95 @@
+/**
+ * The schema with its resolvers, as a Nest application context of its own, which is created with the
+ * first request to `/graphql`.
+ */
+import 'reflect-metadata';
+import { Catch, type ExceptionFilter, type INestApplicationContext, Module } from '@nestjs/common';
+import { APP_FILTER, NestFactory } from '@nestjs/core';
+import {
+  AbstractGraphQLDriver,
+  type GqlModuleOptions,
+  GraphQLModule,
+  GraphQLSchemaHost,
+} from '@nestjs/graphql';
+import { defaultFieldResolver, isObjectType, type GraphQLSchema } from 'graphql';
+import { AnalyticsResolver } from '../resolvers/analytics-resolver.ts';
+import { fieldResolvers } from '../resolvers/field-resolvers.ts';
+import { replyField } from '../messages.ts';
+import { GraphResolver } from '../resolvers/graph-resolver.ts';
+import { LeaseResolver } from '../resolvers/lease-resolver.ts';
+import { MutationResolver } from '../resolvers/mutation-resolver.ts';
+import { QueryResolver } from '../resolvers/query-resolver.ts';
+import { SchemaResolver } from '../resolvers/schema-resolver.ts';
+import { scalars } from '../resolvers/scalars.ts';
+import { SeriesResolver } from '../resolvers/series-resolver.ts';
+import { SCHEMA } from '../schema/index.ts';
+
+/** Passes errors on to GraphQL, which knows their path. Nest would log each of them. */
+@Catch()
+class ErrorsAsValues implements ExceptionFilter {
+  catch(error: unknown): unknown {
+    return error;
+  }
+}
+
+/** It has no routes to start: `GraphqlEdge` serves the schema, and `execute.ts` runs it. */
+class SchemaDriver extends AbstractGraphQLDriver {
+  async start(): Promise<void> {}
+  async stop(): Promise<void> {}
+}
+
+const options: GqlModuleOptions = {
+  driver: SchemaDriver,
+  typeDefs: SCHEMA,
+  resolvers: { ...scalars, ...fieldResolvers },
+  transformSchema: withMessageFields,
+};
+
+@Module({
+  imports: [GraphQLModule.forRoot(options)],
+  providers: [
+    { provide: APP_FILTER, useClass: ErrorsAsValues },
+    QueryResolver,
+    AnalyticsResolver,
+    MutationResolver,
+    LeaseResolver,
+    SchemaResolver,
+    GraphResolver,
+    SeriesResolver,
+  ],
+})
+class EngineModule {}
+
+export class Engine {
+  readonly schema: GraphQLSchema;
+  readonly #app: INestApplicationContext;
+
+  private constructor(app: INestApplicationContext) {
+    this.#app = app;
+    this.schema = app.get(GraphQLSchemaHost).schema;
+  }
+
+  static async start(): Promise<Engine> {
+    const app = await NestFactory.createApplicationContext(EngineModule, {
+      logger: false,
+      abortOnError: false,
+    });
+    return new Engine(app);
+  }
+
+  async close(): Promise<void> {
+    await this.#app.close();
+  }
+}
+
+/** Fields without their own resolver are those of a message. */
+function withMessageFields(schema: GraphQLSchema): GraphQLSchema {
+  for (const type of Object.values(schema.getTypeMap())) {
+    if (!isObjectType(type) || type.name.startsWith('__')) continue;
+    for (const field of Object.values(type.getFields())) {
+      if (field.resolve !== undefined && field.resolve !== defaultFieldResolver) continue;
+      field.resolve = replyField(field.name);
+    }
+  }
+  return schema;
+}

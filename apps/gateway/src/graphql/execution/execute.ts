@@ -1,0 +1,216 @@
+/**
+ * Runs a plan, and writes the answer as JSON text while it does (GraphQL specification, section 6).
+ *
+ * Invariants
+ *   1. Data and errors are those of graphql-js. A seeded test compares them.
+ *   2. No promise is made unless a resolver returns one or a list pauses.
+ *   3. Lists pause after `FIELDS_PER_TURN` fields, so that other requests are served.
+ */
+import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
+import { assertNever } from '@kvstore/std';
+import {
+  type FieldNode,
+  getArgumentValues,
+  type GraphQLError,
+  locatedError,
+  OperationTypeNode,
+} from 'graphql';
+import type { Plan, PlannedField, Shape, Variables } from './plan.ts';
+
+/** An operation that is ready to run. Its variables are coerced. */
+export interface Prepared {
+  readonly plan: Plan;
+  readonly variables: Variables;
+}
+
+export interface Executed {
+  /** JSON text. */
+  readonly data: string;
+  readonly errors: readonly GraphQLError[];
+}
+
+export const FIELDS_PER_TURN = 2_000;
+
+type Json = string | Promise<string>;
+
+/** A place in the answer. */
+interface Position {
+  readonly parent: Position | undefined;
+  readonly key: string | number;
+  /** An error has made it null. Later errors below it are not reported. */
+  isNulled: boolean;
+}
+
+const NO_ARGUMENTS: Variables = Object.freeze({});
+
+/** Never throws or rejects. */
+export function execute(
+  { plan, variables }: Prepared,
+  context: unknown,
+  root?: unknown,
+): Executed | Promise<Executed> {
+  return new Execution(variables, context).run(plan, root);
+}
+
+/** Throws `GraphQLError`. */
+export function argumentsOf({ definition, info }: PlannedField, variables: Variables): Variables {
+  if (definition.args.length === 0) return NO_ARGUMENTS;
+  return getArgumentValues(definition, info.fieldNodes[0] as FieldNode, variables);
+}
+
+class Execution {
+  readonly #variables: Variables;
+  readonly #context: unknown;
+  readonly #errors: GraphQLError[] = [];
+  #fieldsLeft = FIELDS_PER_TURN;
+  #pause: Promise<void> | undefined;
+
+  constructor(variables: Variables, context: unknown) {
+    this.#variables = variables;
+    this.#context = context;
+  }
+
+  run({ operation, root: shape }: Plan, root: unknown): Executed | Promise<Executed> {
+    const errors = this.#errors;
+    const finished = (data: string): Executed => ({ data, errors });
+    const failed = (error: unknown): Executed => ({
+      data: 'null',
+      errors: [...errors, error as GraphQLError],
+    });
+    if (shape.kind === 'invalid') return failed(shape.error);
+    const { fields } = shape;
+    try {
+      const isSerial = operation === OperationTypeNode.MUTATION;
+      const data = isSerial ? this.#serially(fields, root) : this.#object(fields, root, undefined);
+      return typeof data === 'string' ? finished(data) : data.then(finished, failed);
+    } catch (error) {
+      return failed(error);
+    }
+  }
+
+  async #serially(fields: readonly PlannedField[], root: unknown): Promise<string> {
+    let json = '{';
+    for (const field of fields) json += field.label + (await this.#field(field, root, undefined));
+    return `${json}}`;
+  }
+
+  #object(fields: readonly PlannedField[], source: unknown, position: Position | undefined): Json {
+    this.#fieldsLeft -= fields.length;
+    let json: Json = '{';
+    try {
+      for (const field of fields) {
+        json = joined(json, field.label, this.#field(field, source, position));
+      }
+    } catch (error) {
+      return failAfter(json, error);
+    }
+    return joined(json, '}', '');
+  }
+
+  #field(field: PlannedField, source: unknown, parent: Position | undefined): Json {
+    const position = { parent, key: field.name, isNulled: false };
+    let value: unknown;
+    try {
+      value = field.resolve(source, argumentsOf(field, this.#variables), this.#context, field.info);
+    } catch (error) {
+      return this.#nullFor(error, field, field.shape, position);
+    }
+    return this.#valueOrNull(value, field, field.shape, position);
+  }
+
+  #valueOrNull(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
+    try {
+      const json =
+        value instanceof Promise
+          ? value.then((resolved) => this.#value(resolved, field, shape, position))
+          : this.#value(value, field, shape, position);
+      if (typeof json === 'string') return json;
+      return json.catch((error: unknown) => this.#nullFor(error, field, shape, position));
+    } catch (error) {
+      return this.#nullFor(error, field, shape, position);
+    }
+  }
+
+  #value(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
+    if (value === undefined || value === null) {
+      if (shape.isNullable) return 'null';
+      const { parentType, fieldName } = field.info;
+      throw new Error(`Cannot return null for non-nullable field ${parentType.name}.${fieldName}.`);
+    }
+    if (value instanceof Error) throw value;
+    switch (shape.kind) {
+      case 'leaf':
+        return JSON.stringify(shape.type.serialize(value));
+      case 'object':
+        return this.#object(shape.fields, value, position);
+      case 'list':
+        return this.#items(value as readonly unknown[], 0, field, shape.item, position);
+      case 'invalid':
+        throw shape.error;
+      default:
+        return assertNever(shape);
+    }
+  }
+
+  /** A list from its item `first` on. */
+  #items(
+    items: readonly unknown[],
+    first: number,
+    field: PlannedField,
+    shape: Shape,
+    parent: Position,
+  ): Json {
+    let json: Json = '';
+    let key = first;
+    try {
+      for (; key < items.length && this.#fieldsLeft > 0; key++) {
+        const item = this.#valueOrNull(items[key], field, shape, { parent, key, isNulled: false });
+        json = joined(json, key === 0 ? '[' : ',', item);
+      }
+    } catch (error) {
+      return failAfter(json, error);
+    }
+    if (key === items.length) return joined(json, key === 0 ? '[]' : ']', '');
+    const rest = this.#nextTurn().then(() => this.#items(items, key, field, shape, parent));
+    return joined(json, '', rest);
+  }
+
+  #nextTurn(): Promise<void> {
+    return (this.#pause ??= othersHadTheirTurn().then(() => {
+      this.#pause = undefined;
+      this.#fieldsLeft = FIELDS_PER_TURN;
+    }));
+  }
+
+  /** Reports the error here, or throws it to the nearest position that may be null (6.4.4). */
+  #nullFor(cause: unknown, field: PlannedField, shape: Shape, position: Position): string {
+    const path = pathTo(position);
+    const keys = path.map(({ key }) => key);
+    const error = locatedError(cause, field.info.fieldNodes, keys);
+    if (!shape.isNullable) throw error;
+    if (!path.some(({ isNulled }) => isNulled)) this.#errors.push(error);
+    position.isNulled = true;
+    return 'null';
+  }
+}
+
+function joined(start: Json, between: string, end: Json): Json {
+  if (typeof start !== 'string') {
+    if (typeof end === 'string') return start.then((text) => text + between + end);
+    return Promise.all([start, end]).then(([left, right]) => left + between + right);
+  }
+  if (typeof end === 'string') return start + between + end;
+  return end.then((text) => start + between + text);
+}
+
+/** Waits for the fields that have begun, because nothing else would handle their rejection. */
+function failAfter(begun: Json, error: unknown): Json {
+  const fail = (): never => {
+    throw error;
+  };
+  return typeof begun === 'string' ? fail() : begun.then(fail, fail);
+}
+
+function pathTo(position: Position | undefined): readonly Position[] {
+  return position === undefined ? [] : [...pathTo(position.parent), position];
+}

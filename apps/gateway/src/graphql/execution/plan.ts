@@ -1,0 +1,141 @@
+/**
+ * Compiles an operation into a plan: the tree of the fields to answer, with fragments, `@skip` and
+ * `@include` resolved, and with the resolver and the type of each field (ADR 32).
+ *
+ * A plan is data, and no code is generated. It holds for all requests that give the same values to
+ * the variables of `@skip` and `@include`. The schema may have no interfaces and no unions.
+ */
+import { assert } from '@kvstore/std';
+import {
+  type FieldNode,
+  type FragmentDefinitionNode,
+  getNullableType,
+  type GraphQLField,
+  type GraphQLLeafType,
+  type GraphQLObjectType,
+  type GraphQLOutputType,
+  type GraphQLResolveInfo,
+  type GraphQLSchema,
+  isLeafType,
+  isListType,
+  isNonNullType,
+  isObjectType,
+  type OperationDefinitionNode,
+  type OperationTypeNode,
+  SchemaMetaFieldDef,
+  TypeMetaFieldDef,
+  TypeNameMetaFieldDef,
+} from 'graphql';
+import { collectFields, collectSubfields } from 'graphql/execution/collectFields.js';
+
+export type Variables = Readonly<Record<string, unknown>>;
+export type Fragments = Readonly<Record<string, FragmentDefinitionNode>>;
+
+export interface Plan {
+  readonly operation: OperationTypeNode;
+  readonly root: ObjectShape;
+  /** The number of fields at all levels. */
+  readonly size: number;
+}
+
+export interface PlannedField {
+  /** The alias, or else the name of the field. */
+  readonly name: string;
+  /** The JSON before the value: `"name":`, after a comma unless it is the first field. */
+  readonly label: string;
+  readonly definition: GraphQLField<unknown, unknown>;
+  readonly resolve: Resolver;
+  readonly info: FieldInfo;
+  readonly shape: Shape;
+}
+
+/** What resolvers get of `GraphQLResolveInfo`: the members that are the same in every request. */
+export type FieldInfo = Pick<
+  GraphQLResolveInfo,
+  'schema' | 'parentType' | 'fieldName' | 'fieldNodes' | 'fragments'
+>;
+
+type Resolver = (source: unknown, args: Variables, context: unknown, info: FieldInfo) => unknown;
+
+export type Shape =
+  | { readonly kind: 'leaf'; readonly isNullable: boolean; readonly type: GraphQLLeafType }
+  | { readonly kind: 'list'; readonly isNullable: boolean; readonly item: Shape }
+  | ObjectShape;
+
+/** `invalid`: the condition of a field is null. That is an error only where there is such an object. */
+type ObjectShape =
+  | {
+      readonly kind: 'object';
+      readonly isNullable: boolean;
+      readonly fields: readonly PlannedField[];
+    }
+  | { readonly kind: 'invalid'; readonly isNullable: boolean; readonly error: unknown };
+
+type Collected = ReadonlyMap<string, readonly FieldNode[]>;
+
+/** An error with its stack counts for the size as so many fields. */
+const ERROR_SIZE = 8;
+
+const META_FIELDS = new Map(
+  [SchemaMetaFieldDef, TypeMetaFieldDef, TypeNameMetaFieldDef].map((field) => [field.name, field]),
+);
+
+/** The operation must be valid. */
+export function planOf(
+  schema: GraphQLSchema,
+  operation: OperationDefinitionNode,
+  fragments: Fragments,
+  variables: Variables,
+): Plan {
+  let size = 0;
+
+  function fieldsOf(parentType: GraphQLObjectType, collected: Collected): PlannedField[] {
+    size += collected.size;
+    return Array.from(collected, ([name, fieldNodes], at) => {
+      const fieldName = (fieldNodes[0] as FieldNode).name.value;
+      const definition = META_FIELDS.get(fieldName) ?? parentType.getFields()[fieldName];
+      assert(definition?.resolve !== undefined, 'a field has no resolver');
+      return {
+        name,
+        label: `${at === 0 ? '' : ','}"${name}":`,
+        definition,
+        resolve: definition.resolve as Resolver,
+        info: { schema, parentType, fieldName, fieldNodes, fragments },
+        shape: shapeOf(definition.type, fieldNodes),
+      };
+    });
+  }
+
+  function shapeOf(declared: GraphQLOutputType, nodes: readonly FieldNode[]): Shape {
+    const isNullable = !isNonNullType(declared);
+    const type = getNullableType(declared);
+    if (isLeafType(type)) return { kind: 'leaf', isNullable, type };
+    if (isListType(type)) return { kind: 'list', isNullable, item: shapeOf(type.ofType, nodes) };
+    assert(isObjectType(type), 'plans do not support interfaces and unions');
+    return objectOf(type, isNullable, () =>
+      collectSubfields(schema, fragments, variables, type, nodes),
+    );
+  }
+
+  function objectOf(
+    type: GraphQLObjectType,
+    isNullable: boolean,
+    collect: () => Collected,
+  ): ObjectShape {
+    let collected: Collected;
+    try {
+      collected = collect();
+    } catch (error) {
+      size += ERROR_SIZE;
+      return { kind: 'invalid', isNullable, error };
+    }
+    return { kind: 'object', isNullable, fields: fieldsOf(type, collected) };
+  }
+
+  const rootType = schema.getRootType(operation.operation);
+  assert(isObjectType(rootType), 'the schema lacks a root type');
+  const root = objectOf(rootType, true, () =>
+    collectFields(schema, fragments, variables, rootType, operation.selectionSet),
+  );
+  return { operation: operation.operation, root, size };
+}

@@ -1,0 +1,55 @@
+/**
+ * `/graphql` as a hot route of `HttpApp`, without Nest's controller and Fastify (ADR 12). The page and
+ * streams of events are left to the controller.
+ */
+import type { HotRoutes } from '@kvstore/nest-kit';
+import type { Service } from '@kvstore/service';
+import { wantsEvents, wantsPage } from '../http/accept.ts';
+import { HotExchange } from '../http/keys/key-exchange.ts';
+import { answerProblem } from '../http/keys/key-replies.ts';
+import type { GraphqlController } from './graphql.controller.ts';
+
+export function withGraphqlRoute(
+  others: HotRoutes,
+  { calls, audit }: Service,
+  controller: GraphqlController,
+): HotRoutes {
+  /** It authenticates first, as `refusalBeforeRoute` does: introspection makes no call. */
+  async function answer(exchange: HotExchange): Promise<void> {
+    try {
+      const caller = await calls.authenticate(exchange.credentials);
+      if (caller.kind === 'failure') {
+        audit?.refused('graphql', exchange.method, exchange, caller);
+        answerProblem(exchange, caller);
+        return;
+      }
+      const edge = await controller.edge();
+      await edge.answer(exchange, exchange.readValue());
+    } catch (error) {
+      const why = calls.failureOf(error, exchange.requestId);
+      if (!exchange.hasBegun) answerProblem(exchange, why);
+    }
+  }
+
+  return {
+    ...others,
+    methods: {
+      ...others.methods,
+      GET: { body: false, prefix: '/' },
+      POST: { body: true, prefix: '/' },
+    },
+    serves: (target, head) => {
+      if (!isGraphql(target)) return others.serves(target, head);
+      const accept = head.field('accept');
+      return !wantsPage(accept) && !wantsEvents(accept);
+    },
+    handler: (request) => {
+      if (isGraphql(request.target)) void answer(new HotExchange(request));
+      else others.handler(request);
+    },
+  };
+}
+
+function isGraphql(target: string): boolean {
+  return target === '/graphql' || target.startsWith('/graphql?');
+}

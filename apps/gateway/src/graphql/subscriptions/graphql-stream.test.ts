@@ -1,0 +1,72 @@
+import 'reflect-metadata';
+import { eventually } from '@kvstore/testing';
+import { Client as Urql, fetchExchange } from '@urql/core';
+import { createClient } from 'graphql-sse';
+import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { ask } from '../../../test-support/graphql-client.ts';
+import { openWatches } from '../../../test-support/watch-client.ts';
+
+let gateway: GatewayHarness;
+
+beforeAll(async () => {
+  gateway = await new GatewayHarness().start();
+});
+beforeEach(() => gateway.client.clear());
+afterAll(() => gateway.close());
+
+const urlOf = (harness = gateway) =>
+  `http://127.0.0.1:${harness.gateway.httpPort}/graphql?timeout=60s`;
+const results = (query: string) => createClient({ url: urlOf() }).iterate({ query });
+const WATCH = 'subscription { watch(prefix: "a") { events { text } } }';
+const changeOf = (...texts: string[]) => ({
+  data: { watch: { events: texts.map((text) => ({ text })) } },
+});
+
+test('graphql-sse gets each change, and its watch ends when it leaves', async () => {
+  const changes = results(WATCH);
+  expect((await changes.next()).value).toEqual(changeOf());
+  const text = 'two\n\nevent: complete\r\nlines';
+  await gateway.put('/api/v1/keys/a', text);
+  expect((await changes.next()).value).toEqual(changeOf(text));
+  await changes.return?.();
+  await eventually('the watch has ended', () => openWatches(gateway, 'graphql') === 0);
+});
+
+test('urql subscribes by fetch', async () => {
+  const client = new Urql({ url: urlOf(), exchanges: [fetchExchange], fetchSubscriptions: true });
+  const seen: object[] = [];
+  const watch = client.subscription(WATCH, {}).subscribe((result) => seen.push(result));
+  await eventually('it is open', () => seen.length === 1);
+  await gateway.put('/api/v1/keys/a', 'hello');
+  await eventually('the change has come', () => seen.length === 2);
+  watch.unsubscribe();
+  expect(seen).toMatchObject([changeOf(), changeOf('hello')]);
+});
+
+test.each([
+  'subscription { watch { nothing } }',
+  'subscription { watch(key: "a", prefix: "b") { revision } }',
+  'subscription { watch(fromRevision: 900) { revision } }',
+])('the error of %s is the last event, so that the client does not retry', async (query) => {
+  expect(await Array.fromAsync(results(query))).toMatchObject([
+    { errors: [{ extensions: { code: 'INVALID_ARGUMENT' } }] },
+  ]);
+});
+
+test('a query is one event, unless the client accepts JSON', async () => {
+  const data = { __typename: 'Query' };
+  expect(await Array.fromAsync(results('{ __typename }'))).toEqual([{ data }]);
+  const headers = { accept: 'text/event-stream, application/json' };
+  expect((await ask(gateway, '{ __typename }', {}, { headers })).data).toEqual(data);
+});
+
+test('the client reconnects when its gateway stops', async () => {
+  const stopping = await new GatewayHarness().start();
+  const urls = [urlOf(stopping)];
+  const client = createClient({ url: () => urls.pop() ?? urlOf(), retry: () => Promise.resolve() });
+  const changes = client.iterate({ query: WATCH });
+  await changes.next();
+  await stopping.close();
+  expect((await changes.next()).value).toEqual(changeOf());
+  await changes.return?.();
+});

@@ -1,0 +1,67 @@
+/**
+ * An operation whose results are server-sent events: the "distinct connections" mode of the protocol
+ * of `graphql-sse`. A stream that ends without the event `complete` makes its clients reconnect.
+ */
+import { finished } from 'node:stream/promises';
+import type { Failure } from '@kvstore/contract';
+import { isOutage } from '@kvstore/service';
+import type { HttpCall } from '../../http/http-call.ts';
+import { EventResponse } from '../../http/watch/event-response.ts';
+import { refusalErrors, resultJson } from '../errors.ts';
+import type { Prepared } from '../execution/execute.ts';
+import { Outbox } from './outbox.ts';
+import { type Subscriber, Subscription, type SubscriptionParts } from './subscription.ts';
+
+const NEXT = Buffer.from('event: next\ndata: ');
+const EVENT_END = Buffer.from('\n\n');
+
+export class GraphqlStream implements Subscriber {
+  readonly sender: HttpCall;
+  readonly outbox: Outbox;
+  readonly #parts: SubscriptionParts;
+  readonly #response: EventResponse;
+
+  constructor(call: HttpCall, parts: SubscriptionParts) {
+    this.sender = call;
+    this.#parts = parts;
+    this.#response = new EventResponse(call.request, call.reply);
+    this.outbox = new Outbox(this.#response);
+  }
+
+  /** Throws only before anything is sent. */
+  async subscribe(prepared: Prepared): Promise<void> {
+    const subscription = new Subscription(this.#parts, prepared, this);
+    const caller = await this.#parts.service.calls.authenticateWatcher(this.sender.credentials);
+    // A comment sends the head now: the watch may have to wait for the store.
+    this.#response.write(':\n\n');
+    if (this.sender.hasLeft() || this.sender.method === 'HEAD') return this.#response.end();
+    if (caller.kind === 'failure' && isOutage(caller)) return this.askToReconnect(caller);
+    this.sender.reply.raw
+      .on('drain', () => this.outbox.flush())
+      .on('close', () => subscription.close());
+    return subscription.start();
+  }
+
+  next(result: Buffer): void {
+    this.#response.write(Buffer.concat([NEXT, result, EVENT_END]));
+  }
+
+  /** Resolves when the client has taken it, or has gone. */
+  async complete(lastResult: string): Promise<void> {
+    this.next(Buffer.from(lastResult));
+    this.#response.write('event: complete\ndata:\n\n');
+    this.#response.end();
+    await finished(this.sender.reply.raw).catch(() => undefined);
+  }
+
+  fail(error: unknown): void {
+    void this.complete(
+      resultJson(refusalErrors(error, this.#parts.service.calls, this.sender.requestId)),
+    );
+  }
+
+  askToReconnect({ code }: Failure): void {
+    this.#response.write(`: ${code}: connect again\n\n`);
+    this.#response.end();
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * One subscription, over any transport: a watch whose changes wait for their turn on the connection.
+ *
+ * Invariants
+ *   1. Changes are sent in order. Above `WAITING_BYTES_MAX` the watch pauses until all are sent.
+ *   2. Nothing is sent after the watch has ended, which it does when its caller loses a permission.
+ *      A client that resumes from the last revision it received gets the dropped changes again.
+ */
+import { WatchedRevision } from '@kvstore/cluster-client';
+import { type Failure, FailureException, refuse } from '@kvstore/contract';
+import {
+  type Before,
+  isOutage,
+  type Sender,
+  type Service,
+  type Watching,
+  type WatchOutput,
+} from '@kvstore/service';
+import type { Revision } from '@kvstore/std';
+import { locatedError } from 'graphql';
+import { argumentsOf, type Prepared } from '../execution/execute.ts';
+import type { Plan, PlannedField } from '../execution/plan.ts';
+import { watchRequestOf } from '../messages.ts';
+import {
+  type ChangeEncoder,
+  fingerprintOf,
+  type Selection,
+  type WatchedChange,
+} from './change-encoder.ts';
+import type { Outbox, Sending } from './outbox.ts';
+
+/** What all subscriptions of a gateway share. */
+export interface SubscriptionParts {
+  readonly service: Service;
+  readonly encoder: ChangeEncoder;
+}
+
+/** The transport of a subscription. */
+export interface Subscriber {
+  readonly sender: Sender;
+  readonly outbox: Outbox;
+  next(result: Buffer): void;
+  /** The last call. Clients do not subscribe again after an error. */
+  fail(error: unknown): void;
+  /** The last call, in an outage. */
+  askToReconnect(why: Failure): void;
+}
+
+/** History is kept for at least two minutes, so a client can resume from its last revision. */
+const PROGRESS_MS = 30_000;
+const WAITING_BYTES_MAX = 64 * 1024;
+/** Estimated size of an event without its value. */
+const EVENT_BYTES = 256;
+
+export class Subscription implements WatchOutput, Sending {
+  readonly #parts: SubscriptionParts;
+  readonly #subscriber: Subscriber;
+  readonly #field: PlannedField;
+  readonly #selection: Selection;
+  readonly #waiting: WatchedChange[] = [];
+  #waitingBytes = 0;
+  #watching: Watching | undefined;
+  #isClosed = false;
+
+  /** Throws if the operation selects no watch. */
+  constructor(parts: SubscriptionParts, { plan, variables }: Prepared, subscriber: Subscriber) {
+    this.#parts = parts;
+    this.#subscriber = subscriber;
+    this.#field = rootFieldOf(plan);
+    const fingerprint = fingerprintOf(this.#field, variables);
+    this.#selection = { plan, variables, fingerprint, requestId: subscriber.sender.requestId };
+  }
+
+  start(): void {
+    try {
+      const args = argumentsOf(this.#field, this.#selection.variables);
+      const request = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
+      const { watches } = this.#parts.service;
+      this.#watching = watches.watch('graphql', this.#subscriber.sender, request, this);
+    } catch (error) {
+      if (error instanceof FailureException && isOutage(error.failure)) this.end(error.failure);
+      else
+        this.#subscriber.fail(locatedError(error, this.#field.info.fieldNodes, [this.#field.name]));
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#waiting.length = 0;
+    this.#subscriber.outbox.remove(this);
+    this.#watching?.close();
+  }
+
+  open(revision: Revision): void {
+    this.progress(revision);
+  }
+
+  progress(revision: Revision): void {
+    if (this.#waiting.length === 0) this.changes(new WatchedRevision(revision, []));
+  }
+
+  changes(watched: WatchedRevision, before?: Before): boolean {
+    const change = { watched, before };
+    this.#waiting.push(change);
+    this.#subscriber.outbox.add(this);
+    if (this.#waiting.length > 0) this.#waitingBytes += bytesOf(change);
+    return this.#waitingBytes <= WAITING_BYTES_MAX;
+  }
+
+  end(why: Failure): void {
+    this.close();
+    if (isOutage(why)) this.#subscriber.askToReconnect(why);
+    else this.#subscriber.fail(new FailureException(why));
+  }
+
+  sendNext(): Promise<void> | undefined {
+    const change = this.#waiting.shift();
+    if (change === undefined) return undefined;
+    const result = this.#parts.encoder.encode(change, this.#selection);
+    if (result instanceof Promise) return result.then((encoded) => this.#send(encoded));
+    this.#send(result);
+    return undefined;
+  }
+
+  #send(result: Buffer): void {
+    if (this.#isClosed) return;
+    this.#subscriber.next(result);
+    if (this.#waiting.length > 0) return this.#subscriber.outbox.add(this);
+    const wasPaused = this.#waitingBytes > WAITING_BYTES_MAX;
+    this.#waitingBytes = 0;
+    if (wasPaused) this.#watching?.resume();
+  }
+}
+
+function rootFieldOf({ root }: Plan): PlannedField {
+  if (root.kind === 'invalid') throw root.error;
+  return (
+    root.fields[0] ?? refuse('The subscription skips its only field: there is nothing to watch.')
+  );
+}
+
+function bytesOf({ watched, before = [] }: WatchedChange): number {
+  let bytes = 0;
+  for (const { record } of watched.changes) {
+    bytes += EVENT_BYTES + (record.kind === 'value' ? record.value.length : 0);
+  }
+  for (const entry of before) bytes += entry?.value.length ?? 0;
+  return bytes;
+}

@@ -1,0 +1,61 @@
+/** An HTTP response of server-sent events, whatever the events are. The first write sends its head. */
+import type { ServerResponse } from 'node:http';
+import { type HttpReply, type HttpRequest, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import { EVENT_STREAM } from '../accept.ts';
+
+/** If a client has not read this much, no further events are sent for now. */
+const UNREAD_BYTES_MAX = 256 * 1024;
+/** Time for a client to read the end of the stream. Otherwise its unread data would stay in memory. */
+const LINGER_MS = 30_000;
+
+export class EventResponse {
+  readonly #requestId: string;
+  readonly #reply: HttpReply;
+  readonly #response: ServerResponse;
+  readonly #lingerMs: number;
+
+  constructor(request: HttpRequest, reply: HttpReply, lingerMs = LINGER_MS) {
+    this.#requestId = request.id;
+    this.#reply = reply;
+    this.#response = reply.raw;
+    this.#lingerMs = lingerMs;
+  }
+
+  get hasBegun(): boolean {
+    return this.#response.headersSent;
+  }
+
+  get unreadBytes(): number {
+    return this.#response.writableLength;
+  }
+
+  /** The response emits `drain` when this becomes false. */
+  get isFull(): boolean {
+    return this.unreadBytes > UNREAD_BYTES_MAX;
+  }
+
+  write(events: string | Buffer): void {
+    if (!this.hasBegun) this.#begin();
+    this.#response.write(events);
+    // Why uncorked: Node keeps written data until the end of the turn, and a large value would
+    // count as unread for every client.
+    if (this.isFull) this.#response.socket?.uncork();
+  }
+
+  end(): void {
+    this.#response.end();
+    const linger = setTimeout(() => this.#response.destroy(), this.#lingerMs).unref();
+    this.#response.on('close', () => clearTimeout(linger));
+  }
+
+  #begin(): void {
+    this.#reply.hijack();
+    this.#response.writeHead(200, {
+      'content-type': EVENT_STREAM,
+      'cache-control': 'no-store, no-transform',
+      // nginx then passes events on at once instead of buffering them.
+      'x-accel-buffering': 'no',
+      [REQUEST_ID_HEADER]: this.#requestId,
+    });
+  }
+}
