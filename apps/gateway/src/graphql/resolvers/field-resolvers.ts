@@ -67,6 +67,7 @@ export const fieldResolvers = {
     entryId,
     previous: ({ previous }: { readonly previous?: object }) => previous && asPast(previous),
   },
+  GraphNode: { name: ({ id }: { readonly id: string }) => id },
   Lock: valueFields,
   PutPayload: { entry: written(({ revision }) => revision) },
   DeletePayload: { entryId },

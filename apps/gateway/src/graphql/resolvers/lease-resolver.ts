@@ -1,6 +1,7 @@
 /** Resolves the fields of leases and locks. */
 import type { ReplyOf } from '@kvstore/api';
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
+import { orNull } from './or-null.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { type ValueInput, valueOf } from './value-input.ts';
 
@@ -16,6 +17,16 @@ export class LeaseResolver {
   @Query()
   lock(@Args() args: Input, @Context() context: GraphqlContext): Promise<ReplyOf<'LockGet'>> {
     return context.run('LockGet', args);
+  }
+
+  @Query()
+  findLease(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+    return orNull(this.lease(args, context), 'LEASE_NOT_FOUND');
+  }
+
+  @Query()
+  findLock(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+    return orNull(this.lock(args, context));
   }
 
   @Mutation()

@@ -3,13 +3,14 @@
  * returns its reply.
  */
 import type { ReplyOf } from '@kvstore/api';
-import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
+import { type ErrorCode, failure, FailureException, refuse } from '@kvstore/contract';
 import { cursorBehind, historyCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
 import { askedFields, connectionOf, limitOf, type ListedEntry } from './connection.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { asPast } from './entry-identity.ts';
+import { presentOfKeys, presentOfRange, withPastMarked } from './later-pages.ts';
 import { requestOf } from '../messages.ts';
 import { readEntry, VALUE_FIELDS } from './read-entry.ts';
 
@@ -53,7 +54,9 @@ export class QueryResolver {
     const read = ofEntries.some((name) => VALUE_FIELDS.has(name))
       ? page.entries
       : withoutValues(page.entries);
-    const entries = args['revision'] ? read?.map(asPast) : read;
+    const entries = await withPastMarked(read ?? [], args, ofEntries, (keys) =>
+      presentOfRange(keys, args, context),
+    );
     const request = requestOf('List', asked);
     return {
       ...connectionOf({ ...page, entries }, request, ({ key }) =>
@@ -66,10 +69,33 @@ export class QueryResolver {
   }
 
   @Query()
-  async index(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<object> {
+  async index(
+    @Args() args: Arguments,
+    @Context() context: GraphqlContext,
+    @Info() info: FieldInfo,
+  ): Promise<object> {
     const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
     const { entries, ...page } = await context.run('IndexQuery', asked);
-    return { ...page, nodes: (args['revision'] ? entries?.map(asPast) : entries) ?? [] };
+    const nodes = await withPastMarked(entries ?? [], args, askedFields(info).ofEntries, (keys) =>
+      presentOfKeys(keys, args, context),
+    );
+    return { ...page, nodes };
+  }
+
+  @Query()
+  async findOne(
+    @Args() args: Arguments & { readonly eq: readonly string[] },
+    @Context() context: GraphqlContext,
+  ): Promise<ListedEntry | null> {
+    if (args.eq.length === 0)
+      refuse('The list eq is empty, so any key would match: give the value to find.');
+    const query = { ...args, name: args['index'], limit: 1 };
+    let page = await context.run('IndexQuery', query);
+    // After many deletes a page may end before its first entry. The document's deadline bounds this.
+    while (!page.entries?.length && page.next_cursor) {
+      page = await context.run('IndexQuery', { ...query, cursor: page.next_cursor });
+    }
+    return page.entries?.[0] ?? null;
   }
 
   @Query()

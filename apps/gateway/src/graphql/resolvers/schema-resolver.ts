@@ -1,5 +1,6 @@
 /** Resolves the fields of JSON Schemas. */
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
+import { orNull } from './or-null.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { type ValueInput, valueOf } from './value-input.ts';
 
@@ -10,6 +11,11 @@ export class SchemaResolver {
   @Query()
   async schema(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
     return (await context.run('SchemaGet', args)).schema;
+  }
+
+  @Query()
+  findSchema(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+    return orNull(this.schema(args, context));
   }
 
   @Query()

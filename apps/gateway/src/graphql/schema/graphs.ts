@@ -46,7 +46,9 @@ type Traversal {
 
 "A node, and the last step of a shortest path to it."
 type GraphNode {
-  "As text."
+  "The node, as text."
+  name: String!
+  "The same as name. Select name with a normalised cache, which merges objects with equal ids, and so the depths of different traversals."
   id: String!
   "Number of edges on that path."
   depth: Int!

@@ -5,7 +5,7 @@ extend type Query {
   index(
     "The name of the index."
     name: String!
-    "The values of its first fields, as text: a number is written as in JSON."
+    "The values of its first fields, as text: a number is written as in JSON. Without any, all keys match: look a value up with findOne."
     eq: [String!]
     "Keys whose next field has at least this value."
     from: String
@@ -26,6 +26,19 @@ extend type Query {
     "Wait until the store has reached this revision."
     minRevision: BigInt
   ): IndexPage
+  "The first key that has this value in an index; null when there is none. Unlike index, it refuses a missing value."
+  findOne(
+    "The name of the index."
+    index: String!
+    "The values of its first fields, at least one, as text: a number is written as in JSON."
+    eq: [String!]!
+    "\\"default\\" when it is left out."
+    namespace: String
+    "How new the answer is."
+    consistency: Consistency = LINEARIZABLE
+    "Wait until the store has reached this revision."
+    minRevision: BigInt
+  ): Entry
 }
 
 "A page of the entries that an index finds."

@@ -8,8 +8,22 @@ extend type Query {
     "\\"default\\" when it is left out."
     namespace: String
   ): Lease
+  "As lease, but null without an error when it has ended."
+  findLease(
+    "The id that leaseGrant answered."
+    lease: BigInt!
+    "\\"default\\" when it is left out."
+    namespace: String
+  ): Lease
   "Who holds a lock. KEY_NOT_FOUND when it is free."
   lock(
+    "The key that is the lock."
+    name: String!
+    "\\"default\\" when it is left out."
+    namespace: String
+  ): Lock
+  "As lock, but null without an error when it is free."
+  findLock(
     "The key that is the lock."
     name: String!
     "\\"default\\" when it is left out."

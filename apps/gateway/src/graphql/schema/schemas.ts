@@ -10,6 +10,15 @@ extend type Query {
     "Its namespace."
     namespace: String = "default"
   ): ValueSchema!
+  "As schema, but null without an error when there is none."
+  findSchema(
+    "What the keys begin with. Empty: the whole namespace."
+    prefix: String = ""
+    "Default: the newest."
+    version: Int
+    "Its namespace."
+    namespace: String = "default"
+  ): ValueSchema
   "The JSON Schemas of a namespace, by prefix."
   schemas(
     "Its namespace."

@@ -1,0 +1,64 @@
+/**
+ * A page after a cursor shows the revision of the first page, so its entries may be outdated.
+ *
+ * Invariant: such an entry has the id of the present key only if a read after the page has found it
+ * unchanged. Otherwise it would replace a newer value in a normalised cache.
+ */
+import { FailureException, Limits } from '@kvstore/contract';
+import type { GraphqlContext } from '../graphql-context.ts';
+import type { ListedEntry } from './connection.ts';
+import { asPast } from './entry-identity.ts';
+
+type Arguments = Readonly<Record<string, unknown>>;
+type Entries = readonly ListedEntry[];
+type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
+
+/** Marks the entries of a page that are not the present version of their key. */
+export async function withPastMarked(
+  entries: Entries,
+  args: Arguments,
+  selected: readonly string[],
+  readPresent: (keys: readonly string[]) => Promise<Versions>,
+): Promise<Entries> {
+  if (entries.length === 0 || !selected.includes('id')) return entries;
+  if (args['revision']) return entries.map(asPast);
+  if (!args['after']) return entries;
+  const present = await readPresent(entries.map(({ key }) => key ?? '')).catch(noneIfRefused);
+  const revisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));
+  return entries.map((entry) =>
+    revisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry),
+  );
+}
+
+/** For a page of a listing. It reads no values, and needs no further permission. */
+export async function presentOfRange(
+  keys: readonly string[],
+  args: Arguments,
+  context: GraphqlContext,
+): Promise<Versions> {
+  const [start, last] = args['reverse'] ? [keys.at(-1), keys[0]] : [keys[0], keys.at(-1)];
+  const range = {
+    ...args,
+    start,
+    end: `${last}\0`,
+    every: 0,
+    keysOnly: true,
+    limit: Limits.batchItemsMax,
+  };
+  return (await context.run('List', range)).entries ?? [];
+}
+
+/** For a page of an index, whose keys are not adjacent. */
+export async function presentOfKeys(
+  keys: readonly string[],
+  args: Arguments,
+  context: GraphqlContext,
+): Promise<Versions> {
+  return (await context.run('BatchGet', { ...args, keys })).results ?? [];
+}
+
+/** The page itself was read, and the id of its own version is right for any entry. */
+function noneIfRefused(error: unknown): Versions {
+  if (error instanceof FailureException) return [];
+  throw error;
+}
