@@ -21,6 +21,7 @@ import { benchSinks } from './sinks.ts';
 import { benchSoak } from './soak.ts';
 import { benchSpec } from './spec.ts';
 import { benchStart } from './start.ts';
+import { benchSubscriptions } from './subscriptions.ts';
 import { benchTraces } from './traces.ts';
 import { benchTuning } from './tuning.ts';
 import { benchUploads } from './uploads.ts';
@@ -38,6 +39,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   graphs: benchGraphs,
   series: benchSeries,
   watch: benchWatch,
+  subscriptions: benchSubscriptions,
   sinks: benchSinks,
   mirror: benchMirror,
   client: benchClient,

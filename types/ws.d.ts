@@ -31,6 +31,7 @@ declare module 'ws' {
     resume(): void;
     close(code?: number, reason?: string): void;
     terminate(): void;
+    pong(): void;
   }
 
   export class WebSocketServer {

@@ -1,9 +1,10 @@
 /**
- * The works of the comparison and how each is loaded: closed loops over REST and gRPC, and one client
+ * The works of the comparison and how each is loaded: closed loops over REST, gRPC and GraphQL, and one client
  * alone. Both systems get the same keys, values, connections and tools.
  */
 import type { Operation } from '../systems/dialect.ts';
 import { Operations } from '../systems/dialect.ts';
+import { GRAPHQL_OPERATIONS } from '../systems/graphql-dialect.ts';
 import type { System } from '../systems/system.ts';
 import type { Teardown } from '../teardown.ts';
 import { type Caller, checkReceived, grpcCaller, restCaller } from './calls.ts';
@@ -16,6 +17,7 @@ import { runWrk, wrkScript } from './wrk.ts';
 export const WORK_GROUPS = [
   ...Operations.map((operation) => `rest-${operation}` as const),
   ...Operations.map((operation) => `grpc-${operation}` as const),
+  'graphql',
   'latency',
 ] as const;
 export type WorkGroup = (typeof WORK_GROUPS)[number];
@@ -25,7 +27,7 @@ export interface Work {
   readonly name: string;
   readonly group: WorkGroup;
   readonly kind: 'throughput' | 'one-client';
-  readonly protocol: 'rest' | 'grpc';
+  readonly protocol: 'rest' | 'grpc' | 'graphql';
   readonly operation: Operation;
 }
 
@@ -45,6 +47,14 @@ const combined: readonly Work[] = (['throughput', 'one-client'] as const).flatMa
   ),
 );
 
+const overGraphql = GRAPHQL_OPERATIONS.map((operation): Work => ({
+  name: `graphql-${operation}`,
+  group: 'graphql',
+  kind: 'throughput',
+  protocol: 'graphql',
+  operation,
+}));
+
 const LEASE_GET: Work = {
   name: 'rest-lease-get-1',
   group: 'latency',
@@ -54,11 +64,11 @@ const LEASE_GET: Work = {
 };
 
 /** In the order in which they run. */
-export const works: readonly Work[] = [...combined, LEASE_GET];
+export const works: readonly Work[] = [...overGraphql, ...combined, LEASE_GET];
 
 export function toolsOf(selected: readonly Work[]): readonly Tool[] {
   const loaded = selected.filter(({ kind }) => kind === 'throughput');
-  const tools = loaded.map(({ protocol }): Tool => (protocol === 'rest' ? 'wrk' : 'h2load'));
+  const tools = loaded.map(({ protocol }): Tool => (protocol === 'grpc' ? 'h2load' : 'wrk'));
   return [...new Set(tools)];
 }
 
@@ -79,11 +89,11 @@ export function workLoad(
   if (work === LEASE_GET)
     return { load: oneClient(work, underLease(system)), latencies: undefined };
   if (work.kind === 'one-client') return { load: oneClient(work, system), latencies: undefined };
-  if (work.protocol === 'rest') {
+  if (work.protocol !== 'grpc') {
     const load = restLoad(
       work.operation,
       clientsFactor * REST_CONNECTIONS,
-      system,
+      work.protocol === 'graphql' ? withGraphql(system) : system,
       directory,
       teardown,
     );
@@ -121,6 +131,13 @@ export function restLoad(
     const result = await runWrk({ script, url, connections, seconds, shown }, teardown);
     return checkReceived(operation, result);
   };
+}
+
+function withGraphql(system: System): System {
+  const { dialect } = system;
+  const rest = (operation: Operation, key: string) =>
+    dialect.graphql?.(operation, key) ?? dialect.rest(operation, key);
+  return { ...system, name: `${system.name}-graphql`, dialect: { ...dialect, rest } };
 }
 
 function underLease(system: System): System {

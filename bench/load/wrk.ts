@@ -4,7 +4,13 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Dialect, keyName, KEYS, type Operation } from '../systems/dialect.ts';
+import {
+  type Dialect,
+  keyName,
+  KEYS,
+  type Operation,
+  type RestRequest,
+} from '../systems/dialect.ts';
 import { headerOptions } from '../systems/security.ts';
 import type { Teardown } from '../teardown.ts';
 import type { ToolResult } from './load.ts';
@@ -21,7 +27,7 @@ export function wrkScript(
   const list = join(directory, `${name}-${operation}.requests`);
   writeFileSync(list, requests.map(({ path, body }) => `${path}\t${body}\n`).join(''));
   const script = join(directory, `${name}-${operation}.lua`);
-  writeFileSync(script, lua(list, requests[0]?.method ?? 'GET'));
+  writeFileSync(script, lua(list, requests[0] as RestRequest));
   return script;
 }
 
@@ -53,8 +59,9 @@ export const WRK_REPORT = `function done(summary, latency)
 end
 `;
 
-function lua(list: string, method: string): string {
+function lua(list: string, { method, contentType }: RestRequest): string {
   return `
+${contentType === undefined ? '' : `wrk.headers["Content-Type"] = "${contentType}"`}
 local requests = {}
 function init(args)
   for line in io.lines(${JSON.stringify(list)}) do

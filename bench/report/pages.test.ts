@@ -61,7 +61,7 @@ test('both pages get every workload of the run, the lost ones too', () => {
   expect(page).toContain('| `grpc-put` | 3,000 | 4,000 | 0.75 (0.75–0.75) |');
   expect(page).toContain('| `rest-get-1` | 250 | 500 | 0.50 (0.50–0.50) | 4.0 / 2.0 |');
   expect(squeezed('README.md')).toContain(
-    '| put | 2,000 / 1,000 | 3,000 / 4,000 |\n| get, one client | 250 / 500 | - |\n\n<!-- /figures',
+    '| put | 2,000 / 1,000 | 3,000 / 4,000 | - |\n| get, one client | 250 / 500 | - | - |\n\n<!-- /figures',
   );
 });
 

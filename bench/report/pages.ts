@@ -106,7 +106,7 @@ function headline({ rows, machine, warnings }: Run): string {
   const operations = Map.groupBy(rows, ({ work }) => work.name.replace(`${work.protocol}-`, ''));
   const lines = [...operations].map(([name, group]) => [
     name.replace(/-1$/, ', one client'),
-    ...['rest', 'grpc'].map((protocol) => {
+    ...['rest', 'grpc', 'graphql'].map((protocol) => {
       const [ours, etcd] =
         group.find(({ work }) => work.protocol === protocol)?.sides.values() ?? [];
       if (ours === undefined || etcd === undefined) return '-';
@@ -118,6 +118,6 @@ function headline({ rows, machine, warnings }: Run): string {
   return [
     `Requests a second, KVStore / etcd: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/benchmarks.md)).`,
     '',
-    markdownTable(['operation', 'REST', 'gRPC'], lines),
+    markdownTable(['operation', 'REST', 'gRPC', 'GraphQL'], lines),
   ].join('\n');
 }

@@ -37,6 +37,7 @@ export interface RestRequest {
   readonly method: 'PUT' | 'GET' | 'POST';
   readonly path: string;
   readonly body: string;
+  readonly contentType?: string;
 }
 
 export interface GrpcMethod {
@@ -49,6 +50,8 @@ export interface GrpcMethod {
 export interface Dialect {
   readonly answers: AnswerSeries;
   rest(operation: Operation, key: string): RestRequest;
+  /** A system without GraphQL gets its REST request. */
+  graphql?(operation: Operation, key: string): RestRequest;
   /** Puts the value under at most a hundred keys. */
   putAll(keys: readonly string[]): RestRequest;
   /** Asks how many keys there are from this one on; the answer has the field `count`. */

@@ -10,6 +10,7 @@ import {
   transactionKeys,
   VALUE,
 } from './dialect.ts';
+import { graphqlRequest } from './graphql-dialect.ts';
 import { loadService } from './proto-method.ts';
 
 interface Entry {
@@ -95,6 +96,7 @@ export const kvstoreDialect: Dialect = {
     outcomeLabel: 'code',
   },
   rest,
+  graphql: graphqlRequest,
   putAll(keys) {
     const entries = keys.map((key) => ({ key, value: VALUE.toString() }));
     return { method: 'POST', path: '/api/v1/batch/put', body: JSON.stringify({ entries }) };

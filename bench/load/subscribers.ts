@@ -1,0 +1,62 @@
+/**
+ * Subscribers of one prefix, each on a connection of its own. They only count a mark in the bytes that
+ * arrive, so they cost the same for every protocol.
+ */
+import { once } from 'node:events';
+import { type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
+import { WebSocket } from 'ws';
+
+export const TRANSPORTS = ['sse', 'graphql-ws', 'graphql-sse'] as const;
+export type Transport = (typeof TRANSPORTS)[number];
+
+export const PREFIX = 'watched/';
+/** Every value has it once, and nothing else does. */
+export const MARK = '#mark#';
+
+/** The fields of an event of the REST API. */
+const QUERY = `subscription { watch(prefix: "${PREFIX}") {
+  revision events { type namespace key text contentType version createRevision modRevision }
+} }`;
+
+/** Resolves when the watch is open. The caller destroys the socket. */
+export async function subscribe(
+  transport: Transport,
+  url: string,
+  onChange: () => void,
+): Promise<Socket> {
+  const socket = await (transport === 'graphql-ws' ? openSocket(url) : openStream(transport, url));
+  let tail = '';
+  socket.removeAllListeners('data').on('data', (bytes: Buffer) => {
+    const text = tail + bytes.toString('latin1');
+    for (let at = text.indexOf(MARK); at !== -1; at = text.indexOf(MARK, at + 1)) onChange();
+    tail = text.slice(1 - MARK.length);
+  });
+  return socket;
+}
+
+async function openSocket(url: string): Promise<Socket> {
+  const socket = new WebSocket(`${url}/graphql`, ['graphql-transport-ws']);
+  const [upgraded] = await Promise.all([once(socket, 'upgrade'), once(socket, 'open')]);
+  socket.send(JSON.stringify({ type: 'connection_init' }));
+  await once(socket, 'message');
+  socket.send(JSON.stringify({ type: 'subscribe', id: '1', payload: { query: QUERY } }));
+  await once(socket, 'message');
+  // Pings are not parsed from here on.
+  const alive = setInterval(() => socket.pong(), 15_000).unref();
+  return (upgraded[0] as IncomingMessage).socket.on('close', () => clearInterval(alive));
+}
+
+async function openStream(transport: Transport, url: string): Promise<Socket> {
+  const path =
+    transport === 'sse' ? `/api/v1/watch/${PREFIX}` : `/graphql?query=${encodeURIComponent(QUERY)}`;
+  const asking = request(url + path, { headers: { accept: 'text/event-stream' } }).end();
+  const [response] = (await once(asking, 'response')) as [IncomingMessage];
+  if (response.statusCode !== 200) throw new Error(`${path} answered ${response.statusCode}`);
+  await new Promise<void>((resolve) =>
+    response.on('data', (bytes: Buffer) => {
+      if (bytes.includes('revision')) resolve();
+    }),
+  );
+  return response.socket;
+}
