@@ -4,6 +4,7 @@ import { type Store, type StoreKind, storeForTests } from '../../support/store.t
 import { testAnalytics } from './analytics.ts';
 import { testCollections } from './client-collections.ts';
 import { testClient } from './client.ts';
+import { testPatches } from './patches.ts';
 import { testLargeValues } from './client-large-values.ts';
 import { testExamplesOf } from './examples.ts';
 import { testGraphql } from './graphql.ts';
@@ -23,6 +24,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   analytics: testAnalytics,
   'time series': (store) => testExamplesOf('docs/series.md', store),
   'the client in TypeScript': testClient,
+  'merge patches': testPatches,
   'its collections': testCollections,
   'its recipes': testRecipes,
   'its large values': testLargeValues,

@@ -7,11 +7,13 @@ import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts
 const KEYS = '/api/v1/keys/';
 const gateway = new GatewayHarness();
 const { client } = gateway;
+const connect = () =>
+  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s' });
 let kv: KvClient;
 
 beforeAll(async () => {
   await gateway.start();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s' });
+  kv = connect();
 });
 afterAll(() => gateway.close());
 beforeEach(() => client.clear());
@@ -20,8 +22,9 @@ function send(target: string, body: string | Buffer, more: Record<string, string
   const headers = { 'content-type': 'application/merge-patch+json; charset=utf-8', ...more };
   return gateway.request(KEYS + target, { method: 'PATCH', headers, body });
 }
+/** Why a new client: one client sends the writes of a key in turn. */
 const patch = (key: string, members: object, more: object = {}) =>
-  kv.call('Patch', { key, patch: JSON.stringify(members), ...more });
+  connect().call('Patch', { key, patch: JSON.stringify(members), ...more });
 const stored = async (key: string) => (await gateway.request(KEYS + key)).text;
 const setSchema = (schema: object) =>
   kv.call('SchemaSet', { prefix: 'u/', schema: JSON.stringify(schema) });
@@ -100,12 +103,28 @@ describe('under a schema', () => {
     await kv.put('u/k', {});
   });
 
+  /** The writes of another principal do not wait for the patches of these tests. */
+  const other = () => gateway.gateway.service.stores.of({ kind: 'caller', principal: 'other' }).kv;
+  const putOf = (value: object) =>
+    ({
+      kind: 'put',
+      namespace: 'default',
+      key: Buffer.from('u/k'),
+      conditions: [],
+      principal: 'other',
+      idempotencyKey: undefined,
+      value: Buffer.from(JSON.stringify(value)),
+      contentType: 'application/json',
+      tags: [],
+      ttlMs: undefined,
+    }) as const;
+
   function writeAfterNextRead(value: object): void {
     const get = client.get.bind(client);
     client.get = async (request, timeoutMs) => {
       client.get = get;
       const found = await get(request, timeoutMs);
-      await kv.put('u/k', value);
+      await other().write(putOf(value), 60_000);
       return found;
     };
   }
@@ -132,6 +151,14 @@ describe('under a schema', () => {
       expect(await once()).toEqual(first);
       expect(await stored('u/k')).toBe(JSON.stringify(value));
     }
+  });
+
+  test('patches and puts of one key keep the order in which they came', async () => {
+    await kv.put('u/k', { a: 1, b: 1 });
+    const put = putOf({});
+    const merge = { ...put, kind: 'patch', patch: Buffer.from('{"c":1}') } as const;
+    const outcomes = [put, merge, merge, put].map((each) => other().write(each, 60_000));
+    expect(await Promise.all(outcomes)).toMatchObject([3, 4, 5, 6].map((version) => ({ version })));
   });
 
   test('a failed condition is reported before a violation', async () => {

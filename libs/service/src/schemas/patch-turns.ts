@@ -57,7 +57,10 @@ export class PatchTurns {
       return await takeTurn(queue, endMs, attempt);
     } finally {
       ended.resolve({});
-      if (--queue.waiting === 0) this.#queues.delete(key);
+      // Why later: the next patch of the same principal comes only now, and its turn counts too.
+      setImmediate(() => {
+        if (--queue.waiting === 0) this.#queues.delete(key);
+      });
     }
   }
 }

@@ -56,7 +56,13 @@ type Storing = { readonly key: Uint8Array } & (
 
 type PatchRequest = Extract<WriteRequest, { readonly kind: 'patch' }>;
 type Finding = Violation | Failure | undefined;
-type Judged = { readonly digest: number; readonly finding: Finding };
+
+interface Judged {
+  readonly digest: number;
+  readonly finding: Finding;
+  /** The schemas for a patch that is validated in its turn. */
+  readonly deferred?: Known;
+}
 
 /** Schemas are changed by hand. */
 const CHANGES_MAX = 10;
@@ -127,17 +133,23 @@ export class ValidatedWrites {
   }
 
   #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
-    if (request.kind === 'patch') return this.#patch(request, endMs, allowedBy);
     const flow = flowOf(request);
     const order = this.#orders.get(flow) ?? new WriteOrder();
     this.#orders.set(flow, order);
     const known = this.#known.get(request.namespace) ?? NONE;
-    const validation = this.#judge(request, storingOf(request), known, endMs);
+    const validation =
+      request.kind === 'patch'
+        ? deferPatch(request, known, endMs)
+        : this.#judge(request, storingOf(request), known, endMs);
     return new Promise((resolve, reject) => {
+      const send = (judged: Judged): Promise<void> | void => {
+        if (request.kind === 'patch' && judged.deferred !== undefined) {
+          return this.#patch(request, judged.deferred, endMs, allowedBy).then(resolve);
+        }
+        return resolve(this.#send(request, judged, endMs, allowedBy));
+      };
       order
-        .inTurn(request, validation, (judged) =>
-          resolve(this.#send(request, judged, endMs, allowedBy)),
-        )
+        .inTurn(request, validation, send)
         .catch(reject)
         .finally(
           () => order.isEmpty && this.#orders.get(flow) === order && this.#orders.delete(flow),
@@ -145,16 +157,22 @@ export class ValidatedWrites {
     });
   }
 
-  async #patch(request: PatchRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
-    const { namespace, key } = request;
-    const reading = this.#known.get(namespace) ?? NONE;
-    const known = 'digest' in reading ? reading : await until(endMs, reading);
-    if ('code' in known) return known;
-    if (!known.schemas.some((schema) => covers(schema, key))) {
-      return this.#send(request, { digest: known.digest, finding: undefined }, endMs, allowedBy);
-    }
+  #patch(
+    request: PatchRequest,
+    known: Known,
+    endMs: number,
+    allowedBy: number,
+  ): Promise<WriteResult> {
     const attempt = () => this.#tryPatch(request, known, endMs, allowedBy);
-    return this.#patchTurns.run(`${namespace} ${decodeUtf8(key)}`, endMs, attempt);
+    return this.#patchTurns.run(
+      `${request.namespace} ${decodeUtf8(request.key)}`,
+      endMs,
+      async () => {
+        const result = await attempt();
+        // Why again: the first read may have overtaken a write that was sent before this patch.
+        return result.kind === 'failure' && result.code === 'SCHEMA_VIOLATION' ? attempt() : result;
+      },
+    );
   }
 
   /** Validates what the patch makes of the present value, and sends it for that value alone. */
@@ -255,6 +273,19 @@ export class ValidatedWrites {
 }
 
 const NONE: Known = { digest: NO_SCHEMAS, schemas: [] };
+
+/** The result of a patch depends on the writes before it. So under a schema it steps aside, and waits for them. */
+async function deferPatch(
+  { key }: PatchRequest,
+  reading: Known | Promise<Known | Failure>,
+  endMs: number,
+): Promise<Stage<Judged>> {
+  const known = 'digest' in reading ? reading : await until(endMs, reading);
+  if ('code' in known) return { now: { digest: NO_SCHEMAS, finding: known } };
+  const judged = { digest: known.digest, finding: undefined };
+  if (!known.schemas.some((schema) => covers(schema, key))) return { now: judged };
+  return { later: Promise.resolve({ ...judged, deferred: known }) };
+}
 
 function flowOf({ namespace, principal }: WriteRequest): string {
   return `${namespace} ${principal}`;

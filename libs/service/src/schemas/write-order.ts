@@ -26,11 +26,11 @@ export class WriteOrder {
     return this.#waiting === 0;
   }
 
-  /** Calls `send` when it is the turn of this write. */
+  /** Calls `send` when it is the turn of this write. After a stage `later`, the next writes of its keys wait for the promise that `send` returns. */
   async inTurn<Result>(
     request: WriteRequest,
     validation: Promise<Stage<Result>>,
-    send: (result: Result) => void,
+    send: (result: Result) => Promise<void> | void,
   ): Promise<void> {
     const before = this.#last;
     const turn = signal();
@@ -39,18 +39,18 @@ export class WriteOrder {
     try {
       const stage = await validation;
       await before;
-      if ('now' in stage && this.#aside.size === 0) return send(stage.now);
+      if ('now' in stage && this.#aside.size === 0) return void send(stage.now);
       const keys = keysOf(request);
       const earlier = keys.includes(ANY_KEY)
         ? [...this.#aside.values()]
         : [...keys, ANY_KEY].flatMap((key) => this.#aside.get(key) ?? []);
-      if ('now' in stage && earlier.length === 0) return send(stage.now);
+      if ('now' in stage && earlier.length === 0) return void send(stage.now);
       const sent = signal();
       for (const key of keys) this.#aside.set(key, sent.passed);
       turn.pass();
       try {
         const [result] = await Promise.all(['now' in stage ? stage.now : stage.later, ...earlier]);
-        send(result);
+        await send(result);
       } finally {
         for (const key of keys) if (this.#aside.get(key) === sent.passed) this.#aside.delete(key);
         sent.pass();

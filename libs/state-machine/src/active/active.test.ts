@@ -73,11 +73,12 @@ test('a key expires in each region by its own clock, and that is not sent', () =
   expect(b.text('k')).toBe('not-found');
 });
 
-test('leases, additions and unique indexes are refused, in either order', () => {
+test('leases, additions, patches and unique indexes are refused, in either order', () => {
   const [a] = sides();
   const failure = [{ kind: 'add', key: encodeUtf8('n'), by: 1 }] as const;
   const add: Command = { kind: 'transaction', ...write, compares: [], success: [], failure };
   expect(a.run([LEASE, add, UNIQUE])).toMatchObject([REFUSED, REFUSED, REFUSED]);
+  expect(a.do({ ...put('k', ''), kind: 'patch', patch: encodeUtf8('{}') })).toMatchObject(REFUSED);
   expect(a.do({ ...LEASE, namespace: 'other' }).kind).toBe('leased');
   expect(a.run([REMOVE, LEASE])[1]?.kind).toBe('leased');
   expect(a.add()).toMatchObject({ ...REFUSED, detail: expect.stringContaining('leases') });
