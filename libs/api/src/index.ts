@@ -13,6 +13,7 @@ export { decodeJson } from './json/decode-json.ts';
 export { encodeJson, jsonParts } from './json/encode-json.ts';
 export { isoTime } from './json/iso-time.ts';
 export { literal } from './literal.ts';
+export { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json/json-value.ts';
 export { JsonWriter } from './json/json-writer.ts';
 export { levelsIn, NESTING_MAX, parseJson, repeatedName } from './json/parse-json.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';

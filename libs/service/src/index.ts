@@ -94,3 +94,4 @@ export type { WatchOutput } from './watch/watch-output.ts';
 export { TransactionAnswer } from './operations/transaction-answer.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';
+export { pointerOf, readStoredJson, valueAt } from './analytics/json-value.ts';

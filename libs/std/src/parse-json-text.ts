@@ -16,6 +16,9 @@ const { rawJSON, isRawJSON } = JSON as unknown as {
   readonly isRawJSON: (value: unknown) => value is ExactNumber;
 };
 
+/** In place of the name of a member. */
+export const WHOLE_TEXT = '';
+
 export const isExactNumber = isRawJSON;
 
 /** Matches the last escape of a name, and rarely something else. */
@@ -32,12 +35,12 @@ export function parseJsonText(text: string): unknown {
  * A number that would be written differently after parsing, such as `1.10` or `9007199254740993`, becomes
  * an `ExactNumber`. With `within`, that holds only inside of members with this name.
  */
-export function parseExactJson(text: string, within?: string): unknown {
+export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
   const mayHaveMember =
-    within === undefined || text.includes(`"${within}"`) || text.includes('\\u00');
+    within === WHOLE_TEXT || text.includes(`"${within}"`) || text.includes('\\u00');
   if (!mayHaveMember || !hasChangingNumber(text)) return parseJsonText(text);
   JSON.parse(text);
-  return build(text, within === undefined, within);
+  return build(text, within === WHOLE_TEXT, within);
 }
 
 function hasChangingNumber(text: string): boolean {

@@ -8,7 +8,7 @@
 import { FieldError } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
 import { checkTimeout } from '@kvstore/service';
-import { nearestName } from '@kvstore/std';
+import { isExactNumber, nearestName, WHOLE_TEXT } from '@kvstore/std';
 import { refuseCoding } from '../http/content-coding.ts';
 import { digestsIn, verifyBody } from '../http/digests.ts';
 import type { KeyExchange } from '../http/keys/key-exchange.ts';
@@ -59,7 +59,9 @@ function decodeGet({ target }: KeyExchange): GraphqlRequest {
   const query = orThrow(parseQuery(queryOf(target), GET_PARAMETERS));
   const json = (name: string): unknown => {
     const text = query.get(name);
-    return text === undefined ? undefined : jsonOf(Buffer.from(text), `The parameter ${name}`);
+    return text === undefined
+      ? undefined
+      : jsonOf(Buffer.from(text), `The parameter ${name}`, WHOLE_TEXT);
   };
   const body = {
     query: query.get('query'),
@@ -83,7 +85,7 @@ function decodePost(request: KeyExchange, body: Uint8Array): GraphqlRequest {
   const digests = digestsIn(request);
   if (digests !== undefined) verifyBody(body, digests);
   if (body.length === 0) return refuse(`The body is empty: send JSON such as ${EXAMPLE}.`);
-  const members = jsonOf(body, 'The body');
+  const members = jsonOf(body, 'The body', 'variables');
   if (Array.isArray(members) && (members.length === 0 || members.length > BATCH_MAX)) {
     return refuse(
       `The body is a list of ${members.length} requests: a batch has 1 to ${BATCH_MAX}.`,
@@ -121,7 +123,7 @@ function callOf(
   if (typeof document !== 'string') {
     return refuse(`The member query is missing or no text: send JSON such as ${EXAMPLE}.`);
   }
-  if (typeof variables !== 'object' || Array.isArray(variables)) {
+  if (typeof variables !== 'object' || Array.isArray(variables) || isExactNumber(variables)) {
     return refuse('The variables are no JSON object, such as {"key": "greeting"}.');
   }
   if (operationName !== null && typeof operationName !== 'string') {
@@ -163,11 +165,11 @@ function checkType(contentType: string | undefined): void {
 
 /**
  * Strict, as in REST: a member that occurs twice is refused, because one of its values would be
- * lost.
+ * lost. Numbers in variables keep their digits, for the scalar `JSON`.
  */
-function jsonOf(bytes: Uint8Array, what: string): unknown {
+function jsonOf(bytes: Uint8Array, what: string, exactMember: string): unknown {
   try {
-    return readJson(bytes);
+    return readJson(bytes, exactMember);
   } catch (error) {
     if (error instanceof FieldError) return refuse(error.message.replace('The body', what));
     throw error;

@@ -34,6 +34,7 @@ export interface PutMessage extends KeyName {
   readonly idempotency_key: string;
   readonly content_encoding: string;
   readonly lease: number;
+  readonly keep_ttl: boolean;
 }
 
 export interface GetMessage extends KeyName {
@@ -86,6 +87,7 @@ export function readPut(bytes: Buffer): PutMessage {
     idempotency_key: '',
     content_encoding: '',
     lease: 0,
+    keep_ttl: false,
   };
   return read(bytes, message, takePutField);
 }
@@ -138,7 +140,8 @@ function takePutField(message: Mutable<PutMessage>, field: number, reader: Proto
   } else if (field === 8 && reader.is(BYTES)) message.idempotency_key = reader.text();
   else if (field === 9 && reader.is(BYTES)) message.content_encoding = reader.text();
   else if (field === 10 && reader.is(VARINT)) message.lease = reader.uint64();
-  else if (field > 10) reader.skip();
+  else if (field === 11 && reader.is(VARINT)) message.keep_ttl = reader.bool();
+  else if (field > 11) reader.skip();
 }
 
 function takeGetField(message: Mutable<GetMessage>, field: number, reader: ProtoReader): void {

@@ -174,6 +174,7 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
     'batchDelete(input: {keys: ["own/a"]}) { results { error { code } } }',
   ],
   deleteRange: ['DeleteRange', 'deleteRange(input: {prefix: "own/"}) { deleted }'],
+  patch: ['Patch', 'patch(input: {key: "own/a", patch: {}}) { revision }'],
   setTtl: ['SetTtl', 'setTtl(input: {key: "own/a", ttlSeconds: 60}) { revision }'],
   transaction: [
     'Transaction',

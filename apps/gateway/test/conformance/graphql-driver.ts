@@ -159,6 +159,10 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     variables: { ...rest, first: limit },
     reply: ({ traverse }) => traverse as Fields,
   }),
+  Patch: ({ patch, ...request }) => ({
+    ...mutation('patch', 'PatchInput', PUT)(request),
+    variables: { input: { ...camelCase(request), patch: JSON.parse(patch as string) as unknown } },
+  }),
   SetTtl: mutation('setTtl', 'SetTtlInput', PUT),
   DeleteRange: mutation('deleteRange', 'DeleteRangeInput', 'deleted revision steps'),
   BatchPut: mutation('batchPut', 'BatchPutInput', `revision results { ${WRITTEN} ${ERROR} }`),

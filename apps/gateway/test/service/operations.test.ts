@@ -17,6 +17,7 @@ const putRequest: RequestOf<'Put'> = {
   idempotency_key: '',
   content_encoding: '',
   lease: 0,
+  keep_ttl: false,
 };
 
 function start() {

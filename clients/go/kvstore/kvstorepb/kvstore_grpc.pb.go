@@ -86,6 +86,9 @@ type KVStoreClient interface {
 	// Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(ctx context.Context, in *SetTtlRequest, opts ...grpc.CallOption) (*SetTtlResponse, error)
+	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
+	// keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+	Patch(ctx context.Context, in *PatchRequest, opts ...grpc.CallOption) (*PatchResponse, error)
 	// Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
 	// revision.
 	// Example: {"prefix": "example/"}
@@ -93,8 +96,8 @@ type KVStoreClient interface {
 	// Writes up to 1,000 keys. Each has a result of its own.
 	// Example: {"entries": [
 	//
-	//	{"key": "example/ada", "value": "1815"},
-	//	{"key": "example/alan", "value": "1912", "ttl_seconds": 3600}
+	//	{"key": "example/ada", "json": {"born": 1815}},
+	//	{"key": "example/alan", "json": {"born": 1912}, "ttl_seconds": 3600}
 	//
 	// ]}
 	BatchPut(ctx context.Context, in *BatchPutRequest, opts ...grpc.CallOption) (*BatchPutResponse, error)
@@ -191,7 +194,7 @@ type KVStoreClient interface {
 	// Example: {"prefix": "users/"}
 	SchemaCheck(ctx context.Context, in *SchemaCheckRequest, opts ...grpc.CallOption) (*SchemaCheckResponse, error)
 	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
-	// Example: {"key": "users/ada", "value": "{}"}
+	// Example: {"key": "users/ada", "json": {}}
 	SchemaValidate(ctx context.Context, in *SchemaValidateRequest, opts ...grpc.CallOption) (*SchemaValidateResponse, error)
 	// Deletes the schema of a prefix, with all its versions. It succeeds also when there is none.
 	// Example: {"prefix": "users/"}
@@ -537,6 +540,15 @@ func (c *kVStoreClient) Changes(ctx context.Context, in *ChangesRequest, opts ..
 func (c *kVStoreClient) SetTtl(ctx context.Context, in *SetTtlRequest, opts ...grpc.CallOption) (*SetTtlResponse, error) {
 	out := new(SetTtlResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SetTtl", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) Patch(ctx context.Context, in *PatchRequest, opts ...grpc.CallOption) (*PatchResponse, error) {
+	out := new(PatchResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Patch", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1237,6 +1249,9 @@ type KVStoreServer interface {
 	// Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(context.Context, *SetTtlRequest) (*SetTtlResponse, error)
+	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their digits. The key
+	// keeps its content type and tags. KEY_NOT_FOUND when there is no such key, CONDITION_FAILED when its value is not JSON.
+	Patch(context.Context, *PatchRequest) (*PatchResponse, error)
 	// Deletes a range of keys. It deletes what was there when it began: more than 1,000 keys in several steps, each in one
 	// revision.
 	// Example: {"prefix": "example/"}
@@ -1244,8 +1259,8 @@ type KVStoreServer interface {
 	// Writes up to 1,000 keys. Each has a result of its own.
 	// Example: {"entries": [
 	//
-	//	{"key": "example/ada", "value": "1815"},
-	//	{"key": "example/alan", "value": "1912", "ttl_seconds": 3600}
+	//	{"key": "example/ada", "json": {"born": 1815}},
+	//	{"key": "example/alan", "json": {"born": 1912}, "ttl_seconds": 3600}
 	//
 	// ]}
 	BatchPut(context.Context, *BatchPutRequest) (*BatchPutResponse, error)
@@ -1342,7 +1357,7 @@ type KVStoreServer interface {
 	// Example: {"prefix": "users/"}
 	SchemaCheck(context.Context, *SchemaCheckRequest) (*SchemaCheckResponse, error)
 	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
-	// Example: {"key": "users/ada", "value": "{}"}
+	// Example: {"key": "users/ada", "json": {}}
 	SchemaValidate(context.Context, *SchemaValidateRequest) (*SchemaValidateResponse, error)
 	// Deletes the schema of a prefix, with all its versions. It succeeds also when there is none.
 	// Example: {"prefix": "users/"}
@@ -1547,6 +1562,9 @@ func (UnimplementedKVStoreServer) Changes(context.Context, *ChangesRequest) (*Ch
 }
 func (UnimplementedKVStoreServer) SetTtl(context.Context, *SetTtlRequest) (*SetTtlResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SetTtl not implemented")
+}
+func (UnimplementedKVStoreServer) Patch(context.Context, *PatchRequest) (*PatchResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Patch not implemented")
 }
 func (UnimplementedKVStoreServer) DeleteRange(context.Context, *DeleteRangeRequest) (*DeleteRangeResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method DeleteRange not implemented")
@@ -2127,6 +2145,24 @@ func _KVStore_SetTtl_Handler(srv interface{}, ctx context.Context, dec func(inte
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).SetTtl(ctx, req.(*SetTtlRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_Patch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PatchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Patch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Patch",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Patch(ctx, req.(*PatchRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3452,6 +3488,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetTtl",
 			Handler:    _KVStore_SetTtl_Handler,
+		},
+		{
+			MethodName: "Patch",
+			Handler:    _KVStore_Patch_Handler,
 		},
 		{
 			MethodName: "DeleteRange",

@@ -37,6 +37,8 @@ export interface PutRequest {
   readonly content_encoding?: string;
   /** The key expires with this lease, and has no time to live of its own. 0: it has no lease. */
   readonly lease?: number;
+  /** The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  readonly keep_ttl?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }
@@ -659,6 +661,8 @@ export interface BatchPutEntry {
   readonly content_encoding?: string;
   /** The key expires with it. 0: it has none. */
   readonly lease?: number;
+  /** The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  readonly keep_ttl?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }
@@ -772,6 +776,8 @@ export interface TransactionOperation {
   readonly content_encoding?: string;
   /** Of a PUT: the key expires with it. 0: it has none. */
   readonly lease?: number;
+  /** Of a PUT: the key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`. */
+  readonly keep_ttl?: boolean;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }

@@ -190,6 +190,8 @@ function queryInto(query: URLSearchParams, operation: string, name: string, valu
   } else if (name === 'eq') {
     checkArray(value, name);
     for (const each of value as readonly unknown[]) query.append(name, scalarText(each, name));
+  } else if (name === 'keep_ttl' && value === true) {
+    query.append('ttl', 'keep');
   } else if (name === 'ttl_seconds') {
     const isNone = value === 0;
     const ms = checkDuration(
@@ -197,7 +199,7 @@ function queryInto(query: URLSearchParams, operation: string, name: string, valu
       name,
     );
     if (!isNone || operation === 'SetTtl' || operation === 'Patch')
-      query.set('ttl', isNone ? 'none' : `${ms}ms`);
+      query.append('ttl', isNone ? 'none' : `${ms}ms`);
   } else if (value !== '' && value !== 0 && value !== false) {
     if (name === 'wait_seconds') query.set('wait', `${scalarText(value, name)}s`);
     else query.set(name, scalarText(value, name));

@@ -104,6 +104,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "PutRequest.ttl_seconds": "0: the key does not expire.",
     "PutRequest.content_encoding": "\"gzip\", \"br\" or \"zstd\" when the value is compressed with it; empty: it is not compressed.",
     "PutRequest.lease": "The key expires with this lease, and has no time to live of its own. 0: it has no lease.",
+    "PutRequest.keep_ttl": "The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`.",
     "GetRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
     "GetRequest.revision": "Read the past; 0: the present.",
     "GetResponse.revision": "Of the store, when it was read.",
@@ -275,6 +276,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "BatchPutEntry.ttl_seconds": "0: the key does not expire.",
     "BatchPutEntry.if_version": "0: the key does not exist.",
     "BatchPutEntry.lease": "The key expires with it. 0: it has none.",
+    "BatchPutEntry.keep_ttl": "The key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`.",
     "BatchPutResult.status": "\"ok\" or \"error\".",
     "BatchPutResult.code": "Of an error.",
     "BatchGetRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
@@ -287,6 +289,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "TransactionOperation.ttl_seconds": "0: the key does not expire. An ADD sets it only when it creates the key.",
     "TransactionOperation.conditions": "Of `operations` only.",
     "TransactionOperation.lease": "Of a PUT: the key expires with it. 0: it has none.",
+    "TransactionOperation.keep_ttl": "Of a PUT: the key keeps the time to live or the lease that it has. It excludes `ttl_seconds` and `lease`.",
     "OperationCondition": "Of the operation's key; all that are set must hold.",
     "OperationCondition.if_version_match": "0: the key does not exist.",
     "Compare": "Numbers of a missing key are 0; its value compares to nothing.",
@@ -762,11 +765,15 @@ export const declarationTexts = (): DeclarationTexts => ({
         "entries": [
           {
             "key": "example/ada",
-            "value": "1815"
+            "json": {
+              "born": 1815
+            }
           },
           {
             "key": "example/alan",
-            "value": "1912",
+            "json": {
+              "born": 1912
+            },
             "ttl_seconds": 3600
           }
         ]
@@ -938,7 +945,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SchemaValidate": [
       {
         "key": "users/ada",
-        "value": "{}"
+        "json": {}
       }
     ],
     "SchemaDelete": [

@@ -25,6 +25,7 @@ const PutRequest = message('PutRequest', [
   ['idempotency_key', 8, 'text', 'one'],
   ['content_encoding', 9, 'text', 'one'],
   ['lease', 10, 'uint64', 'one'],
+  ['keep_ttl', 11, 'bool', 'one'],
 ]);
 const PutResponse = message('PutResponse', [
   ['namespace', 1, 'text', 'one'],
@@ -440,7 +441,8 @@ const BatchPutEntry = message('BatchPutEntry', [
   ['if_version', 6, 'uint64', 'optional'],
   ['content_encoding', 7, 'text', 'one'],
   ['lease', 8, 'uint64', 'one'],
-], (): messages.BatchPutEntry => ({ key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, if_version: undefined, content_encoding: '', lease: 0 }));
+  ['keep_ttl', 9, 'bool', 'one'],
+], (): messages.BatchPutEntry => ({ key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, if_version: undefined, content_encoding: '', lease: 0, keep_ttl: false }));
 const BatchPutRequest = message('BatchPutRequest', [
   ['namespace', 1, 'text', 'one'],
   ['entries', 2, BatchPutEntry, 'list'],
@@ -525,7 +527,8 @@ const TransactionOperation = message('TransactionOperation', [
   ['by', 8, 'int64', 'one'],
   ['content_encoding', 9, 'text', 'one'],
   ['lease', 10, 'uint64', 'one'],
-], (): messages.TransactionOperation => ({ type: 'OPERATION_TYPE_UNSPECIFIED', key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, conditions: [], by: 0, content_encoding: '', lease: 0 }));
+  ['keep_ttl', 11, 'bool', 'one'],
+], (): messages.TransactionOperation => ({ type: 'OPERATION_TYPE_UNSPECIFIED', key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, conditions: [], by: 0, content_encoding: '', lease: 0, keep_ttl: false }));
 const Compare = message('Compare', [
   ['key', 1, 'text', 'required'],
   ['target', 2, CompareTarget, 'required'],

@@ -8,6 +8,8 @@ import { FieldError } from '../field-error.ts';
 import { newMessage } from '../protobuf/decode-message.ts';
 import type { FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
 import { bytesOfText, ENCODING, type Encoding } from './encoding.ts';
+import { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json-value.ts';
+import { JSON_MEMBER, NESTING_MAX } from './parse-json.ts';
 import { numberRange, enumValue, enumChoices } from './values.ts';
 
 type Fields = Record<string, unknown>;
@@ -33,6 +35,9 @@ function message(schema: MessageSchema, value: unknown, path: string, elsewhere 
       `${path === '' ? 'is' : `needs ${path.slice(0, -1)},`} a JSON object with ${names}`,
     );
   }
+  if (value[JSON_MEMBER] !== undefined && takesJsonValue(schema)) {
+    return message(schema, withJsonAsText(schema, value, path), path, elsewhere);
+  }
   const encoding = schema.hasBytes ? encodingIn(value, path) : 'utf8';
   const read = newMessage(schema) as Fields;
   for (const name of Object.keys(value)) {
@@ -49,6 +54,17 @@ function message(schema: MessageSchema, value: unknown, path: string, elsewhere 
       refuse(`needs ${path}${name}, ${expected(type)}`);
   }
   return read;
+}
+
+function withJsonAsText(schema: MessageSchema, { json, ...fields }: Fields, path: string): Fields {
+  for (const name of ['value', 'number', ENCODING, 'content_encoding']) {
+    if (Object.hasOwn(fields, name)) refuse(`has both ${path}json and ${name}: give one of them`);
+  }
+  fields['value'] =
+    storedJson(json) ?? refuse(`has more than ${NESTING_MAX} levels in ${path}json`);
+  if (schema.byName.has('content_type') && (fields['content_type'] ?? '') === '')
+    fields['content_type'] = JSON_CONTENT_TYPE;
+  return fields;
 }
 
 function knownFields({ fields }: MessageSchema, elsewhere: Names): readonly FieldSchema[] {

@@ -14,7 +14,13 @@ const PUT =
 test('a body has the names of the declaration, and the rest is at its default', () => {
   expect(read(Put.request, PUT)).toEqual({
     ...{ namespace: '', key: 'é', value: Buffer.from('hi'), content_type: '', ttl_seconds: 9 },
-    ...{ conditions: undefined, idempotency_key: '', content_encoding: '', lease: 0 },
+    ...{
+      conditions: undefined,
+      idempotency_key: '',
+      content_encoding: '',
+      lease: 0,
+      keep_ttl: false,
+    },
     tags: Object.fromEntries([['__proto__', 'x']]),
   });
   expect(read(Put.request, '{"value":"é","conditions":{"exists":false}}')).toMatchObject({

@@ -3,15 +3,19 @@
  * refused, as the first value would be lost. A byte-order mark and UTF-16 with one are read, as editors and shells
  * write them. Throws `FieldError`.
  */
-import { DecodeError, decodeText, parseJsonText, skipJsonString } from '@kvstore/std';
+import { DecodeError, decodeText, parseExactJson, skipJsonString } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';
 
-export function parseJson(bytes: Uint8Array): unknown {
+/** The member that gives a value as JSON, in place of `value`. */
+export const JSON_MEMBER = 'json';
+
+/** Numbers keep their digits inside of members named `exactMember`. */
+export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown {
   const text = decodeBody(bytes);
   if (text === '') throw new FieldError('The body is not JSON: it is empty.');
   let value: unknown;
   try {
-    value = parseJsonText(text);
+    value = parseExactJson(text, exactMember);
   } catch (error) {
     const why = FILE_NAME.test(text) ? fileHint(text) : placeIn(String(error));
     throw new FieldError(`The body is not JSON${why}.`);

@@ -13,7 +13,7 @@ import { textOf } from '../operations/entry.ts';
 import type { Handler } from '../operations/operation.ts';
 import { entriesQuery, readPoint, Scan, writePoint } from '../operations/scan.ts';
 import { Statistics } from '../operations/statistics.ts';
-import { jsonOf, type Pointer, pointerOf, type Unreadable, valueAt } from './json-value.ts';
+import { readStoredJson, type Pointer, pointerOf, type Unreadable, valueAt } from './json-value.ts';
 
 type Reason = Unreadable | 'no_field' | 'not_a_number' | 'no_group';
 
@@ -61,7 +61,7 @@ class Totals {
   }
 
   add(item: RangeItems): void {
-    const read = jsonOf(item.record as NonNullable<RangeItems['record']>);
+    const read = readStoredJson(item.record as NonNullable<RangeItems['record']>);
     const reason = typeof read === 'string' ? read : this.#count(read.json);
     if (reason === undefined) return;
     const skipped = this.#skipped.get(reason);

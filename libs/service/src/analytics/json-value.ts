@@ -1,7 +1,7 @@
-/** Reads stored values as JSON for an aggregate. What readers could disagree on is not read. */
+/** Reads stored values as JSON for an aggregate or a GraphQL field. What readers could disagree on is not read. */
 import { levelsIn, NESTING_MAX, repeatedName } from '@kvstore/api';
 import type { ValueRecord } from '@kvstore/state-machine';
-import { decodeText, parseJsonText } from '@kvstore/std';
+import { decodeText, isExactNumber, parseJsonText } from '@kvstore/std';
 import { refuseField } from '../operations/fields.ts';
 
 export type Unreadable = 'large' | 'compressed' | 'not_json' | 'too_deep' | 'duplicate_member';
@@ -13,14 +13,17 @@ type Stored = { readonly [Name in 'chunks' | 'contentEncoding']: ValueRecord[Nam
   readonly value: Uint8Array;
 };
 
-export function jsonOf(record: Stored): { readonly json: unknown } | Unreadable {
+export function readStoredJson(
+  record: Stored,
+  parse = parseJsonText,
+): { readonly json: unknown } | Unreadable {
   if (record.chunks !== undefined) return 'large';
   if (record.contentEncoding !== undefined) return 'compressed';
   try {
     const text = decodeText(record.value);
     // Why first: parsing many brackets is slow.
     if (levelsIn(text) > NESTING_MAX) return /^\s*[[{]/.test(text) ? 'too_deep' : 'not_json';
-    const json: unknown = parseJsonText(text);
+    const json: unknown = parse(text);
     return repeatedName(text) === undefined ? { json } : 'duplicate_member';
   } catch {
     return 'not_json';
@@ -45,7 +48,7 @@ export function valueAt(json: unknown, pointer: Pointer): unknown {
   for (const name of pointer) {
     if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name))
       return undefined;
-    if (name === 'length' && Array.isArray(value)) return undefined;
+    if (isExactNumber(value) || (name === 'length' && Array.isArray(value))) return undefined;
     value = (value as Readonly<Record<string, unknown>>)[name];
   }
   return value;

@@ -21,10 +21,13 @@ export const batchPut: Handler<'BatchPut'> = async (request, { kv, principal, ti
   checkBatch(entries, idempotencyKey);
   const namespace = knownNamespace(request);
   const together = new Together();
+  // Why all first: an entry may make the whole request invalid, and then nothing is written.
+  const puts = entries.map((entry, n) =>
+    putOf(entry, namespace, principal, partKey(idempotencyKey, n)),
+  );
   const results = await Promise.all(
     entries.map(async (entry, n) => {
-      const put = putOf(entry, namespace, principal, partKey(idempotencyKey, n));
-      const done = await kv.put(put, timeoutMs);
+      const done = await kv.put(puts[n] as PutRequest, timeoutMs);
       if (done.kind === 'failure') return together.refused(entry.key, done);
       together.done(done.revision);
       return {

@@ -127,16 +127,20 @@ export interface ContentFields {
   readonly ttl_seconds: number;
   readonly tags: Readonly<Record<string, string>> | Map<string, string> | undefined;
   readonly lease: number;
+  readonly keep_ttl?: boolean;
 }
 
 /** What the put of one key stores. */
 export function contentOf(request: ContentFields): Content {
   const { value, content_type: type, content_encoding: contentEncoding, tags, lease } = request;
+  if (request.keep_ttl && (request.ttl_seconds !== 0 || lease !== 0)) {
+    refuse('A put that keeps the time to live takes no new one, and no lease.');
+  }
   return {
     value,
     contentType: type || DEFAULT_CONTENT_TYPE,
     tags: tags === undefined ? NO_TAGS : tagListOf(tags),
-    ttlMs: ttlOf(request),
+    ttlMs: request.keep_ttl ? 'keep' : ttlOf(request),
     contentEncoding: contentEncoding || undefined,
     lease: lease === 0 ? undefined : count(lease, 'lease'),
   };

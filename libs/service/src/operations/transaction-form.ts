@@ -8,7 +8,7 @@ import { refuse } from '@kvstore/contract';
 
 /** The fields that each type has besides its key. A missing type is reported elsewhere. */
 const TAKEN = {
-  PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease',
+  PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease, keep_ttl',
   DELETE: 'no more than a key',
   GET: 'no more than a key',
   ADD: 'by, ttl_seconds',
@@ -46,6 +46,7 @@ function firstContent(operation: TransactionOperation): string | undefined {
   if (operation.content_type !== '') return 'content_type';
   if (operation.content_encoding !== '') return 'content_encoding';
   if (operation.ttl_seconds !== 0 && operation.type !== 'ADD') return 'ttl_seconds';
+  if (operation.keep_ttl) return 'keep_ttl';
   if (hasNames(operation.tags)) return 'tags';
   return operation.lease === 0 ? undefined : 'lease';
 }

@@ -8,6 +8,7 @@
  * checked for each request.
  */
 import { failure, FailureException } from '@kvstore/contract';
+import { isExactNumber } from '@kvstore/std';
 import {
   Kind,
   Lexer,
@@ -226,7 +227,8 @@ function entriesOf({ name, arguments: given = [] }: FieldNode, variables: Variab
   if (name.value === '__schema' || name.value === '__type') return INTROSPECTION;
   const argument = (wanted: string): unknown => {
     const found = given.find((each) => each.name.value === wanted);
-    return found && valueFromASTUntyped(found.value, variables);
+    const value = found && valueFromASTUntyped(found.value, variables);
+    return isExactNumber(value) ? Number(value.rawJSON) : value;
   };
   const first = argument('first');
   const keys = argument('keys');

@@ -10,6 +10,7 @@ import {
   validate,
   visit,
 } from 'graphql';
+import { withPlainNumbers } from '../resolvers/json-scalar.ts';
 import { parseWithinLimits } from './document-limits.ts';
 import type { Prepared } from './execute.ts';
 import { type Fragments, type Plan, planOf, type Variables } from './plan.ts';
@@ -59,7 +60,7 @@ export class Document {
     const { coerced, errors } = getVariableValues(
       this.#schema,
       definitions,
-      given,
+      withPlainNumbers(this.#schema, definitions, given),
       VARIABLE_ERRORS,
     );
     if (errors !== undefined) throw new AggregateError(errors);

@@ -1,6 +1,7 @@
 /** Resolvers of fields that the messages do not have. */
 import { isUtf8 } from 'node:buffer';
-import { checksumOf } from '@kvstore/service';
+import { checksumOf, readStoredJson, pointerOf, valueAt } from '@kvstore/service';
+import { parseExactJson } from '@kvstore/std';
 import type { GraphQLFieldResolver } from 'graphql';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { tagsOf } from '../messages.ts';
@@ -13,6 +14,7 @@ type Counting = Pick<ValueRoom, 'countValue'>;
 interface StoredValue {
   readonly value?: Uint8Array;
   readonly checksum?: string;
+  readonly content_encoding?: string;
   readonly tags?: Readonly<Record<string, string>>;
 }
 
@@ -49,6 +51,19 @@ const valueFields = {
     if (value === undefined || !isUtf8(value)) return null;
     context.countValue(value.length);
     return Buffer.from(value.buffer, value.byteOffset, value.length).toString('utf8');
+  },
+  json: (
+    { value, content_encoding: coding }: StoredValue,
+    { pointer }: { readonly pointer?: string | null },
+    context: Counting,
+  ) => {
+    const names = pointerOf(pointer ?? '', 'pointer');
+    if (value === undefined) return null;
+    // Why the whole value: all of it is parsed for each pointer.
+    context.countValue(value.length);
+    const stored = { value, chunks: undefined, contentEncoding: coding || undefined };
+    const read = readStoredJson(stored, parseExactJson);
+    return typeof read === 'string' ? null : valueAt(read.json, names);
   },
 };
 

@@ -7,7 +7,8 @@ import { FailureException, refuse } from '@kvstore/contract';
 import { Args, Context, Mutation, Resolver } from '@nestjs/graphql';
 import type { GraphqlContext } from '../graphql-context.ts';
 import type { KeyPlace } from './entry-identity.ts';
-import { type ValueInput, valueOf } from './value-input.ts';
+import type { JsonInput } from './json-scalar.ts';
+import { type ValueInput, valueOf, withValue } from './value-input.ts';
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -36,6 +37,14 @@ export class MutationResolver {
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Put'>> {
     return context.run('Put', withConditions(withValue(input)));
+  }
+
+  @Mutation()
+  patch(
+    @Args('input') input: Input & { readonly patch: JsonInput },
+    @Context() context: GraphqlContext,
+  ): Promise<ReplyOf<'Patch'>> {
+    return context.run('Patch', withConditions({ ...input, patch: input.patch.jsonText }));
   }
 
   @Mutation()
@@ -157,7 +166,7 @@ function namedAsInSchema(
   if (!Array.isArray(failed)) return exception;
   const named = (failed as readonly FailedCondition[]).map(({ condition, ...rest }) => {
     const given = operations?.[rest.operation]?.conditions;
-    const valueName = typeof given?.text === 'string' ? 'text' : 'value';
+    const valueName = ['json', 'value'].find((name) => given?.[name]) ?? 'text';
     return { ...rest, condition: CONDITION_NAMES[condition] ?? valueName };
   });
   return new FailureException({ ...conflict, extra: { ...conflict.extra, failed: named } });
@@ -168,10 +177,4 @@ function withConditions(input: Input): Input {
   const { modRevisionIn } = (input['conditions'] ?? {}) as { modRevisionIn?: unknown[] | null };
   if (modRevisionIn?.length === 0) refuse('The list modRevisionIn is empty: no key could match.');
   return input;
-}
-
-function withValue(input: ValueInput): Input {
-  const value = valueOf(input);
-  if (value === undefined) refuse('Give the value either as text or as value; empty: text: "".');
-  return { ...input, value };
 }

@@ -5,7 +5,7 @@ import type { GraphqlContext } from '../graphql-context.ts';
 import { fieldsBelow } from './connection.ts';
 import { orNull } from './or-null.ts';
 
-export const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'text']);
+export const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'text', 'json']);
 
 /** Null if there is no such key. */
 export function readEntry(

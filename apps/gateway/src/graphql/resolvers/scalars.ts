@@ -4,6 +4,7 @@
  * 2^53-1.
  */
 import { GraphQLError, GraphQLScalarType, Kind, print, type ValueNode } from 'graphql';
+import { JsonScalar } from './json-scalar.ts';
 
 /** Both base64 alphabets, with or without padding, as in REST. */
 const BASE64 = /^(?:[\w+/-]{4})*(?:[\w+/-]{2}(?:==)?|[\w+/-]{3}=?)?$/;
@@ -34,18 +35,19 @@ const BigInteger = new GraphQLScalarType<number, number>({
   },
 });
 
-const DateTime = new GraphQLScalarType<number, string>({
+/** No input has this type. A variable of it can only be part of a JSON literal, so it stays text. */
+const DateTime = new GraphQLScalarType<number | string, string>({
   name: 'DateTime',
   description: 'A time in UTC with milliseconds, as ISO 8601 text.',
   serialize: (value) => new Date(value as number).toISOString(),
   parseValue: (value) => {
     const time = typeof value === 'string' ? Date.parse(value) : NaN;
     if (Number.isNaN(time)) throw new GraphQLError('A DateTime is ISO 8601 text.');
-    return time;
+    return value as string;
   },
 });
 
-export const scalars = { Bytes, BigInt: BigInteger, DateTime };
+export const scalars = { Bytes, BigInt: BigInteger, DateTime, JSON: JsonScalar };
 
 function integerOf(value: unknown): number {
   const number = typeof value === 'string' && INTEGER.test(value) ? Number(value) : value;

@@ -2,7 +2,7 @@
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
 import { orNull } from './or-null.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
-import { type ValueInput, valueOf } from './value-input.ts';
+import { type ValueInput, withValue } from './value-input.ts';
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -30,7 +30,7 @@ export class SchemaResolver {
 
   @Query()
   schemaValidate(@Args() args: ValueInput, @Context() context: GraphqlContext): Promise<unknown> {
-    return context.run('SchemaValidate', { ...args, value: valueOf(args) });
+    return context.run('SchemaValidate', withValue(args));
   }
 
   @Mutation()

@@ -1,17 +1,35 @@
-/** The value of an input, which is given either as text or as bytes. */
+/** The value of an input, which is given as text, as JSON or as bytes. A field that is null is not given. */
+import { JSON_CONTENT_TYPE } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 import { checkedText } from '../messages.ts';
+import type { JsonInput } from './json-scalar.ts';
 
 export interface ValueInput extends Readonly<Record<string, unknown>> {
   readonly text?: string | null;
+  readonly json?: JsonInput | null;
   readonly value?: Uint8Array | null;
 }
 
 /** Undefined: no value was given. */
-export function valueOf({ text, value }: ValueInput): Uint8Array | undefined {
-  if (typeof text !== 'string') return value ?? undefined;
-  if (value) {
-    refuse('Give the value either as text or as value, not both.');
+export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefined {
+  const hasText = typeof text === 'string';
+  if (json && (hasText || value)) {
+    refuse(`Give the value either as json or as ${hasText ? 'text' : 'value'}, not both.`);
   }
+  if (json) return Buffer.from(json.jsonText);
+  if (!hasText) return value ?? undefined;
+  if (value) refuse('Give the value either as text or as value, not both.');
   return Buffer.from(checkedText(text));
 }
+
+/** For an input that must have a value: the fields of its request. */
+export function withValue(input: ValueInput): Readonly<Record<string, unknown>> {
+  const value = valueOf(input) ?? refuse(input.json === null ? NULL_VALUE : NO_VALUE);
+  if (!input.json) return { ...input, value };
+  if (input['contentEncoding'])
+    refuse('A json value is not compressed: leave out contentEncoding.');
+  return { ...input, value, contentType: input['contentType'] || JSON_CONTENT_TYPE };
+}
+
+const NO_VALUE = 'Give the value either as text or as value; empty: text: "".';
+const NULL_VALUE = `json: null gives no value. The JSON value null is text: "null", with the content type ${JSON_CONTENT_TYPE}.`;

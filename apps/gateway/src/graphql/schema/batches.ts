@@ -51,8 +51,10 @@ input BatchPutInput {
 input BatchEntryInput {
   "1 to 1024 bytes of UTF-8."
   key: String!
-  "The value as text. Give either this or value."
+  "The value as text. Give one of text, json and value."
   text: String
+  "The value as JSON. The content type is then application/json by default."
+  json: JSON
   "The value as bytes."
   value: Bytes
   "Kept as it is; application/octet-stream when it is left out."
@@ -63,6 +65,8 @@ input BatchEntryInput {
   tags: [TagInput!]
   "The key is gone after as many seconds."
   ttlSeconds: BigInt
+  "The key keeps the time to live or the lease that it has. It excludes ttlSeconds and lease."
+  keepTtl: Boolean
   "The key ends with this lease, in place of a time to live."
   lease: BigInt
   "The key has this version, or it is not written; 0: it is not there."

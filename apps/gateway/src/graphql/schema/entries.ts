@@ -1,4 +1,6 @@
 /** Operations on one key. */
+import { JSON_FIELD } from './json.ts';
+
 export const ENTRIES = `
 scalar Bytes
 scalar BigInt
@@ -44,6 +46,7 @@ type Entry {
   value: Bytes
   "The value as text; null where it is not UTF-8."
   text: String
+  ${JSON_FIELD}
   "The size of a value above 320 KiB that this answer does not have, and for which value and text are null. The query key has it, as has GET /api/v1/keys/{key}."
   omittedBytes: BigInt
   "As it was written, by default application/octet-stream."
@@ -92,14 +95,16 @@ input ConditionsInput {
   modRevisionNotIn: [BigInt!]
 }
 
-"A key and all that it shall have: nothing is kept from before."
+"A key and all that it shall have: nothing is kept from before, except with keepTtl."
 input PutInput {
   "1 to 1024 bytes of UTF-8."
   key: String!
   "1 to 63 of a-z, 0-9, dot, underscore and hyphen; \\"default\\" when it is left out."
   namespace: String
-  "The value as text. Give either this or value."
+  "The value as text. Give one of text, json and value."
   text: String
+  "The value as JSON. The content type is then application/json by default."
+  json: JSON
   "The value as bytes."
   value: Bytes
   "Kept as it is; application/octet-stream when it is left out."
@@ -110,6 +115,8 @@ input PutInput {
   tags: [TagInput!]
   "The key is gone after as many seconds."
   ttlSeconds: BigInt
+  "The key keeps the time to live or the lease that it has. It excludes ttlSeconds and lease."
+  keepTtl: Boolean
   "The key ends with this lease, in place of a time to live."
   lease: BigInt
   "What must hold for the write."

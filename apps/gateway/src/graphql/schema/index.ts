@@ -7,6 +7,7 @@ import { BATCHES } from './batches.ts';
 import { ENTRIES } from './entries.ts';
 import { GRAPHS } from './graphs.ts';
 import { INDEXES } from './indexes.ts';
+import { JSON_VALUES } from './json.ts';
 import { LEASES } from './leases.ts';
 import { LISTINGS } from './listings.ts';
 import { RETENTION } from './retention.ts';
@@ -18,6 +19,7 @@ import { WATCHES } from './watches.ts';
 
 export const SCHEMA = [
   ENTRIES,
+  JSON_VALUES,
   LISTINGS,
   INDEXES,
   GRAPHS,

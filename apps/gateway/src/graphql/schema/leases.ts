@@ -1,4 +1,6 @@
 /** Leases and locks. */
+import { JSON_FIELD } from './json.ts';
+
 export const LEASES = `
 extend type Query {
   "A lease and the keys that end with it. LEASE_NOT_FOUND when it has ended."
@@ -125,6 +127,7 @@ type Lock {
   name: String!
   "What its holder wrote, as text; null where it is not UTF-8."
   text: String
+  ${JSON_FIELD}
   "What its holder wrote."
   value: Bytes!
   "The fencing revision of the holder: the createRevision of the key."
@@ -141,8 +144,10 @@ input LockAcquireInput {
   namespace: String
   "The lock is free when it ends."
   lease: BigInt!
-  "What others read of the holder, as text. Give at most one of this and value."
+  "What others read of the holder, as text. Give at most one of text, json and value."
   text: String
+  "The same as JSON."
+  json: JSON
   "The same as bytes."
   value: Bytes
   "Wait until the lock is free, for most of the time that the request may take."

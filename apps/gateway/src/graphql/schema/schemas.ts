@@ -39,8 +39,10 @@ extend type Query {
   schemaValidate(
     "The key that it would be written to."
     key: String!
-    "The value."
-    text: String!
+    "The value as text. Give either this or json."
+    text: String
+    "The value as JSON."
+    json: JSON
     "Its namespace."
     namespace: String = "default"
   ): SchemaValidation!

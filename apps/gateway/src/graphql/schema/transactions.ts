@@ -45,8 +45,10 @@ input OperationInput {
   type: OperationType!
   "The key itself."
   key: String!
-  "Of PUT: the value as text. Give either this or value."
+  "Of PUT: the value as text. Give one of text, json and value."
   text: String
+  "Of PUT: the value as JSON. The content type is then application/json by default."
+  json: JSON
   "Of PUT: the value as bytes."
   value: Bytes
   "Of PUT: kept as it is."
@@ -55,8 +57,10 @@ input OperationInput {
   contentEncoding: String
   "Of PUT: at most 16, each name once."
   tags: [TagInput!]
-  "Of PUT: the key is gone after as many seconds."
+  "Of PUT, and of an ADD that creates the key: it is gone after as many seconds."
   ttlSeconds: BigInt
+  "Of PUT: the key keeps the time to live or the lease that it has. It excludes ttlSeconds and lease."
+  keepTtl: Boolean
   "Of PUT: the key ends with this lease, in place of a time to live."
   lease: BigInt
   "Of ADD: what is added; it may be below 0."
@@ -75,6 +79,8 @@ input OperationConditionsInput {
   modRevision: BigInt
   "The key has this value, as text."
   text: String
+  "The key has the bytes that a put of this JSON stores."
+  json: JSON
   "The key has this value, as bytes."
   value: Bytes
 }
@@ -91,6 +97,8 @@ input CompareInput {
   number: BigInt
   "For VALUE: with this, as text."
   text: String
+  "For VALUE: with the bytes that a put of this JSON stores."
+  json: JSON
   "For VALUE: with these bytes."
   value: Bytes
 }

@@ -1,4 +1,6 @@
 /** Subscriptions to changes of keys. */
+import { JSON_FIELD } from './json.ts';
+
 export const WATCHES = `
 "What is told as it happens, over a WebSocket to /graphql that speaks graphql-transport-ws."
 type Subscription {
@@ -53,6 +55,7 @@ type KeyEvent {
   value: Bytes
   "The new value as text; null where it is not UTF-8."
   text: String
+  ${JSON_FIELD}
   "The size of a value above 320 KiB, which no event has: value and text are null. The query key has it, as has GET /api/v1/keys/{key}."
   omittedBytes: BigInt
   "As it was written."

@@ -8,14 +8,15 @@ import { FieldError, levelsIn, NESTING_MAX, parseJson } from '@kvstore/api';
 /** A shorter body is parsed quickly, however deep it is, and its unknown names are refused. */
 const SHORT_BYTES = 64 * 1024;
 
-export function readJson(bytes: Uint8Array): unknown {
+/** For `exactMember`, see `parseJson`. */
+export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
   if (bytes.length > SHORT_BYTES) {
     const levels = levelsIn(textOf(bytes));
     if (levels > NESTING_MAX) {
       throw new FieldError(`The body has ${levels} levels, the limit is ${NESTING_MAX}.`);
     }
   }
-  return parseJson(bytes);
+  return parseJson(bytes, exactMember);
 }
 
 /**

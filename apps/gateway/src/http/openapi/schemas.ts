@@ -8,6 +8,7 @@ import {
   type FieldSchema,
   type MessageSchema,
   numberRange,
+  takesJsonValue,
 } from '@kvstore/api';
 import { assert } from '@kvstore/std';
 import { RELATIONS } from '../json/transaction-body.ts';
@@ -111,6 +112,7 @@ export class Schemas {
       properties: {
         ...Object.fromEntries(properties),
         ...(message.name === 'Compare' && COMPARISON),
+        ...(side === 'request' && takesJsonValue(message) && { json: JSON_VALUE }),
         ...(message.hasBytes && { encoding: ENCODING }),
       },
       ...(required.length > 0 && { required: required.map(({ name }) => name) }),
@@ -138,6 +140,11 @@ export class Schemas {
     return description === undefined ? {} : { description };
   }
 }
+
+const JSON_VALUE: Schema = {
+  description:
+    'Any JSON, in place of `value`. Numbers keep their digits, and the content type is `application/json` by default.',
+};
 
 const ENCODING: Schema = {
   type: 'string',

@@ -5,7 +5,6 @@ const once = { key: 'a', patch: '{"n":1}', idempotency_key: 'once' };
 export const patch: OperationCases = {
   method: 'Patch',
   route: 'PATCH /api/v1/keys/{key}',
-  isInGraphql: false,
   cases: {
     'a patch keeps the time to live, unless it names one': [
       { put: 'a/b', value: '{}', ttlMs: 1_000 },
