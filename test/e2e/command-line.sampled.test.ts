@@ -143,6 +143,18 @@ test('put --json writes JSON, and a put that changes the type of a key warns', a
   });
 });
 
+test('JSON is written, patched and hinted at, and a put without a value warns', async () => {
+  expect(kvstore('put untyped false').notices).toMatch(/hint: untyped .* --json/);
+  const put = (more: string) => kvstore(`txn {"operations":[{"type":"put","key":"doc"${more}}]}`);
+  expect(put('')).toMatchObject({ code: 0, notices: expect.stringContaining('empties the key') });
+  expect(put(',"json":{"id":9007199254740993}')).toMatchObject({ code: 0, notices: '' });
+  expect(kvstore('patch doc {"a":1} --if-version 1').code).toBe(3);
+  expect(kvstore('patch doc {"price":1.10} --if-version 2 --ttl 1h').code).toBe(0);
+  expect(kvstore('get doc').out).toBe('{"id":9007199254740993,"price":1.10}');
+  expect(kvstore('incr window --ttl 1h').out).toBe('1\n');
+  for (const key of ['doc', 'window']) expect((await kv.get(key))?.expiresAt).toBeDefined();
+});
+
 test('several keys, conditions and exit codes', () => {
   expect(kvstore('put a 1 b 2 --tag x=y --ttl 1h').out).toMatch(/^KEY .*\na +1 +\d+\nb /);
   expect(kvstore('get a b none')).toMatchObject({

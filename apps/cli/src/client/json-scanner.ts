@@ -22,6 +22,8 @@ export class JsonError extends Error {
 export class JsonScanner {
   readonly #text: string;
   readonly #refusesLoss: boolean;
+  /** Whether it is inside of a member `json`, whose numbers are sent with their digits. */
+  #isExact = false;
   at = 0;
 
   /** `refusesLoss`: also refuse what `JSON.parse` would change. */
@@ -58,13 +60,16 @@ export class JsonScanner {
 
   #object(depth: number): void {
     const names = new Set<string>();
+    const isExact = this.#isExact;
     for (const _ of this.#elements('}')) {
       this.peek();
       const start = this.at;
       const name = this.#name();
       if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
       if (this.#refusesLoss) names.add(name);
+      this.#isExact = isExact || name === 'json';
       this.value(depth + 1);
+      this.#isExact = isExact;
     }
   }
 
@@ -104,7 +109,7 @@ export class JsonScanner {
   #scalar(): void {
     const start = this.at;
     this.at = endOf(SCALAR, this.#text, start);
-    if (!this.#refusesLoss) return;
+    if (!this.#refusesLoss || this.#isExact) return;
     const source = this.#text.slice(start, this.at);
     if (isRounded(source)) throw new JsonError(start, `${quoted(source)} would be rounded`);
   }

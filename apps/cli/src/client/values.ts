@@ -4,7 +4,7 @@ import { CommandError } from '../command-error.ts';
 import { createReadStream } from 'node:fs';
 import type { Entry } from '@kvstore/client';
 import { decompressParts, joinUpTo, Limits } from '@kvstore/contract';
-import { DecodeError, decodeText, parseJsonText } from '@kvstore/std';
+import { DecodeError, decodeText, parseExactJson } from '@kvstore/std';
 import { ExitCode } from './exit-codes.ts';
 import { JsonError, JsonScanner, positionAfter } from './json-scanner.ts';
 
@@ -51,7 +51,7 @@ async function readWhole(
 /** JSON of the command line: an object. A file may be UTF-8, or UTF-16 with a byte-order mark. */
 export async function readObject(word: string, what: string): Promise<object> {
   const source = jsonIn(await readValue(word, what), what, { refusesLoss: true });
-  if (source.startsWith('{')) return parseJsonText(source) as object;
+  if (source.startsWith('{')) return parseExactJson(source, 'json') as object;
   throw new UsageError(`${what} is a JSON object: {…}`);
 }
 

@@ -3,6 +3,7 @@ import { type Arguments, conflict, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { nearestName } from '@kvstore/std';
 import { decodeJson, FieldError, type MessageSchema, operationOf, streamOf } from '@kvstore/api';
+import { notice } from '../../terminal.ts';
 import { type ClientCommand, DECLARED, type Declared, takesNamespace } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { readObject } from '../values.ts';
@@ -13,11 +14,12 @@ const txn: ClientCommand = {
   operations: ['Transaction'],
   details:
     'JSON is the request, - for standard input or @FILE. When `compare` does not hold, the exit code is 3. Example:\n' +
-    `kvstore txn '{"operations": [{"type": "put", "key": "a", "value": "1"}, {"type": "delete", "key": "b"}]}'`,
+    `kvstore txn '{"operations": [{"type": "put", "key": "a", "json": 1}, {"type": "delete", "key": "b"}]}'`,
   async run({ kv, output }, given) {
     const request = await readObject(given.words[0] ?? '', 'the transaction');
     checkRequest('Transaction', request, given);
     const reply = await kv.call('Transaction', request);
+    warnOfEmptyPuts(request);
     await output.document({ ...reply });
     if ('compare' in request && reply.succeeded !== true) process.exitCode = ExitCode.unmet;
   },
@@ -41,7 +43,11 @@ const call: ClientCommand = {
     }
     const request = await readObject(text, 'the request');
     checkRequest(name, request, line);
-    if (name !== 'Watch') return output.json(await kv.call(name, request));
+    if (name !== 'Watch') {
+      const reply = await kv.call(name, request);
+      if (name === 'Transaction' || name === 'BatchPut') warnOfEmptyPuts(request);
+      return output.json(reply);
+    }
     const {
       namespace,
       from_revision: fromRevision,
@@ -74,6 +80,22 @@ const call: ClientCommand = {
     throw new CommandError('the watch has ended', ExitCode.failed, 'UNAVAILABLE');
   },
 };
+
+/** A missing value is valid, but it is rarely meant. The store has accepted the form of the request. */
+function warnOfEmptyPuts(request: object): void {
+  const lists = {
+    ...request,
+    ...(request as { readonly transaction?: object }).transaction,
+  } as Readonly<Record<string, readonly { readonly type?: string; readonly key: string }[]>>;
+  for (const item of ['entries', 'operations', 'success', 'failure'].flatMap(
+    (name) => lists[name] ?? [],
+  )) {
+    if ((item.type ?? 'put').toLowerCase() !== 'put' || 'value' in item || 'json' in item) continue;
+    notice(
+      `warning: the put of ${item.key} has neither "value" nor "json", which empties the key. If that is intended, write "value": ""`,
+    );
+  }
+}
 
 /** The store validates a JSON body. Fields that go into a URL are validated here, because a URL cannot carry invalid ones. */
 function checkRequest(name: Declared, request: object, given: Arguments): void {

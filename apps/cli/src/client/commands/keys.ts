@@ -127,6 +127,7 @@ const put: ClientCommand = {
         return given.has('json') ? jsonIn(value, `the value of ${key}`) : value;
       }),
     );
+    const untyped: string[] = [];
     const written = await Promise.allSettled(
       keys.map(async (key, i): Promise<Row> => {
         const value = values[i] as string | Uint8Array;
@@ -135,10 +136,16 @@ const put: ClientCommand = {
         const result = await kv.put(key, isTyped ? Buffer.from(value) : value, options);
         const stored =
           type ?? (typeof value === 'string' ? 'text/plain' : 'application/octet-stream');
-        await warnOfNewType(kv, key, stored, result);
+        const hasWarned = await warnOfNewType(kv, key, stored, result);
+        if (!hasWarned && type === undefined && looksLikeJson(value)) untyped.push(key);
         return { key, version: result.version, revision: result.revision };
       }),
     );
+    if (untyped.length > 0) {
+      notice(
+        `hint: ${untyped[0]} looks like JSON, but programs will read it as text or bytes. Write JSON with --json, and text with --content-type text/plain`,
+      );
+    }
     const done = written.filter((each) => each.status === 'fulfilled');
     await output.rows(done.map(({ value }) => value));
     for (const each of written) if (each.status === 'rejected') throw each.reason;
@@ -148,25 +155,37 @@ const put: ClientCommand = {
 /**
  * Programs read a value by its content type: the text `false` in place of JSON is truthy. Why after the write: a new key costs no
  * request, and the answer is about exactly the version that was replaced. A user who may not read it gets no warning.
+ * Returns whether it has warned.
  */
 async function warnOfNewType(
   kv: KvClient,
   key: string,
   type: string,
   written: Written,
-): Promise<void> {
-  if (written.version === 1) return;
+): Promise<boolean> {
+  if (written.version === 1) return false;
   const options = { revision: written.revision - 1, omitLarge: true, retry: false };
   const replaced = await kv.get(key, options).catch(() => undefined);
-  if (replaced === undefined) return;
+  if (replaced === undefined) return false;
   const [before, now] = [replaced.contentType, type].map((each) =>
     each.split(';')[0]?.trim().toLowerCase(),
   );
-  if (before === now) return;
+  if (before === now) return false;
   const flag = before === JSON_TYPE ? '--json' : `--content-type ${before}`;
   notice(
     `warning: the type of ${key} changed from ${before} to ${now}. To keep it, write the value again with ${flag}`,
   );
+  return true;
+}
+
+/** Why not numbers: counters and settings are usually kept as text. */
+function looksLikeJson(value: string | Uint8Array): boolean {
+  try {
+    return /^[[{tfn]/.test(jsonIn(value, 'the value'));
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
 }
 
 function tagsOf(texts: readonly string[]): Record<string, string> {
@@ -247,8 +266,12 @@ const incr: ClientCommand = {
   operations: [],
   summary: 'Adds to an integer, and prints the sum',
   details: 'A missing key counts as 0. BY is 1 by default, and may be negative.',
-  async run({ kv, output }, { words: [key = '', by = '1'] }) {
-    const sum = await kv.increment(key, wholeNumber(by, 'BY'));
+  options: { ttl: { value: 'DURATION', text: 'a key that this creates expires after it' } },
+  async run({ kv, output }, given) {
+    const [key = '', by = '1'] = given.words;
+    const ttl = given.text('ttl');
+    const options = ttl === undefined ? {} : { ttl: durationOf(ttl) };
+    const sum = await kv.increment(key, wholeNumber(by, 'BY'), options);
     await (output.isJson ? output.json({ key, value: sum }) : output.write(`${sum}\n`));
   },
 };
