@@ -53,15 +53,37 @@ export function findStripped(stored: unknown, output: unknown): Stripped | undef
 }
 
 function findInArray(stored: readonly unknown[], output: readonly unknown[]): Stripped | undefined {
-  if (stored.length !== output.length) return undefined;
+  const unclaimed = new Set<unknown>(stored.filter(isRecord));
   const nested = new Map<string, Stripped>();
   const shown = output.map((item, i) => {
-    const inner = findStripped(stored[i], item);
+    // A transform may have sorted or filtered the items, or changed their members.
+    const atPosition = stored.length === output.length ? stored[i] : undefined;
+    const isInPlace = atPosition !== undefined && agrees(atPosition, item);
+    const source = isInPlace ? atPosition : take(unclaimed, (each) => agrees(each, item));
+    unclaimed.delete(source);
+    const inner = findStripped(source ?? atPosition, item);
     if (inner === undefined) return item;
     nested.set(String(i), inner);
     return marked(inner);
   });
   return nested.size === 0 ? undefined : { shown, members: [], nested };
+}
+
+/** Whether the output has the stored strings, numbers and booleans wherever both have a member. */
+function agrees(stored: unknown, output: unknown): boolean {
+  if (typeof output !== 'object') return stored === undefined || stored === output;
+  if (!isRecord(stored) || !isRecord(output)) return true;
+  return Object.keys(output).every((name) => agrees(stored[name], output[name]));
+}
+
+/** Removes the first item that matches, and returns it. */
+function take<Item>(items: Set<Item>, matches: (item: Item) => boolean): Item | undefined {
+  for (const item of items) {
+    if (!matches(item)) continue;
+    items.delete(item);
+    return item;
+  }
+  return undefined;
 }
 
 /** The names of the stripped members at any depth. */
@@ -96,13 +118,6 @@ function restoreItems(
   const origins = items.map(originOf);
   const unclaimed = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
   for (const origin of origins) if (origin !== undefined) unclaimed.delete(origin);
-  const claim = (item: unknown): Stripped | undefined => {
-    for (const candidate of unclaimed) {
-      if (!isSame(candidate.shown, item)) continue;
-      unclaimed.delete(candidate);
-      return candidate;
-    }
-    return undefined;
-  };
+  const claim = (item: unknown) => take(unclaimed, ({ shown }) => isSame(shown, item));
   return items.map((item, i) => restore(item, origins[i] ?? claim(item), names));
 }

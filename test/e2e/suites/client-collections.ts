@@ -177,6 +177,26 @@ export function testCollections(store: Store): void {
     },
   );
 
+  test('unknown members stay with items that the schema reorders, filters or rewrites', async () => {
+    const Users = z.array(User);
+    const lowered = z.array(z.object({ name: z.string().toLowerCase() }));
+    for (const [schema, expected] of [
+      [Users.transform((users) => users.toReversed()), [bob, ada]],
+      [Users.transform((users) => users.filter(({ name }) => name === 'Bob')), [bob]],
+      [
+        lowered,
+        [
+          { ...ada, name: 'ada' },
+          { ...bob, name: 'bob' },
+        ],
+      ],
+    ] as const) {
+      await kv.put('users', [ada, bob]);
+      await kv.collection('', schema).update('users', (users) => users);
+      expect(await stored('users')).toEqual(expected);
+    }
+  });
+
   test('unknown members move with their object', async () => {
     await kv.put('team', { lead: ada, deputy: bob });
     const teams = kv.collection('', z.object({ lead: User, deputy: User }));
