@@ -1,10 +1,14 @@
 /** What the tests of brokers share: events, connections that are closed after a test, and certificates. */
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';
 import { configuredDestinations } from './configured.ts';
 import type { Connection, Destination, SinkEvent } from './destination.ts';
 
 export const NEVER = new AbortController().signal;
+
+type Entry = Record<string, unknown>;
 
 let count = 0;
 
@@ -17,9 +21,13 @@ export function eventOf(
   return { id, type, namespace, key, json: JSON.stringify({ id, type, key, value }) };
 }
 
-export async function destinationOf(fields: Record<string, unknown>): Promise<Destination> {
+/** `others`: further entries of the same configuration. */
+export async function destinationOf(
+  fields: Entry,
+  others: readonly Entry[] = [],
+): Promise<Destination> {
   const made = await configuredDestinations(
-    [{ name: 'it', ...fields }],
+    [{ name: 'it', ...fields }, ...others],
     {},
     { event: () => undefined },
   );
@@ -30,8 +38,14 @@ export async function destinationOf(fields: Record<string, unknown>): Promise<De
 export function connectionsOf(type: string) {
   const opened: Connection[] = [];
   afterEach(() => Promise.all(opened.splice(0).map((each) => each.close())));
-  return async (fields: Record<string, unknown>, signal = NEVER): Promise<Connection> => {
-    const connection = await (await destinationOf({ type, ...fields })).open('test', signal);
+  return async (
+    fields: Entry,
+    signal = NEVER,
+    others: readonly Entry[] = [],
+  ): Promise<Connection> => {
+    const connection = await (
+      await destinationOf({ type, ...fields }, others)
+    ).open('test', signal);
     opened.push(connection);
     return connection;
   };
@@ -43,4 +57,17 @@ export function certificatesIn(folder: string) {
   const server = authority.keep('server', { name: 'server', hosts: ['127.0.0.1'] });
   const { certFile, keyFile } = authority.keep('client', { name: 'client', hosts: [] });
   return { server, client: { ca_file: authority.caFile, cert_file: certFile, key_file: keyFile } };
+}
+
+/** Runs `use` with the port of a server that accepts connections and never answers. */
+export async function withSilentServer(use: (port: number) => Promise<void>): Promise<void> {
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => sockets.push(socket.on('error', () => undefined)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  try {
+    await use((server.address() as AddressInfo).port);
+  } finally {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  }
 }

@@ -8,6 +8,7 @@ import {
   destinationOf,
   eventOf,
   NEVER,
+  withSilentServer,
 } from './brokers.test-support.ts';
 import { hasKcat, KafkaMock } from './kafka-mock.test-support.ts';
 
@@ -48,6 +49,16 @@ const topic = 'changes';
       expect(rest.map(({ payload }) => payload)).toEqual(own.map(({ json }) => json));
     }
     expect(records).toHaveLength(PARTITIONS + events.length);
+  });
+
+  test('a bootstrap broker that stays silent does not hold up the next one', async () => {
+    const { url } = await start();
+    await withSilentServer(async (port) => {
+      const connection = await open({ url: `kafka://127.0.0.1:${port},${url}`, topic });
+      // A reset asks for the metadata again.
+      await connection.deliver([eventOf('', { type: 'reset' }), eventOf('a')], NEVER);
+    });
+    expect(await mock.records(topic)).toHaveLength(PARTITIONS + 1);
   });
 
   longTest()('requests fit the limit, and none follows one that failed', async () => {

@@ -6,6 +6,7 @@
  * at a time, and no retry by the library, therefore keep the order of a key. Why no idempotent producer:
  * a retry comes from a new one, or from another gateway, so consumers have to compare ids in any case.
  */
+import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
 import { judgedLookup, judgeHost, reloading, tlsOptions } from '@kvstore/outbound';
 import { type DestinationType, RefusedError, type SinkEvent } from './destination.ts';
@@ -34,8 +35,9 @@ export const kafka: DestinationType = {
     const requestBytes = fields.size('max_event_size', '1MB');
     const tls = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
     const options = {
-      bootstrapBrokers: [...addresses],
-      ...{ retries: 0, repeatOnStaleMetadata: false, timeout: REQUEST_MS },
+      retries: 0,
+      repeatOnStaleMetadata: false,
+      timeout: REQUEST_MS,
       ...saslOf(fields),
     };
     return {
@@ -45,18 +47,23 @@ export const kafka: DestinationType = {
         const { Producer, ProduceAcks, compatibilityPartitioner } =
           await import('@platformatic/kafka');
         const clientId = `kvstore-${sink}`;
-        const producer = new Producer({
-          ...options,
-          ...(hasTls && {
-            tls: { ...tlsOptions(tls()), lookup: judgedLookup({ isLocal: false }) },
-          }),
-          clientId,
-          partitioner: compatibilityPartitioner,
-        });
-        const close = async (): Promise<void> => void producer.close(true).catch(() => undefined);
         const judge = hostJudge();
+        await abortable(judge(addresses), signal);
+        const candidates = addresses.map(
+          (address) =>
+            new Producer({
+              ...options,
+              bootstrapBrokers: [address],
+              ...(hasTls && {
+                tls: { ...tlsOptions(tls()), lookup: judgedLookup({ isLocal: false }) },
+              }),
+              clientId,
+              partitioner: compatibilityPartitioner,
+            }),
+        );
+        const producer = await firstToAnswer(candidates, topic, signal);
+        const close = async (): Promise<void> => discard(producer);
         const partitionCount = async (forceUpdate: boolean): Promise<number> => {
-          await judge(addresses);
           const { brokers, topics } = await producer.metadata({ topics: [topic], forceUpdate });
           await judge([...brokers.values()]);
           return topics.get(topic)?.partitionsCount ?? 0;
@@ -69,7 +76,7 @@ export const kafka: DestinationType = {
           }
         };
         try {
-          await abortable(partitionCount(true).catch(throwFailure), signal);
+          await abortable(partitionCount(false).catch(throwFailure), signal);
         } catch (error) {
           await close();
           throw error;
@@ -83,6 +90,35 @@ export const kafka: DestinationType = {
     };
   },
 };
+
+/**
+ * Asks each for the metadata of the topic, and closes all but the first that answers. Why one producer for each bootstrap
+ * broker: the library stays with the first broker that accepts a connection, even if that never answers.
+ */
+async function firstToAnswer(
+  candidates: readonly KafkaProducer[],
+  topic: string,
+  signal: AbortSignal,
+): Promise<KafkaProducer> {
+  const answers = candidates.map((each) => each.metadata({ topics: [topic] }).then(() => each));
+  let first: KafkaProducer | undefined;
+  try {
+    first = await abortable(Promise.any(answers).catch(throwMostTelling), signal);
+    return first;
+  } finally {
+    for (const each of candidates) if (each !== first) discard(each);
+  }
+}
+
+/** An error code of a broker, such as for a wrong password, says more than that another broker is down. */
+function throwMostTelling({ errors }: AggregateError): never {
+  const hasCode = (error: unknown): boolean => causesOf(error).some(({ apiId }) => apiId);
+  throwFailure(errors.find(hasCode) ?? errors[0]);
+}
+
+function discard(producer: KafkaProducer): void {
+  producer.close(true).catch(() => undefined);
+}
 
 /**
  * Judges each host once. Brokers name further ones in their metadata. Why not at each connection: without TLS the library
