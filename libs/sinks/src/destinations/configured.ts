@@ -18,16 +18,23 @@ export async function configuredDestinations(
   log: ReloadLog,
 ): Promise<ReadonlyMap<string, Destination>> {
   const destinations = new Map<string, Destination>();
-  for (const [index, mapping] of list.entries()) {
+  const entries = list.map((mapping, index) => {
     const origin = `entry ${index + 1} of sinks.destinations`;
-    const fields = new Fields(mapping, origin, manualPage('sinks'), { env, exists: existsSync });
-    const type = await TYPES[fields.choice('type', Object.keys(TYPES) as (keyof typeof TYPES)[])]();
+    return new Fields(mapping, origin, manualPage('sinks'), { env, exists: existsSync });
+  });
+  for (const fields of entries) {
+    const type = await TYPES[typeOf(fields)]();
     fields.allowOnly(['name', 'type', ...type.fields]);
     const name = fields.text('name');
     if (!isNodeId(name)) fields.refuse('name does not match [a-z0-9][a-z0-9-]{0,31}');
     if (name === 'pull') fields.refuse('the name pull is for sinks without a destination');
     if (destinations.has(name)) fields.refuse(`an earlier entry has the name ${name}, too`);
-    destinations.set(name, type.make(fields, log));
+    const siblings = entries.filter((each) => each !== fields && typeOf(each) === typeOf(fields));
+    destinations.set(name, type.make(fields, log, siblings));
   }
   return destinations;
+}
+
+function typeOf(fields: Fields): keyof typeof TYPES {
+  return fields.choice('type', Object.keys(TYPES) as (keyof typeof TYPES)[]);
 }

@@ -46,8 +46,11 @@ export interface Connection {
 export interface DestinationType {
   /** Its fields besides `name` and `type`. */
   readonly fields: readonly string[];
-  /** Checks the fields, and connects to nothing. Throws `StartError`, by `fields.refuse`. */
-  make(fields: Fields, log: ReloadLog): Destination;
+  /**
+   * Checks the fields, and connects to nothing. Throws `StartError`, by `fields.refuse`.
+   * `siblings` are the other entries of this type.
+   */
+  make(fields: Fields, log: ReloadLog, siblings: readonly Fields[]): Destination;
 }
 
 /**

@@ -2,11 +2,15 @@
  * Publishes events to a stream of NATS JetStream, which it creates if there is none. Each namespace has
  * a subject, and `Nats-Msg-Id` lets the server drop what a retry repeats.
  *
+ * The server compares that header across the whole stream. So where destinations share a stream, the header
+ * also has the subject. The configuration usually tells that. Otherwise the first duplicate does, if the
+ * stream holds other subjects: the dropped messages are then published again.
+ *
  * The server accepts or refuses each message by itself. So an event is published only when the earlier
  * event of its key is acknowledged; events of different keys are in flight together. Rejected: chaining
  * them by `Nats-Expected-Last-Msg-Id`, which fails as soon as two sinks share a stream.
  *
- * Messages are written to the socket as one string, and share one inbox. Why not by the library: it
+ * Messages are written to the socket as one string, and share one subscription. Why not by the library: it
  * makes headers, buffers, a promise and a timer for each.
  */
 import type { Socket } from 'node:net';
@@ -16,6 +20,7 @@ import {
   type JetStreamManager,
   jetstreamManager,
   type StreamConfig,
+  type StreamState,
 } from '@nats-io/jetstream';
 import { createInbox, type Msg, type NatsConnection } from 'nats';
 import { type Connection, RefusedError, type SinkEvent } from './destination.ts';
@@ -27,10 +32,19 @@ export interface Stream {
   readonly subject: string;
   /** For a stream that is created. */
   readonly config: Partial<StreamConfig>;
+  /** It gets events under other subjects, too. A publisher sets this when it finds that out. */
+  isShared: boolean;
+}
+
+interface Message {
+  readonly subject: string;
+  readonly id: string;
+  readonly json: string;
 }
 
 interface Ack {
   readonly stream?: string;
+  readonly duplicate?: boolean;
   readonly error?: { readonly err_code: number; readonly description: string };
 }
 
@@ -51,9 +65,9 @@ export class StreamPublisher implements Connection {
   readonly eventBytesMax: number;
   readonly #parts: Parts;
   readonly #inbox = createInbox();
-  /** How the acknowledgement of a stored message begins. */
-  readonly #stored: Uint8Array;
-  #unsent = '';
+  readonly #unsent: Message[] = [];
+  /** The positions of the messages in flight that the server has dropped as duplicates. */
+  readonly #duplicates = new Set<number>();
   #unacknowledged = 0;
   #waiting: PromiseWithResolvers<void> | undefined;
   /** Final: later acknowledgements could be taken for those of other messages. */
@@ -82,9 +96,10 @@ export class StreamPublisher implements Connection {
 
   private constructor(parts: Parts, eventBytesMax: number) {
     this.#parts = parts;
-    this.#stored = Buffer.from(`{"stream":"${parts.stream.name}",`);
     this.eventBytesMax = eventBytesMax;
-    parts.nats.subscribe(this.#inbox, { callback: (error, reply) => this.#onReply(error, reply) });
+    parts.nats.subscribe(`${this.#inbox}.*`, {
+      callback: (error, reply) => this.#onReply(error, reply),
+    });
     void this.#monitor();
   }
 
@@ -109,22 +124,26 @@ export class StreamPublisher implements Connection {
         continue;
       }
       inFlight.add(key);
-      this.#enqueue(this.#subjectOf(event.namespace), event.id, event.json);
+      this.#unsent.push({
+        subject: this.#subjectOf(event.namespace),
+        id: event.id,
+        json: event.json,
+      });
     }
     await this.#flush();
   }
 
   /** One of all namespaces goes to every subject that has events: a consumer may read only one of them. */
   async #reset({ id, namespace, json }: SinkEvent): Promise<void> {
-    const { name, subject } = this.#parts.stream;
+    const { subject } = this.#parts.stream;
     const subjects = new Set([this.#subjectOf(namespace || ALL_NAMESPACES)]);
     if (namespace === '') {
-      const { state } = await this.#parts.manager.streams.info(name, {
-        subjects_filter: `${subject}.*`,
-      });
+      const state = await this.#streamState();
       for (const each of Object.keys(state.subjects ?? {})) subjects.add(each);
     }
-    for (const each of subjects) this.#enqueue(each, id + each.slice(subject.length), json);
+    for (const each of subjects) {
+      this.#unsent.push({ subject: each, id: id + each.slice(subject.length), json });
+    }
     await this.#flush();
   }
 
@@ -132,28 +151,50 @@ export class StreamPublisher implements Connection {
     return `${this.#parts.stream.subject}.${namespace.replaceAll('.', '%2E')}`;
   }
 
-  #enqueue(subject: string, id: string, json: string): void {
-    const header = `NATS/1.0\r\nNats-Msg-Id: ${id}\r\n\r\n`;
-    const bytes = header.length + Buffer.byteLength(json);
-    this.#unsent += `HPUB ${subject} ${this.#inbox} ${header.length} ${bytes}\r\n${header}${json}\r\n`;
-    this.#unacknowledged += 1;
+  /** Its `subjects` are only those of this destination. */
+  async #streamState(): Promise<StreamState> {
+    const { manager, stream } = this.#parts;
+    const filter = { subjects_filter: `${stream.subject}.*` };
+    return (await manager.streams.info(stream.name, filter)).state;
   }
 
-  /** Resolves when all that was enqueued is acknowledged. */
+  /** Resolves when the stream has every unsent message under its subject. */
   async #flush(): Promise<void> {
+    const { stream } = this.#parts;
+    const wasShared = stream.isShared;
+    const duplicates = await this.#publish(this.#unsent.splice(0));
+    if (wasShared || duplicates.length === 0) return;
+    const { num_subjects: all = 0, subjects: own = {} } = await this.#streamState();
+    if (all <= Object.keys(own).length) return;
+    stream.isShared = true;
+    await this.#publish(duplicates);
+  }
+
+  /** Resolves when all are acknowledged, with those that the server has dropped as duplicates. */
+  async #publish(messages: readonly Message[]): Promise<readonly Message[]> {
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#unsent === '') return;
-    this.#parts.socket.write(this.#unsent);
-    this.#unsent = '';
+    if (messages.length === 0) return [];
+    const { socket, stream } = this.#parts;
+    const scope = stream.isShared ? `@${stream.subject}` : '';
+    const commands = messages.map(({ subject, id, json }, at) => {
+      const header = `NATS/1.0\r\nNats-Msg-Id: ${id}${scope}\r\n\r\n`;
+      const bytes = header.length + Buffer.byteLength(json);
+      return `HPUB ${subject} ${this.#inbox}.${at} ${header.length} ${bytes}\r\n${header}${json}\r\n`;
+    });
+    this.#unacknowledged = messages.length;
+    this.#duplicates.clear();
+    socket.write(commands.join(''));
     await (this.#waiting = Promise.withResolvers()).promise;
+    return messages.filter((_, at) => this.#duplicates.has(at));
   }
 
   #onReply(error: Error | null, reply: Msg): void {
-    const failure =
-      error ??
-      (startsWith(reply.data, this.#stored) ? undefined : failureOf(reply, this.#parts.stream));
-    if (failure !== undefined) this.#fail(failure);
-    else if (--this.#unacknowledged === 0) this.#waiting?.resolve();
+    if (error !== null) return this.#fail(error);
+    const ack = parseAck(reply);
+    const failure = failureOf(ack, this.#parts.stream);
+    if (failure !== undefined) return this.#fail(failure);
+    if (ack?.duplicate) this.#duplicates.add(Number(reply.subject.slice(this.#inbox.length + 1)));
+    if (--this.#unacknowledged === 0) this.#waiting?.resolve();
   }
 
   /** A server reports a missing permission apart from the message, and never acknowledges that. */
@@ -170,18 +211,16 @@ export class StreamPublisher implements Connection {
   }
 }
 
-function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
-  for (let at = 0; at < start.length; at++) if (bytes[at] !== start[at]) return false;
-  return true;
-}
-
-function failureOf(reply: Msg, { name, subject }: Stream): Error | undefined {
-  let ack: Ack | undefined;
+function parseAck(reply: Msg): Ack | undefined {
   try {
-    ack = reply.json<Ack | undefined>();
+    return reply.json<Ack | undefined>();
   } catch {
     // Nothing listens at the subject, or something that is no stream.
+    return undefined;
   }
+}
+
+function failureOf(ack: Ack | undefined, { name, subject }: Stream): Error | undefined {
   if (ack?.error !== undefined) {
     const { err_code: code, description } = ack.error;
     const message = `the stream ${name} refuses an event: ${description}`;

@@ -9,6 +9,7 @@ import {
   destinationOf,
   eventOf,
   NEVER,
+  withSilentServer,
 } from './brokers.test-support.ts';
 
 const open = connectionsOf('jetstream');
@@ -50,6 +51,59 @@ test('it creates the stream, gives each namespace a subject, and a retry adds no
   );
   const { config } = await manager.streams.info('KV_EVENTS');
   expect(config).toMatchObject({ storage: 'file', max_age: 3_600e9 });
+});
+
+describe('in a stream with further subjects', () => {
+  const events = Array.from({ length: 40 }, (_, n) => eventOf(`key-${n % 7}`));
+  const entryOf = (subject: string) => ({ type: 'jetstream', url: server.url, subject });
+
+  async function expectEachOnce(subject: string): Promise<void> {
+    const own = (await stored()).filter(([each]) => each === `${subject}.shop`);
+    expect(own.map(([, json]) => json).sort()).toEqual(events.map(({ json }) => json).sort());
+  }
+
+  beforeEach(() => manager.streams.add({ name: 'KV_EVENTS', subjects: ['one.>', 'two.>'] }));
+
+  test('a single destination has the id of the event as Nats-Msg-Id, also in a retry', async () => {
+    const connection = await open(entryOf('one'));
+    await connection.deliver(events.slice(0, 10), NEVER);
+    await connection.deliver(events, NEVER);
+    await expectEachOnce('one');
+    const last = await manager.streams.getMessage('KV_EVENTS', { seq: events.length });
+    expect(last?.header.get('Nats-Msg-Id')).toBe(events.at(-1)?.id);
+  });
+
+  test('two destinations each get every event, and a retry adds nothing', async () => {
+    for (const batch of [events.slice(0, 10), events]) {
+      const one = await open(entryOf('one'), NEVER, [{ ...entryOf('two'), name: 'other' }]);
+      const two = await open(entryOf('two'), NEVER, [{ ...entryOf('one'), name: 'other' }]);
+      await Promise.all([one.deliver(batch, NEVER), two.deliver(batch, NEVER)]);
+    }
+    await expectEachOnce('one');
+    await expectEachOnce('two');
+  });
+
+  test.each(['two', 'one.below'])(
+    '%s, which only another gateway has configured, gets every event too',
+    async (subject) => {
+      const [one, other] = [await open(entryOf('one')), await open(entryOf(subject))];
+      await one.deliver(events.slice(0, 3), NEVER);
+      await other.deliver(events, NEVER);
+      await one.deliver(events.slice(3), NEVER);
+      await expectEachOnce('one');
+      await expectEachOnce(subject);
+    },
+  );
+});
+
+test('a server that stays silent is passed over', async () => {
+  await withSilentServer(async (port) => {
+    const url = `nats://127.0.0.1:${port},${server.url}`;
+    // Why several: the library tries the servers in a random order.
+    const connections = await Promise.all(Array.from({ length: 8 }, () => open({ url })));
+    for (const connection of connections) await connection.deliver([eventOf('a')], NEVER);
+  });
+  expect(await stored()).toHaveLength(8);
 });
 
 test('an event that the stream refuses is not overtaken by a later one of its key', async () => {

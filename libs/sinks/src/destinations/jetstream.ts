@@ -11,6 +11,7 @@ import type { DestinationType } from './destination.ts';
 import { type Stream, StreamPublisher } from './jetstream-publisher.ts';
 import { abortable, serversOf } from './servers.ts';
 
+const DEFAULT_PORT = 4222;
 const DIAL_MS = 3_000;
 
 export const jetstream: DestinationType = {
@@ -18,12 +19,13 @@ export const jetstream: DestinationType = {
     ...['url', 'stream', 'subject', 'replicas', 'max_age'],
     ...['user', 'password', 'token', 'credentials_file', ...TLS_FIELDS],
   ],
-  make(fields, log) {
-    const { addresses, hasTls, place, isPlain } = serversOf(fields, 'nats', 4222);
-    const stream = streamOf(fields);
+  make(fields, log, siblings) {
+    const { hasTls, place, isPlain } = serversOf(fields, 'nats', DEFAULT_PORT);
+    const isShared = siblings.some((sibling) => sharesStream(fields, sibling));
+    const stream: Stream = { ...streamOf(fields), isShared };
     const readTls = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
     const options = {
-      servers: addresses.map(({ host, port }) => `nats://${hostPort(host, port)}`),
+      servers: serverUrls(fields),
       timeout: DIAL_MS,
       lookup: judgedLookup({ isLocal: false }),
       ...credentialsOf(fields),
@@ -50,7 +52,20 @@ export const jetstream: DestinationType = {
   },
 };
 
-function streamOf(fields: Fields): Stream {
+/** Whether two entries publish to different subjects of one stream. */
+function sharesStream(fields: Fields, sibling: Fields): boolean {
+  const [own, other] = [streamOf(fields), streamOf(sibling)];
+  if (own.name !== other.name || own.subject === other.subject) return false;
+  const servers = serverUrls(fields);
+  return serverUrls(sibling).some((server) => servers.includes(server));
+}
+
+function serverUrls(fields: Fields): string[] {
+  const { addresses } = serversOf(fields, 'nats', DEFAULT_PORT);
+  return addresses.map(({ host, port }) => `nats://${hostPort(host, port)}`);
+}
+
+function streamOf(fields: Fields): Omit<Stream, 'isShared'> {
   const name = fields.text('stream', 'KV_EVENTS');
   if (!/^[\w-]{1,64}$/.test(name)) fields.refuse('stream does not match [A-Za-z0-9_-]{1,64}');
   const subject = fields.text('subject', 'kvstore.events');
