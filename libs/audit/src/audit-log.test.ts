@@ -79,6 +79,24 @@ test('a webhook gets its headers, and the same lines again after an error or a r
   expect(await verify([bodies.join('').split('\n')])).toMatchObject({ records: 3, faults: [] });
 });
 
+test.each<[string, (response: ServerResponse) => unknown]>([
+  ['answers 413', (response) => response.writeHead(413).end()],
+  ['answers 400', (response) => response.writeHead(400).end()],
+  ['cuts the connection', (response) => response.destroy()],
+])('a webhook that %s above 100 KB gets a backlog in smaller batches', async (_, refuse) => {
+  const received: string[] = [];
+  const url = await webhook(async (request, response) => {
+    if (Number(request.headers['content-length']) > 100_000) return refuse(response);
+    received.push(...(await text(request)).trimEnd().split('\n'));
+    return response.end();
+  });
+  const { audit } = startAuditLog([{ type: 'webhook', url }]);
+  for (let n = 0; n < 3_000; n++) audit.record(put(`key-${n}`));
+  expect(await audit.recordNow(put('waited-for'))).toBe(true);
+  await audit.close();
+  expect(await verify([received])).toMatchObject({ records: 3_003, faults: [], notes: [] });
+});
+
 withOpenssl(
   'a webhook with TLS needs a known authority, such as an intermediate one, and gets the client certificate',
   async () => {
@@ -146,8 +164,8 @@ test('syslog over TCP counts octets, and connects again', async () => {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   ends.push(() => server.close());
   const address = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const { audit } = startAuditLog([{ type: 'syslog', address, facility: 'local3' }]);
-  await eventually('the start has arrived', () => received.includes('"start"'));
+  const { audit, metric } = startAuditLog([{ type: 'syslog', address, facility: 'local3' }]);
+  await eventually('the start is accepted', () => metric('records_total', 'syslog') === 1);
   await once(sockets[0]!.end(), 'close');
   await audit.close();
   await eventually('the stop has arrived', () => received.includes('"stop"'));

@@ -6,8 +6,9 @@
  *   2. A chain has no gaps: dropped entries never get a number, and a later record has their count.
  *   3. An entry leaves the queue when the destination has accepted it. A retry sends the same lines.
  */
+import { systemTimers } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
-import { Backoff } from '@kvstore/std';
+import { type Batch, BATCH_RETRY, BatchSender } from '@kvstore/outbound';
 import type { Anchor } from './anchors.ts';
 import { Chainer } from './chainer.ts';
 import type { Configured } from './destinations/configured.ts';
@@ -16,10 +17,9 @@ import { type AuditKey, type ChainName, encodeEntry, NO_RECORD } from './record.
 
 /** Entries wait this long for others, unless a request waits for them. */
 const GATHER_MS = 25;
-const BATCH_BYTES_MAX = 512 * 1024;
+const BATCH_MAX = { entries: 8_192, bytes: 512 * 1024 } as const;
 /** Room beyond the limit of the queue, so that a flood of other records cannot displace administrative changes. */
 const RESERVE_BYTES = 256 * 1024;
-const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 
 export class Delivery {
   readonly name: ChainName;
@@ -41,7 +41,7 @@ export class Delivery {
   #head = NO_RECORD;
   #droppedOnRecord = 0;
   #timer: NodeJS.Timeout | undefined;
-  readonly #backoff = new Backoff(RETRY);
+  readonly #batches = new BatchSender(BATCH_MAX.entries, systemTimers);
   #isSending = false;
   #isClosed = false;
 
@@ -122,37 +122,46 @@ export class Delivery {
   async #send(): Promise<void> {
     this.#timer = undefined;
     this.#isSending = true;
-    try {
-      await this.#sendBatch();
-      if (this.failing !== undefined)
-        this.#log.event('info', `audit records reach ${this.#place} again`);
-      this.failing = undefined;
-      this.#backoff.reset();
-      const isUrgent = this.#waiters.size > 0 || this.#queueBytes >= BATCH_BYTES_MAX / 2;
-      if (this.#queue.length > 0) this.#sendIn(isUrgent ? 0 : GATHER_MS);
-    } catch (error) {
-      this.#noteFailure(error as NodeJS.ErrnoException);
-      const pauseMs = this.#backoff.nextMs();
-      this.#sendIn(this.#waiters.size > 0 ? RETRY.pauseMsMin : pauseMs);
-    } finally {
-      this.#isSending = false;
+    const queued = this.#queue.length;
+    const outcome = await this.#batches.attempt((countMax, signal) =>
+      this.#makeBatch(countMax, signal),
+    );
+    this.#isSending = false;
+    const isAwaited = this.#waiters.size > 0;
+    if (outcome.kind === 'split') return this.#sendIn(0);
+    if (outcome.kind === 'failed') {
+      this.#noteFailure(outcome.reason);
+      return this.#sendIn(isAwaited ? BATCH_RETRY.pauseMsMin : outcome.pauseMs);
     }
+    if (this.failing !== undefined)
+      this.#log.event('info', `audit records reach ${this.#place} again`);
+    this.failing = undefined;
+    const hasBacklog = outcome.count < queued || this.#queueBytes >= BATCH_MAX.bytes / 2;
+    if (this.#queue.length > 0) this.#sendIn(isAwaited || hasBacklog ? 0 : GATHER_MS);
   }
 
-  async #sendBatch(): Promise<void> {
+  async #makeBatch(countMax: number, signal: AbortSignal): Promise<Batch> {
     const offset = await this.#destination.prepare?.();
     let [count, bytes] = [0, 0];
     for (const entry of this.#queue) {
       count++;
-      if ((bytes += entry.length) >= BATCH_BYTES_MAX) break;
+      bytes += entry.length;
+      if (count === countMax || bytes >= BATCH_MAX.bytes) break;
     }
     const entries = this.#queue.slice(0, count);
     // Why: it proves that nothing was removed from the beginning of the file.
     if (offset !== undefined)
       entries.unshift(encodeEntry({ event: 'audit', operation: 'open', offset }));
     const { lines, head } = await this.#chainer.chain(this.#head, entries);
-    await this.#destination.write(lines);
-    this.#head = head;
+    const send = async (): Promise<void> => {
+      await this.#destination.write(lines, signal);
+      this.#head = head;
+      this.#dequeue(count, bytes);
+    };
+    return { count, send };
+  }
+
+  #dequeue(count: number, bytes: number): void {
     this.#queue.splice(0, count);
     this.#queueBytes -= bytes;
     this.#sent += count;
@@ -166,10 +175,9 @@ export class Delivery {
     this.#droppedOnRecord = this.dropped;
   }
 
-  #noteFailure({ message, code }: NodeJS.ErrnoException): void {
+  #noteFailure(reason: string): void {
     const isFirst = this.failing === undefined && !this.#isClosed;
-    // A failure of several addresses has no message.
-    this.failing = `audit records do not reach ${this.#place}: ${message || code}`;
+    this.failing = `audit records do not reach ${this.#place}: ${reason}`;
     if (!isFirst) return;
     const consequence = 'they are queued, and dropped when the queue is full';
     this.#log.event('error', this.failing, { consequence });

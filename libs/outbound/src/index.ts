@@ -1,4 +1,6 @@
 /** outbound: connections to other programs over HTTP and TLS, with their trust, address checks and limits. */
+export { checkAcknowledged, RefusedError } from './batches/acknowledgement.ts';
+export { type Batch, BATCH_RETRY, type BatchFailure, BatchSender } from './batches/batch-sender.ts';
 export { discardBody, exchange, LimitError, readBody, textAnswer } from './exchange.ts';
 export { HttpClient } from './http-client.ts';
 export { AddressRefused, judgeHost, judgedAddresses, judgedLookup } from './judged-lookup.ts';

@@ -4,11 +4,12 @@
  */
 import { setImmediate as turn } from 'node:timers/promises';
 import { MetricRegistry } from '@kvstore/metrics';
+import { RefusedError } from '@kvstore/outbound';
 import { type Change, putOperation, SINK_KIND } from '@kvstore/state-machine';
 import { assert, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
 import { cursorAfter } from './cursor.ts';
-import { type Destination, RefusedError } from './destinations/destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { type Life, SimulatedStore } from './simulated-store.test-support.ts';
 import {

@@ -2,16 +2,11 @@
  * Sends events to one destination, in order, one batch at a time, until each is acknowledged. It
  * never skips an event: one that is refused is retried until someone moves the cursor past it.
  */
+import { type Batch, BATCH_RETRY, type BatchFailure, BatchSender } from '@kvstore/outbound';
 import { backoffMs, type Timers } from '@kvstore/std';
 import { cloudEventOf, withoutValue } from './cloud-event.ts';
 import { isCursor } from './cursor.ts';
-import {
-  BusyError,
-  type Connection,
-  type Destination,
-  RefusedError,
-  type SinkEvent,
-} from './destinations/destination.ts';
+import type { Connection, Destination, SinkEvent } from './destinations/destination.ts';
 import type { FeedEvent, Refusal } from './feed.ts';
 import type { Problem } from './sink.ts';
 import { sleep } from './sleep.ts';
@@ -29,46 +24,39 @@ export interface SenderParts {
 }
 
 const BATCH_MAX = { events: 1_000, bytes: 1024 * 1024 } as const;
-const SEND_MS_MAX = 10_000;
-const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
-const RETRY_AFTER_MS_MAX = 60_000;
-const DETAIL_LENGTH_MAX = 500;
-const UNKNOWN_AUTHORITY =
-  /self.signed certificate|unable to (verify the first|get .*issuer) certificate/;
 
 export class Sender {
   readonly #parts: SenderParts;
+  readonly #batches: BatchSender;
   #connection: Connection | undefined;
-  /** Halved when a batch is refused. */
-  #eventsMax: number = BATCH_MAX.events;
-  /** What the receiver has asked for in the last attempt. */
-  #retryAfterMs = 0;
 
   constructor(parts: SenderParts) {
     this.#parts = parts;
+    this.#batches = new BatchSender(BATCH_MAX.events, parts.timers);
   }
 
   /** False: it was stopped first. It may replace items of `events`. */
   async send(events: FeedEvent[]): Promise<boolean> {
-    const { refusal, timers, signal, onSent, onProblem } = this.#parts;
-    for (let at = 0, failures = 0; at < events.length;) {
-      const denied = await refusal();
+    const { signal, onSent } = this.#parts;
+    let at = 0;
+    while (at < events.length) {
+      await this.#untilAllowed();
       if (signal.aborted) return false;
-      const outcome: number | Problem =
-        denied === undefined
-          ? await this.#attempt(events, at)
-          : { state: 'denied', detail: denied.detail };
-      if (typeof outcome === 'number') {
-        at += outcome;
-        if (outcome === 0) continue;
-        failures = 0;
-        onSent(outcome);
-      } else if (!signal.aborted) {
-        onProblem(outcome);
-        const pauseMs = backoffMs(RETRY, failures++);
-        await sleep(timers, Math.max(pauseMs, this.#retryAfterMs), signal);
-        this.#retryAfterMs = 0;
+      const outcome = await this.#batches.attempt(
+        (countMax, until) => this.#makeBatch(events.slice(at, at + countMax), until),
+        signal,
+      );
+      if (outcome.kind === 'acknowledged') {
+        at += outcome.count;
+        onSent(outcome.count);
+        continue;
       }
+      await this.close();
+      if (outcome.kind === 'split') continue;
+      const event = events[at] as FeedEvent;
+      const smaller = outcome.refusal === 'too-large' ? withoutValue(event) : undefined;
+      if (smaller !== undefined) events[at] = smaller;
+      else await this.#pause(this.#problemOf(outcome, event), outcome.pauseMs);
     }
     return true;
   }
@@ -79,57 +67,50 @@ export class Sender {
     await connection?.close();
   }
 
-  /** Returns the number of acknowledged events. 0: the next attempt is a smaller one. */
-  async #attempt(events: FeedEvent[], at: number): Promise<number | Problem> {
-    const { sink, destination, timers, signal: stopped } = this.#parts;
-    const attempt = new AbortController();
-    const abort = (): void => attempt.abort();
-    const late = timers.after(SEND_MS_MAX, abort);
-    stopped.addEventListener('abort', abort);
-    let batch: readonly SinkEvent[] = [];
-    try {
-      const connection = (this.#connection ??= await destination.open(sink, attempt.signal));
-      batch = this.#batchOf(events, at, connection.eventBytesMax);
-      await connection.deliver(batch, attempt.signal);
-      this.#eventsMax = Math.min(Math.ceil(this.#eventsMax * 1.1), BATCH_MAX.events);
-      return batch.length;
-    } catch (error) {
-      await this.close();
-      if (error instanceof RefusedError) return this.#refused(error, events, at, batch.length);
-      if (error instanceof BusyError)
-        this.#retryAfterMs = Math.min(error.retryAfterMs, RETRY_AFTER_MS_MAX);
-      const why = attempt.signal.aborted ? `no answer within ${SEND_MS_MAX / 1_000} s` : error;
-      return { state: 'failing', detail: `${destination.place}: ${reasonOf(why)}` };
-    } finally {
-      late.cancel();
-      stopped.removeEventListener('abort', abort);
+  /** Resolves when the owner of the sink may read its range, or when it is stopped. */
+  async #untilAllowed(): Promise<void> {
+    const { refusal, signal } = this.#parts;
+    for (let denials = 0; !signal.aborted; denials++) {
+      const denied = await refusal();
+      if (denied === undefined) return;
+      await this.#pause(
+        { state: 'denied', detail: denied.detail },
+        backoffMs(BATCH_RETRY, denials),
+      );
     }
   }
 
-  #refused(error: RefusedError, events: FeedEvent[], at: number, count: number): 0 | Problem {
-    if (count > 0) this.#eventsMax = Math.ceil(count / 2);
-    if (count > 1) return 0;
-    const event = events[at] as FeedEvent;
-    const smaller = error.code === 'too-large' ? withoutValue(event) : undefined;
-    if (smaller !== undefined) {
-      events[at] = smaller;
-      return 0;
-    }
+  async #pause(problem: Problem, ms: number): Promise<void> {
+    const { timers, signal, onProblem } = this.#parts;
+    if (signal.aborted) return;
+    onProblem(problem);
+    await sleep(timers, ms, signal);
+  }
+
+  #problemOf({ reason, refusal }: BatchFailure, { id }: FeedEvent): Problem {
     const { sink, destination } = this.#parts;
-    const what = count === 0 ? 'the connection' : `the event ${event.id}`;
-    const skip =
-      count > 0 && isCursor(event.id)
-        ? `, or skip it with \`kvstore sink resume ${sink} --after ${event.id}\``
-        : '';
-    const detail = `${destination.place} refuses ${what}: ${reasonOf(error)}. Fix the receiver${skip}.`;
+    if (refusal === undefined)
+      return { state: 'failing', detail: `${destination.place}: ${reason}` };
+    const skip = isCursor(id)
+      ? `, or skip it with \`kvstore sink resume ${sink} --after ${id}\``
+      : '';
+    const detail = `${destination.place} refuses the event ${id}: ${reason}. Fix the receiver${skip}.`;
     return { state: 'blocked', detail };
   }
 
-  #batchOf(events: readonly FeedEvent[], at: number, eventBytesMax: number): readonly SinkEvent[] {
+  async #makeBatch(events: readonly FeedEvent[], signal: AbortSignal): Promise<Batch> {
+    const { sink, destination } = this.#parts;
+    const connection = (this.#connection ??= await destination.open(sink, signal));
+    const batch = this.#encode(events, connection.eventBytesMax);
+    return { count: batch.length, send: () => connection.deliver(batch, signal) };
+  }
+
+  /** Encodes the first events, as many as fit a batch. */
+  #encode(events: readonly FeedEvent[], eventBytesMax: number): readonly SinkEvent[] {
     const { cluster } = this.#parts;
     const batch: SinkEvent[] = [];
     let bytes = 0;
-    for (const event of events.slice(at, at + this.#eventsMax)) {
+    for (const event of events) {
       let sent = cloudEventOf(event, cluster);
       // A unit of UTF-16 has at most three bytes.
       if (sent.json.length * 3 > eventBytesMax && Buffer.byteLength(sent.json) > eventBytesMax) {
@@ -141,12 +122,4 @@ export class Sender {
     }
     return batch;
   }
-}
-
-function reasonOf(error: unknown): string {
-  // An `AggregateError` of `node:net` has only a code.
-  const { message, code } = Object(error) as Partial<NodeJS.ErrnoException>;
-  const reason = (message || code || String(error)).slice(0, DETAIL_LENGTH_MAX);
-  const [untrusted] = UNKNOWN_AUTHORITY.exec(reason) ?? [];
-  return untrusted ? `${untrusted}: set the destination's ca_file to its authority` : reason;
 }

@@ -6,13 +6,10 @@ export interface Destination {
   readonly isPlain?: boolean;
   /** Before each `write`. Returns the size of the file if the next line is the first since it was opened. */
   prepare?(): Promise<number | undefined>;
-  /** Resolves when the destination has accepted all lines. Each ends with a line feed. */
-  write(lines: Uint8Array): Promise<void>;
+  /** Resolves when the destination has accepted all lines. Each ends with a line feed. `signal` ends the wait for a server. */
+  write(lines: Uint8Array, signal: AbortSignal): Promise<void>;
   /** Resolves when accepted lines survive a power failure. */
   sync?(): Promise<void>;
   /** Does not wait for the peer. */
   close(): Promise<void>;
 }
-
-/** Time limit for a server to accept one batch. */
-export const SEND_MS_MAX = 10_000;

@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connectTls, judgedAddresses, judgedLookup, type ReadTls } from '@kvstore/outbound';
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
-import { type Destination, SEND_MS_MAX } from './destination.ts';
+import type { Destination } from './destination.ts';
 
 export interface SyslogOptions {
   readonly transport: 'udp' | 'tcp' | 'tls';
@@ -23,6 +23,7 @@ export interface SyslogOptions {
   readonly tls: ReadTls;
 }
 
+const KEEP_ALIVE_MS = 10_000;
 const TIME_LENGTH = '2026-01-01T00:00:00.000Z'.length;
 /** Sent without a pause. The default receive buffer of Linux holds about twice as many. */
 const DATAGRAMS_AT_ONCE = 64;
@@ -41,14 +42,14 @@ export class SyslogDestination implements Destination {
     this.#options = options;
   }
 
-  write(lines: Uint8Array): Promise<void> {
+  write(lines: Uint8Array, signal: AbortSignal): Promise<void> {
     const { transport, priority } = this.#options;
     const texts = Buffer.from(lines).toString('latin1').split('\n').slice(0, -1);
     const messages = texts.map((line) => {
       const time = line.slice(RECORD_START.length, RECORD_START.length + TIME_LENGTH);
       return `<${priority}>1 ${time} ${this.#sender} ${line}`;
     });
-    return transport === 'udp' ? this.#sendDatagrams(messages) : this.#sendFrames(messages);
+    return transport === 'udp' ? this.#sendDatagrams(messages) : this.#sendFrames(messages, signal);
   }
 
   async close(): Promise<void> {
@@ -79,17 +80,19 @@ export class SyslogDestination implements Destination {
     }
   }
 
-  async #sendFrames(messages: readonly string[]): Promise<void> {
+  async #sendFrames(messages: readonly string[], signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
     const isOpen = this.#stream?.writable === true;
     const stream = isOpen ? (this.#stream as Socket) : (this.#stream = this.#connect());
-    const late = setTimeout(() => stream.destroy(new Error('it accepts nothing')), SEND_MS_MAX);
+    const abort = (): void => void stream.destroy(signal.reason as Error);
+    signal.addEventListener('abort', abort);
     const frames = messages.map((message) => `${message.length} ${message}`).join('');
     try {
       if (!isOpen) await once(stream, 'encrypted' in stream ? 'secureConnect' : 'connect');
       await new Promise((resolve) => stream.write(frames, 'latin1', resolve));
       if (stream.destroyed) throw stream.errored ?? new Error('it has closed the connection');
     } finally {
-      clearTimeout(late);
+      signal.removeEventListener('abort', abort);
     }
   }
 
@@ -99,7 +102,7 @@ export class SyslogDestination implements Destination {
     const stream = transport === 'tcp' ? connect(to) : connectTls(to, tls());
     // It is read only to notice its end. The next write then connects again.
     return stream
-      .setKeepAlive(true, SEND_MS_MAX)
+      .setKeepAlive(true, KEEP_ALIVE_MS)
       .on('error', () => undefined)
       .resume();
   }

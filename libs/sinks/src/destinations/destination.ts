@@ -36,7 +36,10 @@ export interface Destination {
 export interface Connection {
   /** Limit for the UTF-8 bytes of `json`. A larger event comes without its value, with `omitted_bytes`. */
   readonly eventBytesMax: number;
-  /** One call at a time, with 1 to 1,000 events. It rejects soon after `signal` aborts. */
+  /**
+   * One call at a time, with 1 to 1,000 events. It rejects soon after `signal` aborts, and with
+   * `RefusedError` if a retry of the same events cannot succeed.
+   */
   deliver(events: readonly SinkEvent[], signal: AbortSignal): Promise<void>;
   /** Does not wait for the peer, and does not reject. */
   close(): Promise<void>;
@@ -51,30 +54,4 @@ export interface DestinationType {
    * `siblings` are the other entries of this type.
    */
   make(fields: Fields, log: ReloadLog, siblings: readonly Fields[]): Destination;
-}
-
-/**
- * The receiver has answered, and would answer a retry the same. Any other error counts as temporary.
- * The delivery then sends smaller batches, to find the event. If that is `too-large`, it is sent
- * without its value. Otherwise the sink is `blocked` there, and skips nothing.
- */
-export class RefusedError extends Error {
-  override readonly name = 'RefusedError';
-  readonly code: 'refused' | 'too-large';
-
-  constructor(code: RefusedError['code'], message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
-}
-
-/** The receiver has said how long to wait before a retry. */
-export class BusyError extends Error {
-  override readonly name = 'BusyError';
-  readonly retryAfterMs: number;
-
-  constructor(message: string, retryAfterMs: number) {
-    super(message);
-    this.retryAfterMs = retryAfterMs;
-  }
 }

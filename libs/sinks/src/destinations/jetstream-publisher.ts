@@ -23,7 +23,8 @@ import {
   type StreamState,
 } from '@nats-io/jetstream';
 import { createInbox, type Msg, type NatsConnection } from 'nats';
-import { type Connection, RefusedError, type SinkEvent } from './destination.ts';
+import { RefusedError } from '@kvstore/outbound';
+import type { Connection, SinkEvent } from './destination.ts';
 import { abortable } from './servers.ts';
 
 export interface Stream {

@@ -8,8 +8,8 @@
  */
 import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
-import { judgedLookup, judgeHost, reloading, tlsOptions } from '@kvstore/outbound';
-import { type DestinationType, RefusedError, type SinkEvent } from './destination.ts';
+import { judgedLookup, judgeHost, RefusedError, reloading, tlsOptions } from '@kvstore/outbound';
+import type { DestinationType, SinkEvent } from './destination.ts';
 import { abortable, serversOf } from './servers.ts';
 
 const REQUEST_MS = 8_000;

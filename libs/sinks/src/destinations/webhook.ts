@@ -3,15 +3,19 @@
  * batch. Redirects are not followed: they could lead anywhere, past the check of the address.
  */
 import { createHash, createHmac } from 'node:crypto';
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import type { OutgoingHttpHeaders } from 'node:http';
 import { TLS_FIELDS } from '@kvstore/config';
-import { discardBody, HttpClient, refusedAddress, reloading } from '@kvstore/outbound';
-import { BusyError, type DestinationType, RefusedError } from './destination.ts';
+import {
+  checkAcknowledged,
+  discardBody,
+  HttpClient,
+  refusedAddress,
+  reloading,
+} from '@kvstore/outbound';
+import type { DestinationType } from './destination.ts';
 
 const SECRET = /^whsec_((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
 const OWN_HEADER = /^(content-type|webhook-(id|timestamp|signature))$/;
-/** Skipping an event would not help. */
-const NOT_OF_AN_EVENT = new Set([401, 403, 404, 405, 407, 410, 415]);
 
 export const webhook: DestinationType = {
   fields: ['url', 'secret', 'headers', 'max_event_size', ...TLS_FIELDS],
@@ -43,7 +47,7 @@ export const webhook: DestinationType = {
             const body = Buffer.from(`[${events.map(({ json }) => json).join(',')}]`);
             const headers = { ...given, ...signedHeaders(key, body) };
             const request = { method: 'POST', headers, body, signal };
-            checkStatus(await client.send(url, request, discardBody));
+            checkAcknowledged(await client.send(url, request, discardBody));
           },
           close: async () => client.close(),
         };
@@ -63,19 +67,4 @@ function signedHeaders(key: Buffer, body: Buffer): OutgoingHttpHeaders {
     'webhook-timestamp': seconds,
     'webhook-signature': `v1,${mac.digest('base64')}`,
   };
-}
-
-function checkStatus({ statusCode: status = 0, headers }: IncomingMessage): void {
-  if (status >= 200 && status < 300) return;
-  const message = `it answers with ${status}`;
-  if (status === 413) throw new RefusedError('too-large', message);
-  if (status >= 500 || status === 408 || status === 429) {
-    const after = headers['retry-after'] ?? '';
-    const ms = /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - Date.now();
-    throw ms > 0 ? new BusyError(message, ms) : new Error(message);
-  }
-  if (status < 400)
-    throw new Error(`${message}, and redirects are not followed: configure the final url`);
-  if (NOT_OF_AN_EVENT.has(status)) throw new Error(`${message}: check url, secret and headers`);
-  throw new RefusedError('refused', message);
 }

@@ -1,0 +1,43 @@
+/** How a receiver declines a batch, and which answers of a webhook acknowledge one. */
+import type { IncomingMessage } from 'node:http';
+
+/** The receiver has answered, and would answer the same batch alike. Any other error counts as temporary. */
+export class RefusedError extends Error {
+  override readonly name = 'RefusedError';
+  readonly code: 'refused' | 'too-large';
+
+  constructor(code: RefusedError['code'], message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
+}
+
+/** The receiver has said how long to wait before a retry. */
+export class BusyError extends Error {
+  override readonly name = 'BusyError';
+  readonly retryAfterMs: number;
+
+  constructor(message: string, retryAfterMs: number) {
+    super(message);
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
+/** These statuses do not depend on the body, so a smaller batch would not help. */
+const MISCONFIGURED = new Set([401, 403, 404, 405, 407, 410, 415]);
+
+/** Throws unless the status is 2xx. */
+export function checkAcknowledged({ statusCode: status = 0, headers }: IncomingMessage): void {
+  if (status >= 200 && status < 300) return;
+  const message = `it answers with ${status}`;
+  if (status === 413) throw new RefusedError('too-large', message);
+  if (status >= 500 || status === 408 || status === 429) {
+    const after = headers['retry-after'] ?? '';
+    const ms = /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - Date.now();
+    throw ms > 0 ? new BusyError(message, ms) : new Error(message);
+  }
+  if (status < 400)
+    throw new Error(`${message}, and redirects are not followed: configure the final url`);
+  if (MISCONFIGURED.has(status)) throw new Error(`${message}: check url, credentials and headers`);
+  throw new RefusedError('refused', message);
+}

@@ -1,0 +1,105 @@
+/**
+ * How sinks and the audit log send batches to one receiver: the size of a batch, its time limit, and the
+ * pause after a failure. The caller keeps the items and does the waiting.
+ *
+ * Invariants
+ *   1. Only the outcome `acknowledged` lets the caller move past an item.
+ *   2. A batch that may have failed for its size is followed by one of half as many items. So a receiver
+ *      that takes each item alone gets all of them.
+ */
+import { Backoff, type Timers } from '@kvstore/std';
+import { BusyError, RefusedError } from './acknowledgement.ts';
+
+export interface Batch {
+  readonly count: number;
+  /** Resolves when the receiver has acknowledged every item. */
+  send(): Promise<void>;
+}
+
+/** Takes the first items that wait, up to `countMax`. `signal` also applies to `send`. */
+type MakeBatch = (countMax: number, signal: AbortSignal) => Promise<Batch>;
+
+export interface BatchFailure {
+  readonly kind: 'failed';
+  readonly reason: string;
+  readonly pauseMs: number;
+  /** Set if the receiver refuses the first item by itself. */
+  readonly refusal: RefusedError['code'] | undefined;
+}
+
+type Outcome =
+  | { readonly kind: 'acknowledged'; readonly count: number }
+  /** The batch was refused. A smaller one can follow at once. */
+  | { readonly kind: 'split' }
+  | BatchFailure;
+
+export const BATCH_RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 } as const;
+const SEND_MS_MAX = 10_000;
+const RETRY_AFTER_MS_MAX = 60_000;
+/** Each acknowledged batch raises the limit by this factor. */
+const GROWTH = 1.1;
+const REASON_LENGTH_MAX = 500;
+/** A server that stops reading a large body resets the connection, and its 413 may get lost. */
+const CUT_OFF: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE']);
+const UNKNOWN_AUTHORITY =
+  /self.signed certificate|unable to (verify the first|get .*issuer) certificate/;
+
+export class BatchSender {
+  readonly #timers: Timers;
+  readonly #countMax: number;
+  readonly #backoff = new Backoff(BATCH_RETRY);
+  #limit: number;
+
+  constructor(countMax: number, timers: Timers) {
+    this.#timers = timers;
+    this.#countMax = countMax;
+    this.#limit = countMax;
+  }
+
+  /** One call at a time. It never rejects. */
+  async attempt(makeBatch: MakeBatch, stopped?: AbortSignal): Promise<Outcome> {
+    const attempt = new AbortController();
+    const abort = (): void => attempt.abort();
+    const late = this.#timers.after(SEND_MS_MAX, abort);
+    stopped?.addEventListener('abort', abort);
+    let batch: Batch | undefined;
+    try {
+      batch = await makeBatch(this.#limit, attempt.signal);
+      await batch.send();
+      this.#limit = Math.min(Math.ceil(this.#limit * GROWTH), this.#countMax);
+      this.#backoff.reset();
+      return { kind: 'acknowledged', count: batch.count };
+    } catch (error) {
+      return this.#onFailure(error, batch?.count ?? 0, attempt.signal.aborted);
+    } finally {
+      late.cancel();
+      stopped?.removeEventListener('abort', abort);
+    }
+  }
+
+  /** `count` is 0 if no batch was made. */
+  #onFailure(error: unknown, count: number, isLate: boolean): Outcome {
+    // An `AggregateError` of `node:net` has only a code.
+    const { message, code } = Object(error) as Partial<NodeJS.ErrnoException>;
+    const isRefused = error instanceof RefusedError && count > 0;
+    const mayBeTooLarge = isRefused || isLate || CUT_OFF.has(code);
+    if (mayBeTooLarge && count > 1) this.#limit = Math.ceil(count / 2);
+    if (isRefused && count > 1) return { kind: 'split' };
+    const askedMs =
+      error instanceof BusyError ? Math.min(error.retryAfterMs, RETRY_AFTER_MS_MAX) : 0;
+    return {
+      kind: 'failed',
+      reason: isLate
+        ? `no answer within ${SEND_MS_MAX / 1_000} s`
+        : withRemedy(message || code || String(error)),
+      pauseMs: Math.max(this.#backoff.nextMs(), askedMs),
+      refusal: isRefused ? error.code : undefined,
+    };
+  }
+}
+
+function withRemedy(message: string): string {
+  const reason = message.slice(0, REASON_LENGTH_MAX);
+  const [untrusted] = UNKNOWN_AUTHORITY.exec(reason) ?? [];
+  return untrusted ? `${untrusted}: set the destination's ca_file to its authority` : reason;
+}
