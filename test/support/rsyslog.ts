@@ -11,8 +11,11 @@ import { Authority } from './certificates.ts';
 
 export const hasRsyslog = spawnSync('rsyslogd', ['-v']).error === undefined;
 
-/** It writes what each transport has received to a file of its own in `folder`. TLS needs its module for OpenSSL. */
-export async function startRsyslog(folder: string) {
+/**
+ * It writes what each transport has received to a file of its own in `folder`. TLS needs its module for OpenSSL.
+ * With `clientName`, TLS requires a client certificate of that name from `authority`, and plain TCP is off.
+ */
+export async function startRsyslog(folder: string, clientName?: string) {
   const authority = new Authority(folder, 'syslog-ca');
   const { certFile, keyFile } = authority.issue('syslog', {
     name: 'syslog',
@@ -24,16 +27,18 @@ export async function startRsyslog(folder: string) {
   const input = (transport: string, type: string, port: number, more = ''): string => `
     ruleset(name="${transport}") { action(type="omfile" file="${fileOf(transport)}" template="line") }
     input(type="${type}" address="127.0.0.1" port="${port}" ruleset="${transport}" ${more})`;
+  const authMode = clientName === undefined ? 'anon' : 'x509/name';
+  const peers = clientName === undefined ? '' : `permittedPeer=["${clientName}"]`;
   const config = join(folder, 'rsyslog.conf');
   writeFileSync(
     config,
     `global(defaultNetstreamDriverCAFile="${authority.caFile}"
       defaultNetstreamDriverCertFile="${certFile}" defaultNetstreamDriverKeyFile="${keyFile}")
-    module(load="imudp") module(load="imtcp")
+    module(load="imudp") module(load="imtcp" ${peers})
     template(name="line" type="string" string="%pri-text% %app-name% %msgid% %msg%\\n")
     ${input('udp', 'imudp', udp)}
-    ${input('tcp', 'imtcp', tcp)}
-    ${input('tls', 'imtcp', tls, 'streamDriver.name="ossl" streamDriver.mode="1" streamDriver.authMode="anon"')}
+    ${clientName === undefined ? input('tcp', 'imtcp', tcp) : ''}
+    ${input('tls', 'imtcp', tls, `streamDriver.name="ossl" streamDriver.mode="1" streamDriver.authMode="${authMode}"`)}
     `,
   );
   const child = spawn('rsyslogd', ['-n', '-f', config, '-i', join(folder, 'rsyslog.pid')]);
@@ -43,7 +48,7 @@ export async function startRsyslog(folder: string) {
     if (child.exitCode === null && child.kill('SIGKILL')) await once(child, 'exit');
   };
   const accepts = async (): Promise<boolean> => {
-    const socket = connect(tcp, '127.0.0.1');
+    const socket = connect(tls, '127.0.0.1');
     return once(socket, 'connect').then(
       () => Boolean(socket.end()),
       () => false,
@@ -54,7 +59,11 @@ export async function startRsyslog(folder: string) {
     throw error;
   });
   return {
-    ...{ ports: { udp, tcp, tls }, caFile: authority.caFile, fileOf, stop },
+    ports: { udp, tcp, tls },
+    authority,
+    caFile: authority.caFile,
+    fileOf,
+    stop,
     received: (transport: string): string =>
       existsSync(fileOf(transport)) ? readFileSync(fileOf(transport), 'utf8') : '',
   };

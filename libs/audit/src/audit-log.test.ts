@@ -92,8 +92,7 @@ test.each<[string, (response: ServerResponse) => unknown]>([
   });
   const { audit } = startAuditLog([{ type: 'webhook', url }]);
   for (let n = 0; n < 3_000; n++) audit.record(put(`key-${n}`));
-  expect(await audit.recordNow(put('waited-for'))).toBe(true);
-  await audit.close();
+  expect(await audit.recordNow(put('waited-for')).finally(() => audit.close())).toBe(true);
   expect(await verify([received])).toMatchObject({ records: 3_003, faults: [], notes: [] });
 });
 

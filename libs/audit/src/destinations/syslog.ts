@@ -2,7 +2,8 @@
  * Sends each record as a syslog message (RFC 5424): a datagram over UDP (RFC 5426), or with its
  * length in front over TCP and TLS (RFC 6587, RFC 5425).
  *
- * Syslog has no acknowledgements. A record counts as accepted when the operating system has taken it.
+ * Syslog has no acknowledgements. A record counts as accepted when the operating system has taken it,
+ * and the server has not refused the connection.
  */
 import { createSocket, type Socket as Datagrams } from 'node:dgram';
 import { once } from 'node:events';
@@ -13,6 +14,7 @@ import { connectTls, judgedAddresses, judgedLookup, type ReadTls } from '@kvstor
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
 import type { Destination } from './destination.ts';
+import { SyslogStream } from './syslog-stream.ts';
 
 export interface SyslogOptions {
   readonly transport: 'udp' | 'tcp' | 'tls';
@@ -23,7 +25,6 @@ export interface SyslogOptions {
   readonly tls: ReadTls;
 }
 
-const KEEP_ALIVE_MS = 10_000;
 const TIME_LENGTH = '2026-01-01T00:00:00.000Z'.length;
 /** Sent without a pause. The default receive buffer of Linux holds about twice as many. */
 const DATAGRAMS_AT_ONCE = 64;
@@ -33,7 +34,7 @@ export class SyslogDestination implements Destination {
   readonly isPlain: boolean;
   readonly #options: SyslogOptions;
   readonly #sender = `${hostname().replaceAll(/[^!-~]/g, '') || '-'} kvstore ${process.pid} audit -`;
-  #stream: Socket | undefined;
+  readonly #stream = new SyslogStream(() => this.#connect());
 
   constructor(options: SyslogOptions) {
     const { transport, host, port } = options;
@@ -49,11 +50,13 @@ export class SyslogDestination implements Destination {
       const time = line.slice(RECORD_START.length, RECORD_START.length + TIME_LENGTH);
       return `<${priority}>1 ${time} ${this.#sender} ${line}`;
     });
-    return transport === 'udp' ? this.#sendDatagrams(messages) : this.#sendFrames(messages, signal);
+    if (transport === 'udp') return this.#sendDatagrams(messages);
+    const frames = messages.map((message) => `${message.length} ${message}`);
+    return this.#stream.write(frames.join(''), signal);
   }
 
   async close(): Promise<void> {
-    this.#stream?.destroy();
+    this.#stream.close();
   }
 
   /** Why a connected socket for each batch: it learns of a closed port, and follows a name to a new address. */
@@ -80,31 +83,10 @@ export class SyslogDestination implements Destination {
     }
   }
 
-  async #sendFrames(messages: readonly string[], signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
-    const isOpen = this.#stream?.writable === true;
-    const stream = isOpen ? (this.#stream as Socket) : (this.#stream = this.#connect());
-    const abort = (): void => void stream.destroy(signal.reason as Error);
-    signal.addEventListener('abort', abort);
-    const frames = messages.map((message) => `${message.length} ${message}`).join('');
-    try {
-      if (!isOpen) await once(stream, 'encrypted' in stream ? 'secureConnect' : 'connect');
-      await new Promise((resolve) => stream.write(frames, 'latin1', resolve));
-      if (stream.destroyed) throw stream.errored ?? new Error('it has closed the connection');
-    } finally {
-      signal.removeEventListener('abort', abort);
-    }
-  }
-
   #connect(): Socket {
     const { transport, host, port, tls } = this.#options;
     const to = { host, port, lookup: judgedLookup({ isLocal: false }) };
-    const stream = transport === 'tcp' ? connect(to) : connectTls(to, tls());
-    // It is read only to notice its end. The next write then connects again.
-    return stream
-      .setKeepAlive(true, KEEP_ALIVE_MS)
-      .on('error', () => undefined)
-      .resume();
+    return transport === 'tcp' ? connect(to) : connectTls(to, tls());
   }
 }
 
