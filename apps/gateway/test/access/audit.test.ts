@@ -284,6 +284,16 @@ test('a refusal has the id of its answer, and no name that may be a secret', asy
   );
 });
 
+test('a search has its index, and not the fields of values that it looks for', async () => {
+  const kv = clientOf('root');
+  await Promise.allSettled([
+    kv.call('Traverse', { index: 'own', start: [SECRET], follow: '/to', eq: [SECRET] }),
+    kv.call('IndexQuery', { name: 'own', eq: [SECRET], from: SECRET }),
+  ]);
+  const parameters = (await entries()).map((each) => each['parameters']);
+  expect(parameters).toEqual([{ index: 'own' }, { index: 'own' }]);
+});
+
 test('every operation is recorded, and each change of the cluster before it runs', async () => {
   const kv = clientOf('root');
   for (const name of operationNames) {

@@ -2,6 +2,7 @@
  * What the audit log says about the input of an operation. Fields are selected by name, so text in a
  * field that is added to the API later is not recorded until it is listed here.
  */
+import type { RequestOf } from '@kvstore/api';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { textOf } from '../operations/entry.ts';
 import type { DeleteInput, GetInput, PutInput } from '../operations/operation.ts';
@@ -52,6 +53,12 @@ export function subjectOf(operation: string, input: object): Subject {
     // What it searches for is a part of a value, and values are never recorded.
     const { namespace, name } = input as { namespace: string; name: string };
     return { namespace: namespace || DEFAULT_NAMESPACE, parameters: { index: name } };
+  }
+  if (operation === 'Traverse') {
+    // Its `start` has fields of values, not the first key of a range.
+    const { namespace, index, revision } = input as RequestOf<'Traverse'>;
+    const parameters = { index, revision: revision || undefined };
+    return { namespace: namespace || DEFAULT_NAMESPACE, parameters };
   }
   const message = input as Message;
   const items = KEY_FIELDS.flatMap((field) => message[field] || []) as (string | { key: string })[];
