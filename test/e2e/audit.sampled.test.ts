@@ -127,6 +127,9 @@ longTest().each(EACH_LAYOUT)(
       code: 0,
       output: expect.stringMatching(/\d+ records are intact\n$/),
     });
+    const one = [paths[0]!, '--endpoints', cluster.http.join()];
+    expect(await verify(...one)).toMatchObject({ code: gateways.length > 1 ? 1 : 0 });
+    expect(await verify(...one, '--gateway', gateways[0]!.name)).toMatchObject({ code: 0 });
   },
   120_000,
 );

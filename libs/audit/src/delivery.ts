@@ -141,7 +141,7 @@ export class Delivery {
   }
 
   async #makeBatch(countMax: number, signal: AbortSignal): Promise<Batch> {
-    const offset = await this.#destination.prepare?.();
+    const opened = await this.#destination.prepare?.();
     let [count, bytes] = [0, 0];
     for (const entry of this.#queue) {
       count++;
@@ -150,11 +150,12 @@ export class Delivery {
     }
     const entries = this.#queue.slice(0, count);
     // Why: it proves that nothing was removed from the beginning of the file.
-    if (offset !== undefined)
-      entries.unshift(encodeEntry({ event: 'audit', operation: 'open', offset }));
+    if (opened !== undefined)
+      entries.unshift(encodeEntry({ event: 'audit', operation: 'open', ...opened }));
     const { lines, head } = await this.#chainer.chain(this.#head, entries);
     const send = async (): Promise<void> => {
       await this.#destination.write(lines, signal);
+      if (opened?.previous !== undefined) this.#logLoss(opened.previous);
       this.#head = head;
       this.#dequeue(count, bytes);
     };
@@ -173,6 +174,12 @@ export class Delivery {
     const count = this.dropped - this.#droppedOnRecord;
     if (count > 0) this.#enqueue(encodeEntry({ event: 'audit', operation: 'dropped', count }));
     this.#droppedOnRecord = this.dropped;
+  }
+
+  #logLoss(how: string): void {
+    this.#log.event('warn', `the audit file ${this.#place} was ${how} while it was in use`, {
+      consequence: 'kvstore audit verify fails unless it is given a copy of its records',
+    });
   }
 
   #noteFailure(reason: string): void {

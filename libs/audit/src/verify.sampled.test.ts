@@ -1,8 +1,8 @@
-import { appendFileSync, readdirSync } from 'node:fs';
+import { appendFileSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
-import { linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
+import { KEY, linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
 import { FileDestination } from './destinations/file.ts';
 import { AuditKey } from './record.ts';
 import { verifyFiles } from './verify.ts';
@@ -49,8 +49,43 @@ test('unmodified files are intact, in any order and with Windows line ends', asy
 
 test('the oldest files may be gone, as rotation deletes them', async () => {
   for (let gone = 1; gone < files.length; gone++) {
-    expect((await verify(files.slice(gone), store.all)).faults).toEqual([]);
+    expect(await verify(files.slice(gone), store.all)).toMatchObject({
+      faults: [],
+      notes: [expect.stringContaining(`at least ${files.slice(0, gone).flat().length}`)],
+    });
   }
+});
+
+test.each<[string, (path: string) => void, boolean]>([
+  ['deleted', rmSync, true],
+  ['truncated', truncateSync, true],
+  ['renamed', (path) => renameSync(path, `${path}.1`), false],
+])(
+  'a file that is %s under its gateway is told from a rotated one',
+  async (how, change, isLoss) => {
+    const path = join(folder.path, `${how}.log`);
+    const { audit } = startAuditLog([{ type: 'file', path }]);
+    await audit.recordNow(put('a'));
+    const copy = linesIn(path);
+    change(path);
+    await audit.close();
+    const fault = `file-0:1: the file before this one was ${how} while gateway-1 wrote it. Missing: records 1 to 3`;
+    expect((await verify([linesIn(path)])).faults).toEqual(isLoss ? [fault] : []);
+    expect((await verify([linesIn(path), copy])).faults).toEqual([]);
+  },
+);
+
+test('every gateway with an anchor for a file must have records, or those that are named', async () => {
+  const anchors = [
+    ...store.all,
+    { ...store.all[0]!, gateway: 'gateway-2', chain: 'b' },
+    { ...store.all[0]!, gateway: 'gateway-3', chain: 'c', destination: 'syslog' },
+  ];
+  const faultsOf = async (gateways?: readonly string[]) =>
+    (await verifyFiles([{ name: 'all', lines: files.flat() }], [KEY], anchors, gateways)).faults;
+  expect(await faultsOf()).toEqual([expect.stringContaining('no records of gateway-2')]);
+  expect(await faultsOf(['gateway-1'])).toEqual([]);
+  expect(await faultsOf(['misspelt'])).toEqual([expect.stringContaining('no records of misspelt')]);
 });
 
 type Tamper = (copy: string[][], dice: Dice) => unknown;

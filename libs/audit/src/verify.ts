@@ -4,7 +4,7 @@
  * Records in a row of one chain are a run. Each record is checked as it is read; then the runs of each
  * chain must join, and reach its anchor. Memory is needed for each run, not for each record.
  *
- * Two removals leave no trace: of the oldest files as a whole, as rotation does it, and of the newest
+ * Two removals are no fault: of the oldest files as a whole, as rotation does it, and of the newest
  * records after the last anchor. The verdict says where each chain begins, and up to where it is anchored.
  */
 import type { Anchor } from './anchors.ts';
@@ -32,7 +32,7 @@ export interface Verdict {
   readonly chains: readonly ChainSummary[];
   /** None: nothing was changed. At most `FINDINGS_MAX`. */
   readonly faults: readonly string[];
-  /** What a crash or a retry explains. At most `FINDINGS_MAX`. */
+  /** What a crash, a retry or rotation explains. At most `FINDINGS_MAX`. */
   readonly notes: readonly string[];
 }
 
@@ -45,6 +45,8 @@ interface Signed extends ChainName {
   readonly mac: string;
   /** Of `open`: the size of the file before it. */
   readonly offset?: number;
+  /** Of `open`: what another program did to the file before it. */
+  readonly previous?: string;
   readonly count?: number;
 }
 
@@ -58,14 +60,16 @@ interface Run {
 const FINDINGS_MAX = 1_000;
 const RECORD_END = /,"chain":"([\da-f-]+)","seq":\d+,"prev":"[\da-f]*"(,"mac":"([\da-f]+)"\})$/;
 
+/** The files must have records of `gateways`. By default these are all with an anchor for a destination that the files are of. */
 export async function verifyFiles(
   files: readonly AuditFile[],
   keys: readonly AuditKey[],
   anchors: readonly Anchor[],
+  gateways?: readonly string[],
 ): Promise<Verdict> {
   const verifier = new Verifier(keys, anchors);
   for (const file of files) await verifier.read(file);
-  return verifier.finish();
+  return verifier.finish(gateways);
 }
 
 class Verifier {
@@ -105,12 +109,13 @@ class Verifier {
     if (incomplete !== undefined) this.#judgeIncomplete(incomplete, 'incomplete');
   }
 
-  finish(): Verdict {
+  finish(gateways: readonly string[] | undefined): Verdict {
     const byChain = Map.groupBy(this.#runs, ({ first }) => first.chain);
     const chains = [...byChain.values()]
       .map((runs) => this.#join(runs))
       .sort((a, b) => a.from.localeCompare(b.from));
     for (const series of Map.groupBy(chains, seriesOf).values()) this.#checkSeries(series);
+    this.#checkGateways(chains, gateways);
     if (this.#records === 0) this.#fault('there is no valid record');
     return { records: this.#records, chains, faults: this.#faults, notes: this.#notes };
   }
@@ -207,7 +212,12 @@ class Verifier {
       }
       if (last.seq > end.seq) end = last;
     }
-    const { gateway, destination, chain, time: from, seq: first } = oldest.first;
+    const { gateway, destination, chain, time: from, seq: first, previous } = oldest.first;
+    if (previous !== undefined && first > 1) {
+      this.#fault(
+        `${oldest.place}: the file before this one was ${previous} while ${gateway} wrote it. Missing: ${recordsText(1, first - 1)}`,
+      );
+    }
     const anchored = this.#anchors.get(chain)?.seq;
     if (anchored !== undefined && anchored > end.seq) {
       const missing = recordsText(end.seq + 1, anchored);
@@ -236,13 +246,36 @@ class Verifier {
       );
     }
     const present = new Set(series.map(({ chain }) => chain));
-    for (const anchor of this.#anchors.values()) {
-      const { chain, gateway, started, seq } = anchor;
-      if (seriesOf(anchor) !== seriesOf(oldest) || present.has(chain)) continue;
-      if (started < Date.parse(oldest.from)) continue;
+    const absent = [...this.#anchors.values()].filter(
+      (anchor) => seriesOf(anchor) === seriesOf(oldest) && !present.has(anchor.chain),
+    );
+    let earlier = oldest.first - 1;
+    for (const { chain, gateway, started, seq } of absent) {
+      if (started < Date.parse(oldest.from)) {
+        earlier += seq;
+        continue;
+      }
       const since = new Date(started).toISOString();
       this.#fault(
         `chain ${chain} of ${gateway}, begun at ${since}, is missing: ${recordsText(1, seq)}`,
+      );
+    }
+    if (earlier === 0) return;
+    this.#note(
+      `these files lack the records of ${oldest.gateway} before ${oldest.from}, at least ${earlier}`,
+    );
+  }
+
+  #checkGateways(chains: readonly ChainSummary[], named: readonly string[] | undefined): void {
+    const destinations = new Set(chains.map(({ destination }) => destination));
+    const anchors = [...this.#anchors.values()].filter((each) =>
+      destinations.has(each.destination),
+    );
+    const missing = new Set(named ?? anchors.map(({ gateway }) => gateway));
+    for (const { gateway } of chains) missing.delete(gateway);
+    for (const gateway of missing) {
+      this.#fault(
+        `these files have no records of ${gateway}: add its files, or name the gateways to expect with --gateway`,
       );
     }
   }

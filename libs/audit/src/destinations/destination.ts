@@ -4,12 +4,20 @@ export interface Destination {
   readonly place: string;
   /** Records leave this machine in plain text. */
   readonly isPlain?: boolean;
-  /** Before each `write`. Returns the size of the file if the next line is the first since it was opened. */
-  prepare?(): Promise<number | undefined>;
+  /** Before each `write`. Describes the file if the next line is the first since it was opened. */
+  prepare?(): Promise<OpenedFile | undefined>;
   /** Resolves when the destination has accepted all lines. Each ends with a line feed. `signal` ends the wait for a server. */
   write(lines: Uint8Array, signal: AbortSignal): Promise<void>;
   /** Resolves when accepted lines survive a power failure. */
   sync?(): Promise<void>;
   /** Does not wait for the peer. */
   close(): Promise<void>;
+}
+
+/** The fields of an `open` record. */
+export interface OpenedFile {
+  /** The size of the file when it was opened. */
+  readonly offset: number;
+  /** Set if another program has destroyed records of the file that was written until then. */
+  readonly previous: 'deleted' | 'truncated' | undefined;
 }

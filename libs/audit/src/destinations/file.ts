@@ -9,7 +9,7 @@ import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errorCode } from '@kvstore/lifecycle';
 import { acquireDirectoryLock, type DirectoryLock } from '@kvstore/sqlite';
-import type { Destination } from './destination.ts';
+import type { Destination, OpenedFile } from './destination.ts';
 
 export interface FileOptions {
   /** Absolute. */
@@ -29,23 +29,27 @@ export class FileDestination implements Destination {
   #inode = 0;
   #bytes = 0;
   #isJustOpened = false;
+  #previous: OpenedFile['previous'];
 
   constructor(options: FileOptions) {
     this.place = options.path;
     this.#options = options;
   }
 
-  async prepare(): Promise<number | undefined> {
+  async prepare(): Promise<OpenedFile | undefined> {
     const { path, bytesMax } = this.#options;
     this.#lock ??= acquireDirectoryLock(join(dirname(path), `.${basename(path)}.lock`));
     // Why each time: an operator may have moved, deleted or emptied the file.
     const found = await stat(path).catch(ignoreMissing);
     if (found?.isFile() === false) throw new Error('it is not a regular file');
     const isFull = found !== undefined && found.size >= bytesMax;
-    if (isFull || found?.ino !== this.#inode || found.size !== this.#bytes) await this.#closeFile();
+    if (isFull || found?.ino !== this.#inode || found.size !== this.#bytes) {
+      this.#previous ??= await this.#findLoss();
+      await this.#closeFile();
+    }
     if (isFull) await this.#rotate();
     this.#file ??= await this.#open();
-    return this.#isJustOpened ? this.#bytes : undefined;
+    return this.#isJustOpened ? { offset: this.#bytes, previous: this.#previous } : undefined;
   }
 
   async write(lines: Uint8Array): Promise<void> {
@@ -58,6 +62,7 @@ export class FileDestination implements Destination {
     }
     this.#bytes += lines.length;
     this.#isJustOpened = false;
+    this.#previous = undefined;
   }
 
   async sync(): Promise<void> {
@@ -84,6 +89,15 @@ export class FileDestination implements Destination {
       await file.close();
       throw error;
     }
+  }
+
+  /** A file that was only renamed has lost nothing. */
+  async #findLoss(): Promise<OpenedFile['previous']> {
+    if (this.#file === undefined) return undefined;
+    // On NFS, the handle of a deleted file is stale.
+    const held = await this.#file.stat().catch(() => undefined);
+    if (held === undefined || held.nlink === 0) return 'deleted';
+    return held.size < this.#bytes ? 'truncated' : undefined;
   }
 
   async #closeFile(): Promise<void> {

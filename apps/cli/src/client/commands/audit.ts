@@ -19,12 +19,17 @@ export const auditVerify: ClientCommand = {
   operations: ['AuditAnchors'],
   summary: 'Checks that no record of an audit log was changed, removed or reordered',
   details:
-    'Name all files of a gateway, in any order, as in audit.log*. The exit code is 1 if anything is found.',
+    'Name all files of all gateways, in any order, as in audit*.log*. The exit code is 1 if anything is found.',
   options: {
     'audit-key-file': {
       value: 'FILE',
       isRepeatable: true,
       text: 'audit.key_file or else the cluster secret, once for each key; else KVSTORE_AUDIT_KEY_FILE',
+    },
+    gateway: {
+      value: 'NAME',
+      isRepeatable: true,
+      text: 'a gateway whose records the files must have; default: all that have anchors',
     },
     offline: {
       excludes: ['endpoints', 'token-file', 'user', 'timeout'],
@@ -46,18 +51,15 @@ export const auditVerify: ClientCommand = {
       }
       const files = opened.map(([name, file]) => ({ name, lines: linesOf(name, file) }));
       const keys = secrets.map((secret) => new AuditKey(secret));
-      await report(await verifyFiles(files, keys, anchors), anchors, session);
+      const gateways = given.has('gateway') ? given.all('gateway') : undefined;
+      await report(await verifyFiles(files, keys, anchors, gateways), session);
     } finally {
       await Promise.all(opened.map(([, file]) => file.close()));
     }
   },
 };
 
-async function report(
-  verdict: Verdict,
-  anchors: readonly Anchor[],
-  { output }: Session,
-): Promise<void> {
+async function report(verdict: Verdict, { output }: Session): Promise<void> {
   const { records, chains, faults, notes } = verdict;
   if (output.isJson) await output.json(verdict);
   else {
@@ -68,9 +70,6 @@ async function report(
   }
   const dropped = chains.reduce((sum, chain) => sum + chain.dropped, 0);
   if (dropped > 0) notice(`${dropped} more were dropped by a gateway, because its queue was full`);
-  const others = new Set(anchors.map(({ gateway }) => gateway));
-  for (const { gateway } of chains) others.delete(gateway);
-  if (others.size > 0) notice(`these files have no records of ${[...others].join(', ')}`);
   if (faults.length > 0) throw new CommandError('the audit log is not intact', 1, 'NOT_INTACT');
 }
 
