@@ -1,9 +1,10 @@
 /** The audit log of real processes, and `kvstore audit verify`. */
-import { execFile } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile, spawnSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
+import { linesIn } from '../../libs/audit/src/audit.test-support.ts';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { kvstore } from '../support/encrypted-data.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -78,6 +79,44 @@ test('a node anchors its audit file in the store, so that a cut tail is found', 
   expect(await verify('cut.log', '--endpoints', node.rest, '--timeout', '60s')).toEqual({
     code: 1,
     output: expect.stringMatching(/its end was cut off. Missing: records? 3/),
+  });
+});
+
+test('without a terminal, SIGHUP reopens a renamed file, and a deleted one is reported', async () => {
+  const path = join(folder, 'audit.log');
+  configure([{ type: 'file', path }]);
+  const node = await NodeProcess.start({ dataDir: folder });
+  const untilWritten = () => eventually('the file has records', () => linesIn(path).length > 0);
+  await untilWritten();
+  renameSync(path, `${path}.1`);
+  process.kill(node.pid, 'SIGHUP');
+  await untilWritten();
+  await new KvClient(node.rest, { timeout: '60s' }).put('served', 'a');
+  expect(await verify(path, `${path}.1`, '--offline')).toMatchObject({ code: 0 });
+  rmSync(path);
+  expect(await node.stop()).toBe(0);
+  expect(await verify(path, '--offline')).toEqual({
+    code: 1,
+    output: expect.stringContaining('the file before this one was deleted'),
+  });
+});
+
+const hasScript = spawnSync('script', ['--version']).status === 0;
+
+(hasScript ? describe : describe.skip)('in a terminal (script of util-linux in PATH)', () => {
+  longTest()('a node stops gracefully when the terminal is closed', async () => {
+    const path = join(folder, 'audit.log');
+    configure([{ type: 'file', path }]);
+    const terminal = await NodeProcess.start({
+      dataDir: folder,
+      program: ['script', '-qc', 'echo $$ > pid; exec "$NODE" "$MAIN"', '/dev/null'],
+      env: { NODE: process.execPath, MAIN: join(root, 'dist/standalone/main.js') },
+    });
+    await terminal.kill();
+    await eventually('the stop is recorded', () => linesIn(path).join().includes('"stop"'));
+    const isRunning = (): boolean =>
+      spawnSync('pgrep', ['-r', 'D,R,S', '-F', join(folder, 'pid')]).status === 0;
+    await eventually('it has exited', () => !isRunning());
   });
 });
 

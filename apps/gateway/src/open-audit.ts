@@ -1,6 +1,7 @@
 /** The audit log of a gateway. This module is loaded only if there is one. */
 import { openAuditLog } from '@kvstore/audit';
 import type { ClusterClientOptions, KvClient } from '@kvstore/cluster-client';
+import { onReopenSignal } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { HealthRegistry, ServiceStart } from '@kvstore/process';
 import { type Access, anchorStore, RequestAudit } from '@kvstore/service';
@@ -28,6 +29,7 @@ export async function openAudit(
     metrics,
     log,
   });
+  onReopenSignal(() => audit.reopen());
   health.addNote('audit', () => audit.failing);
   return new RequestAudit(audit, access);
 }

@@ -1,6 +1,6 @@
 /** Replaces this process by another program of the package, which keeps its pid and its options. */
 import { fileURLToPath } from 'node:url';
-import { StartError } from '@kvstore/lifecycle';
+import { StartError, stopSignals } from '@kvstore/lifecycle';
 
 /**
  * Set by a standalone node that restarts because another node asked to join. Not an option: those
@@ -18,7 +18,7 @@ export const wordsOf = ({ argv }: NodeJS.Process): readonly string[] => argv.sli
 /** On exit, runs `kvstore start` again. A stop signal in the meantime cancels that. */
 export function restartAtExit(variables: Variables, words = wordsOf(process)): void {
   let isToEnd = false;
-  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
+  for (const signal of stopSignals()) {
     process.once(signal, () => (isToEnd = true));
   }
   process.once('exit', () => {

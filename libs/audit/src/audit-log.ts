@@ -59,6 +59,11 @@ export class AuditLog {
     this.#anchorIn(ANCHOR_RETRY_MS);
   }
 
+  /** Lets go of files that were renamed. A record is enough for that: each write checks the path first. */
+  reopen(): void {
+    if (!this.#isClosed) this.record({ event: 'audit', operation: 'reopen' });
+  }
+
   /** Never waits. `isImportant`: it may use the reserve of a full queue. */
   record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {
     const encoded = encodeEntry(entry);

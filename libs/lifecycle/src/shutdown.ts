@@ -1,5 +1,5 @@
 /**
- * Orderly shutdown of a process, on SIGTERM, SIGINT or a fatal event.
+ * Orderly shutdown of a process, on a stop signal or a fatal event.
  *
  * Steps run one after another in the reverse order of their registration (what started last stops
  * first), so a server stops accepting and finishes what is in flight before the storage under it
@@ -7,6 +7,7 @@
  * ends at once, which durability allows at any moment.
  */
 import type { EventLog } from './logs/index.ts';
+import { onReopenSignal, stopSignals } from './signals.ts';
 
 export interface ShutdownOptions {
   readonly log: EventLog;
@@ -23,7 +24,6 @@ interface Step {
 
 const GRACE_MS_DEFAULT = 10_000;
 const ECHO_MS = 500;
-const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
 export class Shutdown {
   readonly #log: EventLog;
@@ -48,9 +48,12 @@ export class Shutdown {
     this.#steps.push({ name, close });
   }
 
-  /** Listens to SIGTERM and SIGINT from now on. */
+  /** Listens to SIGTERM, SIGINT and SIGHUP from now on. */
   onSignals(): void {
-    for (const signal of SIGNALS) process.on(signal, () => this.signal(signal));
+    for (const signal of stopSignals()) process.on(signal, () => this.signal(signal));
+    onReopenSignal(() =>
+      this.#log.event('info', 'got SIGHUP, which reopens audit files and reloads no options'),
+    );
   }
 
   /**
