@@ -8,6 +8,7 @@ import { RefusedError } from '@kvstore/outbound';
 import { type Change, putOperation, SINK_KIND } from '@kvstore/state-machine';
 import { assert, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
+import { SinkCopy } from '../../../clients/typescript/examples/sink-copy.ts';
 import { cursorAfter } from './cursor.ts';
 import type { Destination } from './destinations/destination.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -186,17 +187,15 @@ function expectedOf(history: readonly Change[]): readonly Received[] {
 
 /** What a receiver has that follows the rules of the manual: the revision of each live key. */
 function copyOf(events: Iterable<Received>): Record<string, number> {
-  const keys = new Map<string, Received['data']>();
-  let resetAt = -1;
-  for (const { id, data } of events) {
-    const [at, name] = [Number(id.split(':')[1]), `${data.namespace}/${data.key}`];
-    if (at < resetAt || (at === resetAt && data.type === 'reset')) continue;
-    if (data.type === 'reset') {
-      resetAt = at;
-      keys.clear();
-    } else if (data.mod_revision > (keys.get(name)?.mod_revision ?? 0)) keys.set(name, data);
-  }
-  const live = [...keys].filter(([, { type }]) => type === 'put');
+  const copy = new SinkCopy();
+  for (const event of events) copy.apply(event);
+  return Object.fromEntries([...copy.puts].map(([name, { data }]) => [name, data.mod_revision]));
+}
+
+/** The same of the store, by its whole history. */
+function liveKeysOf(history: readonly Received[]): Record<string, number> {
+  const last = new Map(history.map(({ data }) => [`${data.namespace}/${data.key}`, data]));
+  const live = [...last].filter(([, { type }]) => type === 'put');
   return Object.fromEntries(live.map(([name, data]) => [name, data.mod_revision]));
 }
 
@@ -271,9 +270,9 @@ async function run(dice: Dice, outlastsHold: boolean): Promise<void> {
   expect(all).toEqual(isLost ? expected.slice(0, all.length) : expected);
   expect(isLost && !outlastsHold).toBe(false);
   expect(received.get('idle')!.size).toBe(0);
-  expect(copyOf(received.get('copy')!.values())).toEqual(copyOf(expected));
+  expect(copyOf(received.get('copy')!.values())).toEqual(liveKeysOf(expected));
   const part = expected.filter(({ data }) => data.namespace === 'a.b' && data.key.startsWith('k1'));
-  expect(copyOf(received.get('part')!.values())).toEqual(copyOf(part));
+  expect(copyOf(received.get('part')!.values())).toEqual(liveKeysOf(part));
   store.skippedMs += 180_000;
   const present = revision(store.machine.revision);
   expect(store.apply({ kind: 'compact', ...ORIGIN, revision: present })).toMatchObject({
