@@ -53,11 +53,22 @@ async function restored(name: 'from-files' | 'through-log') {
   return store;
 }
 
+async function receivedEvents(): Promise<CloudEvent[]> {
+  return (await receiver.received()).map((json) => JSON.parse(json) as CloudEvent);
+}
+
+async function untilResets(count: number): Promise<void> {
+  await eventually(`${count} resets have arrived`, async () => {
+    const resets = (await receivedEvents()).filter(({ data }) => data.type === 'reset');
+    return new Set(resets.map(({ id }) => id)).size === count;
+  });
+}
+
 /** Returns the copy once `last` has arrived, and every earlier event has come again late. */
 async function copyAfter(last: string, rest: string): Promise<Record<string, string | undefined>> {
   let events: CloudEvent[] = [];
   await eventually(`${last} has arrived`, async () => {
-    events = (await receiver.received()).map((json) => JSON.parse(json) as CloudEvent);
+    events = await receivedEvents();
     return events.some(({ data }) => data.value === last);
   });
   const copy = new SinkCopy();
@@ -81,13 +92,15 @@ test('its copy equals each restored store, whether revisions rise or fall', asyn
   // Revisions fall in one of the two switches.
   for (const [round, { name, node, kv }] of [first, second, first].entries()) {
     await kv.call('SinkResume', { name: 'out', resync: true });
+    // Why: a delivery takes up to a second to notice a pause, and could send the next put before the reset.
+    await untilResets(round + 2);
     await kv.put('round', `${round}`);
     const expected = { 'a/large': LARGE, [name]: 'own', round: `${round}` };
     expect(await copyAfter(`${round}`, node.rest)).toEqual(expected);
     await kv.call('SinkPause', { name: 'out' });
   }
 
-  const events = (await receiver.received()).map((json) => JSON.parse(json) as CloudEvent);
+  const events = await receivedEvents();
   const beforeHistory = events.find(({ data }) => data.key === 'a/large')!;
   expect(String(await readValue(beforeHistory, first.node.rest))).toBe(LARGE);
 });
