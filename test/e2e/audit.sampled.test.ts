@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
+import { isAlive } from '../../apps/supervisor/src/cli/cluster-command.test-support.ts';
 import { linesIn } from '../../libs/audit/src/audit.test-support.ts';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { kvstore } from '../support/encrypted-data.ts';
@@ -114,9 +115,8 @@ const hasScript = spawnSync('script', ['--version']).status === 0;
     });
     await terminal.kill();
     await eventually('the stop is recorded', () => linesIn(path).join().includes('"stop"'));
-    const isRunning = (): boolean =>
-      spawnSync('pgrep', ['-r', 'D,R,S', '-F', join(folder, 'pid')]).status === 0;
-    await eventually('it has exited', () => !isRunning());
+    const pid = Number(readFileSync(join(folder, 'pid'), 'utf8'));
+    await eventually('it has exited', () => !isAlive(pid));
   });
 });
 
