@@ -8,6 +8,8 @@ export class Detour {
   isOpen = true;
   /** Number of connections that came while it was closed. */
   refused = 0;
+  /** A connection is cut when the server has sent this many more bytes, even within a message. */
+  cutAfterBytes = Infinity;
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer((near) => {
     if (!this.isOpen) {
@@ -16,12 +18,23 @@ export class Detour {
       return;
     }
     const far = connect(this.#to, '127.0.0.1');
+    near.pipe(far);
+    far.on('end', () => near.end());
+    far.on('data', (bytes: Buffer) => {
+      if (bytes.length < this.cutAfterBytes) {
+        this.cutAfterBytes -= bytes.length;
+        near.write(bytes);
+      } else {
+        near.end(bytes.subarray(0, this.cutAfterBytes));
+        far.destroy();
+        this.cutAfterBytes = Infinity;
+      }
+    });
     for (const [one, other] of [
       [near, far],
       [far, near],
     ] as const) {
       this.#sockets.add(one);
-      one.pipe(other);
       one.on('error', () => other.destroy()).on('close', () => this.#sockets.delete(one));
     }
   });

@@ -1,0 +1,193 @@
+/**
+ * Apollo, urql, graphql-ws and graphql-sse through cut connections, leader kills, restarts of the whole cluster and a
+ * compaction. One writer records what the store has acknowledged, and the viewers are compared with that.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { KvClient } from '@kvstore/client';
+import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
+import { Dice, eventually, runSeed } from '@kvstore/testing';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import { LiveViewer, PREFIX, type Transport } from '../support/live-viewers.ts';
+import { root } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+/** A snapshot has five pages of about 64 KiB. */
+const KEYS = 150;
+const FIRST_VALUE = 'v'.repeat(2_000);
+/** The others keep their first value, so that snapshots stay large. */
+const CHANGING_KEYS = 30;
+const WRITES_PER_STEP = 20;
+const WRITE_PAUSE_MS = 20;
+const SEED = runSeed();
+const WAIT_MS = 120_000;
+
+let directory: ReturnType<typeof temporaryDirectory>;
+const viewers: LiveViewer[] = [];
+beforeEach(() => {
+  directory = temporaryDirectory();
+});
+afterEach(async () => {
+  await Promise.all(viewers.splice(0).map((viewer) => viewer.close()));
+  await killLeftoverClusters();
+  directory.remove();
+});
+
+class Writer {
+  readonly kv: KvClient;
+  readonly texts = new Map<string, string>();
+  readonly changes: string[] = [];
+  readonly #dice: Dice;
+
+  constructor(cluster: ClusterProcess, seed: number) {
+    this.kv = new KvClient(cluster.http, { timeout: '60s' });
+    this.#dice = new Dice(seed);
+  }
+
+  async fill(): Promise<void> {
+    for (let n = 0; n < KEYS; n++) this.texts.set(`${PREFIX}${n}`, FIRST_VALUE);
+    await Promise.all(Array.from(this.texts, ([key, text]) => this.kv.put(key, text)));
+  }
+
+  async write(): Promise<void> {
+    for (let n = 0; n < WRITES_PER_STEP; n++) {
+      const key = `${PREFIX}${this.#dice.below(CHANGING_KEYS)}`;
+      const text = `v${this.changes.length}`;
+      if (this.#dice.oneIn(3) && this.texts.delete(key)) {
+        await this.kv.delete(key);
+        this.changes.push(`-${key}`);
+      } else {
+        await this.kv.put(key, text);
+        this.texts.set(key, text);
+        this.changes.push(`${key}=${text}`);
+      }
+      await sleep(WRITE_PAUSE_MS);
+    }
+  }
+
+  /** Returns the revision of the store. */
+  async untilSeenBy(some: readonly LiveViewer[]): Promise<number> {
+    const [key, text] = [`${PREFIX}mark`, `v${this.changes.length}`];
+    const { revision } = await this.kv.put(key, text);
+    this.texts.set(key, text);
+    this.changes.push(`${key}=${text}`);
+    for (const viewer of some) {
+      const { name, errors } = viewer;
+      await eventually(
+        `${name} has caught up`,
+        () => errors.length > 0 || viewer.texts.get(key) === text,
+        WAIT_MS,
+      );
+      expect([name, errors, viewer.texts]).toEqual([name, [], this.texts]);
+    }
+    return revision;
+  }
+}
+
+function shuffled<Item>(items: readonly Item[], dice: Dice): Item[] {
+  const left = [...items];
+  return items.flatMap(() => left.splice(dice.below(left.length), 1));
+}
+
+async function killLeader(cluster: ClusterProcess, dice: Dice): Promise<void> {
+  const leader = await cluster.leader();
+  await sleep(dice.below(WRITES_PER_STEP * WRITE_PAUSE_MS));
+  await cluster.kill(leader);
+  await cluster.startAgain(leader);
+  await cluster.untilReady(WAIT_MS);
+}
+
+async function restartAll(cluster: ClusterProcess, dice: Dice): Promise<void> {
+  const names = cluster.processesOf('consensus', 'storage', 'gateway', 'nats');
+  await cluster.kill(...shuffled(names, dice));
+  for (const name of shuffled(names, dice)) await cluster.startAgain(name);
+  await cluster.untilReady(WAIT_MS);
+}
+
+/** One gateway is back long before the quorum. Meanwhile the clocks advance, because recent history cannot be compacted. */
+async function longOutage(cluster: ClusterProcess): Promise<void> {
+  const names = cluster.processesOf('consensus', 'storage', 'gateway');
+  const first = cluster.processWith('gateway-1');
+  await cluster.kill(...names);
+  writeFileSync(join(directory.path, 'clock'), String(2 * HISTORY_AGE_MS_MIN));
+  await cluster.startAgain(first);
+  const isWaiting = async () =>
+    (await cluster.metric(first, 'kvstore_gateway_watches', 'graphql')) > 0;
+  await eventually('a viewer has subscribed', isWaiting, WAIT_MS);
+  // This takes longer than the viewer's first attempt to read.
+  const read = await fetch(`${cluster.http[0]}/api/v1/keys/k?timeout=6s`);
+  expect(read.status).toBeGreaterThanOrEqual(503);
+  await cluster.startAgain(...names.filter((name) => name !== first));
+  await cluster.untilReady(WAIT_MS);
+}
+
+test.each(EACH_LAYOUT)(
+  `%s, SEED=${SEED}: every view ends equal to the store, and resuming delivers each change once`,
+  async (_layout, flags) => {
+    const dice = new Dice(SEED);
+    const cluster = await ClusterProcess.start({
+      dataDir: join(directory.path, 'data'),
+      args: ['--no-restart', ...flags],
+      env: {
+        NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
+        TEST_FAULTS: directory.path,
+      },
+    });
+    const writer = new Writer(cluster, dice.below(2 ** 30));
+    await writer.fill();
+    let turn = dice.below(cluster.http.length);
+    const start = (...transports: Transport[]) =>
+      LiveViewer.startAll(transports, () => cluster.http[turn++ % cluster.http.length]!);
+    const resuming = await start('ws', 'sse');
+    const plain = await start('plain');
+    const absent = await start('ws', 'sse');
+    viewers.push(...resuming, ...plain, ...absent);
+    await eventually(
+      'all have a snapshot',
+      () => viewers.every((each) => each.snapshotsCompleted === 1),
+      WAIT_MS,
+    );
+
+    for (const fault of shuffled(
+      [killLeader, killLeader, restartAll, undefined, undefined],
+      dice,
+    )) {
+      for (const { detour } of viewers) detour.cutAfterBytes = dice.below(2_000);
+      await Promise.all([writer.write(), fault?.(cluster, dice)]);
+      await writer.untilSeenBy(dice.oneIn(2) ? viewers : []);
+    }
+
+    for (const { detour } of absent) detour.close();
+    await writer.write();
+    const revision = await writer.untilSeenBy(resuming);
+    await longOutage(cluster);
+    await eventually(
+      'history is compacted',
+      async () => (await writer.kv.call('Compact', { revision })).oldest === revision,
+      WAIT_MS,
+    );
+    for (const { detour } of absent) {
+      // The cut comes after the first page of the new snapshot, and before the last.
+      detour.cutAfterBytes = 100_000 + dice.below(100_000);
+      detour.isOpen = true;
+    }
+    await writer.write();
+    await writer.untilSeenBy(viewers);
+
+    const stored = await Array.fromAsync(
+      writer.kv.list(PREFIX),
+      ({ key, value }) => [key, value] as const,
+    );
+    expect(new Map(stored)).toEqual(writer.texts);
+    for (const { name, changes, snapshotsBegun } of resuming) {
+      expect([name, snapshotsBegun, changes]).toEqual([name, 1, writer.changes]);
+    }
+    for (const { name, snapshotsCompleted } of absent) {
+      expect([name, snapshotsCompleted]).toEqual([name, 2]);
+    }
+    // Why not all: `fetch` may discard the pages that it has buffered when the connection breaks.
+    expect(absent.map(({ snapshotsBegun }) => snapshotsBegun)).toContain(3);
+    for (const { snapshotsCompleted } of plain) expect(snapshotsCompleted).toBeGreaterThan(1);
+  },
+);
