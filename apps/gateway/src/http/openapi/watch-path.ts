@@ -9,7 +9,8 @@ import { TAG_OF } from './tags.ts';
 
 const EVENTS =
   'Server-sent events: `open`, then `change` for each revision, `progress` while there is none, and `compacted` where ' +
-  'history does not reach back so far. The data of each is JSON, its id the revision.';
+  'history does not reach back so far. The data of each is JSON, its id the revision. With `current`, the first ' +
+  '`change` events are pages of the current keys, and have `snapshot`.';
 
 export function watchPath(schemas: Schemas): Readonly<Record<string, Schema>> {
   const { name, request, routes } = streamOf('Watch');
