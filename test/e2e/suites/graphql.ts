@@ -1,6 +1,17 @@
 /** GraphQL, as its manual has it. */
 import { execFileSync, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { codegenScalars } from '@kvstore/client/graphql';
 import { eventually } from '@kvstore/testing';
+import {
+  buildClientSchema,
+  buildSchema,
+  getIntrospectionQuery,
+  type IntrospectionQuery,
+  lexicographicSortSchema,
+  printSchema,
+} from 'graphql';
 import { createClient } from 'graphql-ws';
 import { root } from '../../support/node-process.ts';
 import { codeOf } from '../../support/quick-start.ts';
@@ -14,6 +25,12 @@ export function testGraphql(store: Store): void {
     const address = '127.0.0.1:8080';
     expect(code).toContain(address);
     return code.replaceAll(address, new URL(store.rest).host);
+  }
+
+  async function ask(query: string, operationName?: string): Promise<unknown> {
+    const headers = { 'content-type': 'application/json' };
+    const body = JSON.stringify({ query, operationName });
+    return (await fetch(`${store.rest}/graphql`, { method: 'POST', headers, body })).json();
   }
 
   test('the quick start of the manual does what it says', () => {
@@ -58,23 +75,39 @@ export function testGraphql(store: Store): void {
   test('the subscription and the query of the README see its mutation', async () => {
     const query = codeOf('README.md', 'KVStore', 'graphql');
     const url = `${store.rest}/graphql`;
-    async function ask(operationName: string): Promise<unknown> {
-      const headers = { 'content-type': 'application/json' };
-      const body = JSON.stringify({ query, operationName });
-      return (await fetch(url, { method: 'POST', headers, body })).json();
-    }
     const client = createClient({ url: url.replace('http', 'ws') });
     const watch = client.iterate({ query, operationName: 'Watch' });
     try {
       expect((await watch.next()).value).toEqual({ data: { watch: { events: [] } } });
-      expect(await ask('Write')).toEqual({ data: { put: { version: 1 } } });
-      expect(await ask('Read')).toEqual({ data: { key: { text: 'admin', version: 1 } } });
-      const events = [{ type: 'PUT', key: 'users/grace', text: 'admin' }];
+      expect(await ask(query, 'Write')).toEqual({ data: { put: { version: 1 } } });
+      expect(await ask(query, 'Read')).toEqual({
+        data: { key: { json: { role: 'admin' }, version: 1 } },
+      });
+      const events = [{ type: 'PUT', key: 'users/grace', json: { role: 'admin' } }];
       expect((await watch.next()).value).toEqual({ data: { watch: { events } } });
     } finally {
       await watch.return?.();
       await client.dispose();
     }
+  });
+
+  test('the JSON examples of the manual answer what it says', async () => {
+    const query = codeOf(MANUAL, 'JSON values', 'graphql');
+    const answers: string[] = [];
+    for (const operationName of ['Write', 'Read', 'Count']) {
+      answers.push(JSON.stringify(await ask(query, operationName)));
+    }
+    expect(answers).toEqual(codeOf(MANUAL, 'JSON values', 'text').trim().split('\n'));
+  });
+
+  test('schema.graphql is the schema that is served, and each scalar has a type for codegen', async () => {
+    const { data } = (await ask(getIntrospectionQuery())) as { data: IntrospectionQuery };
+    const packed = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
+    const [served, written] = [buildClientSchema(data), packed].map((schema) =>
+      printSchema(lexicographicSortSchema(schema)),
+    );
+    expect(written).toBe(served);
+    expect(Object.keys(codegenScalars)).toEqual(written?.match(/(?<=^scalar )\w+/gm));
   });
 
   test('the program for Apollo Client prints what the manual says', () => {

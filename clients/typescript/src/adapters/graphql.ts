@@ -2,3 +2,4 @@
 export { type KeyEvent, LiveView, type WatchChange } from '../graphql/live-view.ts';
 export { resuming } from '../graphql/resuming.ts';
 export type { ResumingHooks, SubscriptionClient } from '../graphql/resuming-subscription.ts';
+export { codegenScalars } from '../graphql/scalars.ts';
