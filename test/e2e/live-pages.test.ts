@@ -13,7 +13,8 @@ import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-const manual = (heading: string): string => codeOf('docs/live-data.md', heading, 'js');
+const manual = (heading: string, language = 'ts'): string =>
+  codeOf('docs/live-data.md', heading, language);
 const VIEW = manual('A live view');
 const WITHOUT_LOOP = VIEW.slice(0, VIEW.indexOf('for await'));
 const PROGRAMS = {
@@ -21,7 +22,7 @@ const PROGRAMS = {
   'graphql-sse': VIEW.replace('graphql-ws', 'graphql-sse').replace('ws://', 'http://'),
   Apollo: WITHOUT_LOOP + manual('Apollo Client'),
   urql: WITHOUT_LOOP + manual('urql'),
-  EventSource: manual('EventSource'),
+  EventSource: manual('EventSource', 'js'),
 };
 /** Its title is the map that was logged last. */
 const LOGGING_PAGE = `<script>
@@ -67,7 +68,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   async function open(html: string, program: string): Promise<void> {
     const { outputFiles } = await build({
-      stdin: { contents: program, resolveDir: root },
+      stdin: { contents: program, loader: 'ts', resolveDir: root },
       alias: { 'kvstore/client/graphql': join(root, 'clients/typescript/src/adapters/graphql.ts') },
       bundle: true,
       write: false,

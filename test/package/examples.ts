@@ -16,6 +16,8 @@ const LONG_MS = 300_000;
 const ENDLESS = 'Configuration that reloads itself';
 /** It does not end either. It is only compiled: `client-nest-microservice` runs its like. */
 const CONSUMER = 'NestJS microservices';
+/** It is only compiled too: `live-pages` runs it in a browser. */
+const LIVE_VIEW = 'A live view';
 
 const examples = [...readPages()]
   .flatMap(([page, text]) => blocksOf(text).map((block) => ({ page, ...block })))
@@ -122,7 +124,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
 
   if (!withPrograms) return;
 
-  test.each(programs.filter(({ heading }) => heading !== ENDLESS && heading !== CONSUMER))(
+  test.each(programs.filter(({ heading }) => ![ENDLESS, CONSUMER, LIVE_VIEW].includes(heading)))(
     '$page: $heading',
     async ({ file, heading }) => {
       for (const folder of heading === 'NestJS' ? [esm, commonjs] : [esm]) {
