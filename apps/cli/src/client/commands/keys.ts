@@ -6,7 +6,7 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
-import { durationOf, secondsOf } from '../session.ts';
+import { durationOf } from '../session.ts';
 import { jsonIn, plainParts, readValue, VALUE_HELP } from '../values.ts';
 
 const VERSION_CONDITIONS: Options = {
@@ -210,18 +210,14 @@ const patch: ClientCommand = {
   details:
     'JSON is a merge patch (RFC 7396), - for standard input or @FILE. Objects are merged, and null removes a member. Example:\n' +
     `kvstore patch users/1 '{"theme": "dark", "trial": null}'`,
-  options: {
-    ttl: { value: 'DURATION', text: 'a new time to live, or none; by default the expiry stays' },
-    ...VERSION_CONDITIONS,
-  },
+  // Why no --ttl: a gateway of 0.2.0 would set it, drop the patch and report success.
+  options: VERSION_CONDITIONS,
   async run({ kv, output }, given) {
     const [key = '', word = ''] = given.words;
-    const ttl = given.text('ttl');
     const [ifRevision, ifVersion] = [given.number('if-revision', 1), given.number('if-version')];
     const { version, revision } = await kv.call('Patch', {
       key,
       patch: jsonIn(await readValue(word, 'the patch'), 'the patch'),
-      ...(ttl !== undefined && { ttl_seconds: ttl === 'none' ? 0 : secondsOf(ttl, '--ttl') }),
       conditions: {
         ...(ifRevision !== undefined && { mod_revision_in: [ifRevision] }),
         ...(ifVersion !== undefined && { version: ifVersion }),
