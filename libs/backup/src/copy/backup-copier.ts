@@ -209,7 +209,8 @@ export class BackupCopier {
     // Why by the rule: what it does not keep would be copied and removed in every round.
     const kept = retainedBackups([...stored, ...lacking], retention, clock.wallMs(), sharedTo);
     const [newest, ...older] = lacking.filter((backup) => kept.has(backup));
-    const isUnneeded = unneededObjects([...kept], new Set(), sharedTo);
+    const keptByRule = retainedBackups([...kept], retention, clock.wallMs());
+    const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
     const transfer = new Transfer(repository, copy);
     if (newest !== undefined) await transfer.backup(newest, clock.wallMs());

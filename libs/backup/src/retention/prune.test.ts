@@ -114,3 +114,12 @@ test('without a backup the log stays', async () => {
   await prune(repository, rule, nowMs);
   expect(target.objects.size).toBe(1);
 });
+
+test.each([
+  ['stays while the rule keeps the backup before it', 3, [11, 16, 21, 26, 31]],
+  ['goes up to the next backup once only the fork keeps that one', 2, [11, 21, 26, 31]],
+])('the log after a fork %s', async (_, daily, firsts) => {
+  await fill(3);
+  await prune(repository, { ...rule, daily }, nowMs, 12);
+  expect((await repository.log.list(0)).map(({ first }) => first)).toEqual(firsts);
+});

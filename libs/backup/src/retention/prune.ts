@@ -48,16 +48,17 @@ export async function prune(
   const removed = backups.filter((backup) => !kept.has(backup)).map(({ id }) => id);
   // The oldest first: a process that dies here has kept the better ones.
   await repository.backups.remove(removed.toReversed());
-  const objects = unreadable.length > 0 ? 0 : await removeUnneeded(repository, nowMs, sharedTo);
+  const objects =
+    unreadable.length > 0 ? 0 : await removeUnneeded(repository, rule, nowMs, sharedTo);
   return { backups: removed, objects, unreadable };
 }
 
-/** The backups that `prune` does not remove. */
+/** The backups that `prune` does not remove. Without `sharedTo`: those that it keeps whatever other histories need. */
 export function retainedBackups(
   backups: readonly BackupRecord[],
   rule: RetentionRule,
   nowMs: number,
-  sharedTo: number,
+  sharedTo = -1,
 ): ReadonlySet<BackupRecord> {
   return new Set([
     ...keptBackups(backups, rule),
@@ -69,12 +70,13 @@ export function retainedBackups(
 
 async function removeUnneeded(
   repository: Repository,
+  rule: RetentionRule,
   nowMs: () => number,
   sharedTo: number,
 ): Promise<number> {
   let count = 0;
   for (;;) {
-    const names = await nextUnneeded(repository, nowMs(), sharedTo);
+    const names = await nextUnneeded(repository, rule, nowMs(), sharedTo);
     await repository.folder.remove(names);
     count += names.length;
     if (names.length < BATCH) return count;
@@ -84,6 +86,7 @@ async function removeUnneeded(
 /** Why all is read again for each batch: another process may have begun or ended a backup. */
 async function nextUnneeded(
   repository: Repository,
+  rule: RetentionRule,
   nowMs: number,
   sharedTo: number,
 ): Promise<readonly string[]> {
@@ -92,7 +95,8 @@ async function nextUnneeded(
   const unfinished = await repository.backups.filesOfUnfinished(nowMs);
   const { backups, unreadable } = await repository.backups.list();
   if (unreadable.length > 0) return names;
-  const isUnneeded = unneededObjects(backups, unfinished, sharedTo);
+  const keptByRule = retainedBackups(backups, rule, nowMs);
+  const isUnneeded = unneededObjects(backups, unfinished, sharedTo, keptByRule);
   for (const prefix of ['files/', 'log/']) {
     for await (const name of repository.folder.list(prefix)) {
       if (isUnneeded(name)) names.push(name);

@@ -9,17 +9,20 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
  * Decides by an object's name whether it can be removed. The log stays from the oldest kept backup
  * on, so that every moment since then can be restored. Without a backup all of it stays. What is
  * neither a file nor a piece of the log always stays. Backups up to `sharedTo` keep the log up to
- * there, and no further.
+ * there, and no further, unless they are among `keptByRule`.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],
   unfinished: ReadonlySet<string>,
-  sharedTo = -1,
+  sharedTo: number,
+  keptByRule: ReadonlySet<KeptBackup>,
 ): (name: string) => boolean {
   const files = new Set(kept.flatMap(filesOf));
   const indexes = kept.map(({ position }) => position.index);
   const oldest = Math.min(...indexes);
-  const own = indexes.filter((index) => index > sharedTo);
+  const own = kept
+    .filter((each) => each.position.index > sharedTo || keptByRule.has(each))
+    .map(({ position }) => position.index);
   const oldestOwn = own.length === 0 ? oldest : Math.min(...own);
   return (name) => {
     const sha256 = sha256OfName(name);
