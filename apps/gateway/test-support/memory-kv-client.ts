@@ -95,6 +95,28 @@ export class MemoryKvClient implements KvClient {
     this.failing = undefined;
   }
 
+  /** Returns a function that puts the present data back, as a start from an older copy of the disk does. */
+  copyDisk(): () => void {
+    const [store, session] = [this.#store.copy(), this.#session];
+    return () => {
+      this.#store = store.copy();
+      this.#machine = new StateMachine(this.#store);
+      this.#session = session;
+    };
+  }
+
+  /** Applies an entry without commands, which takes one step of an index build. */
+  step(): void {
+    this.#machine.apply({
+      index: logIndex(this.#machine.appliedIndex + 1),
+      term: term(1),
+      opening: false,
+      stamp: logTimeMs(this.nowMs),
+      batches: [],
+    });
+    for (const wake of this.#changed.splice(0)) wake();
+  }
+
   async write(
     request: WriteRequest,
     timeoutMs: number,

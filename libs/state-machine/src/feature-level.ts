@@ -24,11 +24,13 @@
  * 18: a restore or a recovery moves ids ahead, and a restore moves the revision while there are keys.
  * 19: the ids of sessions, leases and uploads follow log time.
  * 20: JSON merge patches; an addition gives a time to live to the key that it creates.
+ * 21: a promoted standby keeps the indexes that it is building unique; active-active notices an older disk.
  */
-export const FEATURE_LEVEL = 20;
+export const FEATURE_LEVEL = 21;
 
 export const ETCD_LEVEL = 17;
 export const PATCH_LEVEL = 20;
+export const REGION_CHECKS_LEVEL = 21;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

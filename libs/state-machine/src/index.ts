@@ -56,6 +56,7 @@ export {
   FEATURE_LEVEL,
   FeatureLevelError,
   PATCH_LEVEL,
+  REGION_CHECKS_LEVEL,
   RELEASED_LEVEL,
 } from './feature-level.ts';
 export type { ActiveAction } from './active/active-active.ts';

@@ -61,6 +61,8 @@ export const RejectCode = {
   tooLargeToPatch: 31,
   /** A patch was validated for another value. Nothing was decided, and an idempotency key does not remember this. */
   valueChanged: 32,
+  /** An inherited unique index cannot check the value yet. An idempotency key does not remember this. */
+  indexBuilding: 33,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 

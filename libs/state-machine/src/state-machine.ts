@@ -403,6 +403,7 @@ export class StateMachine {
       if (outcome.kind === 'rejected' && outcome.code === RejectCode.quotaExceeded) return;
       // The gateway validates the patch again, and sends it with the same idempotency key.
       if (outcome.kind === 'rejected' && outcome.code === RejectCode.valueChanged) return;
+      if (outcome.kind === 'rejected' && outcome.code === RejectCode.indexBuilding) return;
       this.#idempotency.remember(tableKey, idempotencyKey, digest, writer.view().subarray(start));
     } else if (remembered.digest === digest) {
       writer.raw(remembered.outcome);

@@ -40,3 +40,51 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
     'SCHEMA_VIOLATION',
   ]);
 });
+
+/** More keys than the first step of a build takes. Further steps are taken only by `finishBuild`. */
+async function beginBuild(region: Region): Promise<void> {
+  const operations = Array.from({ length: 300 }, (_, n) => ({
+    type: 'put',
+    key: `u/${n}`,
+    value: JSON.stringify({ mail: `${n}` }),
+  }));
+  await region.call('POST', 'transaction', { operations });
+  await region.call('PUT', 'admin/indexes/mail', { prefix: 'u/', fields: ['/mail'], unique: true });
+  expect(await stateAt(region)).toBe('building');
+}
+
+async function stateAt(region: Region): Promise<unknown> {
+  return (await region.call('GET', 'admin/indexes/mail'))['state'];
+}
+
+function finishBuild(region: Region): Promise<void> {
+  return until(async () => {
+    region.client.step();
+    return (await stateAt(region)) === 'ready';
+  });
+}
+
+test('after a forced promotion, a unique index that was ready at the source admits no duplicate', async () => {
+  const [primary, standby] = await pair();
+  await beginBuild(primary);
+  await finishBuild(primary);
+  await until(async () => (await stateAt(standby)) === 'building');
+  await standby.mirror('promote', { force: true });
+  standby.client.copyDisk()();
+
+  const put = async (key: string, mail: number) => {
+    const headers = { 'idempotency-key': key };
+    const answer = await standby.harness.put(`/api/v1/keys/${key}`, `{"mail":"${mail}"}`, headers);
+    return answer.json()['code'] ?? 'written';
+  };
+  expect([await put('u/twin', 99), await put('u/new', 999), await put('other', 99)]).toEqual([
+    'UNAVAILABLE',
+    'UNAVAILABLE',
+    'written',
+  ]);
+  await finishBuild(standby);
+  expect([await put('u/twin', 99), await put('u/new', 999)]).toEqual([
+    'UNIQUE_VIOLATION',
+    'written',
+  ]);
+});

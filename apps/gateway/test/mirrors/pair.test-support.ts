@@ -58,6 +58,12 @@ export class Region {
     return `http://127.0.0.1:${this.proxy.port}`;
   }
 
+  /** No other store reaches it until `proxy.heal`. */
+  cutOff(): void {
+    this.proxy.refuse();
+    this.proxy.cut();
+  }
+
   /** What was in its memory is lost. */
   async restartFollower(): Promise<void> {
     await this.#follower.stop();

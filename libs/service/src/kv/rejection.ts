@@ -87,6 +87,12 @@ export function rejection(outcome: Rejected): Failure {
       );
     case RejectCode.uniqueViolation:
       return failure('UNIQUE_VIOLATION', `Nothing was changed: ${outcome.detail}.`);
+    case RejectCode.indexBuilding:
+      return failure(
+        'UNAVAILABLE',
+        `Nothing was changed: ${outcome.detail}. Try again when \`kvstore index list\` shows it as ready.`,
+        { retryAfterMs: RETRY_AFTER_MS },
+      );
     case RejectCode.notIndexable:
       return failure(
         'INVALID_ARGUMENT',

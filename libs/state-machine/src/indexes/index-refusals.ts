@@ -54,6 +54,11 @@ export function refusedByIndex(
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
         return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
       }
+      // The holder of the term may be among the keys that have no row yet.
+      if (isNew && index.state.isInherited === true && index.state.phase === 'building') {
+        const detail = `${where}the unique index ${index.name} is still being built after the promotion of this region`;
+        return rejected(RejectCode.indexBuilding, keyspace.revision, detail);
+      }
     }
   }
   return undefined;

@@ -1,7 +1,7 @@
 /**
  * What apply maintains for an index, beside its definition.
  *
- *   u64 id · u8 phase · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
+ *   u64 id · u8 phase (+ 128: inherited) · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
  */
 import {
   ByteReader,
@@ -13,11 +13,14 @@ import {
 } from '@kvstore/std';
 
 const PHASES = ['building', 'ready', 'failed'] as const;
+const INHERITED = 128;
 
 export interface IndexState {
   /** Names its rows. Each build has a new one. */
   readonly id: number;
   phase: (typeof PHASES)[number];
+  /** It was ready in the former primary, and was still being built here at the promotion. */
+  isInherited?: boolean;
   /** Number of keys that have a row. */
   rows: number;
   /** When ready: the first revision at which it can be read. */
@@ -31,7 +34,8 @@ export interface IndexState {
 }
 
 export function encodeIndexState(state: IndexState): Uint8Array {
-  const writer = new ByteWriter(64).u64(state.id).u8(PHASES.indexOf(state.phase));
+  const code = PHASES.indexOf(state.phase) + (state.isInherited === true ? INHERITED : 0);
+  const writer = new ByteWriter(64).u64(state.id).u8(code);
   writer.u64(state.rows).u64(state.readyAt).bytes16(state.key).bytes16(state.otherKey);
   return writer.bytes16(encodeUtf8(state.problem)).finish();
 }
@@ -39,11 +43,12 @@ export function encodeIndexState(state: IndexState): Uint8Array {
 /** Throws `DecodeError`. The keys are views. */
 export function decodeIndexState(stored: Uint8Array): IndexState {
   const reader = new ByteReader(stored);
-  const [id, phase] = [reader.u64(), PHASES[reader.u8()]];
+  const [id, code] = [reader.u64(), reader.u8()];
+  const phase = PHASES[code % INHERITED];
   if (phase === undefined) throw new DecodeError('unknown phase of an index');
   const [rows, readyAt] = [reader.u64(), reader.u64() as Revision];
   const [key, otherKey] = [reader.bytes16(), reader.bytes16()];
   const problem = decodeUtf8(reader.bytes16());
   reader.end();
-  return { id, phase, rows, readyAt, key, otherKey, problem };
+  return { id, phase, isInherited: code >= INHERITED, rows, readyAt, key, otherKey, problem };
 }

@@ -56,15 +56,15 @@ export function stepIndexes(keyspace: Keyspace): void {
  * A standby gets only the indexes that are ready at its source. Its keys may violate one for a moment,
  * during a resync or while they are older than the definition, and that must not fail its build.
  */
-function isCopy({ mirror }: Keyspace): boolean {
-  return mirror.state.role === 'standby';
+function isCopy({ mirror }: Keyspace, { state }: Index): boolean {
+  return mirror.state.role === 'standby' || state.isInherited === true;
 }
 
 function build(keyspace: Keyspace, index: Index): void {
   const { indexes } = keyspace;
   const { rows, expired, unreadable, next } = readPage(keyspace, index);
   for (const key of expired) keyspace.touch(index.namespace, key);
-  const failed = isCopy(keyspace)
+  const failed = isCopy(keyspace, index)
     ? undefined
     : (unreadable ?? firstDuplicate(keyspace, index, rows));
   if (failed !== undefined) return indexes.update(index, { phase: 'failed', ...failed });

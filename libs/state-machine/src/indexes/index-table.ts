@@ -142,6 +142,11 @@ export class IndexTable {
     if (index.state.rows > 0) this.droppedUpTo(index.state.id, NOTHING);
   }
 
+  /** A standby is promoted: the indexes that it is building were ready at its source. */
+  inheritBuilds(): void {
+    for (const index of this.#building) this.update(index, { isInherited: true });
+  }
+
   /** After a step of its build. */
   update(index: Index, changes: Partial<IndexState>): void {
     const { state } = index;

@@ -23,6 +23,7 @@ import { isNamespace } from '../command-validity.ts';
 import { onKeyBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
+import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
 import { TIMED_IDS_LEVEL } from '../ids.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { after } from '../log-time.ts';
@@ -169,7 +170,9 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
 export function become(keyspace: Keyspace, state: Partial<MirrorState>): void {
   const { mirror, logTime: changedAt, revision: changedRevision } = keyspace;
   endTurn(keyspace);
-  const { lineage, turn } = mirror.state;
+  const { role, lineage, turn } = mirror.state;
+  const isPromotion = role === 'standby' && state.role === 'primary';
+  if (isPromotion && keyspace.featureLevel >= REGION_CHECKS_LEVEL) keyspace.indexes.inheritBuilds();
   mirror.update({ ...NO_MIRROR, lineage, turn, changedAt, changedRevision, ...state });
 }
 
