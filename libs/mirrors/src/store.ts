@@ -4,7 +4,7 @@ import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type { FoundDefinition, Query, ResultOf } from '@kvstore/state-machine';
 import { isLocalDefinition } from '@kvstore/state-machine';
 
-export type MirrorClient = Pick<KvClient, 'query' | 'write'> & FeedSource;
+export type MirrorClient = Pick<KvClient, 'query' | 'write' | 'featureLevel'> & FeedSource;
 
 export const TIMEOUT_MS = 5_000;
 /** These commands concern all namespaces, but every write names one. */

@@ -9,7 +9,6 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { MirrorReadResponse } from '@kvstore/api';
-import type { KvClient } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { clusterOf } from '@kvstore/sinks';
@@ -38,7 +37,7 @@ import {
 } from './store.ts';
 
 export interface TurnParts {
-  readonly client: MirrorClient & Pick<KvClient, 'featureLevel'>;
+  readonly client: MirrorClient;
   readonly peer: Peer;
   readonly log: EventLog;
   /** After each page. */

@@ -199,3 +199,26 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test('a region that starts from an older disk stops, even if it is written before the first contact', async () => {
+  const [east, west] = await joined();
+  const putDiskBack = east.client.copyDisk();
+  east.client.nowMs += 1_000;
+  await east.call('PUT', 'keys/forgotten', 'v');
+  await settled(east, west);
+  for (const region of [east, west]) region.cutOff();
+  for (const region of [east, west]) await reports(region, 'cannot be reached');
+  putDiskBack();
+  east.client.nowMs += 1_000;
+  await east.call('PUT', 'keys/later', 'v');
+
+  east.proxy.heal();
+  await reports(west, 'older copy of its disk');
+  west.proxy.heal();
+  await reports(east, 'older copy of its disk');
+  expect([await shown(east), await shown(west)]).toMatchObject([
+    { state: 'stopped' },
+    { state: 'failing' },
+  ]);
+  expect([await west.text('forgotten'), await west.text('later')]).toEqual(['v', 404]);
+}, 20_000);

@@ -1,11 +1,11 @@
 /** Adds and removes active-active namespaces. Each function may be called again, and throws `FailureException`. */
 import { randomInt } from 'node:crypto';
 import type { ActiveReadResponse } from '@kvstore/api';
-import { failure, FailureException } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/sinks';
-import { type ActiveAction, type ActiveState, RejectCode } from '@kvstore/state-machine';
+import type { ActiveState } from '@kvstore/state-machine';
 import type { Peer } from '../peer.ts';
-import { ask, type MirrorClient, must, ORIGIN, refuse, TIMEOUT_MS } from '../store.ts';
+import { ask, type MirrorClient, must, refuse } from '../store.ts';
+import { change } from './change.ts';
 import { JOIN_AGAIN, whyStopped } from './document.ts';
 import { emptyAt } from './source.ts';
 
@@ -49,19 +49,4 @@ export async function removeActive(client: MirrorClient, namespace: string): Pro
 
 export async function stateOf(client: MirrorClient, namespace: string) {
   return (await ask(client, { kind: 'active', namespace, after: undefined })).states[0];
-}
-
-/** CONDITION_FAILED only if apply refuses the action itself. */
-export async function change(
-  client: MirrorClient,
-  namespace: string,
-  action: ActiveAction,
-): Promise<void> {
-  const request = { kind: 'active-active', ...ORIGIN, namespace, action } as const;
-  const { outcome } = must(await client.write(request, TIMEOUT_MS));
-  if (outcome.kind !== 'rejected') return;
-  const detail = `Nothing was changed in the namespace ${namespace}: ${outcome.detail}.`;
-  if (outcome.code === RejectCode.activeActive) refuse(detail);
-  const code = outcome.code === RejectCode.notPrimary ? 'NOT_PRIMARY' : 'UNAVAILABLE';
-  throw new FailureException(failure(code, detail));
 }

@@ -4,6 +4,8 @@ import type { ActiveState } from '@kvstore/state-machine';
 
 export const JOIN_AGAIN =
   'To join the regions again, remove the namespace from active-active in both, delete its keys in one, and add it in both.';
+export const ROLLED_BACK =
+  'this store has lost writes that it had sent, as by a start from an older copy of its disk';
 /** A gateway that exchanges makes a step about once a second. */
 const SILENT_MS = 10_000;
 const WAITING =
@@ -21,6 +23,7 @@ export function activeDocument(state: ActiveState): Draft<ActiveNamespace> {
 /** Undefined: it is not stopped. */
 export function whyStopped({ phase, backlogMax }: ActiveState): string | undefined {
   if (phase === 'restored') return 'this store was restored, or has followed another one';
+  if (phase === 'rolled-back') return ROLLED_BACK;
   return phase === 'overflowed'
     ? `the other region has not acknowledged the writes of more than ${backlogMax} keys`
     : undefined;

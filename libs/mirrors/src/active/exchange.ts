@@ -15,7 +15,8 @@ import { ACTIVE_LEVEL, type ActiveState } from '@kvstore/state-machine';
 import type { MirrorLink } from '../link.ts';
 import { isFailure, must, refuse } from '../store.ts';
 import type { TurnParts } from '../turn.ts';
-import { change, stateOf } from './admin.ts';
+import { stateOf } from './admin.ts';
+import { change } from './change.ts';
 import { activeDocument, JOIN_AGAIN, whyStopped } from './document.ts';
 import { positionText } from './source.ts';
 

@@ -1,4 +1,4 @@
-/** `ActiveRead`: what a region answers its peer. It stores nothing, and the caller checks permissions. */
+/** `ActiveRead`: what a region answers its peer. It records how far it has sent, and the caller checks permissions. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
@@ -8,12 +8,14 @@ import {
   type ActiveState,
   encodeActiveParts,
   type RangeQuery,
+  REGION_CHECKS_LEVEL,
   type ResultOf,
   type StoredRecord,
 } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
 import { ask, type MirrorClient, NOTHING, refuse } from '../store.ts';
-import { JOIN_AGAIN, whyStopped } from './document.ts';
+import { change } from './change.ts';
+import { JOIN_AGAIN, ROLLED_BACK, whyStopped } from './document.ts';
 
 type Page = Draft<ActiveReadResponse>;
 
@@ -50,9 +52,11 @@ export async function readActivePage(
     };
   const endMs = performance.now() + PAGE.ms;
   const parts: Uint8Array[] = [];
-  for (let after = parsePosition(position), bytes = 0; ;) {
+  const from = parsePosition(position);
+  for (let after = from, bytes = 0; ;) {
     const result = await ask(client, { kind: 'active', namespace, after });
-    expectRunning(result.states[0], asker, after);
+    const [state] = result.states;
+    expectRunning(state, asker, from);
     const { writes, next, more } = result;
     const isLate = performance.now() >= endMs;
     if (parts.length === 0 && writes.length === 0 && !more && !isLate) {
@@ -66,6 +70,10 @@ export async function readActivePage(
     }
     after = next;
     if (more && !isLate && bytes < PAGE.bytes) continue;
+    const { offered } = state;
+    const needsOffer =
+      offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
+    if (needsOffer) await change(client, namespace, { kind: 'offer' });
     const texts = parts.map((part) => Buffer.from(part).toString('base64'));
     return { cluster, has_keys: false, parts: texts, next: positionText(next), more };
   }
@@ -113,7 +121,11 @@ async function hasKeysForNewPeer(client: MirrorClient, namespace: string, asker:
   return (await emptyAt(client, namespace)) === undefined;
 }
 
-function expectRunning(state: ActiveState | undefined, asker: string, after: ActivePosition): void {
+function expectRunning(
+  state: ActiveState | undefined,
+  asker: string,
+  after: ActivePosition,
+): asserts state {
   if (state === undefined) {
     refuse('The namespace is not active-active here: add it with `kvstore active add`.');
   }
@@ -123,6 +135,9 @@ function expectRunning(state: ActiveState | undefined, asker: string, after: Act
     refuse(
       `The namespace is shared with the cluster ${state.peer}, not with ${asker}. ${JOIN_AGAIN}`,
     );
+  }
+  if (after.stamp > (state.offered ?? state.clock)) {
+    refuse(`The namespace is not sent: ${ROLLED_BACK}. ${JOIN_AGAIN}`);
   }
   if (after.stamp < state.acknowledged) {
     refuse(`The asking region has lost writes that it had acknowledged. ${JOIN_AGAIN}`);

@@ -6,6 +6,7 @@
  *     remove
  *     merge   u64 step · u8+holder · u8 is first · u64 synced at · u32+part
  *     report  u64 step · u8+holder · u16+problem
+ *     offer
  *
  * Invariant: a step is refused unless it names the present one. A gateway reads that number before it asks the
  * peer, so parts are applied once, and in the order in which the peer has read them.
@@ -23,6 +24,7 @@ import {
 import { onKeyBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
+import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
 import { utf8Length } from '../fixed-fields.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { discardUpload } from '../mirror/apply-changes.ts';
@@ -33,6 +35,8 @@ import { merge, slotOf } from './merge.ts';
 export type ActiveAction =
   | Add
   | { readonly kind: 'remove' }
+  /** The writes so far are about to be sent to the peer. */
+  | { readonly kind: 'offer' }
   | (Step & {
       readonly kind: 'merge';
       /** Of its page: the chunks of an earlier page are dropped. */
@@ -56,7 +60,7 @@ export interface ActiveActiveCommand extends Write {
   readonly action: ActiveAction;
 }
 
-const ACTIONS = ['add', 'remove', 'merge', 'report'] as const;
+const ACTIONS = ['add', 'remove', 'merge', 'report', 'offer'] as const;
 const NAMESPACES_MAX = 32;
 const PROBLEM_BYTES_MAX = 4_096;
 const FIELDS_MAX = new Uint8Array(320);
@@ -64,7 +68,7 @@ const NOTHING = new Uint8Array(0);
 
 export const activeActive: WriteType<ActiveActiveCommand> = {
   number: 27,
-  level: () => ACTIVE_LEVEL,
+  level: ({ action }) => (action.kind === 'offer' ? REGION_CHECKS_LEVEL : ACTIVE_LEVEL),
   bytesMax: ({ action }) =>
     onKeyBytesMax(FIELDS_MAX, []) +
     (action.kind === 'merge' ? action.part.length : PROBLEM_BYTES_MAX),
@@ -101,6 +105,10 @@ function carryOut(
 ): string | undefined {
   const { active } = keyspace;
   const { namespace, step } = state;
+  if (action.kind === 'offer') {
+    active.update(namespace, { offered: state.clock });
+    return undefined;
+  }
   if (action.kind !== 'merge' || action.isFirst) discardUpload(keyspace, slotOf(keyspace, state));
   if (action.kind === 'remove') {
     active.stop(state, 'removed');
@@ -144,6 +152,7 @@ function add(keyspace: Keyspace, namespace: string, action: Add): string | undef
     // Why the epoch: no late step of an earlier one fits.
     ...{ step: epoch % 2 ** 52, holder: '', syncedAt: 0, problem: '' },
     ...{ isBehind: false, conflicts: 0, upload: undefined },
+    offered: keyspace.featureLevel >= REGION_CHECKS_LEVEL ? 0 : undefined,
   });
   return undefined;
 }
@@ -156,6 +165,7 @@ function writeAction(writer: ByteWriter, action: ActiveAction): void {
       writer.u64(action.epoch).bytes8(encodeUtf8(action.peer)).u8(Number(action.winsTies));
       writer.u64(action.backlogMax).u8(Number(action.emptyAt !== undefined));
       return void (action.emptyAt !== undefined && writer.u64(action.emptyAt));
+    case 'offer':
     case 'remove':
       return;
     case 'merge':
@@ -177,6 +187,7 @@ function readAction(reader: ByteReader): ActiveAction {
         ...{ winsTies: reader.flag(), backlogMax: reader.u64() },
         emptyAt: reader.flag() ? revision(reader.u64()) : undefined,
       };
+    case 'offer':
     case 'remove':
       return { kind };
     case 'merge':

@@ -6,6 +6,7 @@
  *   state    u8+namespace · u8 phase · u64 epoch · u8+peer · u64 its epoch · u8 wins ties · u8 is the seed · u64 since
  *            · u64 lineage · u64 clock · u64 acknowledged · u64 freed · u64 backlog · u64 its limit · position
  *            · u64 step · u8+holder · u64 synced at · u8 is behind · u16+problem · u64 conflicts · u64 upload (0: none)
+ *            · [u64 offered, if the phase has 128 added]
  *   position u64 stamp · u8 is within the copy · [u16+next key]
  *   stamp    key → u64 stamp
  *   backlog  stamp → key
@@ -14,6 +15,7 @@
  *   1. A local write gets a stamp above every stamp that was given or received in its namespace.
  *   2. Entries up to `acknowledged` count as gone, whether they are freed yet or not.
  *   3. `backlog` counts the stored entries. Above `backlogMax` the namespace stops, and all are freed.
+ *   4. No stamp above `offered` has left this store. A peer that has one proves that this store has lost writes.
  */
 import {
   ByteReader,
@@ -41,7 +43,8 @@ const FREED_MAX = { withCommands: 200, without: 1_000 } as const;
 const NOTHING = new Uint8Array(0);
 
 /** All but the first are stopped, and ordinary namespaces. A removed one is gone once its backlog is freed. */
-const PHASES = ['running', 'restored', 'overflowed', 'removed'] as const;
+const PHASES = ['running', 'restored', 'overflowed', 'removed', 'rolled-back'] as const;
+const HAS_OFFERED = 128;
 
 /** A place in what a region sends: first the keys that it had, then its backlog. */
 export interface ActivePosition {
@@ -68,6 +71,8 @@ export interface ActiveState {
   readonly lineage: number;
   /** The highest stamp so far. */
   readonly clock: number;
+  /** The clock when writes were last sent. Undefined: none were since feature level 21. */
+  readonly offered: number | undefined;
   readonly acknowledged: number;
   readonly freed: number;
   readonly backlog: number;
@@ -271,18 +276,21 @@ export function readActivePosition(reader: ByteReader): ActivePosition {
 }
 
 export function writeActiveState(writer: ByteWriter, state: ActiveState): ByteWriter {
-  writer.bytes8(encodeUtf8(state.namespace)).u8(PHASES.indexOf(state.phase)).u64(state.epoch);
+  const code = PHASES.indexOf(state.phase) + (state.offered === undefined ? 0 : HAS_OFFERED);
+  writer.bytes8(encodeUtf8(state.namespace)).u8(code).u64(state.epoch);
   writer.bytes8(encodeUtf8(state.peer)).u64(state.peerEpoch).u8(Number(state.winsTies));
   writer.u8(Number(state.isSeed)).u64(state.since).u64(state.lineage).u64(state.clock);
   writer.u64(state.acknowledged).u64(state.freed).u64(state.backlog).u64(state.backlogMax);
   writeActivePosition(writer, state.cursor).u64(state.step).bytes8(encodeUtf8(state.holder));
   writer.u64(state.syncedAt).u8(Number(state.isBehind)).bytes16(encodeUtf8(state.problem));
-  return writer.u64(state.conflicts).u64(state.upload ?? 0);
+  writer.u64(state.conflicts).u64(state.upload ?? 0);
+  return state.offered === undefined ? writer : writer.u64(state.offered);
 }
 
 /** Throws `DecodeError`. */
 export function readActiveState(reader: ByteReader): ActiveState {
-  const [namespace, phase] = [decodeUtf8(reader.bytes8()), PHASES[reader.u8()]];
+  const [namespace, code] = [decodeUtf8(reader.bytes8()), reader.u8()];
+  const phase = PHASES[code % HAS_OFFERED];
   if (phase === undefined) throw new DecodeError('unknown phase of an active-active namespace');
   return {
     ...{ namespace, phase, epoch: reader.u64(), peer: decodeUtf8(reader.bytes8()) },
@@ -293,5 +301,6 @@ export function readActiveState(reader: ByteReader): ActiveState {
     ...{ step: reader.u64(), holder: decodeUtf8(reader.bytes8()), syncedAt: reader.u64() },
     ...{ isBehind: reader.flag(), problem: decodeUtf8(reader.bytes16()), conflicts: reader.u64() },
     upload: reader.u64() || undefined,
+    offered: code >= HAS_OFFERED ? reader.u64() : undefined,
   };
 }

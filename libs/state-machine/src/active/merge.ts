@@ -5,11 +5,14 @@
  */
 import { DecodeError } from '@kvstore/std';
 import { isKey } from '../command-validity.ts';
+import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { addChunk, applyChanges, discardUpload, type UploadSlot } from '../mirror/apply-changes.ts';
 import type { MirroredChange, MirrorItem } from '../mirror/items.ts';
 import { type ActiveState, STAMP_MAX } from './active-table.ts';
 import { decodePart, type Part } from './parts.ts';
+
+const ROLLED_BACK = 'the other region has writes that this one has lost';
 
 /** Returns why it is refused. Then no key has changed. */
 export function merge(
@@ -22,6 +25,9 @@ export function merge(
   const part = partOf(bytes);
   if (part === undefined) return 'its writes cannot be decoded';
   const refusal = refusalOf(state, part);
+  if (refusal === ROLLED_BACK && keyspace.featureLevel >= REGION_CHECKS_LEVEL) {
+    active.stop(state, 'rolled-back');
+  }
   if (refusal !== undefined) return refusal;
   active.update(namespace, { peerEpoch: part.epoch, acknowledged: part.acknowledged });
   const slot = slotOf(keyspace, state);
@@ -69,7 +75,7 @@ function refusalOf(state: ActiveState, part: Part): string | undefined {
     return 'the namespace was removed and added again here, but not in the other region';
   }
   if (part.isSeed && state.isSeed) return 'both regions had keys when the namespace was added';
-  if (part.acknowledged > state.clock) return 'the other region has writes that this one has lost';
+  if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
   const isChunk = items.length === 1 && items[0]?.kind === 'chunk';
   const isOwn = (item: MirrorItem): boolean =>

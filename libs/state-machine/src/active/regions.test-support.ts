@@ -55,6 +55,7 @@ export class Side extends TestMachine {
   fetch(peer: Side): { readonly commands: Command[]; readonly page: ActiveResult } {
     const { cursor, step } = this.state;
     const page = peer.read(cursor);
+    if (page.next.stamp > (peer.state.offered ?? 0)) peer.do(active({ kind: 'offer' }));
     const last = page.writes.at(-1)?.record;
     const { upload = 0, count: length = 0 } = (last?.kind === 'value' && last.chunks) || {};
     const chunks = Array.from({ length }, (_, n) => encodeUtf8(peer.chunk(upload, n) ?? ''));

@@ -34,7 +34,7 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
     case 'skip-ahead':
       return false;
     case 'active-active':
-      return command.action.kind === 'remove';
+      return command.action.kind === 'remove' || command.action.kind === 'offer';
     case 'set-retention':
       return isEdge;
     // The first rules come from the configuration.
