@@ -37,11 +37,14 @@ export class LargeValues {
   }
 
   /** The entry with its value, or with a way to read it if large ones are to be left out. */
-  async complete(entry: Entry, options: ReadOptions = {}): Promise<Entry> {
+  async complete(
+    entry: Entry,
+    options: ReadOptions & { readonly revision?: number | undefined } = {},
+  ): Promise<Entry> {
     if (entry.hasValue) return entry;
     const json = entry.toJSON();
     const call = callOptionsOf(options);
-    const parts = () => this.#parts(json, call);
+    const parts = () => this.#parts(json, call, options.revision);
     if (options.omitLarge === true) return new Entry(json, { parts });
     return this.#slots.run(async () => {
       const all: Uint8Array[] = [];
@@ -50,12 +53,17 @@ export class LargeValues {
     });
   }
 
-  async *#parts(json: JsonEntry, options: CallOptions): AsyncGenerator<Uint8Array, void> {
+  async *#parts(
+    json: JsonEntry,
+    options: CallOptions,
+    readAt?: number,
+  ): AsyncGenerator<Uint8Array, void> {
     const { key, omitted_bytes: bytes = 0 } = json;
     let taken = 0;
     let tries = 0;
     while (taken < bytes) {
-      const { reader } = await this.#find(json, options);
+      const { reader } =
+        (await this.#findAt(json, readAt, options)) ?? (await this.#find(json, options));
       let at = 0;
       let cause: unknown;
       try {
@@ -85,6 +93,23 @@ export class LargeValues {
       }
       await sleep(backoffMs(RETRY, tries - 1), options.signal);
     }
+  }
+
+  /** For an entry that was read at a revision. A fenced region serves the past, and refuses the present. */
+  async #findAt(
+    json: JsonEntry,
+    at: number | undefined,
+    options: CallOptions,
+  ): Promise<Version | undefined> {
+    if (at === undefined) return undefined;
+    const found = await this.#open(json, at, options).catch((thrown: unknown) => {
+      if (KvError.is(thrown, 'KEY_NOT_FOUND') || KvError.is(thrown, 'REVISION_COMPACTED'))
+        return undefined;
+      throw thrown;
+    });
+    if (found === undefined || found.revision === json.mod_revision) return found;
+    discard(found.reader);
+    return undefined;
   }
 
   /** Exactly the version of the entry, also if the key was written since. */
