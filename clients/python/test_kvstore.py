@@ -7,7 +7,7 @@ import time
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 from urllib.request import Request, urlopen
 
 from kvstore import KvClient, KvError
@@ -55,6 +55,13 @@ class Client(unittest.TestCase):
         with patch.object(gateways, '_try', side_effect=errors) as tries, self.assertRaises(KvError):
             self.kv.put('k', 'v')
         self.assertEqual(['kv-retry-age' in each.args[2] for each in tries.call_args_list], [False, False, True])
+
+    def test_a_write_that_a_promoted_region_refuses_is_not_sent_again(self):
+        answer = Mock(status=504, getheader=lambda *_: 'application/problem+json')
+        answer.read.return_value = b'{"code": "COMMIT_UNKNOWN", "detail": "", "retryable": false, "promoted": true}'
+        with patch.object(self.kv._api.gateways, '_send', return_value=answer) as tries:
+            self.assertRaisesRegex(KvError, 'COMMIT_UNKNOWN', self.kv.put, 'k', 'v')
+        self.assertEqual(tries.call_count, 1)
 
     def test_a_full_namespace_refuses_small_and_large_values(self):
         name = f'python-{uuid.uuid4().hex[:8]}'

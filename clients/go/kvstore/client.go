@@ -273,7 +273,7 @@ func (c *Client) call(
 		if ctx.Err() == context.Canceled {
 			return ctx.Err()
 		}
-		if !err.Retryable() {
+		if err.isPromoted || !err.Retryable() {
 			return err
 		}
 		c.gateways.failed(gateway)

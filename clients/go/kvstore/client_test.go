@@ -11,7 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"kvstore/kvstorepb"
 )
@@ -68,6 +71,20 @@ func TestRetryOfUnknownWriteSaysItsAge(t *testing.T) {
 	}))
 	if len(ages) != 3 || ages[0]+ages[1] != 0 || ages[2] != 1 {
 		t.Error(ages)
+	}
+}
+
+func TestWriteThatPromotedRegionRefusesIsNotSentAgain(t *testing.T) {
+	info := &errdetails.ErrorInfo{Reason: "COMMIT_UNKNOWN", Metadata: map[string]string{"request_id": "1", "promoted": "true"}}
+	refusal, err := status.New(codes.Unknown, "").WithDetails(info)
+	must(t, err)
+	tries := 0
+	err = connect(t).call(context.Background(), true, func(context.Context, kvstorepb.KVStoreClient) error {
+		tries++
+		return refusal.Err()
+	})
+	if tries != 1 || errorOf(err).Code != "COMMIT_UNKNOWN" {
+		t.Error(tries, err)
 	}
 }
 

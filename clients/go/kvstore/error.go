@@ -16,7 +16,9 @@ type Error struct {
 	isUnknown bool
 	// One gateway serves another store. The others may serve the right one.
 	isOfOneGateway bool
-	cause          error
+	// The primary has changed since the first try, so no retry can find out whether that was applied.
+	isPromoted bool
+	cause      error
 }
 
 // To compare with, by errors.Is.
@@ -63,7 +65,8 @@ func errorOf(err error) *Error {
 	}
 	answer, _ := status.FromError(err)
 	if code := reasonOf(answer); code != "" {
-		return &Error{Code: code, Message: answer.Message(), isUnknown: code == "COMMIT_UNKNOWN"}
+		isPromoted := metadataOf(answer, "promoted") == "true"
+		return &Error{Code: code, Message: answer.Message(), isUnknown: code == "COMMIT_UNKNOWN", isPromoted: isPromoted}
 	}
 	// Nothing of the store: the connection is lost, or the time is over.
 	code := "INTERNAL"
@@ -78,17 +81,55 @@ func errorOf(err error) *Error {
 	return &Error{Code: code, Message: answer.Message(), isUnknown: true}
 }
 
-// Of the google.rpc.ErrorInfo, which has it as its first field.
+// The fields of google.rpc.ErrorInfo, and of an entry of its map.
+const (
+	reasonField, metadataField = 1, 3
+	keyField, valueField       = 1, 2
+)
+
 func reasonOf(answer *status.Status) string {
-	for _, detail := range answer.Proto().GetDetails() {
-		if detail.TypeUrl != "type.googleapis.com/google.rpc.ErrorInfo" {
-			continue
-		}
-		number, kind, length := protowire.ConsumeTag(detail.Value)
-		if length > 0 && number == 1 && kind == protowire.BytesType {
-			reason, _ := protowire.ConsumeString(detail.Value[length:])
-			return reason
+	return stringField(errorInfoOf(answer), reasonField)
+}
+
+func metadataOf(answer *status.Status, key string) string {
+	for _, entry := range fieldsOf(errorInfoOf(answer), metadataField) {
+		if stringField(entry, keyField) == key {
+			return stringField(entry, valueField)
 		}
 	}
 	return ""
+}
+
+func errorInfoOf(answer *status.Status) []byte {
+	for _, detail := range answer.Proto().GetDetails() {
+		if detail.TypeUrl == "type.googleapis.com/google.rpc.ErrorInfo" {
+			return detail.Value
+		}
+	}
+	return nil
+}
+
+func stringField(message []byte, number protowire.Number) string {
+	if fields := fieldsOf(message, number); len(fields) > 0 {
+		return string(fields[0])
+	}
+	return ""
+}
+
+// fieldsOf reads a message whose fields are all strings or messages.
+func fieldsOf(message []byte, wanted protowire.Number) (fields [][]byte) {
+	for {
+		number, kind, tagLength := protowire.ConsumeTag(message)
+		if tagLength < 0 || kind != protowire.BytesType {
+			return fields
+		}
+		field, length := protowire.ConsumeBytes(message[tagLength:])
+		if length < 0 {
+			return fields
+		}
+		if number == wanted {
+			fields = append(fields, field)
+		}
+		message = message[tagLength+length:]
+	}
 }

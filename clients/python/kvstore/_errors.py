@@ -12,6 +12,8 @@ class KvError(Exception):
     key: Optional[str] = None
     # The bytes of such a value.
     data: Optional[bytes] = None
+    # With COMMIT_UNKNOWN: the primary has changed since the first try, so no retry can find out.
+    promoted = False
 
     def __init__(self, code: str, message: str, retryable: bool = False):
         super().__init__(f'{code}: {message}')

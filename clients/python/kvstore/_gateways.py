@@ -85,7 +85,7 @@ class Gateways:
                 return self._try(method, path, headers, body, left, waits)
             except KvError as error:
                 is_unknown = error.code == 'COMMIT_UNKNOWN'
-                if not (error.retryable or is_unknown):
+                if error.promoted or not (error.retryable or is_unknown):
                     raise
                 if writes and is_unknown and unknown_since is None:
                     unknown_since = tried_at
@@ -221,7 +221,9 @@ class Gateways:
 def _error(response: http.client.HTTPResponse, answer: bytes, writes: bool) -> KvError:
     if response.getheader('content-type', '').startswith('application/problem+json'):
         problem = json.loads(answer)
-        return KvError(problem['code'], problem['detail'], problem['retryable'])
+        error = KvError(problem['code'], problem['detail'], problem['retryable'])
+        error.promoted = problem.get('promoted') is True
+        return error
     message = f'an answer {response.status} that is not of the store'
     # Of a proxy that lost the answer, or never passed the request on.
     if response.status >= 500 and writes:
