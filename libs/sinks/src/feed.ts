@@ -9,6 +9,7 @@
  *   1. Successive pages have every change of the range once, in order. If history lacks one, the read
  *      fails with REVISION_COMPACTED.
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
+ *   3. The feed of a demoted store ends at its demotion. Keys that expire later may live on in the other region.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
@@ -36,6 +37,8 @@ export interface Page {
   readonly next: Cursor;
   /** The next page is known to be there already. */
   readonly hasMore?: boolean;
+  /** The store is demoted, and nothing follows while it is. */
+  readonly isLast?: boolean;
 }
 
 export interface FeedParts {
@@ -99,19 +102,35 @@ export class Feed {
     const askedMs = clock.monotonicMs();
     const next = await client.nextChanges(at, WAIT_MS);
     if (next.kind === 'changes') {
-      const page = this.#pageOf(from, next.result, limit);
-      return { ...page, hasMore: page.next.revision < next.revision };
+      const page = await this.#pageBeforeDemotion(from, next.result, limit);
+      return { ...page, hasMore: page.isLast !== true && page.next.revision < next.revision };
     }
     if (next.kind === 'unreadable') {
       // Only this answer says why.
       const all = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
-      return this.#pageOf(from, await this.#ask({ kind: 'changes', ...all, at }), limit);
+      return this.#pageBeforeDemotion(
+        from,
+        await this.#ask({ kind: 'changes', ...all, at }),
+        limit,
+      );
     }
     // A storage that does not serve says at once that it has none.
     if (clock.monotonicMs() - askedMs < PAUSE_MS) {
       await new Promise<void>((resolve) => timers.after(PAUSE_MS, resolve));
     }
     return { events: [], next: from };
+  }
+
+  /** Only expiry changes a demoted store, so other pages need no look at the role. */
+  async #pageBeforeDemotion(from: Cursor, result: ChangesResult, limit: number): Promise<Page> {
+    const page = this.#pageOf(from, result, limit);
+    if (!page.events.some(({ type }) => type === 'expire')) return page;
+    const { role, changedRevision: last } = await this.#ask({ kind: 'mirror' });
+    const events = page.events.filter((event) => (event.mod_revision ?? 0) <= last);
+    if (role !== 'demoted' || events.length === page.events.length) return page;
+    if (from.revision < last) return { events, next: cursorAfter(last), isLast: true };
+    await new Promise<void>((resolve) => this.#parts.timers.after(WAIT_MS, resolve));
+    return { events, next: from, isLast: true };
   }
 
   #pageOf(from: Cursor, { changes, next }: ChangesResult, limit: number): Page {

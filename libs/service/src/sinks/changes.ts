@@ -52,7 +52,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const parts = { client: sinks.client, show: eventOf, clock: systemClock, timers: systemTimers };
   const feed = new Feed(parts, range, refusal, run);
   let page: Page = { events: [], next: from ?? cursorAfter(present) };
-  const isBehind = (): boolean => isInSnapshot(page.next) || page.next.revision < present;
+  const isBehind = (): boolean =>
+    isInSnapshot(page.next) || (page.next.revision < present && page.isLast !== true);
   for (let isLate = false; page.events.length === 0 && ((isBehind() && !isLate) || wait.ms > 0);) {
     const wasInSnapshot = isInSnapshot(page.next);
     page = must(await feed.read(page.next, limit || LIMIT_MAX));
