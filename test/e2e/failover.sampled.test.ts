@@ -44,10 +44,12 @@ async function switchOver(): Promise<void> {
 }
 
 async function kvstore(...words: readonly string[]): Promise<string> {
+  return (await run(...words)).stdout;
+}
+
+function run(...words: readonly string[]) {
   const env = { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: `${primary.url},${standby.url}` };
-  return (
-    await promisify(execFile)(process.execPath, [join(root, 'dist/cli/main.js'), ...words], { env })
-  ).stdout;
+  return promisify(execFile)(process.execPath, [join(root, 'dist/cli/main.js'), ...words], { env });
 }
 
 test('a client follows a switchover, and its watches and locks learn that history has changed', async () => {
@@ -72,7 +74,7 @@ longTest()(
     let tries = 0;
     const losing: Fetch = async (url, request) => {
       const answer = await fetch(url, request);
-      if (++tries > 1) return answer;
+      if (url.endsWith('/livez') || ++tries > 1) return answer;
       await switchOver();
       throw new Error('the answer is lost');
     };
@@ -101,15 +103,23 @@ longTest()('the command line follows, and exports what a former primary has', as
   const { revision } = JSON.parse(await kvstore('put', 'b', 'before', '-o', 'json')) as {
     revision: number;
   };
+  const large = 'large'.repeat(80_000);
+  // The client reads the second key by GraphQL, because a URL cannot name it.
+  await using kv = new KvClient(primary.url);
+  for (const key of ['large', '..']) await kv.put(key, large);
   await switchOver();
   await kvstore('put', 'b', 'after');
+  await kvstore('quota', 'set', 'shop', '--keys', '1');
   expect(await kvstore('get', 'b')).toContain('after');
   const old = ['--endpoints', primary.url];
   expect(await kvstore('status', ...old)).toMatch(
     /failover +not serving: the other region has taken over/,
   );
   expect(await kvstore('failover', 'status', ...old)).toMatch(/phase +yielded/);
-  expect(await kvstore('mirror', 'export', '--from', String(revision), ...old)).toContain('before');
+  const { stdout, stderr } = await run('mirror', 'export', '--from', String(revision), ...old);
+  expect(stdout).toContain('before');
+  expect(stdout.split(large)).toHaveLength(3);
+  expect(stderr).toContain('The quota "shop" exists only in the other region.');
 });
 
 const python = pythonWith('json');

@@ -13,6 +13,8 @@ type Fields = Record<string, unknown>;
 
 export interface RegionOptions {
   readonly env?: Variables;
+  /** The program of a single node, if it is not this version. */
+  readonly main?: string;
   /** Of `npm run cluster`. Without them the region is a single node. */
   readonly cluster?: readonly string[];
 }
@@ -51,12 +53,12 @@ export class Region {
   /** Also after `kill`, with the same data. `more` holds for this start only. */
   async start(more: Variables = {}): Promise<void> {
     const { dataDir } = this;
-    const args = this.#options.cluster;
+    const { cluster: args, main } = this.#options;
     const env = { ...this.#options.env, ...more };
     mkdirSync(dataDir, { recursive: true });
     this.#process = await (args
       ? ClusterProcess.start({ dataDir, env, args })
-      : NodeProcess.start({ dataDir, env }));
+      : NodeProcess.start({ dataDir, env, ...(main && { program: [process.execPath, main] }) }));
     this.proxy.redirect(Number(new URL(this.url).port));
   }
 

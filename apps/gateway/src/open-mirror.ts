@@ -29,7 +29,14 @@ export function openMirror(
       'Set auth_token_file, users or tls.client_auth for the edge, too.',
     );
   }
-  const follower = new Follower({ ...parts, link, log });
+  const follower = new Follower({
+    ...parts,
+    link,
+    log,
+    hasWitness: config.failoverWitness !== undefined,
+  });
   if (link.edge !== undefined) health.addReadiness('mirror', () => follower.notReady);
+  // Why no readiness: the regions must reach each other through their load balancers.
+  else health.addNote('mirror', () => follower.notUsable);
   return { link, follower };
 }

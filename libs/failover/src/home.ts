@@ -4,7 +4,7 @@
  */
 import { Definitions, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
-import { demote, generationOf, promote } from '@kvstore/mirrors';
+import { demote, generationOf, isIncomplete, promote } from '@kvstore/mirrors';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { BLANK, type FailoverState, type Region } from './facts.ts';
@@ -36,11 +36,11 @@ export class Home {
     if ('code' in all) return all;
     const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
     if (mirror.kind === 'failure') return mirror;
-    const { role, copy, source } = mirror.result;
+    const { role, source } = mirror.result;
     const [cluster, generation] = [this.#cluster(), generationOf(mirror.revision)];
     const { name } = this.#idOf({ cluster, generation });
     const found = all.find(({ id }) => id.name === name);
-    const isCopying = role === 'edge' || (role === 'standby' && copy !== undefined);
+    const isCopying = role === 'edge' || isIncomplete(mirror.result);
     return {
       ...{ cluster, source, generation, role: isCopying ? 'copying' : role },
       state: found === undefined ? BLANK : (JSON.parse(decodeUtf8(found.body)) as FailoverState),

@@ -1,14 +1,15 @@
 /** The role of a store as the API shows it. It is derived from what is stored, so every gateway says the same. */
-import type { Draft, Mirror } from '@kvstore/api';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
-import { REVISIONS_APART } from './roles.ts';
+import { isIncomplete, REVISIONS_APART } from './roles.ts';
+import type { Status } from './status.ts';
 
 /** `held`: what a standby has acknowledged, if that is known. */
-export function mirrorDocument(state: MirrorState, cluster: string, held?: number): Draft<Mirror> {
+export function mirrorDocument(state: MirrorState, cluster: string, held?: number): Status {
   const { role, lineage, turn, changedAt, source, sourceLineage, cursor } = state;
   return {
     ...{ role, cluster, lineage, turn, changed_at: changedAt || undefined },
+    changed_revision: state.changedRevision,
     ...(source !== '' && { source, source_lineage: sourceLineage, cursor }),
     ...(role === 'demoted'
       ? ofDemoted(state, held)
@@ -32,14 +33,14 @@ export function lagOf({ sourceRevision, cursor }: MirrorState): number {
   return Math.max(sourceRevision - cursor, 0);
 }
 
-function ofPrimary({ isForced, source, cursor, syncedAt, problem }: MirrorState): Draft<Mirror> {
+function ofPrimary({ isForced, source, cursor, syncedAt, problem }: MirrorState): Status {
   if (!isForced) return { detail: problem || undefined };
   const since = syncedAt === 0 ? '' : `, and none before ${new Date(syncedAt).toISOString()}`;
   const detail = `It was promoted by force. Writes of the cluster ${source} from revision ${cursor + 1} on may be lost${since}.`;
-  return { lost_from: cursor + 1, detail };
+  return { lost_from: cursor + 1, detail: `${problem} ${detail}`.trim() };
 }
 
-function ofDemoted({ cursor, changedRevision }: MirrorState, held = 0): Draft<Mirror> {
+function ofDemoted({ cursor, changedRevision }: MirrorState, held = 0): Status {
   // A former standby has no revisions below the start of its generation.
   const copied = cursor || held || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
@@ -48,16 +49,22 @@ function ofDemoted({ cursor, changedRevision }: MirrorState, held = 0): Draft<Mi
   return { lost_from: copied + 1, detail };
 }
 
-function ofMirror(state: MirrorState): Draft<Mirror> {
-  const { namespace, prefix, holder, claimExpiresAt, copy, problem } = state;
+function ofMirror(state: MirrorState): Status {
+  const { namespace, prefix, holder, claimExpiresAt, problem } = state;
   const isClaimed = holder !== '' && claimExpiresAt > Date.now();
   const waiting =
     'No gateway copies now. If this lasts, check that one has follow or mirror.peer in its configuration.';
   return {
     ...{ only_namespace: namespace || undefined, prefix: decodeUtf8(prefix) || undefined },
-    state: problem ? 'failing' : !isClaimed ? 'waiting' : copy ? 'copying' : 'following',
+    state: problem
+      ? 'failing'
+      : !isClaimed
+        ? 'waiting'
+        : isIncomplete(state)
+          ? 'copying'
+          : 'following',
     detail: problem || (isClaimed ? undefined : waiting),
-    ...{ gateway: isClaimed ? holder : undefined, is_incomplete: copy !== undefined },
+    ...{ gateway: isClaimed ? holder : undefined, is_incomplete: isIncomplete(state) },
     ...{ lag: lagOf(state), age_ms: ageMsOf(state) },
   };
 }

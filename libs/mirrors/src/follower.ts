@@ -1,7 +1,6 @@
 /**
  * What a gateway does for the role of its store, once a second. For a mirror it claims the copying, and
- * the store decides between gateways that claim at once. For a primary it asks the peer, and demotes the
- * store if the peer was promoted in its place.
+ * the store decides between gateways that claim at once. For any other role it runs the `PeerMonitor`.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror } from '@kvstore/api';
@@ -11,23 +10,24 @@ import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/sinks';
 import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
-import { decodeUtf8, encodeUtf8, revision, manualPage } from '@kvstore/std';
+import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { Exchange } from './active/exchange.ts';
 import { ageMsOf, isMirror, lagOf, mirrorDocument } from './document.ts';
 import type { MirrorLink } from './link.ts';
-import { control, demote, follow, isSuccessor, mirrorState, peerStatus } from './roles.ts';
-import { isFailure, TIMEOUT_MS } from './store.ts';
+import { moveEdge } from './move-edge.ts';
+import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
+import { control, follow, isIncomplete, mirrorState } from './roles.ts';
+import { caught, isFailure, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
 export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
   readonly link: MirrorLink;
   readonly gateway: string;
   readonly metrics: MetricRegistry;
+  readonly hasWitness?: boolean;
 }
 
-const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
 const POLL_MS = 500;
-const ASK_PEER_MS = 2_000;
 /** A holder writes every two seconds. A claim that may still be valid is tried only after this silence. */
 const SILENT_MS = 3_000;
 /** It does not wake an idle leader. */
@@ -38,25 +38,29 @@ export class Follower {
   readonly active: Exchange;
   readonly #parts: FollowerParts;
   readonly #stop = new AbortController();
+  readonly #monitor: PeerMonitor;
   #state: MirrorState | undefined;
   /** When the turn or the step of the state was first seen. */
   #sinceMs = 0;
   /** When this gateway saw the role change. */
   #changedMs: number | undefined;
-  #askedMs = -Infinity;
   #turn: Turn | undefined;
   #work: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
   /** Why this gateway cannot copy, where that cannot be stored. */
   #problem = '';
-  /** The peer last answered as a primary, and nothing says which of the two has to yield. */
-  #hasRival = false;
   #hasPolled = false;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
     this.active = new Exchange(parts, this.#stop.signal);
+    this.#monitor = new PeerMonitor(parts, this.#stop.signal);
     const { metrics } = parts;
+    metrics.gauge(
+      'kvstore_gateway_mirror_two_primaries',
+      '1 if this store is a primary, and the other region last answered as one, too. 0 with active-active.',
+      () => this.#state && Number(this.#monitor.hasRival(this.#state)),
+    );
     metrics.observe(
       'gauge',
       'kvstore_gateway_mirror_role',
@@ -116,6 +120,19 @@ export class Follower {
     return `the edge has no copy yet. ${this.#problem || (this.#state?.problem ?? '')}`.trim();
   }
 
+  /** Why the keys of this region cannot be relied on. Undefined: they can, or the role is not read yet. */
+  get notUsable(): string | undefined {
+    return this.#state && this.whyUnusable(this.#state);
+  }
+
+  whyUnusable(state: MirrorState): string | undefined {
+    if (state.role === 'demoted')
+      return 'this store was demoted, and lacks the writes of the other region';
+    return state.role === 'standby' && isIncomplete(state)
+      ? 'this standby has no complete copy yet'
+      : undefined;
+  }
+
   /** For how long the store has had its role. The wall clock counts only for a change before this gateway started. */
   msInRole({ changedAt }: MirrorState): number {
     if (this.#state?.changedAt !== changedAt) return 0;
@@ -126,7 +143,7 @@ export class Follower {
 
   /** Adds what only this gateway knows. */
   withProblem(state: MirrorState): MirrorState {
-    const problem = state.role === 'primary' && this.#hasRival ? TWO_PRIMARIES : this.#problem;
+    const problem = this.#monitor.hasRival(state) ? TWO_PRIMARIES : this.#problem;
     return problem === '' ? state : { ...state, problem };
   }
 
@@ -196,8 +213,8 @@ export class Follower {
     this.#report(
       state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
     );
-    if (state.role === 'primary' || (state.role === 'demoted' && state.cursor === 0))
-      await this.#askPeer(state);
+    if (state.role === 'edge') return;
+    await caught(() => this.#monitor.check(state, this.active.documents.length > 0));
   }
 
   async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
@@ -206,39 +223,15 @@ export class Follower {
     if (isLive && performance.now() - this.#sinceMs < SILENT_MS) return this.#report('');
     const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
     if (isFailure(state) || state.holder !== gateway || this.#stop.signal.aborted) return;
+    const moveOn = async () =>
+      link.edge !== undefined && moveEdge(client, link, state, this.#stop.signal);
     this.#turn = new Turn(
-      { client, peer: link.peer, log, onApplied: () => this.#report('') },
+      { client, peer: link.peer, log, onApplied: () => this.#report(''), moveOn },
       state,
     );
     const why = await this.#turn.run();
     if (why?.code === 'INVALID_ARGUMENT')
       this.#report(`This store refuses what its source sends: ${why.detail}.`);
-  }
-
-  async #askPeer(state: MirrorState): Promise<void> {
-    const { client, link, log } = this.#parts;
-    if (performance.now() - this.#askedMs < ASK_PEER_MS) return;
-    this.#askedMs = performance.now();
-    const other = await peerStatus(link.peer, ASK_PEER_MS, this.#stop.signal);
-    if (isFailure(other)) return;
-    const isReplaced = isSuccessor(other, clusterOf(client), state);
-    // Stores begin as primaries, and active-active needs two.
-    const isExpected = state.turn === 0 || this.active.documents.length > 0;
-    const hasRival =
-      [state.role, other.role].every((role) => role === 'primary') &&
-      !isReplaced &&
-      !isExpected &&
-      state.source !== other.cluster;
-    if (hasRival && !this.#hasRival) log.event('error', TWO_PRIMARIES);
-    this.#hasRival = hasRival;
-    if (!isReplaced) return;
-    // Why again: the role may have changed while the peer was asked.
-    const present = await mirrorState(client, TIMEOUT_MS);
-    if (isFailure(present) || present.turn !== state.turn) return;
-    const done = await demote(client, TIMEOUT_MS, other.cursor);
-    if (isFailure(done) || state.role !== 'primary') return;
-    const remedy = `run kvstore mirror status, and see ${manualPage('regions')}`;
-    log.event('error', 'this store is demoted, because its standby was promoted', { remedy });
   }
 
   /** Undefined: it is the edge that the configuration describes. */

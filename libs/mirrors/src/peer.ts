@@ -89,6 +89,11 @@ export class Peer {
     return why;
   }
 
+  /** One for each address, with connections of its own. The caller closes them. */
+  split(): Peer[] {
+    return this.#urls.map((url) => new Peer([url], this.#credentials, this.#log, this.#section));
+  }
+
   close(): void {
     this.#connection?.client.close();
     this.#connection = undefined;

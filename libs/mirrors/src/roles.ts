@@ -1,9 +1,8 @@
 /** Changes the role of a store. Each function may be called again after a failure, and answers with a value. */
 import { randomInt } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Mirror, MirrorReadResponse } from '@kvstore/api';
+import type { MirrorReadResponse } from '@kvstore/api';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/sinks';
 import {
   type MirrorAction,
@@ -14,7 +13,17 @@ import {
 import { encodeUtf8, revision } from '@kvstore/std';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
-import { isFailure, type MirrorClient, must, ORIGIN, refuse, sharedDefinitions } from './store.ts';
+import {
+  caught,
+  isFailure,
+  type MirrorClient,
+  must,
+  ORIGIN,
+  refuse,
+  sharedDefinitions,
+} from './store.ts';
+import type { Status } from './status.ts';
+import { copiedBy } from './uncopied.ts';
 
 type Client = Pick<KvClient, 'query' | 'write'>;
 type Changed = Promise<MirrorState | Failure>;
@@ -25,13 +34,23 @@ export interface FollowOptions {
   /** This gateway asks for credentials even if the store has no users. */
   readonly isProtected: boolean;
   readonly timeoutMs: number;
+  /** Only if the peer is the primary in place of the store with this `historyId`. */
+  readonly ifReplaces?: string;
+  readonly signal?: AbortSignal;
 }
 
 /** A mirror begins at the next multiple above its source, which the source never reaches. */
 export const REVISIONS_APART = 2 ** 44;
-const DRAIN_POLL_MS = 100;
-/** A standby that is further behind would keep both regions from writing for too long. */
-const SWITCH_AGE_MS_MAX = 10_000;
+
+export const INCOMPLETE = failure(
+  'CONDITION_FAILED',
+  'Nothing was changed: its copy of the keys is incomplete. To take what is there, promote with --force --incomplete.',
+);
+
+/** Definitions such as unique indexes come when a standby first catches up, which is after its copy of the keys. */
+export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
+  return copy !== undefined || (role === 'standby' && syncedAt === 0);
+}
 
 /** A standby has a higher one than its source. */
 export function generationOf(at: number): number {
@@ -53,45 +72,11 @@ export function demote(client: Client, timeoutMs: number, copied = 0): Changed {
 }
 
 /** It does not ask the source. Unless that takes no writes any more, there are two primaries. */
-export function promote(client: Client, how: Promotion, timeoutMs: number): Changed {
+export async function promote(client: Client, how: Promotion, timeoutMs: number): Changed {
+  const state = await mirrorState(client, timeoutMs);
+  if (isFailure(state)) return state;
+  if (how.kind === 'forced' && state.role === 'standby' && isIncomplete(state)) return INCOMPLETE;
   return control(client, { kind: 'promote', how }, timeoutMs);
-}
-
-/** Demotes the source, waits until all its writes are copied, and promotes the standby. */
-export function switchOver(client: Client, peer: Peer, timeoutMs: number): Changed {
-  const endMs = performance.now() + timeoutMs;
-  return caught(async () => {
-    const state = must(await mirrorState(client, timeoutMs));
-    if (state.role === 'primary') return state;
-    expectCurrent(state);
-    const source = await peerStatus(peer, timeoutMs);
-    if (isFailure(source)) {
-      refuse(`Nothing was changed. ${source.detail} If the primary is lost, promote with --force.`);
-    }
-    if (source.cluster !== state.source || (source.lineage ?? 0) !== state.sourceLineage) {
-      refuse('Nothing was changed: the peer is not the store that this one has copied.');
-    }
-    const fields = { if_cluster: state.source };
-    const demoted = await peer.call<Partial<Mirror>>(
-      'POST',
-      '/admin/mirror/demote',
-      fields,
-      timeoutMs,
-    );
-    let done = isFailure(demoted) ? demoted : undefined;
-    while (!isFailure(demoted) && performance.now() + DRAIN_POLL_MS < endMs) {
-      const promoted = await promote(
-        client,
-        { kind: 'drained', turn: demoted.turn ?? 0 },
-        timeoutMs,
-      );
-      if (!isFailure(promoted)) return promoted;
-      done = promoted;
-      await sleep(DRAIN_POLL_MS);
-    }
-    const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${done?.detail ?? ''}`;
-    return failure('UNAVAILABLE', detail.trim());
-  });
 }
 
 /** Makes the store a mirror of its peer. The copy itself is the work of a `Follower`. */
@@ -102,10 +87,19 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
     const cluster = clusterOf(client);
     const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
     const hello = must(
-      await peer.call<Partial<MirrorReadResponse>>('GET', '/mirror/page', fields, timeoutMs),
+      await peer.call<Partial<MirrorReadResponse>>(
+        'GET',
+        '/mirror/page',
+        fields,
+        timeoutMs,
+        options.signal,
+      ),
     );
     const { source = '', lineage: sourceLineage = 0 } = hello;
     if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not answer as a KVStore does.');
+    if (options.ifReplaces !== undefined && options.ifReplaces !== hello.predecessor) {
+      refuse('The peer has not replaced the source.');
+    }
     if (edge === undefined && hello.needs_protection === true && !options.isProtected) {
       refuse(
         'The source asks for credentials that are not stored in it, and this store would serve its keys to all. Set auth_token_file or tls.client_auth here, too.',
@@ -120,7 +114,7 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
     if (isSame && !options.discards) return state;
     if (role === 'standby' && state.role === 'primary' && !options.discards)
       await expectNoDefinitions(client);
-    const discards = options.discards || (await isCopiedBy(peer, cluster, state, timeoutMs));
+    const discards = options.discards || (await isCopiedBy(client, peer, state, timeoutMs));
     const above =
       (Math.floor(Math.max(hello.revision ?? 0, own) / REVISIONS_APART) + 1) * REVISIONS_APART;
     // Why the offset: an edge must not share revisions with a standby, or with another edge.
@@ -142,17 +136,7 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
 }
 
 export function peerStatus(peer: Peer, timeoutMs: number, signal?: AbortSignal) {
-  return peer.call<Partial<Mirror>>('GET', '/admin/mirror', {}, timeoutMs, signal);
-}
-
-/** Whether `other` was promoted in place of the store with this id and state. */
-export function isSuccessor(
-  other: Partial<Mirror>,
-  cluster: string,
-  { lineage }: MirrorState,
-): boolean {
-  const isOfThis = other.source === cluster && (other.source_lineage ?? 0) === lineage;
-  return other.role === 'primary' && isOfThis;
+  return peer.call<Status>('GET', '/admin/mirror', {}, timeoutMs, signal);
 }
 
 export async function control(client: Client, action: MirrorAction, timeoutMs: number): Changed {
@@ -162,20 +146,6 @@ export async function control(client: Client, action: MirrorAction, timeoutMs: n
   const { code, detail } = done.outcome;
   const isPassing = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
   return failure(isPassing ? 'UNAVAILABLE' : 'CONDITION_FAILED', `Nothing was changed: ${detail}.`);
-}
-
-function expectCurrent({ role, copy, problem, syncedAt }: MirrorState): void {
-  if (role === 'edge') refuse('An edge has only a part of the keys, and cannot be promoted.');
-  if (role === 'demoted') {
-    refuse(
-      'This store was demoted. Make sure that the other region takes no writes, and promote with --force.',
-    );
-  }
-  if (copy !== undefined) refuse('Nothing was changed: the copy of the keys is not complete yet.');
-  if (problem === '' && Date.now() - syncedAt <= SWITCH_AGE_MS_MAX) return;
-  refuse(
-    `Nothing was changed: the standby is behind. ${problem} If the primary is lost, promote with --force.`,
-  );
 }
 
 /** A standby replaces them with those of its source. */
@@ -189,10 +159,10 @@ async function expectNoDefinitions(client: MirrorClient): Promise<void> {
 }
 
 /** Whether the peer has every write of this store, which is demoted. */
-async function isCopiedBy(peer: Peer, cluster: string, state: MirrorState, timeoutMs: number) {
+async function isCopiedBy(client: MirrorClient, peer: Peer, state: MirrorState, timeoutMs: number) {
   if (state.role !== 'demoted') return false;
   const other = must(await peerStatus(peer, timeoutMs));
-  return isSuccessor(other, cluster, state) && (other.cursor ?? 0) >= state.changedRevision;
+  return ((await copiedBy(client, other)) ?? -1) >= state.changedRevision;
 }
 
 function remedyOf({ role }: MirrorState): string {
@@ -200,13 +170,4 @@ function remedyOf({ role }: MirrorState): string {
   return role === 'demoted'
     ? 'The peer may not have all its writes. Save them with `kvstore mirror export`, and follow with --discard.'
     : 'It has the keys of another source. To replace them, follow with --discard.';
-}
-
-async function caught(work: () => Changed): Changed {
-  try {
-    return await work();
-  } catch (error) {
-    if (error instanceof FailureException) return error.failure;
-    throw error;
-  }
 }

@@ -1,7 +1,7 @@
 /** The calls of mirrors to their own cluster. They throw `FailureException`. */
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
-import type { FoundDefinition, Query, ResultOf } from '@kvstore/state-machine';
+import type { FoundDefinition, Query, ResultOf, StoredRecord } from '@kvstore/state-machine';
 import { isLocalDefinition } from '@kvstore/state-machine';
 
 export type MirrorClient = Pick<KvClient, 'query' | 'write' | 'featureLevel'> & FeedSource;
@@ -34,6 +34,11 @@ export async function sharedDefinitions(client: MirrorClient): Promise<FoundDefi
   return found;
 }
 
+/** The log time at which it was written. */
+export function timeOf(record: StoredRecord): number {
+  return record.kind === 'value' ? record.updatedAt : record.removedAt;
+}
+
 export function isFailure(answer: object): answer is Failure {
   return 'kind' in answer && answer.kind === 'failure';
 }
@@ -45,4 +50,14 @@ export function must<Answer extends object>(answer: Answer): Exclude<Answer, Fai
 
 export function refuse(detail: string): never {
   throw new FailureException(failure('CONDITION_FAILED', detail));
+}
+
+/** Turns a `FailureException` into its value. */
+export async function caught<Result>(work: () => Promise<Result>): Promise<Result | Failure> {
+  try {
+    return await work();
+  } catch (error) {
+    if (error instanceof FailureException) return error.failure;
+    throw error;
+  }
 }

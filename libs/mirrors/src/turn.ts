@@ -8,7 +8,7 @@
  *   2. Two pages at most are in memory.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { MirrorReadResponse } from '@kvstore/api';
+import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { clusterOf } from '@kvstore/sinks';
@@ -22,6 +22,7 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { compareBytes, decodeUtf8, revision } from '@kvstore/std';
+import { knownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';
 import type { Peer } from './peer.ts';
 import { END, parsePosition, positionText, START, storedPosition } from './position.ts';
@@ -42,6 +43,8 @@ export interface TurnParts {
   readonly log: EventLog;
   /** After each page. */
   readonly onApplied: () => void;
+  /** After the source has failed. True: the store follows another one now. */
+  readonly moveOn: () => Promise<boolean>;
 }
 
 type Page = Partial<MirrorReadResponse> & { readonly askedAt: number };
@@ -68,6 +71,10 @@ export class Turn {
   /** All up to this revision of the source is applied. */
   #applied: number;
   #acknowledgedMs = -Infinity;
+  #fingerprint = '';
+  /** As last stored, and when. */
+  #known: KnownPeer | undefined;
+  #knownMs = -Infinity;
 
   /** `state`: right after the claim. */
   constructor(parts: TurnParts, state: MirrorState) {
@@ -101,6 +108,8 @@ export class Turn {
     const { signal } = this.#stop;
     let position = storedPosition(this.#state);
     let fetched: Promise<Page | Failure> | undefined;
+    this.#known = await knownPeer(this.#parts.client, this.#state);
+    this.#fingerprint = this.#known?.fingerprint ?? '';
     while (!signal.aborted) {
       if (position.endsWith(END)) position = await this.#endCopy(position);
       const page = await (fetched ?? this.#fetch(position, 0));
@@ -114,16 +123,32 @@ export class Turn {
             ? 'The source has compacted changes that were not copied. All keys are copied again.'
             : page.detail,
         });
+        await this.#remember(this.#known?.turn, 0);
+        if (await this.#parts.moveOn()) return;
         continue;
       }
       position = page.next as string;
       this.#access = page.access ?? this.#access;
       this.#digest = page.digest ?? this.#digest;
+      this.#fingerprint = page.fingerprint ?? this.#fingerprint;
       fetched = position.endsWith(END)
         ? undefined
         : this.#fetch(position, page.more ? 0 : GATHER_MS);
+      await this.#remember(page.turn, ACKNOWLEDGE_MS);
       await this.#apply(page);
     }
+  }
+
+  /** Stores a new turn of the source at once, and a new fingerprint if the stored one is `ageMs` old. */
+  async #remember(turn: number | undefined, ageMs: number): Promise<void> {
+    const { source: cluster, sourceLineage: lineage } = this.#state;
+    const fingerprint = this.#fingerprint;
+    const isDue =
+      fingerprint !== this.#known?.fingerprint && performance.now() - this.#knownMs >= ageMs;
+    if (turn === undefined || (turn === this.#known?.turn && !isDue)) return;
+    this.#known = { cluster, lineage, turn, fingerprint };
+    this.#knownMs = performance.now();
+    await rememberPeer(this.#parts.client, this.#state, this.#known);
   }
 
   /** Never rejects. */
@@ -141,6 +166,7 @@ export class Turn {
       ...{
         access: this.#access,
         digest: this.#digest,
+        fingerprint: this.#fingerprint,
         acknowledged: isDue ? this.#applied : undefined,
       },
     };

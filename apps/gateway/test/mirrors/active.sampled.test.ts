@@ -221,4 +221,22 @@ test('a region that starts from an older disk stops, even if it is written befor
     { state: 'failing' },
   ]);
   expect([await west.text('forgotten'), await west.text('later')]).toEqual(['v', 404]);
-}, 20_000);
+});
+
+test('a clock of the other region that is ahead or behind is reported', async () => {
+  const [east] = await joined();
+  expect(await shown(east)).not.toHaveProperty('detail');
+  const { peer } = east.harness.mirror!.link;
+  const call = peer.call.bind(peer);
+  for (const [skewMs, text] of [
+    [60_000, 's ahead'],
+    [-60_000, 's behind'],
+  ] as const) {
+    peer.call = async (...request) => {
+      const answer = await call<{ time_ms?: number }>(...request);
+      if ('time_ms' in answer) answer.time_ms += skewMs;
+      return answer as never;
+    };
+    await reports(east, text);
+  }
+});

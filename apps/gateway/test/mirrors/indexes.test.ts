@@ -88,3 +88,45 @@ test('after a forced promotion, a unique index that was ready at the source admi
     'written',
   ]);
 });
+
+test('a planned switch waits for the builds of both regions, while the primary takes writes', async () => {
+  const [primary, standby] = await pair();
+  await beginBuild(primary);
+  for (const [builder, place] of [
+    [primary, 'at the primary'],
+    [standby, 'here'],
+  ] as const) {
+    expect(await standby.call('POST', 'admin/mirror/promote?timeout=1s', {})).toMatchObject({
+      code: 'CONDITION_FAILED',
+      reason: 'index-building',
+    });
+    expect(await standby.mirror('promote', { dry_run: true })).toMatchObject({
+      role: 'standby',
+      plan: {
+        waits_for: expect.arrayContaining([`The index default/mail is being built ${place}.`]),
+      },
+    });
+    expect(await primary.mirror()).toMatchObject({ role: 'primary' });
+    await finishBuild(builder);
+  }
+  expect(await standby.mirror('promote')).toMatchObject({ role: 'primary' });
+  expect(await standby.call('PUT', 'keys/u/twin', { mail: '99' })).toMatchObject({
+    code: 'UNIQUE_VIOLATION',
+  });
+});
+
+test('a standby that has the keys and no definitions yet is incomplete', async () => {
+  const primary = await Region.start();
+  const standby = await Region.start(primary);
+  const { write } = standby;
+  standby.write = (request) => {
+    if (request.kind === 'mirror-apply' && request.items.length > 0) primary.cutOff();
+    return write(request);
+  };
+  await standby.mirror('follow');
+  await until(async () => (await standby.ask({ kind: 'mirror' })).copy === undefined);
+  expect(await standby.mirror('promote', { force: true })).toMatchObject({
+    detail: expect.stringContaining('--incomplete'),
+  });
+  expect(standby.harness.mirror?.follower.notUsable).toMatch(/no complete copy/);
+});

@@ -30,6 +30,13 @@ export class Region {
     const peer = new Peer(this.urls, () => ({ authorization: undefined }), this.harness.log);
     this.#link = { peer, edge, hasCredentials: false };
     this.#follower = this.#newFollower();
+    this.harness.etcd = {
+      port: 0,
+      namespace: 'default',
+      clientUrls: undefined,
+      leadership: { term: 1, leader: 'node-1' },
+      secret: new Uint8Array(32),
+    };
     this.harness.mirror = { link: this.#link, follower: this.#follower };
   }
 
@@ -68,7 +75,19 @@ export class Region {
   async restartFollower(): Promise<void> {
     await this.#follower.stop();
     this.#follower = this.#newFollower();
+    Object.assign(this.harness.mirror ?? {}, { follower: this.#follower });
     this.#follower.start();
+  }
+
+  /** What mirrors notice of a restore of the whole store. */
+  async restore(): Promise<void> {
+    const origin = { namespace: 'default', principal: '', idempotencyKey: undefined };
+    await this.write({ kind: 'mirror-control', ...origin, action: { kind: 'restore' } });
+  }
+
+  /** Resolves when a field of its status matches. */
+  shows(field: string, pattern: RegExp): Promise<void> {
+    return until(async () => pattern.test(String((await this.mirror())[field])));
   }
 
   /** The JSON of the answer, which is a problem if it fails. */

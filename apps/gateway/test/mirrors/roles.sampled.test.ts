@@ -45,7 +45,7 @@ test('a standby gets keys, settings and definitions, and takes over without loss
   expect(await standby.call('DELETE', 'admin/roles/reader')).toMatchObject({ code: 'NOT_PRIMARY' });
   await primary.call('PUT', 'keys/last', 'word');
   await primary.call('PUT', 'admin/quotas/last', { keys: 2 });
-  const promoted = await standby.mirror('promote');
+  const promoted = await standby.mirror('promote', { skip_sinks: true });
   expect(promoted).toMatchObject({ role: 'primary', cursor: await primary.revision() });
   expect(promoted).not.toHaveProperty('lost_from');
   expect(await primary.call('PUT', 'keys/a', 'v')).toMatchObject({ code: 'NOT_PRIMARY' });
@@ -66,6 +66,7 @@ test('a standby gets keys, settings and definitions, and takes over without loss
     'of-the-future',
     'quota',
     'quota',
+    'region-peer',
   ]);
 
   const old = { ...once, headers: { 'if-match': headers['etag'] as string } };
@@ -151,10 +152,12 @@ test('a former standby that is demoted names a first revision that it has', asyn
 test('two primaries of which neither has to yield are reported', async () => {
   const regions = await pair();
   await regions[1].mirror('promote');
+  for (const region of regions) region.cutOff();
   for (const region of regions.toReversed()) {
     await region.mirror('demote');
     await region.mirror('promote', { force: true });
   }
+  for (const region of regions) region.proxy.heal();
   for (const region of regions) {
     await until(async () => String((await region.mirror())['detail']).includes('primary too'));
     expect(await region.mirror()).toMatchObject({ role: 'primary' });
@@ -162,12 +165,7 @@ test('two primaries of which neither has to yield are reported', async () => {
 });
 
 const STARTS_OVER: readonly (readonly [string, RegExp, (source: Region) => Promise<unknown>])[] = [
-  [
-    'was restored',
-    /was restored/,
-    (source) =>
-      source.client.write({ kind: 'mirror-control', ...WRITE, action: { kind: 'restore' } }, 1_000),
-  ],
+  ['was restored', /was restored/, (source) => source.restore()],
   ['was set up again', /set up again/, async (source) => (source.client.clusterTag += 100)],
 ];
 for (const [what, says, startOver] of STARTS_OVER) {

@@ -1065,6 +1065,20 @@ export interface Quota {
   readonly warning: string | undefined;
 }
 
+export interface KnownPeer {
+  readonly cluster: string;
+  readonly lineage: number;
+  readonly turn: number;
+  /** Identifies a revision that was copied from it. Empty: none. */
+  readonly fingerprint: string;
+}
+
+/** What a change of the role would do now. Each item is a sentence. */
+export interface MirrorPlan {
+  readonly waits_for: readonly string[];
+  readonly would_lose: readonly string[];
+}
+
 export interface Mirror {
   /** "primary", "demoted", "standby" or "edge". Only a primary takes writes. */
   readonly role: string;
@@ -1098,6 +1112,12 @@ export interface Mirror {
   readonly source_lineage: number | undefined;
   /** Rises with every change of the role, and of the gateway that copies. */
   readonly turn: number;
+  /** Its own revision when it took its role. */
+  readonly changed_revision: number | undefined;
+  /** What it last learned of the other region while it was no primary. Two primaries decide by this which one yields. */
+  readonly known_peer: KnownPeer | undefined;
+  /** Only in the answer to a request with `dry_run`. */
+  readonly plan: MirrorPlan | undefined;
 }
 
 export interface ActiveNamespace {
@@ -1385,6 +1405,8 @@ export interface ActiveReadResponse {
   readonly next: string;
   /** There are writes after these. */
   readonly more: boolean;
+  /** Unix time in milliseconds, by the clock of the gateway that answers. */
+  readonly time_ms: number | undefined;
 }
 
 export type MirrorStatusRequest = Readonly<Record<never, never>>;
@@ -1396,6 +1418,8 @@ export interface MirrorStatusResponse {
 export interface MirrorFollowRequest {
   /** Replaces the keys of a demoted store or a mirror, even if the peer lacks their writes. */
   readonly discard: boolean;
+  /** For a demoted store: changes nothing, and answers with the users, roles and definitions that differ at the peer. */
+  readonly dry_run: boolean;
 }
 
 export interface MirrorFollowResponse {
@@ -1407,6 +1431,10 @@ export interface MirrorPromoteRequest {
   readonly force: boolean;
   /** With force: even within a copy of all keys. */
   readonly incomplete: boolean;
+  /** Changes nothing, and answers with what it would wait for or lose now. */
+  readonly dry_run: boolean;
+  /** Without force: does not wait for sinks. Those with a backlog are paused here, and need a resync. */
+  readonly skip_sinks: boolean;
 }
 
 export interface MirrorPromoteResponse {
@@ -1462,13 +1490,18 @@ export interface MirrorReadRequest {
   readonly prefix: string;
   /** `next` of the page before. Empty: a copy of all keys begins. */
   readonly position: string;
-  /** History is held from here on, and settings are compared. Absent: neither. */
+  /**
+   * History is held from here on, and settings are compared. Absent: neither.
+   * Without `source` it asks for the settings and rules, and holds nothing.
+   */
   readonly acknowledged: number | undefined;
   /** Of the last answers that had them. */
   readonly access: number;
   readonly digest: string;
   /** The feature level of the mirror. */
   readonly level: number;
+  /** Of the last page that had one. CONDITION_FAILED if the history of the source has no such revision. */
+  readonly fingerprint: string;
 }
 
 export interface MirrorReadResponse {
@@ -1490,6 +1523,12 @@ export interface MirrorReadResponse {
   readonly drained: number;
   /** The source asks for credentials although it has no users. */
   readonly needs_protection: boolean;
+  /** As in the status of the source. */
+  readonly turn: number | undefined;
+  /** Identifies the last revision of this page. */
+  readonly fingerprint: string | undefined;
+  /** Only without `source`, from a primary: "<cluster>/<lineage>" of the store that it has replaced. */
+  readonly predecessor: string | undefined;
 }
 
 export interface Sink {
@@ -1515,6 +1554,8 @@ export interface Sink {
   readonly gateway: string | undefined;
   /** When it last sent the present keys in place of changes that it had not delivered. */
   readonly resynced_at: number | undefined;
+  /** It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise. */
+  readonly in_snapshot: boolean | undefined;
 }
 
 export interface SinkAddRequest {

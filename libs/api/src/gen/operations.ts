@@ -703,6 +703,16 @@ const Quota = message('Quota', [
   ['counting', 8, 'bool', 'one'],
   ['warning', 9, 'text', 'optional'],
 ]);
+const KnownPeer = message('KnownPeer', [
+  ['cluster', 1, 'text', 'one'],
+  ['lineage', 2, 'uint64', 'one'],
+  ['turn', 3, 'uint64', 'one'],
+  ['fingerprint', 4, 'text', 'one'],
+]);
+const MirrorPlan = message('MirrorPlan', [
+  ['waits_for', 1, 'text', 'list'],
+  ['would_lose', 2, 'text', 'list'],
+]);
 const Mirror = message('Mirror', [
   ['role', 1, 'text', 'one'],
   ['state', 2, 'text', 'optional'],
@@ -721,6 +731,9 @@ const Mirror = message('Mirror', [
   ['lineage', 15, 'uint64', 'one'],
   ['source_lineage', 16, 'uint64', 'optional'],
   ['turn', 17, 'uint64', 'one'],
+  ['changed_revision', 18, 'uint64', 'optional'],
+  ['known_peer', 19, KnownPeer, 'optional'],
+  ['plan', 20, MirrorPlan, 'optional'],
 ]);
 const ActiveNamespace = message('ActiveNamespace', [
   ['namespace', 1, 'text', 'one'],
@@ -892,6 +905,7 @@ const ActiveReadResponse = message('ActiveReadResponse', [
   ['parts', 3, 'text', 'list'],
   ['next', 4, 'text', 'one'],
   ['more', 5, 'bool', 'one'],
+  ['time_ms', 6, 'uint64', 'optional'],
 ]);
 const MirrorStatusRequest = message('MirrorStatusRequest', []);
 const MirrorStatusResponse = message('MirrorStatusResponse', [
@@ -899,6 +913,7 @@ const MirrorStatusResponse = message('MirrorStatusResponse', [
 ]);
 const MirrorFollowRequest = message('MirrorFollowRequest', [
   ['discard', 1, 'bool', 'one'],
+  ['dry_run', 2, 'bool', 'one'],
 ]);
 const MirrorFollowResponse = message('MirrorFollowResponse', [
   ['mirror', 1, Mirror, 'optional'],
@@ -906,6 +921,8 @@ const MirrorFollowResponse = message('MirrorFollowResponse', [
 const MirrorPromoteRequest = message('MirrorPromoteRequest', [
   ['force', 1, 'bool', 'one'],
   ['incomplete', 2, 'bool', 'one'],
+  ['dry_run', 3, 'bool', 'one'],
+  ['skip_sinks', 4, 'bool', 'one'],
 ]);
 const MirrorPromoteResponse = message('MirrorPromoteResponse', [
   ['mirror', 1, Mirror, 'optional'],
@@ -944,6 +961,7 @@ const MirrorReadRequest = message('MirrorReadRequest', [
   ['access', 8, 'uint64', 'one'],
   ['digest', 9, 'text', 'one'],
   ['level', 10, 'uint32', 'one'],
+  ['fingerprint', 11, 'text', 'one'],
 ]);
 const MirrorReadResponse = message('MirrorReadResponse', [
   ['source', 1, 'text', 'one'],
@@ -958,6 +976,9 @@ const MirrorReadResponse = message('MirrorReadResponse', [
   ['settings', 10, 'text', 'optional'],
   ['drained', 11, 'uint64', 'one'],
   ['needs_protection', 12, 'bool', 'one'],
+  ['turn', 13, 'uint64', 'optional'],
+  ['fingerprint', 14, 'text', 'optional'],
+  ['predecessor', 15, 'text', 'optional'],
 ]);
 const Sink = message('Sink', [
   ['name', 1, 'text', 'one'],
@@ -973,6 +994,7 @@ const Sink = message('Sink', [
   ['lag', 11, 'uint64', 'one'],
   ['gateway', 12, 'text', 'optional'],
   ['resynced_at', 13, 'time', 'optional'],
+  ['in_snapshot', 14, 'bool', 'optional'],
 ]);
 const SinkAddRequest = message('SinkAddRequest', [
   ['name', 1, 'text', 'required'],
@@ -1930,7 +1952,10 @@ export const operations = {
     request: MirrorDemoteRequest,
     reply: MirrorDemoteResponse,
   } as Operation<messages.MirrorDemoteRequest, messages.MirrorDemoteResponse>,
-  /** Makes a standby the primary. It demotes its source first, and waits until all writes are copied. */
+  /**
+   * Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
+   * Before that it waits for index builds and sinks: CONDITION_FAILED if they take longer than half of the timeout.
+   */
   MirrorPromote: {
     name: 'MirrorPromote',
     path: '/kvstore.v1.KVStore/MirrorPromote',

@@ -11,11 +11,12 @@ const SILENT_MS = 10_000;
 const WAITING =
   'No gateway exchanges it now. If this lasts, check that one has mirror.peer in its configuration.';
 
-export function activeDocument(state: ActiveState): Draft<ActiveNamespace> {
+/** `warning`: what only this gateway knows. It is shown unless the state has a detail. */
+export function activeDocument(state: ActiveState, warning?: string): Draft<ActiveNamespace> {
   const { namespace, peer, conflicts, backlog, holder, syncedAt } = state;
   const ageMs = syncedAt === 0 ? undefined : Math.max(Date.now() - syncedAt, 0);
   return {
-    ...{ namespace, ...conditionOf(state, ageMs), peer, conflicts, backlog },
+    ...{ namespace, detail: warning, ...conditionOf(state, ageMs), peer, conflicts, backlog },
     ...{ age_ms: ageMs, gateway: holder || undefined },
   };
 }

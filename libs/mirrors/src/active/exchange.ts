@@ -17,6 +17,7 @@ import { isFailure, must, refuse } from '../store.ts';
 import type { TurnParts } from '../turn.ts';
 import { stateOf } from './admin.ts';
 import { change } from './change.ts';
+import { ClockSkew } from './clock-skew.ts';
 import { activeDocument, JOIN_AGAIN, whyStopped } from './document.ts';
 import { positionText } from './source.ts';
 
@@ -42,6 +43,7 @@ const PROBLEM_LENGTH_MAX = 1_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
 export class Exchange {
+  readonly skew: ClockSkew;
   readonly #parts: ExchangeParts;
   readonly #signal: AbortSignal;
   readonly #conflicts: ReturnType<MetricRegistry['counter']>;
@@ -51,6 +53,7 @@ export class Exchange {
   constructor(parts: ExchangeParts, signal: AbortSignal) {
     this.#parts = parts;
     this.#signal = signal;
+    this.skew = new ClockSkew(parts.metrics, parts.log);
     this.#conflicts = parts.metrics.counter(
       'kvstore_gateway_active_conflicts_total',
       'Writes of the other region that met an unacknowledged write of the same key. Every gateway counts all.',
@@ -64,7 +67,7 @@ export class Exchange {
 
   /** As of the last `poll`. */
   get documents(): readonly Draft<ActiveNamespace>[] {
-    return this.#seen.map(({ state }) => activeDocument(state));
+    return this.#seen.map(({ state }) => activeDocument(state, this.skew.warning));
   }
 
   /** The ids of the other regions. */
@@ -140,6 +143,7 @@ export class Exchange {
       const askedAt = Date.now();
       const page = await this.#fetch(state, position).catch(failureOf);
       if (isFailure(page)) return report(page.detail);
+      if (page.time !== undefined) this.skew.measure(askedAt, page.time);
       for (const [n, text] of page.parts.entries()) {
         const syncedAt = n === page.parts.length - 1 && !page.more ? askedAt : 0;
         const part = Buffer.from(text, 'base64');
@@ -157,7 +161,12 @@ export class Exchange {
   async #fetch({ namespace, peer }: ActiveState, position: string) {
     const { client, link } = this.#parts;
     const fields = { namespace, cluster: clusterOf(client), if_cluster: peer, position };
-    const { parts, next, more } = must(
+    const {
+      parts,
+      next,
+      more,
+      time_ms: time,
+    } = must(
       await link.peer.call<Partial<ActiveReadResponse>>(
         'GET',
         '/active/page',
@@ -167,7 +176,7 @@ export class Exchange {
       ),
     );
     if (!parts?.length || !next) refuse('The peer does not answer as a KVStore does.');
-    return { parts, next, more };
+    return { parts, next, more, time };
   }
 
   #pause(ms: number): Promise<void> {

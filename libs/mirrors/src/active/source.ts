@@ -75,7 +75,14 @@ export async function readActivePage(
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
     if (needsOffer) await change(client, namespace, { kind: 'offer' });
     const texts = parts.map((part) => Buffer.from(part).toString('base64'));
-    return { cluster, has_keys: false, parts: texts, next: positionText(next), more };
+    return {
+      cluster,
+      has_keys: false,
+      parts: texts,
+      next: positionText(next),
+      more,
+      time_ms: Date.now(),
+    };
   }
 }
 

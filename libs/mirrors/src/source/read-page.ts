@@ -6,30 +6,33 @@
  *      So no mirror copies the deletions of a restore.
  *   2. Access rules come before the keys that were written under them. Definitions come only with a page
  *      that reaches the present, so they never apply to much older keys.
+ *   3. A demoted store never tells an edge that it is current, nor a standby that it has everything while an index is being built.
  */
 import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { clusterOf, cursorAfter, decodeSink, encodeSink, type Sink } from '@kvstore/sinks';
+import { clusterOf, type Sink } from '@kvstore/sinks';
 import {
-  decodeIndexState,
   definitionLevel,
   type FoundDefinition,
-  INDEX_KIND,
-  type MirrorItem,
   type MirrorState,
-  SINK_KIND,
+  REGION_CHECKS_LEVEL,
 } from '@kvstore/state-machine';
-import { revision, type Revision } from '@kvstore/std';
+import type { Revision } from '@kvstore/std';
+import { historyId, knownPeer } from '../known-peer.ts';
 import { partsOf } from '../parts.ts';
 import { parsePosition, positionText, START } from '../position.ts';
 import { ask, type MirrorClient, must, refuse, sharedDefinitions, TIMEOUT_MS } from '../store.ts';
+import { fingerprintAt, isForeign } from './fingerprint.ts';
 import { hold } from './hold.ts';
 import { PageReader, type Range } from './page-reader.ts';
+import { phaseOf, settingItems } from './settings.ts';
 
 type Request = RequestOf<'MirrorRead'>;
 type Page = Draft<MirrorReadResponse>;
 
+const DEMOTED =
+  'The source was demoted, so newer writes are in another region. Name the gateways of both regions in follow.';
 const START_OVER =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
@@ -43,9 +46,31 @@ export async function readPage(
   const { result: state, revision: present } = must(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
-  const source = { source: clusterOf(client), lineage: state.lineage, revision: present };
+  const source = {
+    source: clusterOf(client),
+    lineage: state.lineage,
+    turn: state.turn,
+    revision: present,
+  };
   expectSource(source.source, state, request);
-  if (request.source === '') return { ...source, parts: [], next: '', more: false, drained: 0 };
+  const isStandby = range.namespace === '';
+  if (request.source === '') {
+    const compares = isStandby && typeof request.acknowledged === 'number';
+    const settings =
+      compares && (await settingsOf(client, request, await sharedDefinitions(client)));
+    const rules = compares && (await rulesOf(client));
+    const predecessor = await predecessorOf(client, state);
+    return {
+      ...source,
+      ...settings,
+      ...rules,
+      predecessor,
+      parts: [],
+      next: '',
+      more: false,
+      drained: 0,
+    };
+  }
   const reader = new PageReader(client, range);
   const isNew = request.position === START;
   const from = isNew ? reader.begin(present) : parsePosition(request.position);
@@ -54,26 +79,59 @@ export async function readPage(
       `The source is at revision ${present}, and the mirror has ${from.revision}: the source has lost writes. ${START_OVER}`,
     );
   }
-  const isStandby = range.namespace === '';
+  if (await isForeign(client, request.fingerprint, present)) {
+    refuse(
+      `The source has lost writes that the mirror has, as by a start from an older copy of its disk. ${START_OVER}`,
+    );
+  }
+  const isDemoted = state.role === 'demoted';
+  const isStale = isDemoted && !isStandby;
+  if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
   const held = isNew ? present : (request.acknowledged ?? undefined);
   if (isStandby && held !== undefined) {
     await hold(client, request.mirror, Math.min(held, present) as Revision, owner);
   }
   const next = await reader.read(from, present);
-  const more = next.place !== '' || next.revision < present;
-  const isDemoted = state.role === 'demoted';
+  const more = isStale || next.place !== '' || next.revision < present;
   const hasSettings = isStandby && !more && (isDemoted || held !== undefined);
-  const settings = hasSettings ? await settingsOf(client, request) : {};
+  const definitions = hasSettings ? await sharedDefinitions(client) : [];
+  // A standby builds an index without checks, so it gets only those that the keys are known to fit.
+  const inForce = definitions.filter((each) => phaseOf(each) === 'ready');
+  const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
+  const settings = hasSettings && (await settingsOf(client, request, inForce));
+  // Why the level: the mirror sends it back, and a gateway of an earlier release would refuse that.
+  const needsFingerprint =
+    client.featureLevel >= REGION_CHECKS_LEVEL &&
+    !request.fingerprint.startsWith(`${next.revision}.`);
+  const fingerprint = needsFingerprint ? await fingerprintAt(client, next.revision) : undefined;
   const after = await ask(client, { kind: 'mirror' });
   expectSource(clusterOf(client), after, request);
-  const rules =
-    isStandby && after.access !== request.access && (await ask(client, { kind: 'access' }));
+  const rules = isStandby && after.access !== request.access && (await rulesOf(client));
   return {
-    ...{ ...source, ...settings, next: positionText(next), more },
+    ...source,
+    ...settings,
+    ...rules,
+    next: positionText(next),
+    more,
+    fingerprint,
     parts: reader.parts.finish().map(base64),
-    ...(rules && rules.revision > 0 && { access: rules.revision, rules: base64(rules.document) }),
-    drained: isDemoted && hasSettings ? state.turn : 0,
+    drained: isDemoted && hasSettings && !isBuilding ? state.turn : 0,
   };
+}
+
+async function predecessorOf(
+  client: MirrorClient,
+  state: MirrorState,
+): Promise<string | undefined> {
+  if (state.role !== 'primary') return undefined;
+  if (state.source !== '') return historyId(state.source, state.sourceLineage);
+  const known = await knownPeer(client, state);
+  return known && historyId(known.cluster, known.lineage);
+}
+
+async function rulesOf(client: MirrorClient): Promise<Page> {
+  const { revision, document } = await ask(client, { kind: 'access' });
+  return revision === 0 ? {} : { access: revision, rules: base64(document) };
 }
 
 function expectSource(cluster: string, { role, lineage }: MirrorState, request: Request): void {
@@ -93,36 +151,20 @@ function expectSource(cluster: string, { role, lineage }: MirrorState, request: 
   }
 }
 
-async function settingsOf(client: MirrorClient, request: Request): Promise<Page> {
-  const definitions = (await sharedDefinitions(client)).filter(isInForce);
+async function settingsOf(
+  client: MirrorClient,
+  request: Request,
+  definitions: readonly FoundDefinition[],
+): Promise<Page> {
   const unknown = definitions.find(({ id }) => definitionLevel(id) > request.level);
   if (unknown !== undefined) {
     refuse(
       `The source has a definition of the kind ${unknown.id.kind}, which needs feature level ${definitionLevel(unknown.id)}, and the standby has ${request.level}: upgrade the standby.`,
     );
   }
-  const { ageMs, revisions } = await ask(client, { kind: 'retention' });
-  const parts = partsOf([
-    { kind: 'retention', rule: { ageMs, revisions } },
-    ...definitions.map(itemOf),
-  ]);
-  const settings = Buffer.concat(parts);
+  const settings = Buffer.concat(partsOf(await settingItems(client, definitions)));
   const digest = createHash('sha256').update(settings).digest('base64url');
   return digest === request.digest ? {} : { digest, settings: base64(settings) };
-}
-
-/** A standby builds an index without checks, so it gets only those that the keys are known to fit. */
-function isInForce({ id, state }: FoundDefinition): boolean {
-  return id.kind !== INDEX_KIND || decodeIndexState(state).phase === 'ready';
-}
-
-/** A sink is copied paused and without its cursor, which means nothing in the other region. */
-function itemOf(found: FoundDefinition): MirrorItem {
-  const { id, body } = found;
-  if (id.kind !== SINK_KIND) return { kind: 'definition', id, body };
-  const { settings, owner } = decodeSink(found);
-  const paused: Sink = { mode: 'restored', cursor: cursorAfter(revision(0)), settings, owner };
-  return { kind: 'definition', id, body: encodeSink(paused) };
 }
 
 function base64({ buffer, byteOffset, length }: Uint8Array): string {

@@ -14,10 +14,11 @@ const HAS_WITNESS = failure(
   'Nothing was changed: this gateway has failover.witness, so mirror.peer names a standby, and active-active needs a second primary. Restart the gateways of both regions without the options under failover, or use another pair of stores.',
 );
 
-export const list: Handler<'ActiveList'> = async (_request, { client, timeoutMs }) => {
+export const list: Handler<'ActiveList'> = async (_request, { client, identity, timeoutMs }) => {
   const all = { kind: 'active', namespace: '', after: undefined } as const;
   const { states } = must(await client.query(all, LINEARIZABLE, timeoutMs)).result;
-  return { namespaces: states.map(activeDocument) };
+  const warning = identity.mirror?.follower.active.skew.warning;
+  return { namespaces: states.map((state) => activeDocument(state, warning)) };
 };
 
 export const add: Handler<'ActiveAdd'> = async (request, context) => {

@@ -1,18 +1,25 @@
 /** Shows and changes the role of the store, and serves its mirrors. `libs/mirrors` does the work. */
+import type { MirrorPlan } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import {
   demote,
+  differingSettings,
   follow,
   heldCursor,
+  knownPeer,
   mirrorDocument,
   type MirrorLink,
   mirrorState,
+  planForced,
+  planSwitch,
   promote,
   readPage,
+  type Setting,
   switchOver,
 } from '@kvstore/mirrors';
 import { clusterOf } from '@kvstore/sinks';
 import { holdName, isHoldName, type MirrorState } from '@kvstore/state-machine';
+import { decodeDocument, NO_DOCUMENT } from '../access/access-document.ts';
 import { refuseField } from '../operations/fields.ts';
 import type { Handler, OperationContext } from '../operations/operation.ts';
 import { ownerOf, presentQuery } from '../sinks/feed-access.ts';
@@ -21,22 +28,37 @@ import { fail, must, rangeOf, SinkRequest } from '../sinks/sink-request.ts';
 export const status: Handler<'MirrorStatus'> = async (_request, context) =>
   answer(await mirrorState(context.client, context.timeoutMs), context);
 
-export const followPeer: Handler<'MirrorFollow'> = async ({ discard: discards }, context) => {
+export const followPeer: Handler<'MirrorFollow'> = async (
+  { discard: discards, dry_run: isDryRun },
+  context,
+) => {
   const { client, sinks, restoreAccess, timeoutMs } = context;
   must(await client.refusalOfSinks(timeoutMs));
   // It replaces all users.
   must(await client.refusalOfQuery({ kind: 'access' }));
+  if (isDryRun) return compare(context);
   const options = { discards, isProtected: restoreAccess.isProtected, timeoutMs };
   return answer(await follow(sinks.client, linkOf(context), options), context);
 };
 
-export const promoteStore: Handler<'MirrorPromote'> = async ({ force, incomplete }, context) => {
+export const promoteStore: Handler<'MirrorPromote'> = async (request, context) => {
+  const { force, incomplete, skip_sinks: skipsSinks } = request;
   const { client, sinks, timeoutMs } = context;
   must(await client.refusalOfSinks(timeoutMs));
   if (incomplete && !force) refuseField('incomplete needs force');
+  if (skipsSinks && force)
+    refuseField('skip_sinks has no effect with force, which waits for nothing');
+  const options = { skipsSinks, timeoutMs };
+  if (request.dry_run) {
+    const state = must(await mirrorState(client, timeoutMs));
+    const plan = force
+      ? planForced(sinks.client, state, incomplete)
+      : planSwitch(sinks.client, linkOf(context).peer, state, options);
+    return answer(state, context, await plan);
+  }
   const done = force
     ? promote(sinks.client, { kind: incomplete ? 'incomplete' : 'forced' }, timeoutMs)
-    : switchOver(sinks.client, linkOf(context).peer, timeoutMs);
+    : switchOver(sinks.client, linkOf(context).peer, options);
   return answer(await done, context);
 };
 
@@ -64,6 +86,9 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   await new SinkRequest(context).present(range);
   must(await refusal());
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
+  // A fenced primary may have been replaced, so an edge must not count its keys as current.
+  const { failover, mirror } = context.identity;
+  if (range.namespace !== '' && mirror?.follower.state?.role === 'primary') must(failover?.refusal);
   const page = await readPage(sinks.client, request, range, ownerOf(client));
   must(await refusal());
   return { ...page, needs_protection: restoreAccess.isProtected && !restoreAccess.hasUsers };
@@ -74,9 +99,46 @@ export function linkOf({ identity }: OperationContext): MirrorLink {
   return identity.mirror?.link ?? fail('CONDITION_FAILED', detail);
 }
 
-async function answer(found: MirrorState | Failure, { sinks, identity }: OperationContext) {
+/** The dry run of `MirrorFollow`. */
+async function compare(context: OperationContext) {
+  const { client, sinks, timeoutMs } = context;
+  const state = must(await mirrorState(client, timeoutMs));
+  if (state.role !== 'demoted') {
+    fail(
+      'CONDITION_FAILED',
+      `A dry run compares a demoted store with its peer, and the role of this one is ${state.role}.`,
+    );
+  }
+  const differences = await differingSettings(
+    sinks.client,
+    linkOf(context).peer,
+    accessSettings,
+    timeoutMs,
+  );
+  return answer(state, context, { waits_for: [], would_lose: differences });
+}
+
+function accessSettings(document: Uint8Array): Setting[] {
+  const { users, roles, limits = [] } = decodeDocument(document) ?? NO_DOCUMENT;
+  const named = (kind: string, name: string, each: object): Setting => [
+    `${kind} ${JSON.stringify(name)}`,
+    JSON.stringify(each),
+  ];
+  return [
+    ...users.map((user) => named('user', user.username, user)),
+    ...roles.map((role) => named('role', role.name, role)),
+    ['list of rate limits', JSON.stringify(limits)],
+  ];
+}
+
+async function answer(
+  found: MirrorState | Failure,
+  { sinks, identity }: OperationContext,
+  plan?: MirrorPlan,
+) {
   const state = must(found);
   const held = state.role === 'demoted' ? await heldCursor(sinks.client) : undefined;
   const shown = identity.mirror?.follower.withProblem(state) ?? state;
-  return { mirror: mirrorDocument(shown, clusterOf(sinks.client), held) };
+  const document = mirrorDocument(shown, clusterOf(sinks.client), held);
+  return { mirror: { ...document, known_peer: await knownPeer(sinks.client, state), plan } };
 }

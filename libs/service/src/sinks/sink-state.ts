@@ -25,6 +25,7 @@ export async function sinkDocument(
     ...(stopped ??
       (denied ? { state: 'denied', detail: denied.detail } : activeState(sink, gateway))),
     cursor: cursor.revision,
+    in_snapshot: isInSnapshot(cursor) || undefined,
     // Its cursor is of another history.
     lag: sink.mode === 'restored' ? 0 : Math.max(history.revision - cursor.revision, 0),
     ...{ gateway: stopped ? undefined : gateway, resynced_at: sink.resyncedAt },

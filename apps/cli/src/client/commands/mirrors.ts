@@ -12,6 +12,16 @@ type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
 const POLL_MS = 250;
+/** The fields that a table leaves out. */
+const UNLISTED = new Set([
+  'detail',
+  'plan',
+  'lineage',
+  'source_lineage',
+  'turn',
+  'changed_revision',
+  'known_peer',
+]);
 
 const status: ClientCommand = {
   name: 'mirror status',
@@ -27,9 +37,17 @@ const follow: ClientCommand = {
   options: {
     discard: { text: 'replace its keys, even if the peer lacks their writes' },
     wait: { text: 'until it has copied all keys, or is failing' },
+    'dry-run': {
+      text: 'at a demoted store: only name the users and definitions that differ at the peer',
+    },
   },
   async run(session, given) {
-    let reply = await session.kv.call('MirrorFollow', { discard: given.has('discard') });
+    const isDryRun = given.has('dry-run');
+    if (isDryRun && given.has('wait')) throw new UsageError('--wait has no effect with --dry-run');
+    let reply = await session.kv.call('MirrorFollow', {
+      discard: given.has('discard'),
+      ...(isDryRun && { dry_run: true }),
+    });
     while (given.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
       const { state, detail } = reply.mirror;
       if (state === 'failing') throw new CommandError(`${detail} It retries by itself`);
@@ -47,10 +65,18 @@ const promote: ClientCommand = {
   options: {
     force: { text: 'do not ask the primary: it is lost, and its last writes may be, too' },
     incomplete: { text: 'with --force: even within a copy of all keys' },
+    'skip-sinks': { text: 'do not wait for sinks: those with a backlog need a resync afterwards' },
+    'dry-run': { text: 'change nothing, and say what it would wait for or lose now' },
   },
   async run(session, given) {
-    const request = { force: given.has('force'), incomplete: given.has('incomplete') };
-    await show(session, await session.kv.call('MirrorPromote', request));
+    const request = {
+      force: given.has('force'),
+      incomplete: given.has('incomplete'),
+      // Why only if given: a gateway of an earlier release refuses these fields.
+      ...(given.has('skip-sinks') && { skip_sinks: true }),
+      ...(given.has('dry-run') && { dry_run: true }),
+    };
+    await show(session, await afterIndexBuilds(() => session.kv.call('MirrorPromote', request)));
   },
 };
 
@@ -72,7 +98,7 @@ const exportWrites: ClientCommand = {
   printsTables: false,
   summary: 'Prints the writes of a demoted store that its successor may lack, as JSON lines',
   details:
-    'They are changes as `kvstore changes` prints them, of all namespaces and in order, with large values. Keys of leases are left out.',
+    'They are changes as `kvstore changes` prints them, of all namespaces and in order, with large values. Keys of leases are left out. Users and definitions that differ in the other region are named on stderr.',
   options: { from: { value: 'REVISION', text: 'the first one; else lost_from of mirror status' } },
   async run(session, given) {
     if (given.has('namespace')) {
@@ -85,8 +111,9 @@ const exportWrites: ClientCommand = {
       );
     }
     const from = given.number('from', 1) ?? mirror.lost_from;
-    if (typeof from !== 'number') return notice('all writes of this store were copied');
-    await session.output.jsonLines(changesFrom(session, from), (change) => change);
+    if (typeof from !== 'number') notice('all writes of this store were copied');
+    else await session.output.jsonLines(changesFrom(session, from), (change) => change);
+    await nameDifferingSettings(session);
   },
 };
 
@@ -105,6 +132,30 @@ export function mirrorLine({ role, state, lag, age_ms: ageMs, detail }: Mirror):
   return `${role}${copying}${detail ? `. ${detail}` : ''}`;
 }
 
+/** A build may take longer than a request. The primary takes writes meanwhile. */
+async function afterIndexBuilds<Reply>(call: () => Promise<Reply>): Promise<Reply> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!(error instanceof KvError) || error.details['reason'] !== 'index-building') throw error;
+      if (tries === 1)
+        notice('waiting for index builds: `kvstore index list` shows them in each region');
+      await sleep(POLL_MS);
+    }
+  }
+}
+
+async function nameDifferingSettings({ kv }: Session): Promise<void> {
+  try {
+    const { mirror } = await kv.call('MirrorFollow', { dry_run: true });
+    for (const difference of mirror?.plan?.would_lose ?? []) notice(difference);
+  } catch (error) {
+    if (!(error instanceof KvError)) throw error;
+    notice(`users and definitions were not compared with the other region: ${error.message}`);
+  }
+}
+
 function explainLogin(error: unknown): never {
   if (!KvError.is(error, 'UNAUTHENTICATED') && !KvError.is(error, 'PERMISSION_DENIED')) throw error;
   throw new CommandError(
@@ -119,7 +170,13 @@ function explainCompaction(error: unknown): never {
 }
 
 async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'>): Promise<void> {
-  const { detail, lineage: _, source_lineage: __, turn: ___, ...shown } = mirror;
+  const { detail, plan } = mirror;
+  const shown = plan
+    ? {
+        waits_for: plan.waits_for?.join(' ') || 'nothing',
+        would_lose: plan.would_lose?.join(' ') || 'nothing',
+      }
+    : Object.fromEntries(Object.entries(mirror).filter(([name]) => !UNLISTED.has(name)));
   await output.document(output.isJson ? { ...mirror } : shown);
   if (detail) notice(detail);
 }

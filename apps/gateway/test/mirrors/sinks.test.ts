@@ -1,0 +1,39 @@
+/** What the receiver of a sink gets around a planned switch. */
+import { pair, Region } from './pair.test-support.ts';
+import { Receiver } from './receiver.test-support.ts';
+
+afterEach(() => Region.closeAll());
+
+async function withSink() {
+  const [east, west] = await pair();
+  east.client.nowMs = west.client.nowMs;
+  await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
+  await east.call('PUT', 'keys/brief?ttl=1m', 'v');
+  await west.catchUp(east);
+  return { east, west, receiver: new Receiver() };
+}
+
+test('a switch is refused while a sink has a backlog, and then the sink continues in the new region', async () => {
+  const { east, west, receiver } = await withSink();
+  expect(await west.call('POST', 'admin/mirror/promote?timeout=1s', {})).toMatchObject({
+    code: 'CONDITION_FAILED',
+    detail: expect.stringMatching(/sink out has a backlog.*--skip-sinks/),
+  });
+  expect(await east.mirror()).toMatchObject({ role: 'primary' });
+  await receiver.drain(east);
+  await west.mirror('promote');
+  await west.call('PUT', 'keys/next', 'v');
+  await receiver.drain(west);
+  expect(receiver.events).toEqual(['put brief', 'put next']);
+});
+
+test('a demoted region delivers its backlog and no expiry, which the new primary reports', async () => {
+  const { east, west, receiver } = await withSink();
+  await east.mirror('demote');
+  for (const { client } of [east, west]) client.nowMs += 61_000;
+  await receiver.drain(east);
+  expect(receiver.events).toEqual(['put brief']);
+  await west.mirror('promote');
+  await receiver.drain(west);
+  expect(receiver.events).toEqual(['put brief', 'expire brief']);
+});

@@ -1,0 +1,42 @@
+/** Compares this gateway's clock with the other region's, because clocks decide which of two writes wins. */
+import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
+
+const TOLERATED_MS = 1_000;
+/** After this time another gateway pulls, or the other region is away. */
+const VALID_MS = 10_000;
+
+export class ClockSkew {
+  readonly #log: EventLog;
+  #aheadMs = 0;
+  #measuredMs = -Infinity;
+
+  constructor(metrics: MetricRegistry, log: EventLog) {
+    this.#log = log;
+    metrics.gauge(
+      'kvstore_gateway_active_clock_skew_seconds',
+      'By how much the clock of the other active-active region is at least ahead. Negative: behind. 0 unless this gateway pulls.',
+      () => this.#currentMs / 1_000,
+    );
+  }
+
+  get warning(): string | undefined {
+    const aheadMs = this.#currentMs;
+    if (Math.abs(aheadMs) <= TOLERATED_MS) return undefined;
+    const amount = `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+    return `The clock of the other region is ${amount}, so an earlier write can win a conflict. Synchronize the clocks of both regions.`;
+  }
+
+  /** The peer has read its clock between `askedAt` and now. So a slow link is never taken for skew. */
+  measure(askedAt: number, peerTime: number): void {
+    const wasWell = this.warning === undefined;
+    this.#aheadMs = Math.max(peerTime - Date.now(), 0) + Math.min(peerTime - askedAt, 0);
+    this.#measuredMs = performance.now();
+    const { warning } = this;
+    if (wasWell && warning !== undefined) this.#log.event('warn', warning);
+  }
+
+  get #currentMs(): number {
+    return performance.now() - this.#measuredMs < VALID_MS ? this.#aheadMs : 0;
+  }
+}

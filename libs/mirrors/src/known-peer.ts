@@ -1,0 +1,45 @@
+/**
+ * What a store last learned of the other one while it was no primary. It is a local definition in JSON, and counts
+ * only in the cluster and the lineage that have written it. Both functions throw `FailureException`.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { KnownPeer } from '@kvstore/api';
+import { Definitions } from '@kvstore/cluster-client';
+import { clusterOf } from '@kvstore/sinks';
+import type { MirrorState } from '@kvstore/state-machine';
+import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { type MirrorClient, must, ORIGIN, TIMEOUT_MS } from './store.ts';
+
+interface Stored {
+  readonly writer: string;
+  readonly peer: KnownPeer;
+}
+
+const ID = { kind: 'region-peer', namespace: '', name: '' } as const;
+
+export async function knownPeer(
+  client: MirrorClient,
+  state: MirrorState,
+): Promise<KnownPeer | undefined> {
+  if (state.turn === 0) return undefined;
+  const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
+  if (found === undefined) return undefined;
+  const { writer, peer } = JSON.parse(decodeUtf8(must(found).body)) as Stored;
+  return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
+}
+
+export async function rememberPeer(
+  client: MirrorClient,
+  state: MirrorState,
+  peer: KnownPeer,
+): Promise<void> {
+  if (isDeepStrictEqual(await knownPeer(client, state), peer)) return;
+  const stored: Stored = { writer: historyId(clusterOf(client), state.lineage), peer };
+  const body = encodeUtf8(JSON.stringify(stored));
+  must(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
+}
+
+/** Names one unbroken sequence of revisions. */
+export function historyId(cluster: string, lineage: number): string {
+  return `${cluster}/${lineage}`;
+}

@@ -1,0 +1,22 @@
+/** An edge whose source fails looks among its addresses for the region that has replaced that source. */
+import type { MirrorState } from '@kvstore/state-machine';
+import { historyId } from './known-peer.ts';
+import type { MirrorLink } from './link.ts';
+import { follow } from './roles.ts';
+import { isFailure, type MirrorClient, TIMEOUT_MS } from './store.ts';
+
+/** Returns whether it follows that region now. It serves the keys that it has while it copies. */
+export async function moveEdge(
+  client: MirrorClient,
+  link: MirrorLink,
+  { source, sourceLineage }: MirrorState,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const ifReplaces = historyId(source, sourceLineage);
+  const options = { discards: true, isProtected: true, timeoutMs: TIMEOUT_MS, ifReplaces, signal };
+  for (const peer of link.peer.split()) {
+    const done = await follow(client, { ...link, peer }, options).finally(() => peer.close());
+    if (!isFailure(done)) return true;
+  }
+  return false;
+}

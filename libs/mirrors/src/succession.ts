@@ -1,0 +1,47 @@
+/**
+ * Which of two primaries has to yield. Both regions decide by the same two status documents.
+ *
+ * Invariants
+ *   1. A primary yields only to a promotion that knew of it, and never to one that it knew of. So at most one yields.
+ *   2. A region of an earlier release yields to any former standby of its own, so that standby does not yield to it.
+ */
+import type { Status } from './status.ts';
+
+export function mustYield(own: Status, other: Status): boolean {
+  return other.role === 'primary' && knewOf(other, own) && !knewOf(own, other);
+}
+
+/** Whether `one` was promoted as a standby of `other`, which has not started over since. */
+export function isSuccessor(one: Status, other: Status): boolean {
+  const isOfOther =
+    one.source === other.cluster && (one.source_lineage ?? 0) === (other.lineage ?? 0);
+  return one.role === 'primary' && isOfOther;
+}
+
+/** Whether `one` was promoted in the knowledge that `other` had become the primary. */
+function knewOf(one: Status, other: Status): boolean {
+  if ((knownTurn(one, other) ?? -1) >= (other.turn ?? 0)) return true;
+  if (isSuccessor(one, other)) {
+    if (!isReinstated(other)) return true;
+    return isOfEarlierRelease(one) && (one.cursor ?? 0) > (other.changed_revision ?? 0);
+  }
+  // In a planned switch `one` has handed over, even if it never saw the result.
+  const hasHandedOver = isSuccessor(other, one) && other.lost_from === undefined;
+  const isLater = (one.turn ?? 0) > (knownTurn(other, one) ?? Infinity);
+  return hasHandedOver && isLater && !isOfEarlierRelease(one);
+}
+
+function knownTurn({ known_peer: known }: Status, other: Status): number | undefined {
+  const isOfOther =
+    known?.cluster === other.cluster && (known?.lineage ?? 0) === (other.lineage ?? 0);
+  return isOfOther ? known?.turn : undefined;
+}
+
+/** It was demoted and promoted again, so a standby may have left it before that. */
+function isReinstated({ source, turn = 0 }: Status): boolean {
+  return source === undefined && turn > 0;
+}
+
+function isOfEarlierRelease(status: Status): boolean {
+  return status.changed_revision === undefined;
+}

@@ -1,0 +1,59 @@
+/** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
+import type { MirrorPlan } from '@kvstore/api';
+import { type MirrorState, SINK_KIND } from '@kvstore/state-machine';
+import { ageMsOf, lagOf } from '../document.ts';
+import type { Peer } from '../peer.ts';
+import { INCOMPLETE, isIncomplete } from '../roles.ts';
+import { type MirrorClient, refuse, sharedDefinitions } from '../store.ts';
+import { backlogs, ownIndexes, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
+import { EDGE, switchableSource, type SwitchOptions } from './switch-over.ts';
+
+const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
+const LEASES = 'Leases, their keys and locks are not copied.';
+
+export async function planSwitch(
+  client: MirrorClient,
+  peer: Peer,
+  state: MirrorState,
+  { skipsSinks, timeoutMs }: SwitchOptions,
+): Promise<MirrorPlan> {
+  if (state.role === 'primary') return NO_CHANGE;
+  const source = await switchableSource(state, peer, timeoutMs);
+  const sinks = await sinksAt(peer);
+  const last = source.role === 'demoted' ? source.changed_revision : undefined;
+  const behind = backlogs(sinks, last ?? revisionOf(sinks));
+  const waits = await unfinishedIndexes(client, peer);
+  if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
+  return skipsSinks
+    ? { waits_for: waits, would_lose: [...behind, LEASES] }
+    : { waits_for: [...waits, ...behind], would_lose: [LEASES] };
+}
+
+/** Like a forced promotion, it does not ask the other region. */
+export async function planForced(
+  client: MirrorClient,
+  state: MirrorState,
+  allowsIncomplete: boolean,
+): Promise<MirrorPlan> {
+  if (state.role === 'primary') return NO_CHANGE;
+  if (state.role === 'edge') refuse(EDGE);
+  if (state.role === 'demoted') {
+    return {
+      waits_for: [],
+      would_lose: ['This store lacks all that the other region has written since the demotion.'],
+    };
+  }
+  if (isIncomplete(state) && !allowsIncomplete) refuse(INCOMPLETE.detail);
+  const seconds = Math.ceil((ageMsOf(state) ?? 0) / 1_000);
+  const writes = isIncomplete(state)
+    ? 'The copy is incomplete, so any key or definition may be missing.'
+    : `Writes from revision ${state.cursor + 1} on are not copied. This store had all writes ${seconds} s ago.`;
+  const sinks = (await sharedDefinitions(client))
+    .filter(({ id }) => id.kind === SINK_KIND)
+    .map(({ id }) => `The sink ${id.name} loses its backlog, and needs a resync.`);
+  const builds = (await ownIndexes(client, 'building')).map(
+    (path) =>
+      `The index ${path} is being built here. Its queries fail until then, and so do puts if it is unique.`,
+  );
+  return { waits_for: builds, would_lose: [writes, ...sinks, LEASES] };
+}

@@ -1,0 +1,78 @@
+/** A region of the last release beside one of this version, operated with the command line of this version. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { eventually, TcpProxy } from '@kvstore/testing';
+import { killLeftovers, root } from '../support/node-process.ts';
+import { type Region, startRegions } from '../support/regions.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { releasedPackage } from './fixtures.ts';
+
+const directory = temporaryDirectory();
+
+afterEach(async () => {
+  killLeftovers();
+  await TcpProxy.closeAll();
+});
+afterAll(() => directory.remove());
+
+function startMixed(name: string) {
+  const main = join(releasedPackage('2176e1d4'), 'dist/standalone/main.js');
+  return startRegions(join(directory.path, name), [{ main }, {}]);
+}
+
+async function kvstore({ url }: Region, command: string): Promise<string> {
+  const words = [join(root, 'dist/cli/main.js'), ...command.split(' '), '--endpoints', url];
+  return (await promisify(execFile)(process.execPath, words)).stdout;
+}
+
+test('they switch in both directions with a unique index, and each yields to a forced promotion', async () => {
+  const [old, current] = await startMixed('standby');
+  expect(await old.mirror()).not.toHaveProperty('changed_revision');
+  for (let batch = 0; batch < 40; batch++) {
+    const operations = Array.from({ length: 500 }, (_, n) => ({
+      type: 'put',
+      key: `u/${batch}/${n}`,
+      value: `{"mail":"${batch}/${n}"}`,
+    }));
+    await old.call('POST', 'transaction', { operations });
+  }
+  await old.call('PUT', 'admin/indexes/mail', { prefix: 'u/', fields: ['/mail'], unique: true });
+  await kvstore(current, 'mirror follow --wait');
+  expect(await kvstore(current, 'mirror promote --dry-run')).toMatch(/would.lose +Leases/);
+  await kvstore(current, 'mirror promote');
+  expect(await current.call('PUT', 'keys/u/twin', { mail: '9/99' })).toMatchObject({
+    code: 'UNIQUE_VIOLATION',
+  });
+  await kvstore(current, 'put colour blue');
+  await kvstore(old, 'mirror follow --wait');
+  await kvstore(old, 'mirror promote');
+
+  for (const [primary, standby] of [
+    [old, current],
+    [current, old],
+  ] as const) {
+    await kvstore(standby, 'mirror follow --discard --wait');
+    await kvstore(standby, 'mirror promote --force');
+    await eventually('it yields', async () => (await primary.mirror())['role'] === 'demoted');
+    expect(await standby.mirror()).toMatchObject({ role: 'primary' });
+    expect(await kvstore(standby, 'get colour')).toContain('blue');
+    expect(await kvstore(primary, 'mirror export')).toBe('');
+  }
+}, 300_000);
+
+test('they exchange an active-active namespace, also after a restart', async () => {
+  const regions = await startMixed('active');
+  for (const region of regions) await kvstore(region, 'active add default');
+  for (const round of [1, 2]) {
+    for (const [n, region] of regions.entries()) await region.call('PUT', `keys/${n}`, { round });
+    for (const [n, region] of regions.entries()) {
+      await eventually(
+        'it is copied',
+        async () => (await region.call('GET', `keys/${1 - n}`))['round'] === round,
+      );
+    }
+    await regions[1].kill();
+    await regions[1].start();
+  }
+}, 120_000);
