@@ -9,7 +9,13 @@ import { RpcServer } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { rarely } from '@kvstore/lifecycle/logs';
 import type { Service } from '@kvstore/service';
-import { EtcdKeyspace, EtcdTokens, FirstRevision, serveEtcd } from '@kvstore/service/etcd';
+import {
+  EtcdKeyspace,
+  EtcdTokens,
+  FirstRevision,
+  regionRefusal,
+  serveEtcd,
+} from '@kvstore/service/etcd';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';
@@ -45,7 +51,8 @@ export class EtcdServer {
     const keyspace = new EtcdKeyspace(etcd.namespace, service.identity, etcd.leadership);
     this.#options = options;
     this.#port = etcd.port;
-    this.#streams = new OpenStreams(authenticator, keyspace);
+    const refusal = () => regionRefusal(service.identity);
+    this.#streams = new OpenStreams(authenticator, keyspace, refusal);
     const first = new FirstRevision(service.identity.failover?.client ?? options.client, keyspace);
     const tokens = new EtcdTokens(etcd.secret);
     const routes = new EtcdRoutes(service, {
@@ -56,7 +63,7 @@ export class EtcdServer {
       streams: this.#streams,
     });
     serveEtcd(routes, etcd.clientUrls);
-    const notReady = () => service.kv.notReady ?? first.notReady;
+    const notReady = () => service.kv.notReady ?? refusal()?.detail ?? first.notReady;
     const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,

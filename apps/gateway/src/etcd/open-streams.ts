@@ -17,6 +17,7 @@ const STOPPING = failure('UNAVAILABLE', 'the gateway is stopping');
 export class OpenStreams {
   readonly #authenticator: Authenticator;
   readonly #keyspace: EtcdKeyspace;
+  readonly #regionRefusal: () => Failure | undefined;
   readonly #open = new Set<OpenStream>();
   /** Set only while there are streams, so that an idle gateway can sleep. */
   #ticker: NodeJS.Timeout | undefined;
@@ -24,14 +25,20 @@ export class OpenStreams {
   #leaderlessTicks = 0;
   #isStopped = false;
 
-  constructor(authenticator: Authenticator, keyspace: EtcdKeyspace) {
+  constructor(
+    authenticator: Authenticator,
+    keyspace: EtcdKeyspace,
+    regionRefusal: () => Failure | undefined,
+  ) {
+    this.#regionRefusal = regionRefusal;
     this.#authenticator = authenticator;
     this.#keyspace = keyspace;
     authenticator.onRevoked(() => this.#end((stream) => stream.context.client.caller.revoked));
   }
 
   add(stream: OpenStream): void {
-    if (this.#isStopped) stream.end(STOPPING);
+    const refusal = this.#isStopped ? STOPPING : this.#regionRefusal();
+    if (refusal !== undefined) stream.end(refusal);
     if (stream.signal.aborted) return;
     this.#open.add(stream);
     this.#ticker ??= setInterval(() => this.#tick(), TICK_MS).unref();
@@ -50,6 +57,8 @@ export class OpenStreams {
   }
 
   #tick(): void {
+    const refusal = this.#regionRefusal();
+    if (refusal !== undefined) this.#end(() => refusal);
     this.#leaderlessTicks = this.#keyspace.hasLeader ? 0 : this.#leaderlessTicks + 1;
     if (this.#leaderlessTicks >= LEADERLESS_TICKS_MAX)
       this.#end(({ exchange }) => (exchange.requiresLeader ? EtcdErrors.noLeader : undefined));

@@ -13,6 +13,7 @@ import type {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from './messages.ts';
+import { ifCurrent } from './region-fence.ts';
 import type { EtcdRegistry, EtcdStream } from './registry.ts';
 
 /** As in etcd, which grants the minimum for any shorter time. */
@@ -36,7 +37,9 @@ export function serveLeases(registry: EtcdRegistry): void {
     const { revision } = orRaise(await context.kv.write(revoke, context.timeoutMs));
     return { header: keyspace.header(revision) };
   });
-  registry.unary('LeaseTimeToLive', (request, context) => timeToLive(keyspace, request, context));
+  registry.unary('LeaseTimeToLive', (request, context) =>
+    ifCurrent(context, timeToLive(keyspace, request, context)),
+  );
   registry.unary('LeaseLeases', async (_, { client, timeoutMs }) => {
     const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
     const leases: LeaseId[] = [];

@@ -10,6 +10,7 @@ import { appliedUnread } from '../../operations/transaction-results.ts';
 import { EtcdErrors, orRaise, raise } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type * as m from '../messages.ts';
+import { ifCurrent } from '../region-fence.ts';
 import { decisionOf, flatOf } from './flat-txn.ts';
 import { checkReadable, historyOf } from './history.ts';
 import { checkRange, rangeResponse, scanOf } from './range.ts';
@@ -29,7 +30,12 @@ export class KvService {
     this.#keyspace = keyspace;
   }
 
-  async range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
+  range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
+    const read = this.#range(request, context);
+    return request.serializable ? read : ifCurrent(context, read);
+  }
+
+  async #range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
     checkRange(request);
     const keyspace = this.#keyspace;
     const options = request.serializable ? keyspace.serializable : LINEARIZABLE;
@@ -69,7 +75,10 @@ export class KvService {
 
   async txn(request: m.TxnRequest, context: OperationContext): Promise<m.TxnResponse> {
     const { root, isWrite } = commandOf(request);
-    if (!isWrite) return this.#readOnly(request, root, context);
+    if (!isWrite) {
+      const read = this.#readOnly(request, root, context);
+      return isSerializable(request) ? read : ifCurrent(context, read);
+    }
     const { namespace } = this.#keyspace;
     const { kv, principal, timeoutMs } = context;
     const flat = flatOf(root);

@@ -1,0 +1,33 @@
+/**
+ * Clients of etcd know no regions. They leave an endpoint only if it is unhealthy or fails, so a region that lacks
+ * the present keys has to do both. Serializable reads are still served.
+ */
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { type Failure, failure } from '@kvstore/contract';
+import type { OperationContext } from '../operations/operation.ts';
+import type { GatewayIdentity } from '../status/cluster-status.ts';
+import { orRaise, raise } from './errors.ts';
+
+/** By the role as it was read less than a second ago. */
+export function regionRefusal({ mirror, failover }: GatewayIdentity): Failure | undefined {
+  return failover?.refusal ?? refusalFor(mirror?.follower.notUsable);
+}
+
+/** For a linearizable read. The role is read beside it, so no read succeeds that begins after a demotion. */
+export function ifCurrent<Result>(
+  context: OperationContext,
+  read: Promise<Result>,
+): Promise<Result> {
+  const { identity, sinks, timeoutMs } = context;
+  const { mirror } = identity;
+  if (mirror === undefined || mirror.link.edge !== undefined) return read;
+  const role = sinks.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
+  return Promise.all([read, role]).then(([result, answer]) => {
+    const refusal = refusalFor(mirror.follower.whyUnusable(orRaise(answer).result));
+    return refusal === undefined ? result : raise(refusal);
+  });
+}
+
+function refusalFor(why: string | undefined): Failure | undefined {
+  return why === undefined ? undefined : failure('NOT_PRIMARY', `${why}: use the primary region`);
+}
