@@ -110,6 +110,22 @@ groups:
           summary: 'The sink {{ $labels.sink }} has missed changes.'
           runbook: docs/runbook.md#kvstoresinklost
 
+      - alert: KVStoreSinkNeedsResync
+        expr: min by (job, cluster, sink) (kvstore_storage_sink_needs_resync) == 1
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: 'The sink {{ $labels.sink }} delivers nothing since a promotion or a restore.'
+          runbook: docs/runbook.md#kvstoresinkneedsresync
+
+      - alert: KVStoreTwoPrimaries
+        expr: max by (job, cluster) (kvstore_gateway_mirror_two_primaries) == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Both regions take writes, and their data diverges.'
+          runbook: docs/runbook.md#kvstoretwoprimaries
+
       - alert: KVStoreMirrorLags
         expr: min by (job, cluster) (kvstore_gateway_mirror_age_seconds) > 30
         for: 1m

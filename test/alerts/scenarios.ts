@@ -160,6 +160,27 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       await source.kill();
     },
   },
+  'forced-promotion': {
+    causes: ['SinkNeedsResync', 'TwoPrimaries'],
+    args: ONE,
+    minutes: 2,
+    // It has no peer of its own, so it never learns of the promotion.
+    async prepare(folder, later) {
+      mkdirSync(join(folder, 'primary'));
+      const primary = await NodeProcess.start({ dataDir: join(folder, 'primary') });
+      later(() => void primary.kill());
+      const add = { method: 'PUT', body: '{"destination":"pull"}' };
+      await fetch(`${primary.rest}/api/v1/admin/sinks/search`, add);
+      return { KVSTORE_MIRROR_PEER: primary.rest };
+    },
+    async strike(cluster) {
+      const post = (verb: string, body: string) =>
+        fetch(`${cluster.http[0]}/api/v1/admin/mirror/${verb}`, { method: 'POST', body });
+      await post('demote', '{}');
+      await post('follow', '{"discard":true}');
+      while (!(await post('promote', '{"force":true}')).ok) await pause(500);
+    },
+  },
   'bad-machines': {
     ...{ causes: ['Restarts', 'DataDamaged', 'ClockSkew', 'OpenFiles'], args: THREE, minutes: 5 },
     async strike(cluster, folder) {

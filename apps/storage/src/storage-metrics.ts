@@ -1,7 +1,7 @@
 /** Metrics of the replica. They are read at each scrape. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import type { IndexSummary, Quota, SinkLag } from '@kvstore/state-machine';
+import { isHoldName, type IndexSummary, type Quota, type SinkLag } from '@kvstore/state-machine';
 import { observeEngine } from './engine-metrics.ts';
 
 export function observeStorage(metrics: MetricRegistry, replica: Replica, group: string): void {
@@ -177,7 +177,8 @@ function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels)
   observe(
     'lag_revisions',
     'Revisions after the stored cursor of a sink.',
-    (sink) => sink.revisions,
+    // The cursor of a restored sink is of another history.
+    ({ mode, revisions }) => (mode === 'restored' ? 0 : revisions),
   );
   observe(
     'lag_seconds',
@@ -185,6 +186,11 @@ function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels)
     ({ since }) => (since === undefined ? 0 : Math.max(Date.now() - since, 0) / 1_000),
   );
   observe('paused', '1 while a sink is paused.', ({ mode }) => mode !== 'active');
+  observe(
+    'needs_resync',
+    '1 while a sink of a primary is paused by a restore, a recovery or a promotion.',
+    ({ name, mode }) => mode === 'restored' && !isHoldName(name) && replica.isPrimary,
+  );
   observe(
     'lost',
     '1 if changes were compacted before a sink had delivered them.',

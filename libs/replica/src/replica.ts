@@ -316,6 +316,11 @@ export class Replica {
     return this.#serves ? this.#stateMachine.sinks : [];
   }
 
+  /** Whether the store is neither a mirror nor demoted. */
+  get isPrimary(): boolean {
+    return this.#serves && this.#stateMachine.isPrimary;
+  }
+
   /** Of values that consist of chunks. */
   get staged(): StagedTotals {
     return this.#stateMachine.staged;

@@ -195,6 +195,10 @@ export class StateMachine {
     return this.#keyspace.retention.sinks;
   }
 
+  get isPrimary(): boolean {
+    return this.#keyspace.mirror.state.role === 'primary';
+  }
+
   get retained(): Retained {
     return this.#keyspace.retention.retained;
   }
