@@ -230,6 +230,7 @@ type KVStoreClient interface {
 	// Example: {}
 	MirrorDemote(ctx context.Context, in *MirrorDemoteRequest, opts ...grpc.CallOption) (*MirrorDemoteResponse, error)
 	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
+	// Before that it waits for index builds and sinks: CONDITION_FAILED if they take longer than half of the timeout.
 	// Example: {"force": true}
 	MirrorPromote(ctx context.Context, in *MirrorPromoteRequest, opts ...grpc.CallOption) (*MirrorPromoteResponse, error)
 	// Shows whether this gateway serves as the primary, and whether the other region and the witness answer.
@@ -1393,6 +1394,7 @@ type KVStoreServer interface {
 	// Example: {}
 	MirrorDemote(context.Context, *MirrorDemoteRequest) (*MirrorDemoteResponse, error)
 	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied.
+	// Before that it waits for index builds and sinks: CONDITION_FAILED if they take longer than half of the timeout.
 	// Example: {"force": true}
 	MirrorPromote(context.Context, *MirrorPromoteRequest) (*MirrorPromoteResponse, error)
 	// Shows whether this gateway serves as the primary, and whether the other region and the witness answer.
