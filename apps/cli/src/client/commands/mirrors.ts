@@ -197,7 +197,12 @@ async function withValue({ kv }: Session, change: Change): Promise<Row> {
   if (!omitted) return others;
   // Only the etcd port can read this key.
   if (change.key_base64) return { ...change };
-  const entry = await kv.namespace(namespace).get(key, { revision });
-  const { value, encoding, content_encoding } = entry?.toJSON() ?? {};
+  // Why a listing: `get` cannot read the keys `.` and `..` at a revision.
+  const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));
+  if (entry?.key !== key)
+    throw new CommandError(
+      `the value of ${JSON.stringify(key)} at revision ${revision} cannot be read`,
+    );
+  const { value, encoding, content_encoding } = entry.toJSON();
   return { ...others, value, encoding, content_encoding };
 }
