@@ -15,6 +15,9 @@ interface Change {
   readonly omitted_bytes?: number;
 }
 
+/** A region that returns after a failover has its old id, and revisions above a new multiple of this. */
+const GENERATION = 2 ** 44;
+
 export class SinkCopy {
   /** The last event of each `NAMESPACE/KEY`, also if it is a deletion. */
   readonly #last = new Map<string, CloudEvent>();
@@ -71,5 +74,6 @@ export async function readValue(
 
 function parseId(id: string): { readonly cluster: string; readonly revision: number } {
   const [cluster = '', revision] = id.split(':');
-  return { cluster, revision: Number(revision) };
+  const generation = Math.floor(Number(revision) / GENERATION);
+  return { cluster: `${cluster}/${generation}`, revision: Number(revision) };
 }

@@ -26,7 +26,7 @@ export class Operations {
   readonly #random: SeededRandom;
   readonly #sites: readonly [Site, Site];
   readonly #edge: Site;
-  readonly #receiver = new Receiver();
+  #receiver = new Receiver();
   #isLinked = true;
   #serial = 0;
   #nowMs = Date.now();
@@ -152,8 +152,12 @@ export class Operations {
     await site.recordValues();
     putDiskBack();
     site.isUnique = false;
-    site.feedsReceiver = false;
-    for (const each of this.#sites) each.knows = undefined;
+    // The rules of a receiver do not cover a cluster that uses revisions twice, so it starts over.
+    this.#receiver = new Receiver();
+    for (const each of this.#sites) {
+      each.knows = undefined;
+      each.feedsReceiver = false;
+    }
     // A start takes time. Writes before the first contact hide that the revision went back.
     region.client.nowMs += 1;
     for (let left = this.#random.below(8); left > 0; left--) await this.#write(site);

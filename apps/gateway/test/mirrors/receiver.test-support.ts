@@ -1,21 +1,21 @@
-/** The reader of the pull sink `out`, with its copy of the keys. */
+/** The reader of the pull sink `out`, which keeps its copy by the rules of the manual. */
+import { type CloudEvent, SinkCopy } from '../../../../clients/typescript/examples/sink-copy.ts';
 import type { Region } from './pair.test-support.ts';
 
-export interface Shown {
-  readonly type: string;
-  readonly key: string;
-  readonly value?: string;
-  readonly omitted_bytes?: number;
-}
+export type Shown = CloudEvent['data'] & { readonly id: string };
 
 /** Large values are told apart by their length. */
-export function contentOf({ value, omitted_bytes: bytes }: Shown): string {
+export function contentOf({ value, omitted_bytes: bytes }: CloudEvent['data']): string {
   return bytes === undefined ? (value ?? '') : `${bytes} bytes`;
 }
 
 export class Receiver {
-  readonly keys = new Map<string, string>();
   readonly events: string[] = [];
+  readonly #copy = new SinkCopy();
+
+  get keys(): Map<string, string> {
+    return new Map([...this.#copy.puts.values()].map(({ data }) => [data.key, contentOf(data)]));
+  }
 
   /** Reads and acknowledges all that the region has. False: the sink refuses. */
   async drain(region: Region): Promise<boolean> {
@@ -32,8 +32,6 @@ export class Receiver {
   #apply(change: Shown): void {
     const { type, key } = change;
     this.events.push(`${type} ${key}`);
-    if (type === 'reset') this.keys.clear();
-    else if (type === 'put') this.keys.set(key, contentOf(change));
-    else this.keys.delete(key);
+    this.#copy.apply({ id: change.id, data: change });
   }
 }

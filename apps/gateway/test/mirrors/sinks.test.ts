@@ -27,6 +27,21 @@ test('a switch is refused while a sink has a backlog, and then the sink continue
   expect(receiver.events).toEqual(['put brief', 'put next']);
 });
 
+test('a receiver follows a switch back to the region that a failover had replaced', async () => {
+  const { east, west, receiver } = await withSink();
+  await receiver.drain(east);
+  await west.mirror('promote', { force: true });
+  await west.call('POST', 'admin/sinks/out/resume', { resync: true });
+  await receiver.drain(west);
+  await east.mirror('demote');
+  await east.mirror('follow');
+  await east.catchUp(west);
+  await east.mirror('promote');
+  await east.call('PUT', 'keys/back', 'v');
+  await receiver.drain(east);
+  expect(receiver.keys.get('back')).toBe('v');
+});
+
 test('a demoted region delivers its backlog and no expiry, which the new primary reports', async () => {
   const { east, west, receiver } = await withSink();
   await east.mirror('demote');
