@@ -67,7 +67,11 @@ async function followers(cluster: ClusterProcess): Promise<readonly [string, str
 export const scenarios: Readonly<Record<string, Scenario>> = {
   quiet: {
     ...{ causes: [], args: [], minutes: 10, prepare: withBackupCopy },
-    lacks: ['kvstore_other_store_seen'],
+    lacks: [
+      'kvstore_storage_sink_needs_resync',
+      'kvstore_gateway_mirror_two_primaries',
+      'kvstore_other_store_seen',
+    ],
   },
   'slow-disk': {
     ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { killLeftovers, root } from '../support/node-process.ts';
 import { type Region, startRegions } from '../support/regions.ts';
+import { webhookReceiver } from '../support/sink-receiver.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { releasedPackage } from './fixtures.ts';
 
@@ -16,9 +17,9 @@ afterEach(async () => {
 });
 afterAll(() => directory.remove());
 
-function startMixed(name: string) {
+function startMixed(name: string, env = {}) {
   const main = join(releasedPackage('2176e1d4'), 'dist/standalone/main.js');
-  return startRegions(join(directory.path, name), [{ main }, {}]);
+  return startRegions(join(directory.path, name), [{ main, env }, { env }]);
 }
 
 async function kvstore({ url }: Region, command: string): Promise<string> {
@@ -60,6 +61,38 @@ test('they switch in both directions with a unique index, and each yields to a f
     expect(await kvstore(primary, 'mirror export')).toBe('');
   }
 }, 300_000);
+
+test('a webhook gets every write across a switch to the new region under a writer', async () => {
+  const receiver = await webhookReceiver(directory.path);
+  try {
+    const KVSTORE_SINK_DESTINATIONS = JSON.stringify([{ name: 'out', ...receiver.destination }]);
+    const [old, current] = await startMixed('sink', { KVSTORE_SINK_DESTINATIONS });
+    await kvstore(old, 'sink add all out');
+    await kvstore(current, 'mirror follow --wait');
+    const written = new Set(['last']);
+    let isOver = false;
+    const write = async () => {
+      const key = `k${written.size}`;
+      if ('revision' in (await old.call('PUT', `keys/${key}`, 'v'))) written.add(key);
+      return isOver;
+    };
+    await Promise.all([
+      kvstore(current, 'mirror promote --timeout 30s').finally(() => (isOver = true)),
+      eventually('the switch ends', write, 60_000),
+    ]);
+    await kvstore(current, 'put last v');
+    const keys = async () =>
+      new Set(
+        (await receiver.received()).map(
+          (json) => (JSON.parse(json) as { data: { key: string } }).data.key,
+        ),
+      );
+    await eventually('the sink continues', async () => (await keys()).has('last'));
+    expect(await keys()).toEqual(written);
+  } finally {
+    await receiver.close();
+  }
+}, 120_000);
 
 test('they exchange an active-active namespace, also after a restart', async () => {
   const regions = await startMixed('active');

@@ -1,5 +1,5 @@
 /** What the receiver of a sink gets around a planned switch. */
-import { pair, Region } from './pair.test-support.ts';
+import { pair, Region, until } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 
 afterEach(() => Region.closeAll());
@@ -10,6 +10,7 @@ async function withSink() {
   await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
   await east.call('PUT', 'keys/brief?ttl=1m', 'v');
   await west.catchUp(east);
+  await until(async () => 'name' in (await west.call('GET', 'admin/sinks/out')));
   return { east, west, receiver: new Receiver() };
 }
 
