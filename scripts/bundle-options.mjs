@@ -93,6 +93,8 @@ export const FOR_NODE = {
   minifyWhitespace: true,
   minifySyntax: true,
   external: EXTERNAL,
+  // Otherwise graphql-js looks for a second copy of itself in every check of a type.
+  define: { 'process.env.NODE_ENV': '"production"' },
   // Every chunk is two folders below the root of the package.
   banner: {
     js: `const require = process.getBuiltinModule('module').createRequire(import.meta.url);

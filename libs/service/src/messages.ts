@@ -85,7 +85,7 @@ const OWN_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
     decode: (call, principal) => deleteInputOf(call.request(), principal),
     encode: (_call, { revision, existed }) => ({ revision, existed }),
   },
-  List: { decode: (call) => call.request(), encode: (_call, page) => page.message() },
+  List: { decode: (call) => call.request(), encode: (_call, page) => page.lazyMessage() },
   Transaction: { decode: (call) => call.request(), encode: (_call, answer) => answer.message() },
   Get: {
     decode: (call) => getInputOf(call.request()),

@@ -44,6 +44,8 @@ export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
 }
 
 function hasChangingNumber(text: string): boolean {
+  // Why first: `matchAll` copies its pattern, and most texts have no match.
+  if (text.search(LONG_NUMBER) === -1) return false;
   for (const [, number] of text.matchAll(LONG_NUMBER)) {
     if (String(Number(number)) !== number) return true;
   }

@@ -21,7 +21,7 @@ import {
   writeKeyJson,
 } from '@kvstore/api';
 import { RangeItems, type RangeResult } from '@kvstore/state-machine';
-import { entryOf, textsOf } from './entry.ts';
+import { entryOf } from './entry.ts';
 
 /** All fields of the reply that follow its entries. */
 type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
@@ -53,14 +53,35 @@ export class ListPage {
   }
 
   message(): ReplyOf<'List'> {
-    const stored = this.#parts.flatMap(({ entries }) => entries);
-    const keys = textsOf(stored.map(({ key }) => key));
-    const entries = stored.map(({ version, modRevision, record }, at): Draft<Entry> => {
-      const key = keys[at] as string;
-      if (record !== undefined) return entryOf(this.#namespace, key, record);
-      return { key, version, mod_revision: modRevision };
-    });
-    return { entries, ...this.#summary };
+    return { entries: this.#entries(), ...this.#summary };
+  }
+
+  /**
+   * Its entries are made each time that they are read. Why: entries that wait in a promise survive a
+   * garbage collection, and copying them there costs more than making them.
+   */
+  lazyMessage(): ReplyOf<'List'> {
+    const entries = () => this.#entries();
+    return {
+      get entries() {
+        return entries();
+      },
+      ...this.#summary,
+    };
+  }
+
+  #entries(): Draft<Entry>[] {
+    const entries: Draft<Entry>[] = [];
+    for (const part of this.#parts) {
+      const bytes = Buffer.from(part.items.buffer, part.items.byteOffset, part.items.length);
+      for (const items = new RangeItems(part.items); items.nextEntry();) {
+        const { version, modRevision, record } = items;
+        const key = bytes.toString('utf8', items.from, items.to);
+        if (record === undefined) entries.push({ key, version, mod_revision: modRevision });
+        else entries.push(entryOf(this.#namespace, key, record.toRecord()));
+      }
+    }
+    return entries;
   }
 
   async json(): Promise<Buffer> {

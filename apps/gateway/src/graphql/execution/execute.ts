@@ -140,11 +140,13 @@ class Execution {
     if (value instanceof Error) throw value;
     switch (shape.kind) {
       case 'leaf':
-        return JSON.stringify(shape.type.serialize(value));
+        return leafJson(shape.type.serialize(value));
       case 'object':
         return this.#object(shape.fields, value, position);
-      case 'list':
-        return this.#items(value as readonly unknown[], 0, field, shape.item, position);
+      case 'list': {
+        const items = this.#items(value as readonly unknown[], 0, field, shape.item, position);
+        return typeof items === 'string' ? `[${items}]` : items.then((text) => `[${text}]`);
+      }
       case 'invalid':
         throw shape.error;
       default:
@@ -152,7 +154,7 @@ class Execution {
     }
   }
 
-  /** A list from its item `first` on. */
+  /** The items of a list from `first` on, without brackets. */
   #items(
     items: readonly unknown[],
     first: number,
@@ -160,19 +162,19 @@ class Execution {
     shape: Shape,
     parent: Position,
   ): Json {
-    let json: Json = '';
+    const parts: Json[] = [];
     let key = first;
     try {
       for (; key < items.length && this.#fieldsLeft > 0; key++) {
-        const item = this.#valueOrNull(items[key], field, shape, { parent, key, isNulled: false });
-        json = joined(json, key === 0 ? '[' : ',', item);
+        parts.push(this.#valueOrNull(items[key], field, shape, { parent, key, isNulled: false }));
       }
     } catch (error) {
-      return failAfter(json, error);
+      return failAfter(withCommas(parts), error);
     }
-    if (key === items.length) return joined(json, key === 0 ? '[]' : ']', '');
-    const rest = this.#nextTurn().then(() => this.#items(items, key, field, shape, parent));
-    return joined(json, '', rest);
+    if (key < items.length) {
+      parts.push(this.#nextTurn().then(() => this.#items(items, key, field, shape, parent)));
+    }
+    return withCommas(parts);
   }
 
   #nextTurn(): Promise<void> {
@@ -194,6 +196,11 @@ class Execution {
   }
 }
 
+/** Why: a call of `JSON.stringify` costs several times as much as the digits of an integer. */
+function leafJson(value: unknown): string {
+  return Number.isSafeInteger(value) ? String(value) : JSON.stringify(value);
+}
+
 function joined(start: Json, between: string, end: Json): Json {
   if (typeof start !== 'string') {
     if (typeof end === 'string') return start.then((text) => text + between + end);
@@ -201,6 +208,12 @@ function joined(start: Json, between: string, end: Json): Json {
   }
   if (typeof end === 'string') return start + between + end;
   return end.then((text) => start + between + text);
+}
+
+/** Why `join`: it makes one flat string, so the thousands of pieces of a listing are garbage at once. */
+function withCommas(parts: readonly Json[]): Json {
+  if (parts.every((part) => typeof part === 'string')) return parts.join(',');
+  return Promise.all(parts.map((part) => Promise.resolve(part))).then((texts) => texts.join(','));
 }
 
 /** Waits for the fields that have begun, because nothing else would handle their rejection. */

@@ -13,21 +13,19 @@ type Arguments = Readonly<Record<string, unknown>>;
 type Entries = readonly ListedEntry[];
 type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
 
-/** Marks the entries of a page that are not the present version of their key. */
-export async function withPastMarked(
-  entries: Entries,
+/** Returns a function that marks an entry of the page unless it is the present version of its key. */
+export async function pastMarker(
+  page: { readonly entries?: Entries | null | undefined },
   args: Arguments,
   selected: readonly string[],
   readPresent: (keys: readonly string[]) => Promise<Versions>,
-): Promise<Entries> {
-  if (entries.length === 0 || !selected.includes('id')) return entries;
-  if (args['revision']) return entries.map(asPast);
-  if (!args['after']) return entries;
-  const present = await readPresent(entries.map(({ key }) => key ?? '')).catch(noneIfRefused);
+): Promise<(entry: ListedEntry) => ListedEntry> {
+  if (args['revision']) return asPast;
+  if (!args['after'] || !selected.includes('id')) return (entry) => entry;
+  const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
+  const present = keys.length === 0 ? [] : await readPresent(keys).catch(noneIfRefused);
   const revisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));
-  return entries.map((entry) =>
-    revisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry),
-  );
+  return (entry) => (revisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry));
 }
 
 /** For a page of a listing. It reads no values, and needs no further permission. */

@@ -7,12 +7,13 @@ import { type ErrorCode, failure, FailureException, refuse } from '@kvstore/cont
 import { cursorBehind, historyCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
-import { askedFields, connectionOf, limitOf, type ListedEntry } from './connection.ts';
+import { askedFields } from './asked-fields.ts';
+import { connectionOf, limitOf, type ListedEntry } from './connection.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { asPast } from './entry-identity.ts';
-import { presentOfKeys, presentOfRange, withPastMarked } from './later-pages.ts';
+import { presentOfKeys, presentOfRange, pastMarker } from './later-pages.ts';
 import { requestOf } from '../messages.ts';
-import { readEntry, VALUE_FIELDS } from './read-entry.ts';
+import { readEntry } from './read-entry.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -38,7 +39,7 @@ export class QueryResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
-    const { ofPage, ofEntries } = askedFields(info);
+    const { own: ofPage, ofEntries } = askedFields(info);
     const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
     const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
       const { every } = requestOf('List', args);
@@ -51,15 +52,13 @@ export class QueryResolver {
     }
     const keysOnly = ofEntries.every((name) => WITHOUT_VALUE.has(name));
     const page = await context.run('List', { ...asked, keysOnly });
-    const read = ofEntries.some((name) => VALUE_FIELDS.has(name))
-      ? page.entries
-      : withoutValues(page.entries);
-    const entries = await withPastMarked(read ?? [], args, ofEntries, (keys) =>
+    const markPast = await pastMarker(page, args, ofEntries, (keys) =>
       presentOfRange(keys, args, context),
     );
+    const entries = () => page.entries?.map(markPast) ?? [];
     const request = requestOf('List', asked);
     return {
-      ...connectionOf({ ...page, entries }, request, ({ key }) =>
+      ...connectionOf({ entries, next: page.next_cursor }, request, ({ key }) =>
         cursorBehind(request, page, key ?? ''),
       ),
       revision: page.revision,
@@ -75,11 +74,11 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<object> {
     const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
-    const { entries, ...page } = await context.run('IndexQuery', asked);
-    const nodes = await withPastMarked(entries ?? [], args, askedFields(info).ofEntries, (keys) =>
+    const page = await context.run('IndexQuery', asked);
+    const markPast = await pastMarker(page, args, askedFields(info).ofEntries, (keys) =>
       presentOfKeys(keys, args, context),
     );
-    return { ...page, nodes };
+    return { ...page, nodes: page.entries?.map(markPast) ?? [] };
   }
 
   @Query()
@@ -117,7 +116,7 @@ export class QueryResolver {
     const cursorOf = ({ mod_revision: revision }: ListedEntry): string =>
       historyCursor(request, revision ?? 0);
     const { revision, oldest } = page;
-    const versions = { ...page, entries: page.entries?.map(asPast) };
+    const versions = { entries: () => page.entries?.map(asPast) ?? [], next: page.next_cursor };
     return { ...connectionOf(versions, request, cursorOf), revision, oldest, prefixes: [] };
   }
 
@@ -138,14 +137,4 @@ export class QueryResolver {
   status(@Context() context: GraphqlContext): Promise<ReplyOf<'Status'>> {
     return context.run('Status', {});
   }
-}
-
-type Entries = ReplyOf<'List'>['entries'];
-
-/**
- * Removes values that were not requested, so that they are not kept in memory until the last field
- * is answered.
- */
-function withoutValues(entries: Entries): Entries {
-  return entries?.map((entry) => ({ ...entry, value: undefined }));
 }

@@ -2,10 +2,10 @@
 import type { ReplyOf } from '@kvstore/api';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
-import { fieldsBelow } from './connection.ts';
+import { askedFields } from './asked-fields.ts';
 import { orNull } from './or-null.ts';
 
-export const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'text', 'json']);
+const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'text', 'json']);
 
 /** Null if there is no such key. */
 export function readEntry(
@@ -13,6 +13,6 @@ export function readEntry(
   context: GraphqlContext,
   info: FieldInfo,
 ): Promise<ReplyOf<'Get'> | null> {
-  const needsValue = fieldsBelow(info).some((name) => VALUE_FIELDS.has(name));
+  const needsValue = askedFields(info).own.some((name) => VALUE_FIELDS.has(name));
   return orNull(context.run('Get', args, needsValue));
 }

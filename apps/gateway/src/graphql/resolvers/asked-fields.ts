@@ -1,0 +1,43 @@
+/** The fields that a document selects below a field. They decide what is read: keys alone need no values. */
+import { type FieldNode, Kind, type SelectionSetNode } from 'graphql';
+import type { FieldInfo, Fragments } from '../execution/plan.ts';
+
+interface AskedFields {
+  /** Its own fields. */
+  readonly own: readonly string[];
+  /** For a page, the fields of its entries. */
+  readonly ofEntries: readonly string[];
+}
+
+/** A plan passes the same `FieldInfo` in every request. */
+const known = new WeakMap<FieldInfo, AskedFields>();
+
+export function askedFields(info: FieldInfo): AskedFields {
+  let asked = known.get(info);
+  if (asked === undefined) {
+    asked = collect(info);
+    known.set(info, asked);
+  }
+  return asked;
+}
+
+function collect({ fieldNodes, fragments }: FieldInfo): AskedFields {
+  const below = (fields: readonly FieldNode[], name: string): readonly FieldNode[] =>
+    fields.filter((each) => each.name.value === name).flatMap(fieldsOf);
+  const fieldsOf = ({ selectionSet }: FieldNode): readonly FieldNode[] =>
+    fieldsIn(selectionSet, fragments);
+  const page = fieldNodes.flatMap(fieldsOf);
+  const entries = [...below(page, 'nodes'), ...below(below(page, 'edges'), 'node')];
+  const namesOf = (fields: readonly FieldNode[]) => [
+    ...new Set(fields.map(({ name }) => name.value)),
+  ];
+  return { own: namesOf(page), ofEntries: namesOf(entries) };
+}
+
+function fieldsIn(set: SelectionSetNode | undefined, fragments: Fragments): readonly FieldNode[] {
+  return (set?.selections ?? []).flatMap((selection) => {
+    if (selection.kind === Kind.FIELD) return [selection];
+    if (selection.kind === Kind.INLINE_FRAGMENT) return fieldsIn(selection.selectionSet, fragments);
+    return fieldsIn(fragments[selection.name.value]?.selectionSet, fragments);
+  });
+}
