@@ -27,7 +27,7 @@ export const CI_SUITES = [
   'test/e2e/{interfaces-of-services,client-go,client-python,generic-clients,console}',
   'test/e2e/{observed,otel-variables}',
   // Data features.
-  'test/e2e/{indexes,large-values-failover,sinks,spark,watches}',
+  'test/e2e/{indexes,large-values-failover,live-views,sinks,spark,watches}',
   'apps/gateway/test/{scans,service}/*',
   'libs/state-machine/src/quotas',
   // Regions.
