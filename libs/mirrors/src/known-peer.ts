@@ -1,6 +1,6 @@
 /**
  * What a store last learned of the other one while it was no primary. It is a local definition in JSON, and counts
- * only in the cluster and the lineage that have written it. Both functions throw `FailureException`.
+ * until the store follows another source, or is set up again. Both functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
@@ -25,6 +25,9 @@ export async function knownPeer(
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
   const { writer, peer } = JSON.parse(decodeUtf8(must(found).body)) as Stored;
+  // A restore raises the lineage of a promoted standby, and its cursor at the source stays.
+  const isOfSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
+  if (state.role === 'primary' && isOfSource) return peer;
   return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
 }
 

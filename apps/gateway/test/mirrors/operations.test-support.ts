@@ -184,7 +184,7 @@ export class Operations {
     const source = this.#other(site);
     const promote = (timeout: string) =>
       site.region.call('POST', `admin/mirror/promote?timeout=${timeout}`, {});
-    let answer: object | undefined = await promote('1s');
+    let answer: object | undefined = await promote('4s');
     if ('code' in answer) {
       answer = undefined;
       const receiver = source.feedsReceiver ? this.#receiver : new Receiver();

@@ -72,7 +72,10 @@ longTest()(
       for (const key of ['a', 'b']) await east.call('PUT', `keys/${key}`, 'v');
     });
     await west.shows('detail', /older copy of its disk/);
-    await west.mirror('promote', FORCE);
+    await whileCut([west], async () => {
+      await west.mirror('promote', FORCE);
+      await west.restore();
+    });
     await east.shows('role', /demoted/);
     const after = Number((await east.mirror())['lost_from']) - 1;
     expect(await east.call('GET', `changes?after=${after}`)).toMatchObject({
