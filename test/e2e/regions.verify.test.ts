@@ -115,7 +115,9 @@ test('a standby refuses a restore, and does not copy one of its primary', async 
   ]);
   const restore = async (region: Region, request: object) => {
     let state: { phase?: string } | undefined;
-    expect(await region.call('POST', 'admin/restore', request)).not.toHaveProperty('code');
+    const answer = await region.call('POST', 'admin/restore', request);
+    // A restore that has to wait for a backup is refused later, in its state.
+    if ('code' in answer) return JSON.stringify(answer);
     await eventually(
       'the restore ends',
       async () => {
@@ -141,9 +143,7 @@ test('a standby refuses a restore, and does not copy one of its primary', async 
   );
   await primary.call('PUT', 'keys/new', 'v');
   await standby.catchUp();
-  expect(await standby.call('POST', 'admin/restore', { replace: true })).toMatchObject({
-    detail: expect.stringMatching(/only a primary takes writes/),
-  });
+  expect(await restore(standby, { replace: true })).toMatch(/only a primary takes writes/);
   expect(await restore(primary, { replace: true, revision })).toMatch(/"done"/);
   await eventually('the standby reports it', async () =>
     /was restored/.test(String((await standby.mirror())['detail'])),
