@@ -165,7 +165,8 @@ export class GraphqlSocket implements SocketHandler {
     return {
       sender,
       outbox: this.#outbox,
-      next: (result) => this.#socket.sendBatched(Buffer.concat([start, result, MESSAGE_END])),
+      next: (results) =>
+        this.#socket.sendAll(results.map((result) => Buffer.concat([start, result, MESSAGE_END]))),
       fail: (error) => this.#fail(id, error),
       askToReconnect: (why) => this.#askToReconnect(why),
     };

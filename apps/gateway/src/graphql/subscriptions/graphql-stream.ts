@@ -42,13 +42,15 @@ export class GraphqlStream implements Subscriber {
     return subscription.start();
   }
 
-  next(result: Buffer): void {
-    this.#response.write(Buffer.concat([NEXT, result, EVENT_END]));
+  next(results: readonly Buffer[]): void {
+    const parts: Buffer[] = [];
+    for (const result of results) parts.push(NEXT, result, EVENT_END);
+    this.#response.write(Buffer.concat(parts));
   }
 
   /** Resolves when the client has taken it, or has gone. */
   async complete(lastResult: string): Promise<void> {
-    this.next(Buffer.from(lastResult));
+    this.next([Buffer.from(lastResult)]);
     this.#response.write('event: complete\ndata:\n\n');
     this.#response.end();
     await finished(this.sender.reply.raw).catch(() => undefined);

@@ -2,7 +2,7 @@
  * Lets the subscriptions of one connection take turns in sending.
  *
  * Invariant: a change is executed only while the connection has room, and one at a time. So a client
- * that does not read holds one encoded change beyond its buffer, however many subscriptions it has.
+ * that does not read holds its buffer, one encoded change, and one `ResultBatch` for each subscription.
  */
 
 export interface Sending {
@@ -20,7 +20,9 @@ export class Outbox {
   }
 
   add(subscription: Sending): void {
-    this.#waiting.add(subscription);
+    // Why not always through the set: it allocates a new table every few changes.
+    if (this.#isFree && this.#waiting.size === 0) this.#send(subscription);
+    else this.#waiting.add(subscription);
     this.flush();
   }
 
@@ -30,15 +32,23 @@ export class Outbox {
 
   /** Must be called when the connection has room again. */
   flush(): void {
-    if (this.#isSending) return;
-    this.#isSending = true;
+    if (this.#waiting.size === 0) return;
     for (const subscription of this.#waiting) {
-      if (this.#connection.isFull) break;
+      if (!this.#isFree) return;
       this.#waiting.delete(subscription);
-      const sending = subscription.sendNext();
-      if (sending !== undefined) return void this.#flushAfter(sending);
+      this.#send(subscription);
     }
-    this.#isSending = false;
+  }
+
+  get #isFree(): boolean {
+    return !this.#isSending && !this.#connection.isFull;
+  }
+
+  #send(subscription: Sending): void {
+    this.#isSending = true;
+    const sending = subscription.sendNext();
+    if (sending === undefined) this.#isSending = false;
+    else void this.#flushAfter(sending);
   }
 
   async #flushAfter(sending: Promise<void>): Promise<void> {

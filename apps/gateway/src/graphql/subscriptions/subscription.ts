@@ -28,6 +28,7 @@ import {
   type WatchedChange,
 } from './change-encoder.ts';
 import type { Outbox, Sending } from './outbox.ts';
+import { ResultBatch } from './result-batch.ts';
 
 /** What all subscriptions of a gateway share. */
 export interface SubscriptionParts {
@@ -39,7 +40,7 @@ export interface SubscriptionParts {
 export interface Subscriber {
   readonly sender: Sender;
   readonly outbox: Outbox;
-  next(result: Buffer): void;
+  next(results: readonly Buffer[]): void;
   /** The last call. Clients do not subscribe again after an error. */
   fail(error: unknown): void;
   /** The last call, in an outage. */
@@ -58,6 +59,7 @@ export class Subscription implements WatchOutput, Sending {
   readonly #field: PlannedField;
   readonly #selection: Selection;
   readonly #waiting: WatchedChange[] = [];
+  readonly #batch = new ResultBatch((results) => this.#subscriber.next(results));
   #waitingBytes = 0;
   #watching: Watching | undefined;
   #isClosed = false;
@@ -87,6 +89,7 @@ export class Subscription implements WatchOutput, Sending {
   close(): void {
     this.#isClosed = true;
     this.#waiting.length = 0;
+    this.#batch.discard();
     this.#subscriber.outbox.remove(this);
     this.#watching?.close();
   }
@@ -108,6 +111,7 @@ export class Subscription implements WatchOutput, Sending {
   }
 
   end(why: Failure): void {
+    this.#batch.flush();
     this.close();
     if (isOutage(why)) this.#subscriber.askToReconnect(why);
     else this.#subscriber.fail(new FailureException(why));
@@ -124,7 +128,7 @@ export class Subscription implements WatchOutput, Sending {
 
   #send(result: Buffer): void {
     if (this.#isClosed) return;
-    this.#subscriber.next(result);
+    this.#batch.add(result);
     if (this.#waiting.length > 0) return this.#subscriber.outbox.add(this);
     const wasPaused = this.#waitingBytes > WAITING_BYTES_MAX;
     this.#waitingBytes = 0;

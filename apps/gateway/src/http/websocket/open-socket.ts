@@ -90,15 +90,12 @@ export class OpenSocket {
     if (this.isOpen) this.#socket.send(message);
   }
 
-  /** Sends UTF-8 as a text message. Those of one tick leave in one system call. */
-  sendBatched(message: Buffer): void {
+  /** Sends UTF-8 as text messages, in one system call. */
+  sendAll(messages: readonly Buffer[]): void {
     if (!this.isOpen) return;
-    const { connection } = this;
-    if (connection.writableCorked === 0) {
-      connection.cork();
-      process.nextTick(() => connection.uncork());
-    }
-    this.#socket.send(message, { binary: false });
+    this.connection.cork();
+    for (const message of messages) this.#socket.send(message, { binary: false });
+    this.connection.uncork();
   }
 
   /** Sends one message in two parts. `end` is shared with other sockets and is not copied. */
