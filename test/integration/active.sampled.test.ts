@@ -1,11 +1,11 @@
 /** Active-active between two clusters: replicas stay equal through a restart of the leader, and the backlog is freed. */
 import { type ClusterClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
-  ACTIVE_LEVEL,
   type ActiveAction,
   type ActivePosition,
   type ActiveState,
   encodeActiveParts,
+  FEATURE_LEVEL,
   type Query,
 } from '@kvstore/state-machine';
 import { decodeUtf8, type NodeId, revision } from '@kvstore/std';
@@ -46,7 +46,9 @@ async function act(client: ClusterClient, action: ActiveAction): Promise<void> {
 /** Returns the backlog before it. */
 async function pull(client: ClusterClient, peer: ClusterClient): Promise<number> {
   const { cursor, step, backlog } = (await read(client)).states[0] as ActiveState;
-  for (const part of encodeActiveParts(cursor, await read(peer, cursor), [])) {
+  const page = await read(peer, cursor);
+  await act(peer, { kind: 'offer' });
+  for (const part of encodeActiveParts(cursor, page, [])) {
     await act(client, { kind: 'merge', step, holder: 'test', isFirst: true, syncedAt: 0, part });
   }
   return backlog;
@@ -60,7 +62,7 @@ async function entries(client: ClusterClient): Promise<string[]> {
 test('both clusters end with the same keys, and no replica is fenced', async () => {
   const [a, b] = [east.client(), west.client()];
   await eventually('the levels have risen', () =>
-    [a, b].every(({ featureLevel }) => featureLevel >= ACTIVE_LEVEL),
+    [a, b].every(({ featureLevel }) => featureLevel >= FEATURE_LEVEL),
   );
   for (const [n, client] of [a, b].entries()) {
     const settings = { peer: 'other', winsTies: n === 0, backlogMax: 99, emptyAt: revision(0) };

@@ -85,6 +85,7 @@ const MAY_BE_EMPTY = [
 ];
 const REPEATABLE = [
   'audit verify --audit-key-file',
+  'audit verify --gateway',
   'index add --field',
   'index query --eq',
   'put --tag',
