@@ -43,6 +43,9 @@ export class Patch {
   constructor(connection: Connection, place: Place, patch: unknown, options: PatchOptions) {
     checkName(place.key, 'the key');
     checkOptions(options, RULES);
+    // As a patch, a string would replace the whole value.
+    if (typeof patch === 'string')
+      throw invalid('a patch must not be a string: pass the object itself, or use put()');
     const json = isBytes(patch) ? undefined : toJson(patch);
     if (json === undefined) throw invalid(`a patch must be a value of JSON, not ${shown(patch)}`);
     this.#connection = connection;

@@ -43,6 +43,10 @@ test.each<[string, () => Promise<unknown>]>([
   ['the amount must be an integer', () => kv.increment('n', 1.5)],
   ['does not support ttl', () => kv.deleteRange('n', any({ ttl: 60 }))],
   ['needs whole seconds', () => kv.increment('n', 1, { ttl: 1.5 })],
+  [
+    'a patch must not be a string: pass the object itself, or use put()',
+    () => kv.patch('k', '{"a":1}'),
+  ],
   ['a patch must be a value of JSON, not undefined', () => kv.patch('k', undefined)],
   ['JSON cannot hold NaN', () => kv.patch('k', { removed: NaN })],
   ['the key keeps its time to live', () => kv.patch('k', {}, any({ ttl: 60 }))],

@@ -176,3 +176,11 @@ test('a put keeps the time to live if it asks to', async () => {
   expect(await put('json: 2, keepTtl: true')).toBe(first);
   expect(await put('json: 3')).toContain('"expiresAt":null');
 });
+
+test('a condition on json: null is refused, and not taken for no condition', async () => {
+  const query = `mutation { transaction(input: {
+    operations: [{ type: PUT, key: "k", json: 1, conditions: { exists: false, json: null } }]
+  }) { revision } }`;
+  expect(await post('/graphql', JSON.stringify({ query }))).toContain('gives no value');
+  expect((await stored()).status).toBe(404);
+});

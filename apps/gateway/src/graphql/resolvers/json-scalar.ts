@@ -27,7 +27,7 @@ type Variables = Readonly<Record<string, unknown>>;
 export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   name: 'JSON',
   description:
-    'Any JSON value. Numbers keep their digits. In an input, null means that the field is not given.',
+    'Any JSON value. Numbers keep their digits. An input refuses null, unless it has text or value.',
   serialize: (value) => value,
   parseValue: inputOf,
   parseLiteral: (node, variables) => inputOf(literalValue(node, variables ?? {})),

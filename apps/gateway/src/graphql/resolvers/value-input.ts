@@ -17,6 +17,8 @@ export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefin
     refuse(`Give the value either as json or as ${hasText ? 'text' : 'value'}, not both.`);
   }
   if (json) return Buffer.from(json.jsonText);
+  // Why: a condition on the JSON value null would be no condition at all.
+  if (json === null && !hasText && !value) refuse(NULL_VALUE);
   if (!hasText) return value ?? undefined;
   if (value) refuse('Give the value either as text or as value, not both.');
   return Buffer.from(checkedText(text));
@@ -24,7 +26,7 @@ export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefin
 
 /** For an input that must have a value: the fields of its request. */
 export function withValue(input: ValueInput): Readonly<Record<string, unknown>> {
-  const value = valueOf(input) ?? refuse(input.json === null ? NULL_VALUE : NO_VALUE);
+  const value = valueOf(input) ?? refuse(NO_VALUE);
   if (!input.json) return { ...input, value };
   if (input['contentEncoding'])
     refuse('A json value is not compressed: leave out contentEncoding.');
