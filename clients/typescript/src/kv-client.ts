@@ -362,8 +362,13 @@ export class KvClient implements AsyncDisposable {
   /** Changes in order and once, also over interruptions: `for await (const event of kv.watch('users/'))`. */
   watch<Value = unknown>(range: KeyRange = '', options: WatchOptions = {}): Watch<Value> {
     const keys = rangeOf(range);
-    const list = () => pagesOf(this.#call, keys, {});
-    const { socket, closing } = this.#connection;
+    const { socket, closing, transport } = this.#connection;
+    const list = (extraMs: number) =>
+      pagesOf(
+        this.#call,
+        keys,
+        extraMs === 0 ? {} : { timeout: `${transport.timeoutMs + extraMs}ms` },
+      );
     const complete = (entry: Entry) => this.#complete(entry, options);
     const of = { socket, closing, namespace: this.#namespace, range: keys, list, complete };
     return new Watch<Value>(of, options);

@@ -1,5 +1,6 @@
 /** The watches of `@kvstore/client` and `@kvstore/client/graphql` through interruptions. */
 import 'reflect-metadata';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { LiveView, resuming } from '@kvstore/client/graphql';
 import { failure } from '@kvstore/contract';
@@ -110,6 +111,19 @@ describe.each(Object.entries(CLIENTS))('resuming %s', (_name, connect) => {
   });
 });
 
+test('resuming graphql-sse delivers a result whose chunk ends within the next event', async () => {
+  const result = { data: { watch: { revision: 1 } } };
+  const chunk = Buffer.from(
+    `event: next\ndata: ${JSON.stringify(result)}\n\nevent: next\ndata: {"da`,
+  );
+  const fetchFn = async () =>
+    new Response(new ReadableStream({ start: (body) => body.enqueue(chunk) }));
+  const client = resuming(createSseClient, { url: `http://${address()}`, fetchFn });
+  const query = 'subscription ($at: BigInt) { watch(fromRevision: $at) { revision } }';
+  expect((await client.iterate({ query }).next()).value).toEqual(result);
+  await client.dispose();
+});
+
 describe('LiveView', () => {
   const page = (key: string, first: boolean, last: boolean) => ({
     snapshot: { first, last },
@@ -153,6 +167,30 @@ describe('kv.watch with current', () => {
     await Promise.race([next, eventually('it has tried again', () => detour.refused >= 4)]);
     detour.isOpen = true;
     expect((await next).value).toMatchObject({ key: 'k', value: 'v' });
+  });
+
+  test('it lists again in a store whose revision is lower', async () => {
+    for (const key of ['k1', 'k2']) await writer.put(key, 'old');
+    const watch = kv.watch('k', { current: true });
+    await Promise.all([watch.ready, watch.next(), watch.next()]);
+    detour.close();
+    await eventually('it has tried again', () => detour.refused > 0);
+    gateway.client.clear();
+    await writer.put('k1', 'new');
+    detour.isOpen = true;
+    expect((await watch.next()).value).toMatchObject({ key: 'k1', value: 'new' });
+    expect((await watch.next()).value).toMatchObject({ key: 'k2', type: 'delete' });
+  });
+
+  test('a page that takes longer than the timeout arrives', async () => {
+    await writer.put('k', 'v');
+    const query = gateway.client.query.bind(gateway.client);
+    jest.spyOn(gateway.client, 'query').mockImplementation(async (...call) => {
+      await sleep(1_500);
+      return query(...call);
+    });
+    await using hasty = new KvClient(`127.0.0.1:${detour.port}`, { token, timeout: '500ms' });
+    expect((await hasty.watch('k', { current: true }).next()).value).toMatchObject({ value: 'v' });
   });
 
   test.each(['NO_LEADER', 'REVISION_COMPACTED'] as const)(

@@ -44,7 +44,7 @@ const SILENCE_MS = 75_000;
 const STRINGS_AND_COMMENTS = /"""[^]*?"""|"(?:[^"\\\n]|\\.)*"|#.*/g;
 const FROM_REVISION = /(?<![$\w])fromRevision\s*:\s*\$(\w+)/g;
 const NOT_RESUMABLE =
-  'to resume, a subscription needs one variable for fromRevision and the field revision, as in ' +
+  'to resume, a subscription needs one variable for fromRevision and the field revision without an alias, as in ' +
   'subscription ($from: BigInt) { watch(fromRevision: $from) { revision } }';
 
 export class ResumingSubscription {

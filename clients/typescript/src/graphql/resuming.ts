@@ -1,5 +1,6 @@
 /** A client of graphql-ws or graphql-sse whose subscriptions wait through any outage and resume exactly. */
 import { KvError } from '../errors.ts';
+import { withEventChunks } from './event-chunks.ts';
 import {
   type Payload,
   type Result,
@@ -22,6 +23,7 @@ export function resuming<Create extends (options: never) => SubscriptionClient>(
   const client = createClient({
     retryAttempts: 0,
     ...(options as object),
+    fetchFn: withEventChunks((options as { readonly fetchFn?: typeof fetch }).fetchFn),
   } as never);
   const open = new Set<ResumingSubscription>();
   let isDisposed = false;

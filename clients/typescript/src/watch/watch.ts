@@ -42,8 +42,8 @@ export interface WatchOf {
   readonly closing: AbortSignal;
   readonly namespace: string;
   readonly range: Range;
-  /** Pages of one revision. */
-  readonly list: () => AsyncIterable<JsonPage>;
+  /** Pages of one revision. Each may take `extraMs` longer than other calls. */
+  readonly list: (extraMs: number) => AsyncIterable<JsonPage>;
   /** Reads a large value. */
   readonly complete: (entry: Entry) => Promise<Entry>;
 }
@@ -59,6 +59,8 @@ const RULES: Rules = {
 const EVENTS_MAX = 10_000;
 /** Before a large value or a listing is asked for again. */
 const PAUSE_MS = 200;
+/** Each failed listing doubles the extra time for a page: on a slow link it would otherwise never arrive. */
+const EXTRA_MS = { first: 30_000, max: 480_000 };
 
 export class Watch<Value = unknown>
   implements AsyncIterableIterator<WatchEvent<Value>, undefined>, AsyncDisposable
@@ -72,6 +74,9 @@ export class Watch<Value = unknown>
   /** With `current`, the keys that the program has received, each with the revision of its value. */
   readonly #known: Map<string, number> | undefined;
   #hasListed = false;
+  #extraMs = 0;
+  /** The store has accepted the range since the last failure. */
+  #wasAccepted = false;
   #convert: ((event: WatchEvent) => Promise<WatchEvent<Value>>) | undefined;
   #id: number | undefined;
   #queue: WatchEvent<Value>[] = [];
@@ -96,7 +101,10 @@ export class Watch<Value = unknown>
       namespace: of.namespace,
       previous: options.previous === true,
       from: options.fromRevision,
-      subscribed: (revision) => this.#ready.resolve(revision),
+      subscribed: (revision) => {
+        this.#wasAccepted = true;
+        this.#ready.resolve(revision);
+      },
       changed: (revision, events) => this.#changed(revision, events),
       progressed: () => undefined,
       failed: (error) => void this.#failed(error),
@@ -223,10 +231,14 @@ export class Watch<Value = unknown>
 
   async #failed(error: unknown): Promise<void> {
     this.#id = undefined;
-    if (KvError.is(error, 'REVISION_COMPACTED') && this.#known !== undefined) {
-      return this.#deliverCurrent();
-    }
-    this.#fail(error);
+    const known = this.#known;
+    if (known === undefined) return this.#fail(error);
+    if (KvError.is(error, 'REVISION_COMPACTED')) return this.#deliverCurrent();
+    if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
+    // Only the revision has changed, so it is of another history. Equal revisions of a key mean nothing there.
+    this.#wasAccepted = false;
+    for (const key of known.keys()) known.set(key, 0);
+    return this.#deliverCurrent();
   }
 
   #fail(error: unknown): void {
@@ -237,6 +249,7 @@ export class Watch<Value = unknown>
 
   /** Waits for the store by subscribing, because the socket can tell an outage from a refusal that will not pass. */
   async #listAgain(): Promise<void> {
+    this.#extraMs = Math.min(2 * this.#extraMs || EXTRA_MS.first, EXTRA_MS.max);
     await sleep(PAUSE_MS);
     if (this.#isDone) return;
     const id = this.#of.socket.add({
@@ -257,7 +270,7 @@ export class Watch<Value = unknown>
     const gone = new Set(known.keys());
     let at = 0;
     try {
-      for await (const { revision, entries } of this.#of.list()) {
+      for await (const { revision, entries } of this.#of.list(this.#extraMs)) {
         at = revision;
         for (const json of entries) {
           gone.delete(json.key);
@@ -279,6 +292,7 @@ export class Watch<Value = unknown>
       return mayPass ? this.#listAgain() : this.#fail(thrown);
     }
     this.#hasListed = true;
+    this.#extraMs = 0;
     for (const key of gone) {
       known.delete(key);
       this.#queue.push({ type: 'delete', key, revision: at });
