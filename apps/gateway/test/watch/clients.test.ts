@@ -121,7 +121,7 @@ test('resuming graphql-sse delivers a result whose chunk ends within the next ev
   const client = resuming(createSseClient, { url: `http://${address()}`, fetchFn });
   const query = 'subscription ($at: BigInt) { watch(fromRevision: $at) { revision } }';
   expect((await client.iterate({ query }).next()).value).toEqual(result);
-  await client.dispose();
+  client.dispose();
 });
 
 describe('LiveView', () => {
