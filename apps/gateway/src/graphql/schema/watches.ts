@@ -2,7 +2,7 @@
 import { JSON_FIELD } from './json.ts';
 
 export const WATCHES = `
-"What is told as it happens, over a WebSocket to /graphql that speaks graphql-transport-ws."
+"Changes as they happen, over a WebSocket to /graphql (graphql-transport-ws) or as server-sent events (graphql-sse)."
 type Subscription {
   "Changes of one key, of keys with a prefix, or of a range: each once and in order."
   watch(
