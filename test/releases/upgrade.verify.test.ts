@@ -14,9 +14,22 @@ import { RELEASED_LEVELS, releasedPackage } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
-async function featureLevel(rest: string): Promise<number> {
-  const status = (await (await call(rest, 'admin/status')).json()) as { feature_level: number };
-  return status.feature_level;
+/**
+ * A session that no gateway claims holds the feature level back until it expires after 60 s. An upgrade leaves such
+ * sessions, and so does the start of 540eda48 when the answer to a registration is lost.
+ */
+const LEVEL_RISES_MS = 180_000;
+
+async function untilFeatureLevel(rest: string, level: number): Promise<void> {
+  let status: { feature_level?: number } = {};
+  await eventually(
+    () => `the feature level is ${level}: ${JSON.stringify(status)}`,
+    async () => {
+      status = (await (await call(rest, 'admin/status')).json()) as typeof status;
+      return status.feature_level === level;
+    },
+    LEVEL_RISES_MS,
+  );
 }
 
 const UPGRADES = [
@@ -40,7 +53,7 @@ test.each(UPGRADES)('%s, %s: nothing is lost, and the backups go on', async (rel
     main: join(releasedPackage(release), 'dist/supervisor/main.js'),
   });
   const [rest = ''] = cluster.http;
-  await eventually('all features', async () => (await featureLevel(rest)) === level);
+  await untilFeatureLevel(rest, level);
   const lease = await writeEveryRecord(rest);
   if (hasDefinitions) await writeEveryDefinition(rest);
   await backUp(rest);
@@ -52,8 +65,7 @@ test.each(UPGRADES)('%s, %s: nothing is lost, and the backups go on', async (rel
     code: 0,
     output: expect.stringContaining('every process is of this version\n'),
   });
-  const isRaised = async (): Promise<boolean> => (await featureLevel(rest)) === FEATURE_LEVEL;
-  await eventually('the level rises', isRaised, 120_000);
+  await untilFeatureLevel(rest, FEATURE_LEVEL);
   await writers.stop();
   cluster.expectAllRun();
   cluster.expectNothingForbidden();
