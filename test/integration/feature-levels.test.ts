@@ -41,6 +41,7 @@ import {
   ETCD_LEVEL,
   EXEMPT,
   ID_BASE_LEVEL,
+  INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
   indexId,
   type IndexSpec,
@@ -65,11 +66,18 @@ import { MemoryOrderedStore } from '@kvstore/testing';
 
 const DIRECTORY = join(import.meta.dirname, '../../testdata/feature-levels');
 const HOUR_MS = 3_600_000;
+const FIELDS_WITH_OPTIONS: readonly IndexSpec['fields'][] = [
+  [{ type: 'string', path: '/a', isArray: true, ignoresCase: true }],
+  [
+    { type: 'tag', path: 'team', ignoresCase: true },
+    { type: 'string', path: '/a/*', isArray: true },
+  ],
+  [{ type: 'number', path: '/n', isArray: true }],
+];
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
-  readonly level:
-    1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18 | 19 | 20;
+  readonly level: number;
   readonly hasLives: boolean;
 }
 
@@ -96,6 +104,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-18': { level: 18, hasLives: true },
   'level-19': { level: 19, hasLives: true },
   'level-20': { level: 20, hasLives: true },
+  'level-22': { level: 22, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
@@ -277,6 +286,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
         { type: 'tag', path: 'team' },
         { type: 'boolean', path: '/b' },
       ],
+      ...(level >= INDEX_OPTIONS_LEVEL ? FIELDS_WITH_OPTIONS : []),
     );
     const spec = { prefix: encodeUtf8(pick('j', 'j', '')), fields, isUnique: pick(true, false) };
     const set = { kind: 'set', body: encodeIndexSpec(spec) } as const;
@@ -289,11 +299,17 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   const putJson = (): Encodable => {
     const number = pick('0', '-0.0', '1e2', '-12.50', '"1"', `${random.below(500)}`);
     const text = pick('é', '\\u00e9', '\\ud83d', `${random.below(500)}`, `${random.below(500)}`);
+    const array =
+      level >= INDEX_OPTIONS_LEVEL
+        ? `"a":["É${text}",null,"Σ${random.below(50)}","é${text}"],`
+        : '';
     const rest = pick('}', '}', '}', '}', ',"s":1}', '', `}${' '.repeat(70_000)}`);
     return {
       ...{ kind: 'put', principal: 'alice', namespace: 'indexed', ...NOT_ONCE, conditions: [] },
       key: encodeUtf8(`j${random.below(30)}`),
-      value: encodeUtf8(`{"s":"${text}","n":[${number}],"b":${pick(true, false, null)}${rest}`),
+      value: encodeUtf8(
+        `{${array}"s":"${text}","n":[${number}],"b":${pick(true, false, null)}${rest}`,
+      ),
       ...{ contentType: '', tags: pick([], [{ name: 'team', value: 'ö' }]) },
       ttlMs: 1 + random.below(10 * HOUR_MS),
     };

@@ -64,12 +64,15 @@ export { ACTIVE_LEVEL } from './active/active-table.ts';
 export type { ActivePosition, ActiveState } from './active/active-table.ts';
 export { encodeActiveParts } from './active/parts.ts';
 export { idempotencyLife } from './idempotency-life.ts';
+export { ArrayElements } from './indexes/array-elements.ts';
 export type { IndexQuery, IndexResult } from './indexes/index-query.ts';
+export { violatedIndex } from './indexes/index-refusals.ts';
 export {
   decodeIndexSpec,
   encodeIndexSpec,
   fieldText,
   INDEX_KIND,
+  INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
   indexId,
   invalidIndexSpec,

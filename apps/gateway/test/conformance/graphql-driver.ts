@@ -61,15 +61,15 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
       },
     };
   },
-  IndexQuery: ({ limit, cursor, ...rest }) => ({
+  IndexQuery: ({ limit, cursor, count_only: countOnly, ...rest }) => ({
     document: `query (
       $name: String!, $eq: [String!], $from: String, $to: String, $first: Int, $after: String, $reverse: Boolean,
-      $namespace: String, $revision: BigInt
+      $namespace: String, $revision: BigInt, $prefix: String
     ) {
       index(
         name: $name, eq: $eq, from: $from, to: $to, first: $first, after: $after, reverse: $reverse,
-        namespace: $namespace, revision: $revision
-      ) { revision nextCursor entries: nodes { ${ENTRY} } }
+        namespace: $namespace, revision: $revision, prefix: $prefix
+      ) { revision ${countOnly ? 'count: totalCount' : `nextCursor entries: nodes { ${ENTRY} }`} }
     }`,
     variables: { ...rest, first: limit, after: cursor },
     reply: ({ index }) => index as Fields,
@@ -150,10 +150,11 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
   SchemaDelete: mutation('schemaDelete', 'SchemaDeleteInput', 'existed'),
   Traverse: ({ limit, ...rest }) => ({
     document: `query (
-      $index: String!, $start: [String!]!, $follow: String!, $depth: Int, $first: Int, $eq: [String!], $revision: BigInt
+      $index: String!, $start: [String!]!, $follow: String!, $depth: Int, $first: Int, $eq: [String!], $revision: BigInt,
+      $prefix: String
     ) {
-      traverse(index: $index, start: $start, follow: $follow, depth: $depth, first: $first, eq: $eq, revision: $revision) {
-        nodes { id depth parent edge } truncated truncatedBy edges skippedEdges warning revision
+      traverse(index: $index, start: $start, follow: $follow, depth: $depth, first: $first, eq: $eq, revision: $revision, prefix: $prefix) {
+        nodes { id depth parent edge } truncated truncatedBy edges skippedEdges leftOutKeys warning revision
       }
     }`,
     variables: { ...rest, first: limit },

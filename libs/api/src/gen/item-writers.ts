@@ -59,6 +59,7 @@ export const itemWriters = {
     if (from.created_at != null) to.entryTime(8, from.created_at);
     if (from.updated_at != null) to.entryTime(9, from.updated_at);
     if (from.expires_at != null) to.entryTime(10, from.expires_at);
+    if (from.index != null) to.entryText(11, from.index);
   },
   BatchGetResult(to: ProtoWriter, from: Draft<messages.BatchGetResult>): void {
     if (from.namespace) to.entryText(1, from.namespace);

@@ -282,6 +282,13 @@ export interface Index {
   readonly ready_revision: number | undefined;
   /** When failed: at which keys and why. */
   readonly detail: string | undefined;
+  /**
+   * When ready: how many keys with its prefix it leaves out, because a field is missing, null or an empty array. Unset
+   * also if it was built below feature level 22.
+   */
+  readonly left_out_keys: number | undefined;
+  /** Set if it leaves out all keys with its prefix, which suggests a misspelt field. */
+  readonly warning: string | undefined;
 }
 
 export interface IndexAddRequest {
@@ -290,7 +297,10 @@ export interface IndexAddRequest {
   readonly name: string;
   /** It covers the keys that begin with it; empty: all. */
   readonly prefix: string;
-  /** One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team". */
+  /**
+   * One to three: a JSON pointer to a string such as "/mail", or "number:/age", "boolean:/active" or "tag:team".
+   * "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the elements of an array.
+   */
   readonly fields: readonly string[];
   /** A write that would give a second key the same values fails with UNIQUE_VIOLATION. */
   readonly unique: boolean;
@@ -323,6 +333,10 @@ export interface IndexQueryRequest {
   readonly consistency: Consistency;
   /** Wait until the store has reached it; 0: do not wait. */
   readonly min_revision: number;
+  /** Only keys that begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  readonly prefix: string;
+  /** Answer with the number of all matching keys, and no entries. */
+  readonly count_only: boolean;
 }
 
 export interface IndexQueryResponse {
@@ -331,6 +345,8 @@ export interface IndexQueryResponse {
   readonly next_cursor: string | undefined;
   /** What was read. */
   readonly revision: number;
+  /** With count_only: how many keys match. */
+  readonly count: number | undefined;
 }
 
 export interface TraverseRequest {
@@ -340,7 +356,10 @@ export interface TraverseRequest {
   readonly index: string;
   /** 1 to 1,000 nodes, as text: a number is written as in JSON. */
   readonly start: readonly string[];
-  /** The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to". */
+  /**
+   * The field with the node that an edge leads to: a JSON pointer to a string such as "/to", or "number:/to" or "tag:to".
+   * "each:/to" follows all elements of an array.
+   */
   readonly follow: string;
   /** The most edges between a start and a node, at most 5; 0: 5. */
   readonly depth: number;
@@ -353,6 +372,8 @@ export interface TraverseRequest {
   readonly consistency: Consistency;
   /** Wait until the store has reached it; 0: do not wait. */
   readonly min_revision: number;
+  /** Only edges whose keys begin with it, and permissions are needed only for these; empty: all keys of the index. */
+  readonly prefix: string;
 }
 
 export interface GraphNode {
@@ -376,10 +397,15 @@ export interface TraverseResponse {
   readonly edges: number;
   /** Those of them that have no node in the field `follow`. */
   readonly skipped_edges: number;
-  /** Names the first skipped edge, and why. */
+  /** Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out. */
   readonly warning: string | undefined;
   /** What was read. */
   readonly revision: number;
+  /**
+   * How many keys the index leaves out at present, because they lack one of its fields. They are never followed. Unset if
+   * `prefix` selects a part of the index, or if that was built below feature level 22.
+   */
+  readonly left_out_keys: number | undefined;
 }
 
 export interface IndexGetRequest {
@@ -720,6 +746,8 @@ export interface BatchPutResult {
   readonly created_at: number | undefined;
   readonly updated_at: number | undefined;
   readonly expires_at: number | undefined;
+  /** With UNIQUE_VIOLATION: the name of the index. */
+  readonly index: string | undefined;
 }
 
 export interface BatchPutResponse {

@@ -175,6 +175,8 @@ const Index = message('Index', [
   ['keys', 7, 'uint64', 'one'],
   ['ready_revision', 8, 'uint64', 'optional'],
   ['detail', 9, 'text', 'optional'],
+  ['left_out_keys', 10, 'uint64', 'optional'],
+  ['warning', 11, 'text', 'optional'],
 ]);
 const IndexAddRequest = message('IndexAddRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -199,11 +201,14 @@ const IndexQueryRequest = message('IndexQueryRequest', [
   ['revision', 10, 'uint64', 'one'],
   ['consistency', 11, Consistency, 'one'],
   ['min_revision', 12, 'uint64', 'one'],
+  ['prefix', 13, 'text', 'one'],
+  ['count_only', 14, 'bool', 'one'],
 ]);
 const IndexQueryResponse = message('IndexQueryResponse', [
   ['entries', 1, Entry, 'list'],
   ['next_cursor', 2, 'text', 'optional'],
   ['revision', 3, 'uint64', 'one'],
+  ['count', 4, 'uint64', 'optional'],
 ]);
 const TraverseRequest = message('TraverseRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -216,6 +221,7 @@ const TraverseRequest = message('TraverseRequest', [
   ['revision', 8, 'uint64', 'one'],
   ['consistency', 9, Consistency, 'one'],
   ['min_revision', 10, 'uint64', 'one'],
+  ['prefix', 11, 'text', 'one'],
 ]);
 const GraphNode = message('GraphNode', [
   ['id', 1, 'text', 'one'],
@@ -231,6 +237,7 @@ const TraverseResponse = message('TraverseResponse', [
   ['skipped_edges', 5, 'uint64', 'one'],
   ['warning', 6, 'text', 'optional'],
   ['revision', 7, 'uint64', 'one'],
+  ['left_out_keys', 8, 'uint64', 'optional'],
 ]);
 const IndexGetRequest = message('IndexGetRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -459,6 +466,7 @@ const BatchPutResult = message('BatchPutResult', [
   ['created_at', 8, 'time', 'optional'],
   ['updated_at', 9, 'time', 'optional'],
   ['expires_at', 10, 'time', 'optional'],
+  ['index', 11, 'text', 'optional'],
 ]);
 const BatchPutResponse = message('BatchPutResponse', [
   ['results', 1, BatchPutResult, 'list'],

@@ -203,7 +203,7 @@ export class ClusterTarget implements RestoreTarget {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (done.kind !== 'failure' || done.code === 'CONDITION_FAILED') return undefined;
       const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
-      if (isFinal || this.#isBelow(definitionLevel(id))) return done.detail;
+      if (isFinal || this.#isBelow(definitionLevel(id, body))) return done.detail;
       throw unavailable(done);
     });
   }

@@ -110,27 +110,44 @@ async function conflictWith(
   if (!overlaps || decodeIndexState(state).phase === 'failed') return undefined;
   const prefix = indexed.length > restored.length ? indexed : restored;
   const reader = new TermReader(fields);
-  const passes = isUnique
-    ? Math.ceil(countLive(scratch, at, { namespace, prefix }) / TERMS_PER_PASS)
-    : 1;
+  let passes = 1;
+  if (isUnique) {
+    const count = fields.some(({ isArray }) => isArray)
+      ? await countTerms(reader, writtenKeys(plan, namespace, prefix))
+      : countLive(scratch, at, { namespace, prefix });
+    passes = Math.ceil(count / TERMS_PER_PASS);
+  }
   for (let pass = 0; pass < passes; pass++) {
     const terms = new Set<string>();
     for await (const key of writtenKeys(plan, namespace, prefix)) {
-      const term = reader.termOf(asStored(key));
-      if (typeof term === 'string') return term;
-      if (term === undefined || !isUnique || xxh32(term, 0) % passes !== pass) continue;
-      if (terms.has(latin1(term))) return 'two keys have the same value';
-      terms.add(latin1(term));
+      const own = reader.termsOf(asStored(key));
+      if (typeof own === 'string') return own;
+      if (!isUnique) continue;
+      for (const term of own) {
+        if (xxh32(term, 0) % passes !== pass) continue;
+        if (terms.has(latin1(term))) return 'two keys have the same value';
+        terms.add(latin1(term));
+      }
     }
     if (terms.size === 0) continue;
     for await (const present of cluster.entries(namespace, indexed)) {
-      const term = stays(present, range) ? reader.termOf(present.record) : undefined;
-      if (typeof term === 'object' && terms.has(latin1(term))) {
+      const held = stays(present, range) ? reader.termsOf(present.record) : [];
+      if (typeof held !== 'string' && held.some((term) => terms.has(latin1(term)))) {
         return 'its value belongs to a key that stays, outside the restored range or with a lease';
       }
     }
   }
   return undefined;
+}
+
+/** A value that cannot be indexed counts as one, so that there is a pass which finds it. */
+async function countTerms(reader: TermReader, keys: AsyncIterable<LiveKey>): Promise<number> {
+  let count = 0;
+  for await (const key of keys) {
+    const terms = reader.termsOf(asStored(key));
+    count += typeof terms === 'string' ? 1 : terms.length;
+  }
+  return count;
 }
 
 /** Leaves out the keys that have expired, and those whose name a live lease holds. */

@@ -156,10 +156,10 @@ async function settingsOf(
   request: Request,
   definitions: readonly FoundDefinition[],
 ): Promise<Page> {
-  const unknown = definitions.find(({ id }) => definitionLevel(id) > request.level);
+  const unknown = definitions.find(({ id, body }) => definitionLevel(id, body) > request.level);
   if (unknown !== undefined) {
     refuse(
-      `The source has a definition of the kind ${unknown.id.kind}, which needs feature level ${definitionLevel(unknown.id)}, and the standby has ${request.level}: upgrade the standby.`,
+      `The source has a definition of the kind ${unknown.id.kind}, which needs feature level ${definitionLevel(unknown.id, unknown.body)}, and the standby has ${request.level}: upgrade the standby.`,
     );
   }
   const settings = Buffer.concat(partsOf(await settingItems(client, definitions)));

@@ -188,9 +188,11 @@ function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readon
   return give === 'entries' ? [list, of('read', namespace, keys)] : [list];
 }
 
-/** For any answer of an index, also a refusal: all keys that it covers. */
+/** For any answer of an index, also a refusal: all keys that it covers within the prefix of the query. */
 export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
-  return spec === undefined ? NOTHING : ofIndexedKeys(query, keysWithPrefix(spec.prefix));
+  if (spec === undefined) return NOTHING;
+  const asked = query.prefix === undefined ? ALL_KEYS : keysWithPrefix(query.prefix);
+  return ofIndexedKeys(query, common(asked, keysWithPrefix(spec.prefix)) ?? asked);
 }
 
 /** Also without values, because a match tells a part of the value. */

@@ -18,9 +18,13 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
   const { keys, namespace, index } = need;
   const what = keysText(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
+  const remedy =
+    index === undefined || keys === 'some'
+      ? ''
+      : ' Set prefix to query only keys that it may list and read.';
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission}${what} in ${where}. It has it for ${allowedText(user, need)}.`,
+    `${username} lacks ${permission}${what} in ${where}. It has it for ${allowedText(user, need)}.${remedy}`,
   );
 }
 

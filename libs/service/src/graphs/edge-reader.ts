@@ -1,17 +1,27 @@
-/** Reads the node that an edge leads to, by the rules of an indexed field: an index on that field has the same nodes. */
-import { type IndexField, JsonScanner, TermReader, type ValueRecord } from '@kvstore/state-machine';
+/** Reads the nodes that an edge leads to, by the rules of an indexed field: an index on that field has the same nodes. */
+import {
+  ArrayElements,
+  type IndexField,
+  JsonScanner,
+  TermReader,
+  type ValueRecord,
+} from '@kvstore/state-machine';
 import { textOf } from '../operations/entry.ts';
 import type { NodeName } from './search.ts';
+
+const EMPTY_ARRAY = /^\[\s*\]$/;
 
 export class EdgeReader {
   readonly #field: IndexField;
   readonly #terms: TermReader;
   readonly #scanner: JsonScanner;
+  readonly #elements: ArrayElements | undefined;
 
   constructor(field: IndexField) {
     this.#field = field;
     this.#terms = new TermReader([field]);
-    this.#scanner = new JsonScanner([field.path]);
+    this.#elements = field.isArray ? new ArrayElements(field.path) : undefined;
+    this.#scanner = new JsonScanner([this.#elements?.pointer ?? field.path]);
   }
 
   /** A string: why no edge can lead to such a node. */
@@ -20,22 +30,49 @@ export class EdgeReader {
     return typeof term === 'string' ? term : { identity: identityOf(term), id: () => id };
   }
 
-  /** A string: why it leads nowhere. */
-  targetOf(edge: ValueRecord): NodeName | string {
-    const term = this.#terms.termOf(edge) ?? `${this.#field.path} is missing`;
-    return typeof term === 'string'
-      ? term
-      : { identity: identityOf(term), id: () => this.#idOf(edge) };
+  /** A string: why it leads nowhere. An empty array is no fault. */
+  targetsOf(edge: ValueRecord): readonly NodeName[] | string {
+    const terms = this.#terms.termsOf(edge);
+    if (typeof terms === 'string') return terms;
+    if (this.#elements !== undefined) return this.#targetsIn(this.#elements, edge);
+    if (terms.length === 0) return this.#missing;
+    return terms.map((term) => ({ identity: identityOf(term), id: () => this.#idOf(edge) }));
   }
 
-  /** A number stays as it is written, so that it is not rounded. */
-  #idOf({ value, tags }: ValueRecord): string {
-    const { type, path } = this.#field;
-    if (type === 'tag') return tags.find(({ name }) => name === path)?.value as string;
-    this.#scanner.scan(value);
-    const written = textOf(value.subarray(this.#scanner.starts[0], this.#scanner.ends[0]));
-    return type === 'string' ? (JSON.parse(written) as string) : written;
+  get #missing(): string {
+    return `${this.#field.path} is missing`;
   }
+
+  /** `termsOf` has accepted the edge, so all its elements are valid. */
+  #targetsIn(elements: ArrayElements, edge: ValueRecord): readonly NodeName[] | string {
+    const array = this.#memberOf(edge);
+    const text = textOf(array);
+    if (!text.startsWith('[')) return this.#missing;
+    const values = elements.valuesOf(array) as Uint8Array[];
+    if (values.length === 0 && !EMPTY_ARRAY.test(text)) return this.#missing;
+    return values
+      .map((value) => textOf(value))
+      .filter((json) => json !== 'null')
+      .map((json) => this.nodeNamed(idIn(json)) as NodeName);
+  }
+
+  #idOf(edge: ValueRecord): string {
+    const { type, path } = this.#field;
+    if (type === 'tag') return edge.tags.find(({ name }) => name === path)?.value as string;
+    return idIn(textOf(this.#memberOf(edge)));
+  }
+
+  /** The JSON of the field. It is empty if the edge has none. */
+  #memberOf({ value }: ValueRecord): Uint8Array {
+    this.#scanner.scan(value);
+    const { starts, ends } = this.#scanner;
+    return starts[0] === -1 ? new Uint8Array(0) : value.subarray(starts[0], ends[0]);
+  }
+}
+
+/** A number stays as it is written, so that it is not rounded. */
+function idIn(json: string): string {
+  return json.startsWith('"') ? (JSON.parse(json) as string) : json;
 }
 
 function identityOf(term: Uint8Array): string {

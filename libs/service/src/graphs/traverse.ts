@@ -5,13 +5,15 @@
 import type { RequestOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import {
+  fieldText,
+  type IndexField,
   type IndexQuery,
   invalidIndexSpec,
   parseField,
   type RangeResult,
   type ValueRecord,
 } from '@kvstore/state-machine';
-import { askIndex, indexName } from '../indexes/index-lookup.ts';
+import { askIndex, type FoundResult, indexName, prefixOf } from '../indexes/index-lookup.ts';
 import { textOf } from '../operations/entry.ts';
 import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../operations/fields.ts';
 import type { Handler } from '../operations/operation.ts';
@@ -30,52 +32,92 @@ const NEXT_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
 
 export const traverse: Handler<'Traverse'> = async (request, { client, call, timeoutMs }) => {
   const { depth, nodes: nodesMax } = limitsOf(request);
-  const reader = readerOf(request.follow);
-  const start = request.start.map((id): NodeName => {
-    const node = reader.nodeNamed(id);
-    return typeof node === 'string' ? refuseField(`start does not fit follow: ${node}`) : node;
-  });
+  const follow = followedField(request.follow);
+  // Invalid starts are refused before a storage is asked.
+  startNodes(request, new EdgeReader(follow));
   const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   // It sets the point, and fails if the index cannot be used.
-  const { at } = await askIndex(run, {
+  const index = await askIndex(run, {
     ...query,
     equal: [request.start[0] as string, ...request.eq],
   });
+  const { at } = index.page;
+  const reader = new EdgeReader(withCaseOf(index, follow));
   let [edges, skipped] = [0, 0];
   let warning: string | undefined;
 
   function* edgesIn({ entries }: RangeResult): EdgePage['edges'] {
     for (const { key, record } of entries) {
-      const target = reader.targetOf(record as ValueRecord);
+      const targets = reader.targetsOf(record as ValueRecord);
       edges += 1;
-      if (typeof target !== 'string') {
-        yield { identity: target.identity, id: target.id, key: () => textOf(key) };
+      if (typeof targets !== 'string') {
+        for (const { identity, id } of targets) yield { identity, id, key: () => textOf(key) };
         continue;
       }
       skipped += 1;
-      warning ??= `Some edges lead to no node, and were skipped. The first is ${JSON.stringify(textOf(key))}: ${target}.`;
+      warning ??= `Some edges lead to no node, and were skipped. The first is ${JSON.stringify(textOf(key))}: ${targets}.`;
     }
   }
 
   const read = async (page: IndexQuery): Promise<EdgePage | 'late'> => {
     if (run.isLate || call.hasLeft()) return 'late';
-    const result = await askIndex(run, page);
+    const { page: result } = await askIndex(run, page);
     const { resumeAt } = result;
     const next = resumeAt && (() => read({ ...page, ...NEXT_PAGE, resumeAt }));
     return { edges: edgesIn(result), next };
   };
 
   const { nodes, truncatedBy } = await search(
-    start,
+    startNodes(request, reader),
     (id) => read({ ...query, ...FIRST_PAGE, at, equal: [id, ...request.eq] }),
     { depth, nodes: nodesMax, bytes: Limits.answerBytesMax },
   );
+  const warnings = [warning, leftOutWarning(index, request)].filter((each) => each !== undefined);
   return {
-    ...{ nodes, truncated: truncatedBy !== undefined, truncated_by: truncatedBy },
-    ...{ edges, skipped_edges: skipped, warning, revision: at.revision },
+    nodes,
+    truncated: truncatedBy !== undefined,
+    truncated_by: truncatedBy,
+    edges,
+    skipped_edges: skipped,
+    left_out_keys: index.leftOut,
+    warning: warnings.join(' ') || undefined,
+    revision: at.revision,
   };
 };
+
+function startNodes({ start }: RequestOf<'Traverse'>, reader: EdgeReader): NodeName[] {
+  return start.map((id) => {
+    const node = reader.nodeNamed(id);
+    return typeof node === 'string' ? refuseField(`start does not fit follow: ${node}`) : node;
+  });
+}
+
+/** Two spellings are one node exactly if the index finds the same edges for both. */
+function withCaseOf({ spec }: FoundResult, follow: IndexField): IndexField {
+  const ignoresCase = spec.fields[0]?.ignoresCase === true;
+  if (follow.ignoresCase && !ignoresCase) {
+    refuseField(
+      'follow has nocase:, and the first field of the index does not: leave it out, or use an index that has it',
+    );
+  }
+  return { ...follow, ignoresCase };
+}
+
+function leftOutWarning(
+  { spec, leftOut }: FoundResult,
+  { eq }: RequestOf<'Traverse'>,
+): string | undefined {
+  if (leftOut === 0) return undefined;
+  const fields = spec.fields.map(fieldText);
+  if (leftOut !== undefined) {
+    return `Nodes may be missing: the index leaves out ${leftOut} ${leftOut === 1 ? 'key' : 'keys'} without ${fields.join(' or ')}.`;
+  }
+  // An edge that lacks a field which the request selects by would not be followed anyway.
+  const unselected = fields.slice(1 + eq.length);
+  if (unselected.length === 0) return undefined;
+  return `If there are edges without ${unselected.join(' or ')}, the index leaves them out, and they were not followed.`;
+}
 
 function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
   if (depth > DEPTH_MAX) refuseField(`depth is ${depth}, the limit is ${DEPTH_MAX}`);
@@ -89,15 +131,15 @@ function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
   return { depth: depth || DEPTH_MAX, nodes };
 }
 
-function readerOf(follow: string): EdgeReader {
+function followedField(follow: string): IndexField {
   const field = parseField(follow);
   if (field === undefined) {
-    refuseField('follow must be a JSON pointer to a string such as /to, or number:/to, or tag:to');
+    refuseField(
+      'follow must be a JSON pointer to a string such as /to, or number:/to, or tag:to, or each:/to',
+    );
   }
   const invalid = invalidIndexSpec({ prefix: new Uint8Array(0), fields: [field], isUnique: false });
-  return invalid === undefined
-    ? new EdgeReader(field)
-    : refuseField(`follow is invalid: ${invalid}`);
+  return invalid === undefined ? field : refuseField(`follow is invalid: ${invalid}`);
 }
 
 /** For one key of a node that is yet to be named. */
@@ -109,9 +151,18 @@ function queryOf(request: RequestOf<'Traverse'>): IndexQuery {
     refuseField('eq is longer than 256 bytes');
   const revision = revisionOf(request.revision, 'revision');
   return {
-    ...{ kind: 'index', namespace: knownNamespace(request), name: indexName(request.index) },
-    ...{ equal: [], from: undefined, to: undefined, reverse: false, keysOnly: false },
-    ...{ limit: 1, bytesMax: 0, resumeAt: undefined },
+    kind: 'index',
+    namespace: knownNamespace(request),
+    name: indexName(request.index),
+    prefix: prefixOf(request),
+    equal: [],
+    from: undefined,
+    to: undefined,
+    reverse: false,
+    keysOnly: false,
+    limit: 1,
+    bytesMax: 0,
+    resumeAt: undefined,
     at: revision && { revision, logTime: undefined },
   };
 }

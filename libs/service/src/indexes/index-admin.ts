@@ -16,12 +16,11 @@ import {
   parseField,
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
-import { keysWithPrefix } from '../access/key-range.ts';
 import { textOf } from '../operations/entry.ts';
 import { bytesOf, knownNamespace, refuseField } from '../operations/fields.ts';
 import type { Handler, OperationContext } from '../operations/operation.ts';
 import { TimeLeft } from '../operations/time-left.ts';
-import { indexName, noIndex } from './index-lookup.ts';
+import { indexName, noIndex, refusalOfKeys } from './index-lookup.ts';
 
 const BUILD_POLL_MS = 50;
 
@@ -78,7 +77,7 @@ function specOf({ prefix, fields: texts, unique }: RequestOf<'IndexAdd'>): Index
     (text) =>
       parseField(text) ??
       refuseField(
-        `fields has ${JSON.stringify(text.slice(0, 64))}: write /name, number:/name, boolean:/name or tag:name`,
+        `fields has ${JSON.stringify(text.slice(0, 64))}: write /name, number:/name, boolean:/name or tag:name. Before that, each: indexes the elements of an array, and nocase: ignores case`,
       ),
   );
   const spec = { prefix: bytesOf(prefix), fields, isUnique: unique };
@@ -98,25 +97,35 @@ function phaseOf({ state }: FoundDefinition) {
 async function shown(found: FoundDefinition, context: OperationContext): Promise<Draft<Index>> {
   const { namespace, name } = found.id;
   const spec = decodeIndexSpec(found.body);
-  const { phase, rows, readyAt, key, otherKey, problem } = decodeIndexState(found.state);
+  const { phase, rows, leftOut, readyAt, key, otherKey, problem } = decodeIndexState(found.state);
   const index = {
-    ...{ namespace, name, prefix: textOf(spec.prefix), fields: spec.fields.map(fieldText) },
-    ...{ unique: spec.isUnique, state: phase, keys: rows },
+    namespace,
+    name,
+    prefix: textOf(spec.prefix),
+    fields: spec.fields.map(fieldText),
+    unique: spec.isUnique,
+    state: phase,
+    keys: rows,
   };
-  if (phase !== 'failed') return phase === 'ready' ? { ...index, ready_revision: readyAt } : index;
+  if (phase === 'building') return index;
+  if (phase === 'ready') {
+    const warning = rows === 0 && leftOut ? allLeftOut(index.fields) : undefined;
+    return { ...index, ready_revision: readyAt, left_out_keys: leftOut, warning };
+  }
   const isHidden = (await refusalOfKeys(context, namespace, spec)) !== undefined;
   const keys = [otherKey, key].filter(({ length }) => length > 0);
   const where = isHidden
     ? 'keys that you may not read'
     : keys.map((each) => JSON.stringify(textOf(each))).join(' and ');
-  const detail = `The build failed at ${where}: ${problem}. Correct the value or the fields, then add the index again.`;
+  const hint = problem.includes('has the type array')
+    ? ' A field such as each:/labels indexes the elements of an array.'
+    : '';
+  const detail = `The build failed at ${where}: ${problem}. Correct the value or the fields, then add the index again.${hint}`;
   return { ...index, detail };
 }
 
-/** Why the caller may not list and read all keys of the index. */
-function refusalOfKeys({ client }: OperationContext, namespace: string, { prefix }: IndexSpec) {
-  const keys = keysWithPrefix(prefix);
-  return client.refusalOfQuery({ kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 });
+function allLeftOut(fields: readonly string[]): string {
+  return `The index is empty, because no key with its prefix has ${fields.join(' and ')}. Check the spelling: a nested member is /address/city, and the elements of an array are each:/labels or each:/items/*/sku.`;
 }
 
 function definitionsOf({ client, principal }: OperationContext): Definitions {

@@ -1,43 +1,107 @@
-/** `IndexQuery`: one page of the keys that an index finds. Most pages are one answer of a storage. */
-import type { RequestOf } from '@kvstore/api';
+/**
+ * `IndexQuery`: one page of the keys that an index finds, or their number. Most pages are one answer of a storage.
+ *
+ * Invariant: a cursor holds a term and a key in the clear. So for a caller who may read only a part of the
+ * index, a page ends at its next match or at the end, and never at a row that a storage has merely passed.
+ */
+import type { ReplyOf, RequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
-import type { IndexQuery, IndexResult, RangeResult } from '@kvstore/state-machine';
+import {
+  INDEX_OPTIONS_LEVEL,
+  type IndexQuery,
+  type IndexResult,
+  type IndexSpec,
+  type RangeResult,
+} from '@kvstore/state-machine';
 import { assertNever, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import { keysWithPrefix } from '../access/key-range.ts';
 import { checkNamespace } from '../kv/kv-input.ts';
 import { decodeCursor, encodeCursor, type Listing } from '../operations/cursor.ts';
 import { knownNamespace, readOptionsOf, refuseField, revisionOf } from '../operations/fields.ts';
 import { ListPage } from '../operations/list-page.ts';
-import type { Handler } from '../operations/operation.ts';
+import { boundOf } from '../operations/list.ts';
+import type { Handler, OperationContext } from '../operations/operation.ts';
 import { PageRoom } from '../operations/page-room.ts';
 import { QueryRun } from '../operations/query-run.ts';
 
 const FIELDS_MAX = 3;
+/** Limit for one answer to a count, which needs no room for entries. */
+const COUNTED_MAX = 1_000_000;
 
-export const queryIndex: Handler<'IndexQuery'> = async (request, { client, timeoutMs }) => {
-  const first = queryOf(request);
-  const { namespace, name, equal, reverse } = first;
-  const { from, to, revision, cursor } = request;
-  const listing: Listing = ['index', namespace, name, from, to, reverse, revision, ...equal];
-  const room = new PageRoom(request.limit);
+export type FoundResult = IndexResult & { readonly spec: IndexSpec; readonly page: RangeResult };
+
+export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
+  const { client, timeoutMs } = context;
+  const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  let { at, resumeAt } = cursor === '' ? first : decodeCursor(cursor, listing, readPosition);
-  const parts: RangeResult[] = [];
-  do {
-    const { limit, bytesMax } = room;
-    const part = await askIndex(run, { ...first, at, resumeAt, limit, bytesMax });
-    parts.push(part);
-    ({ at, resumeAt } = part);
-    for (const { key, record } of part.entries) room.take(key, record);
-  } while (resumeAt !== undefined && !room.isFull && !run.isLate);
-  const next_cursor = resumeAt && encodeCursor(listing, writePosition(at, resumeAt));
-  return new ListPage(namespace, parts, { next_cursor, revision: at.revision }).message();
+  if (request.count_only) return countOf(run, query);
+  const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
+  if (query.prefix === undefined || !isUpgrading) return pageOf(run, query, request, context);
+  // Older storages know no prefix. Collections of the client send one, and must work during an upgrade.
+  const page = await pageOf(run, { ...query, prefix: undefined }, request, context);
+  return { ...page, entries: page.entries?.filter(({ key }) => key?.startsWith(request.prefix)) };
 };
 
+async function countOf(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'IndexQuery'>> {
+  let { at, resumeAt } = query;
+  let count = 0;
+  do {
+    const { page } = await askIndex(run, { ...query, at, resumeAt, limit: COUNTED_MAX });
+    count += page.count;
+    ({ at, resumeAt } = page);
+  } while (resumeAt !== undefined);
+  return { count, revision: at.revision };
+}
+
+async function pageOf(
+  run: QueryRun,
+  first: IndexQuery,
+  request: RequestOf<'IndexQuery'>,
+  context: OperationContext,
+): Promise<ReplyOf<'IndexQuery'>> {
+  const { namespace, name, equal, reverse } = first;
+  const { from, to, revision, cursor } = request;
+  // Why without the prefix: a position is right for any, and a page may come from a gateway that knows none.
+  const listing: Listing = ['index', namespace, name, from, to, reverse, revision, ...equal];
+  const room = new PageRoom(request.limit);
+  let { at, resumeAt } = cursor === '' ? first : decodeCursor(cursor, listing, readPosition);
+  const parts: RangeResult[] = [];
+  let last: FoundResult;
+  do {
+    const { limit, bytesMax } = room.isFull ? { limit: 0, bytesMax: 0 } : room;
+    last = await askIndex(run, { ...first, at, resumeAt, limit, bytesMax });
+    parts.push(last.page);
+    ({ at, resumeAt } = last.page);
+    for (const { key, record } of last.page.entries) room.take(key, record);
+  } while (resumeAt !== undefined && (!room.isFull || last.resumesOutside) && !run.isLate);
+  if (last.resumesOutside && (await refusalOfKeys(context, namespace, last.spec)) !== undefined) {
+    const detail = `There was no time to search the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
+    throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
+  }
+  const next_cursor = resumeAt && encodeCursor(listing, writePosition(at, resumeAt));
+  return new ListPage(namespace, parts, { next_cursor, revision: at.revision }).message();
+}
+
 /** One answer of a storage. Throws `FailureException`, also if the index cannot be read at the point. */
-export async function askIndex(run: QueryRun, query: IndexQuery): Promise<RangeResult> {
+export async function askIndex(run: QueryRun, query: IndexQuery): Promise<FoundResult> {
   const result = await run.ask(query);
-  if (result.page !== undefined) return result.page;
+  if (result.status === 'found') return result as FoundResult;
   throw new FailureException(failureOf(query, result));
+}
+
+/** Why the caller may not list and read all keys of the index. */
+export function refusalOfKeys(
+  { client }: OperationContext,
+  namespace: string,
+  { prefix }: IndexSpec,
+): Promise<Failure | undefined> {
+  const keys = keysWithPrefix(prefix);
+  return client.refusalOfQuery({ kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 });
+}
+
+/** Undefined: all keys of the index. Throws `FailureException`. */
+export function prefixOf(request: { readonly prefix: string }): Uint8Array | undefined {
+  return request.prefix === '' ? undefined : boundOf(request, 'prefix');
 }
 
 export function indexName(name: string): string {
@@ -81,6 +145,9 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
   if ([...equal, from, to].some((text) => text.length > Limits.keyBytesMax)) {
     refuseField('eq, from or to is longer than 256 bytes');
   }
+  if (request.count_only && (request.keys_only || request.cursor !== '' || request.limit > 0)) {
+    refuseField('count_only counts all matches: leave out keys_only, cursor and limit');
+  }
   const revision = revisionOf(request.revision, 'revision');
   return {
     kind: 'index',
@@ -91,6 +158,8 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
     to: to || undefined,
     reverse: request.reverse,
     keysOnly: request.keys_only,
+    countOnly: request.count_only,
+    prefix: prefixOf(request),
     limit: 0,
     bytesMax: 0,
     at: revision && { revision, logTime: undefined },

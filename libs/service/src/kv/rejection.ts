@@ -1,6 +1,6 @@
 /** Converts a rejection by the cluster to a `Failure`, the same for every protocol. */
 import { failure, type Failure } from '@kvstore/contract';
-import { RejectCode, type Rejected } from '@kvstore/state-machine';
+import { RejectCode, type Rejected, violatedIndex } from '@kvstore/state-machine';
 import { assertNever } from '@kvstore/std';
 
 /** The `reason` of a value that an index cannot read. */
@@ -86,7 +86,9 @@ export function rejection(outcome: Rejected): Failure {
         `Nothing was changed: ${outcome.detail}. Send them to the primary.`,
       );
     case RejectCode.uniqueViolation:
-      return failure('UNIQUE_VIOLATION', `Nothing was changed: ${outcome.detail}.`);
+      return failure('UNIQUE_VIOLATION', `Nothing was changed: ${outcome.detail}.`, {
+        extra: { index: violatedIndex(outcome) },
+      });
     case RejectCode.indexBuilding:
       return failure(
         'UNAVAILABLE',

@@ -163,7 +163,8 @@ class Together {
     const { code, detail, extra } = failed;
     this.#saw(extra?.['revision']);
     if (errorRow(code).retryable) this.#outage ??= failed;
-    return { key, status: 'error', code, detail };
+    const index = extra?.['index'];
+    return { key, status: 'error', code, detail, ...(typeof index === 'string' && { index }) };
   }
 
   /**

@@ -29,6 +29,7 @@ import {
   INDEXES_LEVEL,
   INDEXES_PER_NAMESPACE_MAX,
   invalidIndex,
+  levelOfIndex,
 } from '../indexes/index-spec.ts';
 import { setIndex } from '../indexes/index-steps.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
@@ -63,7 +64,7 @@ const NOTHING = new Uint8Array(0);
 
 export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   number: 20,
-  level: ({ id }) => definitionLevel(id),
+  level: ({ id, change }) => definitionLevel(id, change.kind === 'set' ? change.body : undefined),
   bytesMax: ({ change }) =>
     onKeyBytesMax(change.kind === 'set' ? change.body : NOTHING, []) + FIELDS_BYTES_MAX,
   encode(writer, { id, ifVersion, change }) {
@@ -132,10 +133,10 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   },
 };
 
-/** The feature level from which a definition can be stored. */
-export function definitionLevel({ kind }: DefinitionId): number {
+/** The feature level from which a definition can be stored. Without a body: the lowest of its kind. */
+export function definitionLevel({ kind }: DefinitionId, body?: Uint8Array): number {
   if (kind === SCHEMA_KIND) return SCHEMAS_LEVEL;
-  if (kind === INDEX_KIND) return INDEXES_LEVEL;
+  if (kind === INDEX_KIND) return body === undefined ? INDEXES_LEVEL : levelOfIndex(body);
   return kind === SINK_KIND ? SINKS_LEVEL : DEFINITIONS_LEVEL;
 }
 

@@ -7,7 +7,7 @@
 import { equalBytes } from '@kvstore/std';
 import type { KeyAtHand, Keyspace } from '../keyspace.ts';
 import { rejected, RejectCode, type Rejected } from '../outcome.ts';
-import { hasSameTerm } from './index-rows.ts';
+import { termsOnlyIn } from './index-rows.ts';
 import { type Index, nextRow } from './index-table.ts';
 import type { Indexable } from './terms.ts';
 
@@ -48,20 +48,33 @@ export function refusedByIndex(
         return rejected(RejectCode.notIndexable, keyspace.revision, detail);
       }
       if (row === undefined || !index.spec.isUnique) continue;
-      const isTwice = writes.length > 1 && !isFirstClaim(claims, index, row.term);
-      const isNew = !hasSameTerm(indexed.row, row);
-      if (isTwice || (isNew && holderOf(keyspace, index, row.term, writes) !== undefined)) {
+      const isTwice =
+        writes.length > 1 && !row.terms.every((term) => isFirstClaim(claims, index, term));
+      const added = termsOnlyIn(row, indexed.row);
+      if (isTwice || added.some((term) => holderOf(keyspace, index, term, writes) !== undefined)) {
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
         return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
       }
       // The holder of the term may be among the keys that have no row yet.
-      if (isNew && index.state.isInherited === true && index.state.phase === 'building') {
+      if (
+        added.length > 0 &&
+        index.state.isInherited === true &&
+        index.state.phase === 'building'
+      ) {
         const detail = `${where}the unique index ${index.name} is still being built after the promotion of this region`;
         return rejected(RejectCode.indexBuilding, keyspace.revision, detail);
       }
     }
   }
   return undefined;
+}
+
+/**
+ * The name of the index in a unique violation. It is the last word of the detail at every feature level,
+ * and so also in the outcomes that earlier releases have remembered for idempotency keys.
+ */
+export function violatedIndex({ detail }: Rejected): string {
+  return detail.slice(detail.lastIndexOf(' ') + 1);
 }
 
 function isFirstClaim(claims: Set<string>, { name }: Index, term: Uint8Array): boolean {

@@ -4,11 +4,19 @@
  * no changes, and count as no keys.
  *
  *   row          term · key  →  u16 length of the term
- *   reverse row  FF · key    →  term
+ *   reverse row  FF · key    →  term, or for several: FF · u16 terms × u16+term
  *
  * Only a large value has a reverse row. The term of a small one is found sooner by scanning it again.
  */
-import { assert, equalBytes, type LogTimeMs, prefixEnd, type Revision } from '@kvstore/std';
+import {
+  assert,
+  ByteReader,
+  ByteWriter,
+  compareBytes,
+  type LogTimeMs,
+  prefixEnd,
+  type Revision,
+} from '@kvstore/std';
 import {
   namespacePrefix,
   newestVersionKey,
@@ -25,7 +33,8 @@ import { decodeRecord, encodeTombstone, encodeValueRecord } from '../stored-reco
 
 /** What an index has for one key. */
 export interface Row {
-  readonly term: Uint8Array;
+  /** At least one, distinct and ascending. Each is stored as a row. */
+  readonly terms: readonly Uint8Array[];
   readonly hasReverse: boolean;
 }
 
@@ -40,8 +49,17 @@ export function needsReverse(valueLength: number): boolean {
   return valueLength > SMALL_VALUE_BYTES_MAX;
 }
 
-export function hasSameTerm(a: Row | undefined, b: Row | undefined): boolean {
-  return a !== undefined && b !== undefined && equalBytes(a.term, b.term);
+/** The terms of `row` that `other` lacks. */
+export function termsOnlyIn(row: Row | undefined, other: Row | undefined): readonly Uint8Array[] {
+  if (row === undefined || other === undefined) return row?.terms ?? [];
+  let at = 0;
+  return row.terms.filter((term) => {
+    for (; at < other.terms.length; at++) {
+      const order = compareBytes(other.terms[at] as Uint8Array, term);
+      if (order >= 0) return order > 0;
+    }
+    return true;
+  });
 }
 
 export function rowsNamespace(id: number): string {
@@ -61,16 +79,17 @@ export class IndexRows {
 
   /** Writes only what differs. */
   replace(rows: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
-    const keepsTerm = hasSameTerm(before, after);
-    if (!keepsTerm && before !== undefined) this.remove(rows, this.#join(before.term, key), at);
-    if (!keepsTerm && after !== undefined) {
-      const { length } = after.term;
-      this.#put(rows, this.#join(after.term, key), at, Uint8Array.of(length >> 8, length & 0xff));
+    const removed = termsOnlyIn(before, after);
+    const added = termsOnlyIn(after, before);
+    for (const term of removed) this.remove(rows, this.#join(term, key), at);
+    for (const term of added) {
+      const { length } = term;
+      this.#put(rows, this.#join(term, key), at, Uint8Array.of(length >> 8, length & 0xff));
     }
     if (after?.hasReverse !== true) {
       if (before?.hasReverse === true) this.remove(rows, this.#join(REVERSE, key), at);
-    } else if (!keepsTerm || before?.hasReverse !== true) {
-      this.#put(rows, this.#join(REVERSE, key), at, after.term);
+    } else if (removed.length + added.length > 0 || before?.hasReverse !== true) {
+      this.#put(rows, this.#join(REVERSE, key), at, encodeTerms(after.terms));
     }
   }
 
@@ -78,12 +97,12 @@ export class IndexRows {
     this.#store.put(this.#versionOf(rows, rowKey, at), encodeTombstone(at, 'delete', NO_TIME));
   }
 
-  /** A copy of the present term of a key with a large value. */
-  reverse(rows: string, key: Uint8Array): Uint8Array | undefined {
+  /** A copy of the present terms of a key with a large value. */
+  reverse(rows: string, key: Uint8Array): Uint8Array[] | undefined {
     const probe = newestVersionKey(rows, this.#join(REVERSE, key), this.#versionKey);
     const stored = this.#store.newest(probe, versionPrefixLength(probe));
     const record = stored && decodeRecord(stored);
-    return record?.kind === 'value' ? new Uint8Array(record.value) : undefined;
+    return record?.kind === 'value' ? decodeTerms(new Uint8Array(record.value)) : undefined;
   }
 
   /** The first `limit` keys that have this term at the revision. */
@@ -119,6 +138,18 @@ export class IndexRows {
     rowKey.set(key, head.length);
     return rowKey;
   }
+}
+
+function encodeTerms(terms: readonly Uint8Array[]): Uint8Array {
+  if (terms.length === 1) return terms[0] as Uint8Array;
+  const writer = new ByteWriter(256).raw(REVERSE).u16(terms.length);
+  for (const term of terms) writer.bytes16(term);
+  return writer.finish();
+}
+
+function decodeTerms(stored: Uint8Array): Uint8Array[] {
+  const reader = new ByteReader(stored);
+  return reader.u8() === REVERSE[0] ? reader.list(reader.u16(), () => reader.bytes16()) : [stored];
 }
 
 /** A record in a reserved namespace. Its other fields are zero, which compresses well. */

@@ -1,7 +1,8 @@
 /**
  * What apply maintains for an index, beside its definition.
  *
- *   u64 id · u8 phase (+ 128: inherited) · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
+ *   u64 id · u8 phase (+ 64: counts, + 128: inherited) · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
+ *   · if it counts: u64 left out
  */
 import {
   ByteReader,
@@ -13,6 +14,7 @@ import {
 } from '@kvstore/std';
 
 const PHASES = ['building', 'ready', 'failed'] as const;
+const COUNTS = 64;
 const INHERITED = 128;
 
 export interface IndexState {
@@ -23,6 +25,8 @@ export interface IndexState {
   isInherited?: boolean;
   /** Number of keys that have a row. */
   rows: number;
+  /** Number of maintained keys without a row. Undefined: the build began below `INDEX_OPTIONS_LEVEL`. */
+  leftOut: number | undefined;
   /** When ready: the first revision at which it can be read. */
   readyAt: Revision;
   /** While building: the first key that is not indexed yet. When failed: the key that caused it. */
@@ -34,21 +38,37 @@ export interface IndexState {
 }
 
 export function encodeIndexState(state: IndexState): Uint8Array {
-  const code = PHASES.indexOf(state.phase) + (state.isInherited === true ? INHERITED : 0);
+  const code =
+    PHASES.indexOf(state.phase) +
+    (state.isInherited === true ? INHERITED : 0) +
+    (state.leftOut === undefined ? 0 : COUNTS);
   const writer = new ByteWriter(64).u64(state.id).u8(code);
   writer.u64(state.rows).u64(state.readyAt).bytes16(state.key).bytes16(state.otherKey);
-  return writer.bytes16(encodeUtf8(state.problem)).finish();
+  writer.bytes16(encodeUtf8(state.problem));
+  if (state.leftOut !== undefined) writer.u64(state.leftOut);
+  return writer.finish();
 }
 
 /** Throws `DecodeError`. The keys are views. */
 export function decodeIndexState(stored: Uint8Array): IndexState {
   const reader = new ByteReader(stored);
   const [id, code] = [reader.u64(), reader.u8()];
-  const phase = PHASES[code % INHERITED];
+  const phase = PHASES[code % COUNTS];
   if (phase === undefined) throw new DecodeError('unknown phase of an index');
   const [rows, readyAt] = [reader.u64(), reader.u64() as Revision];
   const [key, otherKey] = [reader.bytes16(), reader.bytes16()];
   const problem = decodeUtf8(reader.bytes16());
+  const leftOut = (code & COUNTS) === 0 ? undefined : reader.u64();
   reader.end();
-  return { id, phase, isInherited: code >= INHERITED, rows, readyAt, key, otherKey, problem };
+  return {
+    id,
+    phase,
+    isInherited: code >= INHERITED,
+    rows,
+    leftOut,
+    readyAt,
+    key,
+    otherKey,
+    problem,
+  };
 }

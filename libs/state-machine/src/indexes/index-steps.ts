@@ -15,7 +15,7 @@ import { type Row, rowsNamespace } from './index-rows.ts';
 import type { IndexState } from './index-state.ts';
 import { type Index, rowFor } from './index-table.ts';
 
-/** Keys in one step. These must never change. A unique index also searches for each term. */
+/** Keys or rows in one step. These must never change. A unique index also searches for each term. */
 const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
 /** So many bytes of a record count as another key, because they are scanned with it. */
 const BYTES_PER_KEY = 1_024;
@@ -26,6 +26,8 @@ type Failed = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 interface Page {
   readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
   readonly expired: Uint8Array[];
+  /** Number of live keys without a term. */
+  leftOut: number;
   /** The first value that cannot be indexed. */
   unreadable: Failed | undefined;
   /** Undefined: these were the last keys. */
@@ -39,7 +41,7 @@ export function setIndex(
   body: Uint8Array,
   version: number,
 ): void {
-  const index = keyspace.indexes.set(id, body, version);
+  const index = keyspace.indexes.set(id, body, version, keyspace.featureLevel);
   if (index !== undefined) build(keyspace, index);
 }
 
@@ -62,7 +64,7 @@ function isCopy({ mirror }: Keyspace, { state }: Index): boolean {
 
 function build(keyspace: Keyspace, index: Index): void {
   const { indexes } = keyspace;
-  const { rows, expired, unreadable, next } = readPage(keyspace, index);
+  const { rows, expired, leftOut, unreadable, next } = readPage(keyspace, index);
   for (const key of expired) keyspace.touch(index.namespace, key);
   const failed = isCopy(keyspace, index)
     ? undefined
@@ -70,13 +72,14 @@ function build(keyspace: Keyspace, index: Index): void {
   if (failed !== undefined) return indexes.update(index, { phase: 'failed', ...failed });
   const at = rows.length > 0 ? keyspace.takeRevision() : keyspace.revision;
   for (const { key, row } of rows) indexes.write(index, key, at, undefined, row);
+  indexes.countLeftOut(index, leftOut);
   if (next !== undefined) return indexes.update(index, { key: next });
   indexes.update(index, { phase: 'ready', readyAt: at, key: NOTHING });
 }
 
 function readPage(keyspace: Keyspace, index: Index): Page {
   const { prefix, isUnique } = index.spec;
-  const page: Page = { rows: [], expired: [], unreadable: undefined, next: undefined };
+  const page: Page = { rows: [], expired: [], leftOut: 0, unreadable: undefined, next: undefined };
   let left: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
   const end = prefixEnd(prefix, prefix.length);
   for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
@@ -85,10 +88,18 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     left -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
     const record = stored.record && decodeRecord(stored.record);
     if (record?.kind !== 'value') continue;
-    const row = stored.isLive ? rowFor(index, record) : undefined;
-    if (!stored.isLive) page.expired.push(key);
-    else if (typeof row === 'string') page.unreadable ??= { key, otherKey: NOTHING, problem: row };
-    else if (row !== undefined) page.rows.push({ key, row });
+    if (!stored.isLive) {
+      page.expired.push(key);
+      continue;
+    }
+    const row = rowFor(index, record);
+    if (typeof row === 'object') {
+      page.rows.push({ key, row });
+      left -= row.terms.length - 1;
+    } else {
+      page.leftOut += 1;
+      if (row !== undefined) page.unreadable ??= { key, otherKey: NOTHING, problem: row };
+    }
   }
   return page;
 }
@@ -97,10 +108,12 @@ function firstDuplicate(keyspace: Keyspace, index: Index, rows: Page['rows']): F
   if (!index.spec.isUnique) return undefined;
   const inPage = new Map<string, Uint8Array>();
   for (const { key, row } of rows) {
-    const text = termText(row.term);
-    const otherKey = inPage.get(text) ?? holderOf(keyspace, index, row.term, []);
-    if (otherKey !== undefined) return { key, otherKey, problem: 'two keys have the same value' };
-    inPage.set(text, key);
+    for (const term of row.terms) {
+      const text = termText(term);
+      const otherKey = inPage.get(text) ?? holderOf(keyspace, index, term, []);
+      if (otherKey !== undefined) return { key, otherKey, problem: 'two keys have the same value' };
+      inPage.set(text, key);
+    }
   }
   return undefined;
 }

@@ -4,7 +4,7 @@
  *
  * Invariants
  *   1. An index maintains the keys with its prefix: all of them when ready, those below its cursor while
- *      building, none when failed. Such a key has a row exactly if its newest version is a value with a term.
+ *      building, none when failed. Such a key has a row for each term of its newest version, and no other.
  *   2. Rows are written at the revision of their key's change, or at that of a step (`index-steps.ts`).
  *   3. An id is never used again. So the rows of a dropped index can be removed while a new one is built.
  *   4. Between two entries, the store has what memory has.
@@ -19,6 +19,7 @@ import { IndexRows, needsReverse, type Row, rowsNamespace } from './index-rows.t
 import {
   decodeIndexSpec,
   INDEX_KIND,
+  INDEX_OPTIONS_LEVEL,
   INDEXES_PER_NAMESPACE_MAX,
   type IndexSpec,
 } from './index-spec.ts';
@@ -42,6 +43,8 @@ export interface IndexedKey {
   /** False: a later step of the build indexes the key as it is then. */
   readonly isMaintained: boolean;
   readonly row: Row | undefined;
+  /** The key is maintained and has a value, but no term. */
+  readonly isLeftOut: boolean;
   /** The last new value that was scanned, so that its check and its write share one scan. */
   next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
 }
@@ -116,15 +119,26 @@ export class IndexTable {
    * Begins a build, and returns its index. `version` is that of the definition. An index with the same
    * body stays as it is, unless it has failed.
    */
-  set(id: DefinitionId, body: Uint8Array, version: number): Index | undefined {
+  set(
+    id: DefinitionId,
+    body: Uint8Array,
+    version: number,
+    featureLevel: number,
+  ): Index | undefined {
     const present = this.find(id.namespace, id.name);
     if (present && present.state.phase !== 'failed' && equalBytes(present.body, body)) {
       return undefined;
     }
     this.delete(id);
     const index = this.#insert(id, body, {
-      ...{ id: version, phase: 'building', rows: 0, readyAt: 0 as Revision },
-      ...{ key: new Uint8Array(decodeIndexSpec(body).prefix), otherKey: NOTHING, problem: '' },
+      id: version,
+      phase: 'building',
+      rows: 0,
+      leftOut: featureLevel >= INDEX_OPTIONS_LEVEL ? 0 : undefined,
+      readyAt: 0 as Revision,
+      key: new Uint8Array(decodeIndexSpec(body).prefix),
+      otherKey: NOTHING,
+      problem: '',
     });
     this.#dirty.add(index);
     return index;
@@ -183,7 +197,8 @@ export class IndexTable {
       if (state.phase === 'failed' || !sharesPrefix(key, spec.prefix, spec.prefix.length)) continue;
       const isMaintained = state.phase === 'ready' || compareBytes(key, state.key) < 0;
       const row = isMaintained && live !== undefined ? this.#rowOf(index, key, live) : undefined;
-      (found ??= []).push({ index, isMaintained, row, next: undefined });
+      const isLeftOut = isMaintained && live !== undefined && row === undefined;
+      (found ??= []).push({ index, isMaintained, row, isLeftOut, next: undefined });
     }
     return found;
   }
@@ -193,7 +208,10 @@ export class IndexTable {
     for (const each of indexed) {
       if (!each.isMaintained) continue;
       const next = to && nextRow(each, to);
-      this.write(each.index, key, at, each.row, typeof next === 'string' ? undefined : next);
+      const row = typeof next === 'string' ? undefined : next;
+      this.write(each.index, key, at, each.row, row);
+      const isLeftOut = to !== undefined && row === undefined;
+      if (isLeftOut !== each.isLeftOut) this.countLeftOut(each.index, isLeftOut ? 1 : -1);
     }
   }
 
@@ -202,6 +220,13 @@ export class IndexTable {
     if ((before === undefined) === (after === undefined)) return;
     index.state.rows += before === undefined ? 1 : -1;
     assert(index.state.rows >= 0, 'rows of an index below zero');
+    this.#dirty.add(index);
+  }
+
+  countLeftOut(index: Index, change: number): void {
+    if (index.state.leftOut === undefined) return;
+    index.state.leftOut += change;
+    assert(index.state.leftOut >= 0, 'keys left out of an index below zero');
     this.#dirty.add(index);
   }
 
@@ -231,8 +256,8 @@ export class IndexTable {
 
   #rowOf(index: Index, key: Uint8Array, live: Uint8Array): Row | undefined {
     if (needsReverse(readValueLength(live))) {
-      const term = this.rows.reverse(index.rows, key);
-      return term && { term, hasReverse: true };
+      const terms = this.rows.reverse(index.rows, key);
+      return terms && { terms, hasReverse: true };
     }
     const record = decodeRecord(live);
     assert(record.kind === 'value', 'a live key without a value');
@@ -242,10 +267,11 @@ export class IndexTable {
 }
 
 /** The row of a value. A string: why it cannot have one. */
-export function rowFor({ terms }: Index, content: Indexable): Row | string | undefined {
-  const term = terms.termOf(content);
-  if (term === undefined || typeof term === 'string') return term;
-  return { term, hasReverse: needsReverse(content.chunks?.bytes ?? content.value.length) };
+export function rowFor(index: Index, content: Indexable): Row | string | undefined {
+  const terms = index.terms.termsOf(content);
+  if (typeof terms === 'string') return terms;
+  if (terms.length === 0) return undefined;
+  return { terms, hasReverse: needsReverse(content.chunks?.bytes ?? content.value.length) };
 }
 
 /** As `rowFor`, for a new value of a key. */

@@ -51,6 +51,19 @@ export function found(machine: TestMachine, first: IndexQuery, isTimeUp = false)
   return keys;
 }
 
+/** The sum of the counts of all pages. */
+export function counted(machine: TestMachine, first: IndexQuery): number {
+  let { at, resumeAt } = first;
+  let count = 0;
+  do {
+    const { page } = ask(machine, { ...first, countOnly: true, at, resumeAt });
+    assert(page?.entries.length === 0, 'a count has a page without entries');
+    count += page.count;
+    ({ at, resumeAt } = page);
+  } while (resumeAt !== undefined);
+  return count;
+}
+
 /** Applies entries without commands until nothing is left to do. Returns how many. */
 export function settle(machine: TestMachine): number {
   let steps = 0;

@@ -53,6 +53,20 @@ export class JsonScanner {
     return end === FAILED ? this.#problem : undefined;
   }
 
+  /** Views of the first `limit` elements of an array that `scan` has accepted. */
+  elements(array: Uint8Array, limit: number): Uint8Array[] {
+    this.#bytes = array;
+    const elements: Uint8Array[] = [];
+    let at = this.#space(1);
+    while (at < array.length - 1 && elements.length < limit) {
+      const end = this.#value(at, 1, 0);
+      elements.push(array.subarray(at, end));
+      at = this.#space(this.#space(end) + 1);
+    }
+    this.#bytes = NOTHING;
+    return elements;
+  }
+
   /**
    * Here and below, the result is the offset after what was scanned. `onPath` has a bit for each pointer
    * whose first `depth` segments lead here.

@@ -19,21 +19,39 @@ import type { AppliedEntry } from '../state-machine.ts';
 import { STATE_START, StateSum, type SumPoint } from '../state-sum.ts';
 import { checkStore } from '../store-check.test-support.ts';
 import { isValueRecord, type ValueRecord } from '../stored-record.ts';
-import { addIndex, found, indexQuery, removeIndex, stateOf } from './indexes.test-support.ts';
+import type { IndexQuery } from './index-query.ts';
+import {
+  addIndex,
+  counted,
+  found,
+  indexQuery,
+  removeIndex,
+  stateOf,
+} from './indexes.test-support.ts';
 
 const INDEXES = {
   mail: { fields: ['/mail'], prefix: 'u/', isUnique: true },
   age: { fields: ['tag:team', 'number:/age'], prefix: '', isUnique: false },
   team: { fields: ['tag:team'], prefix: 'u/1', isUnique: false },
+  aliases: { fields: ['each:nocase:/aliases'], prefix: 'u/', isUnique: true },
+  marks: { fields: ['nocase:tag:team', 'each:number:/marks/*/n'], prefix: '', isUnique: false },
 };
 type Name = keyof typeof INDEXES;
 const NAMES = Object.keys(INDEXES) as Name[];
 const ENTRIES = 100;
 /** Fills a step of a build with few keys. */
 const PADDING = ' '.repeat(60_000);
-const UNPADDED_BYTES = 64;
+const UNPADDED_BYTES = 200;
 
-const seen = { builds: 0, failed: 0, taken: 0, unreadable: 0, compared: 0, compacted: 0 };
+const seen = {
+  builds: 0,
+  failed: 0,
+  taken: 0,
+  unreadable: 0,
+  compared: 0,
+  repeated: 0,
+  compacted: 0,
+};
 
 class World {
   readonly steady = new TestMachine();
@@ -136,22 +154,41 @@ class World {
       if (at === undefined && state?.phase === 'failed') seen.failed += 1;
       if (state?.phase !== 'ready' || state.readyAt > (at?.revision ?? Infinity)) continue;
       const rows = rowsOf(name, (all ??= scan(this.steady, at)));
-      const keys = rows.map(({ key }) => key);
-      if (at?.revision === this.steady.machine.revision) expect(state.rows).toBe(rows.length);
-      if (name === 'mail') expect(new Set(rows.map(({ text }) => text)).size).toBe(rows.length);
+      const keys = keysOf(rows, false);
+      if (at?.revision === this.steady.machine.revision) {
+        const covered = all.filter(({ key }) => key.startsWith(INDEXES[name].prefix));
+        expect([state.rows, state.leftOut]).toEqual([keys.length, covered.length - keys.length]);
+      }
+      if (INDEXES[name].isUnique)
+        expect(new Set(rows.map(({ text }) => text)).size).toBe(rows.length);
       const query = indexQuery(name, { at, keysOnly: true });
       expect(found(this.steady, query)).toEqual(keys);
-      const [reverse, limit] = [dice.oneIn(2), 1 + dice.below(9)];
-      const paged = found(this.shaken, { ...query, reverse, limit }, dice.oneIn(2));
-      expect(reverse ? paged.toReversed() : paged).toEqual(keys);
+      this.#checkPaged(query, rows);
       seen.compared += keys.length;
-      if (name !== 'age') continue;
+      seen.repeated += rows.length - keys.length;
+      if (name !== 'age' && name !== 'marks') continue;
       const [from, to] = [dice.below(12) - 6, dice.below(12) - 3];
-      const bounds = { equal: ['a'], from: `${from}`, to: `${to}.0`, reverse, limit };
-      const within = rows.filter(({ text, age }) => text === 'a' && age >= from && age < to);
-      const some = found(this.shaken, { ...query, ...bounds });
-      expect(reverse ? some.toReversed() : some).toEqual(within.map(({ key }) => key));
+      const bounds = { equal: [name === 'age' ? 'a' : 'A'], from: `${from}`, to: `${to}.0` };
+      const within = rows.filter(
+        ({ text, number }) => text === 'a' && number >= from && number < to,
+      );
+      this.#checkPaged({ ...query, ...bounds }, within);
     }
+  }
+
+  #checkPaged(whole: IndexQuery, rows: readonly ModelRow[]): void {
+    const dice = this.#dice;
+    const [reverse, limit] = [dice.oneIn(2), 1 + dice.below(9)];
+    const prefix = dice.pick(['', '', 'u', 'u/1', 'v']);
+    const query = {
+      ...whole,
+      reverse,
+      limit,
+      prefix: prefix === '' ? undefined : encodeUtf8(prefix),
+    };
+    const keys = keysOf(rows, reverse).filter((key) => key.startsWith(prefix));
+    expect(found(this.shaken, query, dice.oneIn(2))).toEqual(keys);
+    if (dice.oneIn(4)) expect(counted(this.shaken, query)).toBe(keys.length);
   }
 
   #key(): string {
@@ -163,11 +200,17 @@ class World {
     const value = {
       mail: dice.oneIn(8) ? null : `m${dice.below(60)}`,
       age: dice.oneIn(8) ? undefined : (dice.below(24) - 12) / 2,
+      aliases: dice.list(3, () =>
+        dice.oneIn(8) ? null : `${dice.pick(['ä', 'Ä'])}${dice.below(200)}`,
+      ),
+      marks: dice.oneIn(8)
+        ? undefined
+        : dice.list(5, () => (dice.oneIn(8) ? {} : { n: dice.below(12) - 6 })),
     };
-    const padding = dice.pick(['', '', '', PADDING, PADDING.slice(0, 2_025)]);
+    const padding = dice.pick(['', '', '', PADDING, PADDING.slice(0, 1_965)]);
     const lease = dice.oneIn(6) ? this.#leases.at(-1) : undefined;
     return put(this.#key(), dice.oneIn(40) ? 'no JSON' : JSON.stringify(value) + padding, {
-      tags: dice.pick([[], ...['a', 'a', 'ab'].map((value) => [{ name: 'team', value }])]),
+      tags: dice.pick([[], ...['a', 'a', 'A', 'ab'].map((value) => [{ name: 'team', value }])]),
       ttlMs: lease === undefined && dice.oneIn(4) ? dice.pick([1_000, 30_000]) : undefined,
       lease,
     });
@@ -209,7 +252,12 @@ class World {
 interface Scanned {
   readonly key: string;
   readonly team: string | undefined;
-  readonly json: { readonly mail?: string | null; readonly age?: number };
+  readonly json: {
+    readonly mail?: string | null;
+    readonly age?: number;
+    readonly aliases?: readonly (string | null)[];
+    readonly marks?: readonly { readonly n?: number }[];
+  };
 }
 
 function scan({ machine }: TestMachine, at: ReadPoint | undefined): readonly Scanned[] {
@@ -229,15 +277,38 @@ function scan({ machine }: TestMachine, at: ReadPoint | undefined): readonly Sca
   return all;
 }
 
+interface ModelRow {
+  readonly key: string;
+  readonly text: string;
+  readonly number: number;
+}
+
+type Fields = readonly [text: string | null | undefined, number: number | undefined];
+
+const FIELDS_OF: Record<Name, (scanned: Scanned) => readonly Fields[]> = {
+  mail: ({ json }) => [[json.mail, 0]],
+  age: ({ team, json }) => [[team, json.age]],
+  team: ({ team }) => [[team, 0]],
+  aliases: ({ json }) =>
+    Array.from(new Set(json.aliases?.map((alias) => alias?.toLowerCase())), (text) => [text, 0]),
+  marks: ({ team, json }) => json.marks?.map(({ n }) => [team?.toLowerCase(), n]) ?? [],
+};
+
 /** What the index must have, in its order. */
-function rowsOf(name: Name, all: readonly Scanned[]) {
+function rowsOf(name: Name, all: readonly Scanned[]): ModelRow[] {
   return all
     .filter(({ key }) => key.startsWith(INDEXES[name].prefix))
-    .flatMap(({ key, team, json }) => {
-      const [text, age] = [name === 'mail' ? json.mail : team, name === 'age' ? json.age : 0];
-      return typeof text === 'string' && age !== undefined ? { key, text, age } : [];
-    })
-    .toSorted((a, b) => (a.text === b.text ? a.age - b.age : a.text < b.text ? -1 : 1));
+    .flatMap((scanned) =>
+      FIELDS_OF[name](scanned).flatMap(([text, number]) =>
+        typeof text === 'string' && number !== undefined ? { key: scanned.key, text, number } : [],
+      ),
+    )
+    .toSorted((a, b) => (a.text === b.text ? a.number - b.number : a.text < b.text ? -1 : 1));
+}
+
+/** Each key comes once, at its first row. */
+function keysOf(rows: readonly ModelRow[], reverse: boolean): string[] {
+  return [...new Set((reverse ? rows.toReversed() : rows).map(({ key }) => key))];
 }
 
 function sumOf(store: MemoryStore, at: SumPoint, first = STATE_START): string {

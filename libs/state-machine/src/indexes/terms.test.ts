@@ -40,8 +40,12 @@ function memberOf(document: unknown, pointer: string): unknown {
 const readerOf = (...fields: string[]) =>
   new TermReader(fields.map((field) => parseField(field) as IndexField));
 
-const termOf = (field: string, json: string) =>
-  readerOf(field).termOf({ value: encodeUtf8(json), tags: [] });
+const termOf = (field: string, json: string) => firstTerm(readerOf(field), encodeUtf8(json));
+
+function firstTerm(reader: TermReader, value: Uint8Array) {
+  const terms = reader.termsOf({ value, tags: [] });
+  return typeof terms === 'string' ? terms : terms[0];
+}
 
 test('the scanner accepts what JSON.parse accepts, and finds the same members', async () => {
   const seen = { members: 0, strings: 0, refused: 0, twice: 0 };
@@ -62,7 +66,7 @@ test('the scanner accepts what JSON.parse accepts, and finds the same members', 
       const [reader, text] = [readerOf(pointer), Buffer.from(member, 'hex').toString('utf16le')];
       const lone = `${pointer} has a lone surrogate`;
       const expected = /\p{Cs}/u.test(text) ? lone : reader.termOfTexts([text]);
-      expect(reader.termOf({ value: bytes, tags: [] })).toEqual(expected);
+      expect(firstTerm(reader, bytes)).toEqual(expected);
       seen.strings += 1;
     }
   });
@@ -103,7 +107,7 @@ test('terms are in the order of their fields, and numbers are exact', async () =
       const s = dice.list(2, () => dice.pick(['\0', '\x01', 'a', '😀'])).join('');
       const is = dice.oneIn(2);
       const value = encodeUtf8(`{"b":${is},"s":${JSON.stringify(s)},"n":${text}}`);
-      const term = reader.termOf({ value, tags: [] }) as Uint8Array;
+      const term = firstTerm(reader, value) as Uint8Array;
       expect(reader.termOfTexts([text, s, String(is)])).toEqual(term);
       return { n, s: encodeUtf8(s), is, term };
     }) as [Fields, Fields];
@@ -145,4 +149,30 @@ test('a byte order mark, 64 levels and repeats of other members are accepted', (
   const json = `\ufeff{"b":1,\r\n"b":${deep},"a":"x"}\r\n`;
   expect(termOf('/a', json)).toEqual(termOf('/a', '{"a":"x"}'));
   expect([termOf('/a', '{"a":null}'), termOf('/a', '5')]).toEqual([undefined, undefined]);
+});
+
+test.each([
+  ['each:/a', '{"a":[ "b" , null,"a,]" ,"\\u0062"\n]}', ['a,]', 'b']],
+  ['each:/a', '{"a":[ ]}', []],
+  ['each:/*', '\ufeff ["x"] ', ['x']],
+  ['each:number:/a/*/n/0', '{"a":[{"n":[1.0]},{},7,{"n":[-2,5]},{"n":[1]}]}', ['-2', '1']],
+  ['each:boolean:/a', `{"a":[${'true,'.repeat(255)}false]}`, ['false', 'true']],
+  ['nocase:each:/a', '{"a":["\\u00c4","ä","\ufeffA"]}', ['Ä', '\ufeffa']],
+  ['/a/*', '{"a":{"*":"plain"}}', ['plain']],
+])('the field %s has a term for each distinct value (%#)', (field, json, texts) => {
+  const reader = readerOf(field);
+  expect(reader.termsOf({ value: encodeUtf8(json), tags: [] })).toEqual(
+    texts.map((text) => reader.termOfTexts([text])),
+  );
+});
+
+test.each([
+  ['/a has the type string, not array', 'each:/a', '{"a":"x"}'],
+  ['an element of /a has the type array, not string', 'each:/a', '{"a":["x",["y"]]}'],
+  ['more than 256 elements', 'each:number:/a', `{"a":[${'1,'.repeat(256)}1]}`],
+  ['an indexed member twice', 'each:/a/*/b', '{"a":[{"b":"x","b":"y"}]}'],
+  ['a lone surrogate', 'each:nocase:/a', '{"a":["\\ud83d"]}'],
+  ['longer than 256 bytes', 'nocase:/a', `{"a":"${'Ⱥ'.repeat(100)}"}`],
+])('a field with options refuses a value: %s', (why, field, json) => {
+  expect(termOf(field, json)).toContain(why);
 });

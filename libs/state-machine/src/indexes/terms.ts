@@ -8,11 +8,14 @@
  *   magnitude of 0.d1d2… × 10^e, d1 and the last digit not 0:   u24 e + 808080 · digits · 01
  *
  * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its own.
+ * A field with `nocase:` is folded first. With `each:`, a value has a term for each distinct element.
  * All of this is part of a feature level, and must never change.
  */
-import { ByteWriter, encodeUtf8 } from '@kvstore/std';
+import { ByteWriter, compareBytes, decodeUtf8, encodeUtf8, equalBytes } from '@kvstore/std';
 import type { Tag } from '../commands/write.ts';
 import type { Chunks } from '../stored-record.ts';
+import { ArrayElements } from './array-elements.ts';
+import { foldCase } from './case-folding.ts';
 import { fieldText, type IndexField } from './index-spec.ts';
 import { JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
 
@@ -43,37 +46,51 @@ export interface Indexable {
   readonly chunks?: Chunks | undefined;
 }
 
-/** A string says why the value cannot be indexed. Undefined: a field is missing or null. */
-export type Extracted = Uint8Array | string | undefined;
+interface ArrayField {
+  readonly path: string;
+  readonly elements: ArrayElements;
+  readonly place: number;
+}
+
+/** A missing or empty array is read as one null, so that the other fields are still checked. */
+const NO_ELEMENTS: readonly Uint8Array[] = [encodeUtf8('null')];
 
 export class TermReader {
   readonly #fields: readonly IndexField[];
   /** Undefined: all fields are tags, so the value can be anything. */
   readonly #scanner: JsonScanner | undefined;
+  /** The field with `each:`, and its place among the pointers of the scanner. */
+  readonly #array: ArrayField | undefined;
   readonly #term = new ByteWriter(0);
 
   constructor(fields: readonly IndexField[]) {
-    const pointers = fields.filter(({ type }) => type !== 'tag').map(({ path }) => path);
+    const pointers: string[] = [];
+    for (const { type, path, isArray } of fields) {
+      if (isArray) {
+        this.#array = { path, elements: new ArrayElements(path), place: pointers.length };
+        pointers.push(this.#array.elements.pointer);
+      } else if (type !== 'tag') pointers.push(path);
+    }
     this.#fields = fields;
     this.#scanner = pointers.length === 0 ? undefined : new JsonScanner(pointers);
   }
 
-  /** The caller owns the term. */
-  termOf(content: Indexable): Extracted {
+  /**
+   * The distinct terms in ascending order, which the caller owns. There is none if a field is missing or
+   * null. A string says why the value cannot be indexed.
+   */
+  termsOf(content: Indexable): Uint8Array[] | string {
     const unreadable = this.#scan(content);
     if (unreadable !== undefined) return `the value ${unreadable}`;
-    const term = this.#term.clear();
-    let isComplete = true;
-    let pointer = 0;
-    for (const field of this.#fields) {
-      const added =
-        field.type === 'tag'
-          ? addTag(term, content.tags, field.path)
-          : this.#addMember(field, content.value, pointer++);
-      if (typeof added === 'string') return `${field.path} ${added}`;
-      isComplete &&= added;
+    const elements = this.#array ? this.#elementsOf(this.#array, content.value) : NO_ELEMENTS;
+    if (typeof elements === 'string') return elements;
+    const terms: Uint8Array[] = [];
+    for (const element of elements) {
+      const term = this.#termWith(content, element);
+      if (typeof term === 'string') return term;
+      if (term !== undefined) terms.push(term);
     }
-    return isComplete ? term.finishCopy() : undefined;
+    return terms.length > 1 ? sortedDistinct(terms) : terms;
   }
 
   /** The beginning of the terms whose leading fields are these texts. A string: why there is none. */
@@ -84,7 +101,7 @@ export class TermReader {
       if (field === undefined) {
         return `the query names ${texts.length} fields, and the index has ${place}`;
       }
-      const added = addText(term, field.type, text);
+      const added = addText(term, field, text);
       if (added !== true) return `the value for ${fieldText(field)} ${added}`;
     }
     return term.finishCopy();
@@ -96,35 +113,89 @@ export class TermReader {
     return contentEncoding === undefined ? this.#scanner.scan(value) : 'is compressed';
   }
 
-  /** Here and below: whether the field is there, or what is wrong with it. */
-  #addMember({ type }: IndexField, value: Uint8Array, pointer: number): boolean | string {
-    const from = this.#scanner?.starts[pointer] as number;
-    const to = this.#scanner?.ends[pointer] as number;
-    const found = from < 0 ? 'null' : (JSON_TYPES.get(value[from] as number) ?? 'number');
-    if (found === 'null') return false;
-    if (found !== type) return `has the type ${found}, not ${type}`;
-    if (found === 'number') return addNumber(this.#term, value, from, to);
-    if (value[from] !== QUOTE) return addBoolean(this.#term, to - from === 'true'.length);
-    let at = from;
-    while (at < to && value[at] !== BACKSLASH) at += 1;
-    if (at === to) return addString(this.#term, value, from + 1, to - 1);
-    const text = unescaped(value, from + 1, to - 1);
-    const hasSurrogate = text.some((byte, n) => byte === 0xed && (text[n + 1] as number) >= 0xa0);
-    return hasSurrogate ? 'has a lone surrogate' : addString(this.#term, text, 0, text.length);
+  #elementsOf(
+    { path, elements, place }: ArrayField,
+    value: Uint8Array,
+  ): readonly Uint8Array[] | string {
+    const from = this.#scanner?.starts[place] as number;
+    const found = jsonTypeAt(value, from);
+    if (found === 'null') return NO_ELEMENTS;
+    if (found !== 'array')
+      return `${elements.pointer || 'the value'} has the type ${found}, not array`;
+    const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[place]));
+    if (typeof values === 'string') return `${path} ${values}`;
+    return values.length === 0 ? NO_ELEMENTS : values;
+  }
+
+  /** The term of the scanned value, with this element in the field that has `each:`. */
+  #termWith({ value, tags }: Indexable, element: Uint8Array): Uint8Array | string | undefined {
+    const term = this.#term.clear();
+    let isComplete = true;
+    let place = 0;
+    for (const field of this.#fields) {
+      let added: boolean | string;
+      if (field.type === 'tag') {
+        added = addTag(term, field, tags);
+      } else {
+        const { starts, ends } = this.#scanner as JsonScanner;
+        added = field.isArray
+          ? addJson(term, field, element, 0, element.length)
+          : addJson(term, field, value, starts[place] as number, ends[place] as number);
+        place += 1;
+      }
+      if (typeof added === 'string')
+        return `${field.isArray ? 'an element of ' : ''}${field.path} ${added}`;
+      isComplete &&= added;
+    }
+    return isComplete ? term.finishCopy() : undefined;
   }
 }
 
-function addTag(term: ByteWriter, tags: readonly Tag[], name: string): boolean | string {
-  const tag = tags.find((each) => each.name === name);
-  return tag !== undefined && addText(term, 'tag', tag.value);
+function sortedDistinct(terms: readonly Uint8Array[]): Uint8Array[] {
+  const sorted = terms.toSorted(compareBytes);
+  return sorted.filter((term, n) => n === 0 || !equalBytes(term, sorted[n - 1] as Uint8Array));
 }
 
-function addText(term: ByteWriter, type: IndexField['type'], text: string): true | string {
+/** A missing member, which has the offset -1, counts as null. */
+function jsonTypeAt(json: Uint8Array, at: number): string {
+  return at < 0 ? 'null' : (JSON_TYPES.get(json[at] as number) ?? 'number');
+}
+
+/** Here and below: whether the field is there, or what is wrong with it. */
+function addJson(
+  term: ByteWriter,
+  field: IndexField,
+  json: Uint8Array,
+  from: number,
+  to: number,
+): boolean | string {
+  const found = jsonTypeAt(json, from);
+  if (found === 'null') return false;
+  if (found !== field.type) return `has the type ${found}, not ${field.type}`;
+  if (found === 'number') return addNumber(term, json, from, to);
+  if (json[from] !== QUOTE) return addBoolean(term, to - from === 'true'.length);
+  let at = from;
+  while (at < to && json[at] !== BACKSLASH) at += 1;
+  if (at === to && !field.ignoresCase) return addString(term, json, from + 1, to - 1);
+  const text = unescaped(json, from + 1, to - 1);
+  const hasSurrogate = text.some((byte, n) => byte === 0xed && (text[n + 1] as number) >= 0xa0);
+  if (hasSurrogate) return 'has a lone surrogate';
+  return field.ignoresCase
+    ? addText(term, field, decodeUtf8(text))
+    : addString(term, text, 0, text.length);
+}
+
+function addTag(term: ByteWriter, field: IndexField, tags: readonly Tag[]): boolean | string {
+  const tag = tags.find(({ name }) => name === field.path);
+  return tag !== undefined && addText(term, field, tag.value);
+}
+
+function addText(term: ByteWriter, { type, ignoresCase }: IndexField, text: string): true | string {
   if (type === 'boolean') {
     const isBoolean = text === 'true' || text === 'false';
     return isBoolean ? addBoolean(term, text === 'true') : 'is not true or false';
   }
-  const bytes = encodeUtf8(text);
+  const bytes = encodeUtf8(ignoresCase ? foldCase(text) : text);
   if (type !== 'number') return addString(term, bytes, 0, bytes.length);
   const isNumber = numberEnd(bytes, 0) === bytes.length;
   return isNumber ? addNumber(term, bytes, 0, bytes.length) : 'is not a number';

@@ -166,7 +166,7 @@ class Step {
         return this.#run(setRetention, { kind: 'set-retention', ...ORIGIN, ...item.rule });
       case 'definition': {
         const { id, body } = item;
-        if (isLocalDefinition(id) || definitionLevel(id) > keyspace.featureLevel) {
+        if (isLocalDefinition(id) || definitionLevel(id, body) > keyspace.featureLevel) {
           return `a definition of the kind ${id.kind} cannot be copied`;
         }
         const change: DefinitionChange = body ? { kind: 'set', body } : { kind: 'delete' };

@@ -1,13 +1,13 @@
 /** Storages of level 1 do not know the frames of queries, and those of later levels not all kinds. */
 import { ACTIVE_LEVEL } from '../active/active-table.ts';
 import { ETCD_LEVEL } from '../feature-level.ts';
-import { INDEXES_LEVEL } from '../indexes/index-spec.ts';
+import { levelOfIndexQuery } from '../indexes/index-query.ts';
 import { MIRRORS_LEVEL } from '../mirror/mirror-table.ts';
 import { levelOfLeaseId } from '../wide-ids.ts';
 import type { Query } from './query.ts';
 import { USAGE_LEVEL } from './usage.ts';
 
-const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease'>]: number } = {
+const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease' | 'index'>]: number } = {
   range: 2,
   history: 2,
   namespaces: 2,
@@ -17,7 +17,6 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease'>]: number } = {
   access: 7,
   definitions: 9,
   mirror: MIRRORS_LEVEL,
-  index: INDEXES_LEVEL,
   active: ACTIVE_LEVEL,
   usage: USAGE_LEVEL,
   leases: ETCD_LEVEL,
@@ -28,5 +27,6 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease'>]: number } = {
 export function levelOfQuery(query: Query): number {
   if (query.kind === 'range' && (query.give === 'attributes' || query.countsRest === true))
     return ETCD_LEVEL;
+  if (query.kind === 'index') return levelOfIndexQuery(query);
   return query.kind === 'lease' ? levelOfLeaseId(query.lease) : LEVELS[query.kind];
 }

@@ -22,6 +22,7 @@ interface ItemResult {
   readonly status: string;
   readonly code?: string;
   readonly detail?: string;
+  readonly index?: string;
 }
 
 interface WriteResult extends KeyPlace {
@@ -39,8 +40,8 @@ const written =
   (result, _args, context, info) =>
     writtenEntry(result, revisionOf(result), context, info);
 
-const errorOfItem = ({ status, code, detail }: ItemResult): object | null =>
-  status === 'error' ? { code, detail } : null;
+const errorOfItem = ({ status, code, detail, index }: ItemResult): object | null =>
+  status === 'error' ? { code, detail, index } : null;
 
 const valueFields = {
   value: ({ value }: StoredValue, _args: unknown, context: Counting) => {

@@ -74,11 +74,26 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<object> {
     const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
+    const { own: ofPage, ofEntries } = askedFields(info);
+    const countAt = (revision: unknown) =>
+      context.run('IndexQuery', { ...args, revision, countOnly: true });
+    if (
+      ofPage.includes('totalCount') &&
+      ofPage.every((name) => COUNTED.has(name)) &&
+      !args['after']
+    ) {
+      const { count, revision } = await countAt(args['revision']);
+      return { totalCount: count, revision };
+    }
     const page = await context.run('IndexQuery', asked);
-    const markPast = await pastMarker(page, args, askedFields(info).ofEntries, (keys) =>
+    const markPast = await pastMarker(page, args, ofEntries, (keys) =>
       presentOfKeys(keys, args, context),
     );
-    return { ...page, nodes: page.entries?.map(markPast) ?? [] };
+    return {
+      ...page,
+      nodes: page.entries?.map(markPast) ?? [],
+      totalCount: async () => (await countAt(page.revision)).count,
+    };
   }
 
   @Query()

@@ -109,6 +109,8 @@ type ItemError {
   code: String!
   "What exactly was wrong, in one sentence."
   detail: String!
+  "With UNIQUE_VIOLATION: the name of the index."
+  index: String
 }
 
 "Keys to delete."

@@ -7,7 +7,7 @@ extend type Query {
     index: String!
     "1 to 1,000 nodes, as text: a number is written as in JSON."
     start: [String!]!
-    "The field with the node that an edge leads to: /to, number:/to or tag:to."
+    "The field with the node that an edge leads to: /to, number:/to, tag:to, or each:/to for an array."
     follow: String!
     "The most edges between a start and a node: at most 5, which is the default."
     depth: Int
@@ -15,6 +15,8 @@ extend type Query {
     first: Int
     "Only edges with these values in the further fields of the index."
     eq: [String!]
+    "Only edges whose keys begin with it. Permissions are needed only for these."
+    prefix: String
     "The namespace of the index."
     namespace: String = "default"
     "Read the past. Default: the present."
@@ -38,7 +40,9 @@ type Traversal {
   edges: BigInt!
   "Those of them that have no node in the field that is followed."
   skippedEdges: BigInt!
-  "Names the first skipped edge, and why."
+  "How many keys the index leaves out at present, because they lack one of its fields. Null if prefix selects a part of the index, or if that was built below feature level 22."
+  leftOutKeys: BigInt
+  "Says why nodes may be missing: it names the first skipped edge, and the keys that the index leaves out."
   warning: String
   "What was read."
   revision: BigInt!

@@ -11,6 +11,8 @@ extend type Query {
     from: String
     "Keys whose next field is below this value."
     to: String
+    "Only keys that begin with it. Permissions are needed only for these."
+    prefix: String
     "1 to 1000 entries in a page; a page ends at 3.5 MiB, too."
     first: Int = 100
     "The nextCursor of the page before; all other arguments stay as they were."
@@ -32,6 +34,8 @@ extend type Query {
     index: String!
     "The values of its first fields, at least one, as text: a number is written as in JSON."
     eq: [String!]!
+    "Only keys that begin with it. Permissions are needed only for these."
+    prefix: String
     "\\"default\\" when it is left out."
     namespace: String
     "How new the answer is."
@@ -47,6 +51,8 @@ type IndexPage {
   nodes: [Entry!]!
   "With this as after, the next page follows. Null: this is the last one."
   nextCursor: String
+  "The number of matching keys in all pages. It visits each of them."
+  totalCount: BigInt
   "The revision of the store that was read."
   revision: BigInt!
 }

@@ -63,6 +63,7 @@ export const PROBLEM: Schema = {
     detail: { type: 'string', description: 'What exactly was wrong with this request.' },
     code: { type: 'string', enum: ErrorCodes, description: codeTable },
     request_id: text,
+    index: { type: 'string', description: 'With `UNIQUE_VIOLATION`: the name of the index.' },
     retryable: {
       type: 'boolean',
       description: 'The same request may succeed later, and repeating it is safe.',

@@ -34,6 +34,23 @@ export const indexQuery: OperationCases = {
       { ask: { name, eq: ['a&b'], from: '4', to: '30' }, reply: keys('bob') },
       { ask: { name, reverse: true }, reply: keys('ann', 'bob', 'eve') },
     ],
+    'it finds the elements of an array in any case, and each key once': [
+      { put: 'u/ann', value: '{"labels":["Red","ÖL","red"]}' },
+      { put: 'u/bob', value: '{"labels":["blue","RED"]}' },
+      { index: name, prefix: 'u/', fields: ['each:nocase:/labels'] },
+      { ask: { name, eq: ['rEd'] }, reply: keys('ann', 'bob') },
+      { ask: { name, eq: ['öl'] }, reply: keys('ann') },
+      { ask: { name }, reply: keys('bob', 'ann') },
+      { ask: { name, count_only: true }, reply: { count: 2 } },
+    ],
+    'it counts matches, and keeps to a prefix': [
+      ...PEOPLE,
+      INDEX,
+      { ask: { name, eq: ['a&b'], count_only: true }, reply: { count: 2, revision: 5 } },
+      { ask: { name, eq: ['x'], count_only: true }, reply: { count: 0 } },
+      { ask: { name, prefix: 'u/a', count_only: true }, reply: { count: 1 } },
+      { ask: { name, prefix: 'u/a' }, reply: keys('ann') },
+    ],
     'pages show one revision, and a cursor belongs to its query': [
       ...PEOPLE,
       INDEX,
@@ -97,6 +114,26 @@ export const indexAdd: OperationCases = {
         ask: { name, prefix: 'u/', fields: ['/team'], unique: true },
         reply: { index: { state: 'ready', unique: true, keys: 2 } },
       },
+    ],
+    'it reports the keys that lack a field': [
+      ...PEOPLE,
+      {
+        ask: { name, prefix: 'u/', fields: ['/address.city'] },
+        reply: {
+          index: { left_out_keys: 3, warning: expect.stringContaining('/address/city') as string },
+        },
+      },
+    ],
+    'options that do not fit their field are refused': [
+      {
+        ask: { name, fields: ['each:/a', 'each:/b'] },
+        reply: 'INVALID_ARGUMENT',
+        says: /only one/,
+      },
+      { ask: { name, fields: ['each:/*/a/*'] }, reply: 'INVALID_ARGUMENT', says: /one segment/ },
+      { ask: { name, fields: ['each:tag:a'] }, reply: 'INVALID_ARGUMENT', says: /one value/ },
+      { ask: { name, fields: ['nocase:number:/a'] }, reply: 'INVALID_ARGUMENT', says: /strings/ },
+      { ask: { name, fields: ['number:each:/a'] }, reply: 'INVALID_ARGUMENT', says: /before the/ },
     ],
     'bad fields are refused': [
       { ask: { name, fields: ['mail'] }, reply: 'INVALID_ARGUMENT', says: /write \/name/ },

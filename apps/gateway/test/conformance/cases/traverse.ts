@@ -64,9 +64,40 @@ export const traverse: OperationCases = {
         },
       },
     ],
+    'edges that the index leaves out are reported': [
+      ...GRAPH,
+      { put: 'e/ax', value: '{"from":"a","to":"x"}' },
+      {
+        ask,
+        reply: {
+          nodes: ids('abcd'),
+          left_out_keys: 1,
+          warning: expect.stringContaining('1 key without /from or /kind') as string,
+        },
+      },
+      {
+        ask: { ...ask, prefix: 'e/a' },
+        reply: {
+          nodes: ids('abc'),
+          warning: expect.stringContaining('edges without /kind') as string,
+        },
+      },
+    ],
+    'it follows arrays, and compares nodes as the index does': [
+      { index: 'out', prefix: 'e/', fields: ['nocase:/from'] },
+      { put: 'e/a', value: '{"from":"A","to":["c",null,"B"]}' },
+      { put: 'e/b', value: '{"from":"b","to":["A","C","d"]}' },
+      { put: 'e/c', value: '{"from":"c","to":[]}' },
+      { put: 'e/d', value: '{"from":"d"}' },
+      {
+        ask: { ...ask, follow: 'each:/to' },
+        reply: { nodes: ids('acBd'), edges: 4, skipped_edges: 1 },
+      },
+    ],
     'what cannot be done is refused': [
       { ask, reply: 'KEY_NOT_FOUND', says: /no index out/ },
       ...GRAPH,
+      { ask: { ...ask, follow: 'nocase:/to' }, reply: 'INVALID_ARGUMENT', says: /nocase/ },
       { ask: { ...ask, depth: 6 }, reply: 'INVALID_ARGUMENT', says: /limit is 5/ },
       { ask: { ...ask, limit: 10_001 }, reply: 'INVALID_ARGUMENT' },
       { ask: { ...ask, start: [] }, reply: 'INVALID_ARGUMENT', says: /start has 0/ },

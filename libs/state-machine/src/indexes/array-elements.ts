@@ -1,0 +1,40 @@
+/**
+ * The values that a field with `each:` takes from an array. Its path is a JSON pointer to the array. After
+ * a segment `*`, it may continue with a pointer into each element.
+ */
+import { JsonScanner } from './json-scanner.ts';
+
+/** Bounds the rows that one write adds to an index. It must never change. */
+const ELEMENTS_MAX = 256;
+
+/** The pointers before and after each segment `*`. */
+export function splitAtWildcards(path: string): string[] {
+  return path.split(/\/\*(?=\/|$)/);
+}
+
+export class ArrayElements {
+  /** The JSON pointer to the array. */
+  readonly pointer: string;
+  readonly #scanner: JsonScanner;
+
+  constructor(path: string) {
+    const [pointer = '', withinElement = ''] = splitAtWildcards(path);
+    this.pointer = pointer;
+    this.#scanner = new JsonScanner([withinElement]);
+  }
+
+  /** Views of the JSON of each value in a well-formed array. A string says what is wrong with the array. */
+  valuesOf(array: Uint8Array): Uint8Array[] | string {
+    const scanner = this.#scanner;
+    const elements = scanner.elements(array, ELEMENTS_MAX + 1);
+    if (elements.length > ELEMENTS_MAX) return `has more than ${ELEMENTS_MAX} elements`;
+    const values: Uint8Array[] = [];
+    for (const element of elements) {
+      const problem = scanner.scan(element);
+      if (problem !== undefined) return `has an element that ${problem}`;
+      if (scanner.starts[0] !== -1)
+        values.push(element.subarray(scanner.starts[0], scanner.ends[0]));
+    }
+    return values;
+  }
+}

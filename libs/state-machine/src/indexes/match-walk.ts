@@ -1,0 +1,98 @@
+/**
+ * Visits the keys that a query of an index matches, at one point.
+ *
+ * Invariants
+ *   1. Only live keys with the prefix of the query are visited. The values of other keys are not read.
+ *   2. A key with several rows within the bounds is visited at the first of them, in the direction of the
+ *      query. That depends only on its value, so it comes once however the result is paged.
+ */
+import { assert, compareBytes, type Revision, sharesPrefix } from '@kvstore/std';
+import { newestVersionKey, setRevision, versionPrefixLength } from '../ordered-keys.ts';
+import type { OrderedStore } from '../ordered-store.ts';
+import type { ReadPoint } from '../queries/read-point.ts';
+import type { Slice } from '../queries/slice.ts';
+import { decodeRecord, isValueRecord, readExpiresAt, type ValueRecord } from '../stored-record.ts';
+import { termText } from './index-refusals.ts';
+import { type RowBounds, RowWalk } from './index-rows.ts';
+import type { Index } from './index-table.ts';
+
+export interface Selection {
+  /** The bounds of the whole query, whichever page this is. */
+  readonly bounds: RowBounds;
+  readonly resumeAt: Uint8Array | undefined;
+  readonly prefix: Uint8Array;
+  /** Whether a key can have several rows within the bounds. */
+  readonly mayRepeat: boolean;
+  readonly at: ReadPoint;
+}
+
+/** The read of a key takes about as long as so many steps of a walk, and one more for each KiB. */
+const STEPS_PER_READ = 8;
+
+export class MatchWalk {
+  /** It stands at the row of the last match. The caller closes it. */
+  readonly rows: RowWalk;
+  readonly #store: OrderedStore;
+  readonly #index: Index;
+  readonly #selection: Selection;
+  readonly #slice: Slice;
+  /** The keys that this walk has read, if they may repeat. The slice bounds their number. */
+  readonly #seen: Set<string> | undefined;
+
+  constructor(store: OrderedStore, index: Index, selection: Selection, slice: Slice) {
+    this.rows = new RowWalk(
+      store,
+      index.rows,
+      remainingBounds(selection),
+      selection.at.revision,
+      slice,
+    );
+    this.#store = store;
+    this.#index = index;
+    this.#selection = selection;
+    this.#slice = slice;
+    this.#seen = selection.mayRepeat ? new Set() : undefined;
+  }
+
+  /** Undefined at the end, or when the slice is spent. */
+  next(): { readonly key: Uint8Array; readonly record: Uint8Array } | undefined {
+    const { prefix, mayRepeat, at } = this.#selection;
+    while (this.rows.next()) {
+      const { key } = this.rows;
+      if (!sharesPrefix(key, prefix, prefix.length) || this.#seen?.has(termText(key))) continue;
+      this.#seen?.add(termText(key));
+      const record = recordAt(this.#store, this.#index.namespace, key, at.revision);
+      this.#slice.spend(STEPS_PER_READ + (record.length >> 10));
+      if ((readExpiresAt(record) ?? Infinity) <= (at.logTime ?? 0)) continue;
+      if (!mayRepeat || this.#isFirstRowOf(record)) return { key, record };
+    }
+    return undefined;
+  }
+
+  #isFirstRowOf(record: Uint8Array): boolean {
+    const { from, to, reverse } = this.#selection.bounds;
+    const terms = this.#index.terms.termsOf(decodeRecord(record) as ValueRecord);
+    assert(typeof terms !== 'string', 'an index has a row for a value that it cannot read');
+    this.#slice.spend(terms.length);
+    const first = reverse
+      ? terms.findLast((term) => to === undefined || compareBytes(term, to) < 0)
+      : terms.find((term) => compareBytes(term, from) >= 0);
+    return first !== undefined && sharesPrefix(this.rows.rowKey, first, first.length);
+  }
+}
+
+function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
+  if (resumeAt === undefined) return bounds;
+  const { from, to, reverse } = bounds;
+  if (!reverse) return compareBytes(resumeAt, from) > 0 ? { ...bounds, from: resumeAt } : bounds;
+  const isBefore = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
+  return isBefore ? { ...bounds, to: resumeAt } : bounds;
+}
+
+function recordAt(store: OrderedStore, namespace: string, key: Uint8Array, at: Revision) {
+  const probe = newestVersionKey(namespace, key);
+  setRevision(probe, at);
+  const record = store.newest(probe, versionPrefixLength(probe));
+  assert(record !== undefined && isValueRecord(record), 'an index has a row without its key');
+  return record;
+}
