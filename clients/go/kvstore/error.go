@@ -12,6 +12,8 @@ import (
 type Error struct {
 	Code    string
 	Message string
+	// Index is the name of the unique index that refused the write, with UNIQUE_VIOLATION.
+	Index string
 	// The store may have done what it was asked.
 	isUnknown bool
 	// One gateway serves another store. The others may serve the right one.
@@ -66,7 +68,7 @@ func errorOf(err error) *Error {
 	answer, _ := status.FromError(err)
 	if code := reasonOf(answer); code != "" {
 		isPromoted := metadataOf(answer, "promoted") == "true"
-		return &Error{Code: code, Message: answer.Message(), isUnknown: code == "COMMIT_UNKNOWN", isPromoted: isPromoted}
+		return &Error{Code: code, Message: answer.Message(), Index: metadataOf(answer, "index"), isUnknown: code == "COMMIT_UNKNOWN", isPromoted: isPromoted}
 	}
 	// Nothing of the store: the connection is lost, or the time is over.
 	code := "INTERNAL"

@@ -410,4 +410,5 @@ def _succeeded(result: dict[str, Any]) -> dict[str, Any]:
         return result
     error = KvError(result['code'], result['detail'])
     error.key = result['key']
+    error.index = result.get('index')
     raise error

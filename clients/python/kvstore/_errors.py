@@ -12,6 +12,8 @@ class KvError(Exception):
     key: Optional[str] = None
     # The bytes of such a value.
     data: Optional[bytes] = None
+    # With UNIQUE_VIOLATION: the name of the index.
+    index: Optional[str] = None
     # With COMMIT_UNKNOWN: the primary has changed since the first try, so no retry can find out.
     promoted = False
 

@@ -223,6 +223,7 @@ def _error(response: http.client.HTTPResponse, answer: bytes, writes: bool) -> K
         problem = json.loads(answer)
         error = KvError(problem['code'], problem['detail'], problem['retryable'])
         error.promoted = problem.get('promoted') is True
+        error.index = problem.get('index')
         return error
     message = f'an answer {response.status} that is not of the store'
     # Of a proxy that lost the answer, or never passed the request on.

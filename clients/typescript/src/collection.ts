@@ -4,7 +4,7 @@
  */
 import { checkFunction, checkObject, checkOptions, checkText } from './checks.ts';
 import type { Entry } from './entry.ts';
-import { checkSelective, type FindOptions, type Match } from './find.ts';
+import { checkSelective, type CountMatchesOptions, type FindOptions, type Match } from './find.ts';
 import type { CallOptions } from './http/transport.ts';
 import {
   type DeleteOptions,
@@ -36,6 +36,7 @@ interface Keys {
   find(index: string, match: Match, options?: FindOptions): AsyncIterable<Entry>;
   listPage(prefix: string, options?: PageOptions): Promise<Page<Entry>>;
   findPage(index: string, match: Match, options?: FindOptions): Promise<Page<Entry>>;
+  countMatches(index: string, match: Match, options?: CountMatchesOptions): Promise<number>;
   watch(prefix: string, options?: WatchOptions): Watch;
 }
 
@@ -144,6 +145,12 @@ export class Collection<Schema extends StandardSchema> {
     checkSelective(match);
     for await (const entry of this.find(index, match, { ...options, limit: 1 })) return entry;
     return undefined;
+  }
+
+  /** The number of entries that `find` would give. Their values are not checked. */
+  async countMatches(index: string, match: Match, options: ReadOptions = {}): Promise<number> {
+    checkObject(options, 'options');
+    return this.#kv.countMatches(index, match, { ...options, prefix: this.#prefix });
   }
 
   /** As `KvClient.watch`. A value that does not fit the schema throws when it is read, and the watch continues. */

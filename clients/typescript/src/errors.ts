@@ -54,6 +54,8 @@ export class KvError extends Error {
   readonly retryable: boolean;
   /** By which the store's logs name the request. */
   readonly requestId: string | undefined;
+  /** With `UNIQUE_VIOLATION`: the name of the index. */
+  readonly index: string | undefined;
   /** What else the store reported, such as the `mod_revision` that a failed condition met. */
   readonly details: Problem;
 
@@ -66,6 +68,7 @@ export class KvError extends Error {
     this.code = code;
     this.retryable = retryable;
     this.details = problem;
+    this.index = typeof problem['index'] === 'string' ? problem['index'] : undefined;
     this.requestId = typeof problem.request_id === 'string' ? problem.request_id : undefined;
   }
 

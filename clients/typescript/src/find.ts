@@ -9,9 +9,18 @@ import {
   typeOf,
 } from './checks.ts';
 import type { JsonEntry } from './entry.ts';
-import type { ReplyOf } from './http/operation-call.ts';
+import { KvError } from './errors.ts';
+import type { ReplyOf, RequestOf } from './http/operation-call.ts';
+import type { CallOptions } from './http/transport.ts';
 import type { Call } from './lease.ts';
-import { callOptionsOf, LIST_RULES, type ListOptions, readFields } from './options.ts';
+import {
+  callOptionsOf,
+  LIST_RULES,
+  type ListOptions,
+  READ_RULES,
+  readFields,
+  type ReadOptions,
+} from './options.ts';
 import { type JsonPage, PAGE_MAX } from './page.ts';
 
 /** Of the type that the index has for its field. */
@@ -29,10 +38,13 @@ export interface FieldRange {
 }
 
 export interface FindOptions extends ListOptions {
-  /** Leaves out the keys that do not begin with it. */
+  /** Leaves out the keys that do not begin with it. Permissions are needed only for the others. */
   readonly prefix?: string;
 }
 
+export type CountMatchesOptions = ReadOptions & Pick<FindOptions, 'prefix'>;
+
+const COUNT_RULES = { ...READ_RULES, prefix: checkText };
 const FIND_RULES = { ...LIST_RULES, prefix: checkText };
 
 const checkValue = rule(
@@ -84,11 +96,49 @@ export async function* foundPages(
   let cursor: string | undefined = options.cursor ?? '';
   while (cursor !== undefined && left > 0) {
     const request = { ...fields, limit: Math.min(limit, PAGE_MAX), cursor };
-    const page: ReplyOf<'IndexQuery'> = await call('IndexQuery', request, callOptionsOf(options));
+    const page: ReplyOf<'IndexQuery'> = await queryPart(
+      call,
+      request,
+      prefix,
+      callOptionsOf(options),
+    );
     const entries = (page.entries ?? []) as readonly JsonEntry[];
     const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, left);
     yield { entries: wanted, nextCursor: page.next_cursor, revision: page.revision ?? 0 };
     left -= wanted.length;
     cursor = page.next_cursor;
+  }
+}
+
+export async function countMatches(
+  call: Call,
+  name: string,
+  match: Match,
+  options: CountMatchesOptions,
+): Promise<number> {
+  checkName(name, 'the name of the index');
+  checkOptions(options, COUNT_RULES);
+  const { prefix = '' } = options;
+  const request = { name, ...fieldsOf(match), ...readFields(options), prefix, count_only: true };
+  if (request.to === '') return 0;
+  return (await call('IndexQuery', request, callOptionsOf(options))).count ?? 0;
+}
+
+/** A gateway of 0.2.0 knows no prefix. It is asked for all keys instead, so the caller filters the page. */
+async function queryPart(
+  call: Call,
+  request: RequestOf<'IndexQuery'>,
+  prefix: string,
+  options: CallOptions,
+): Promise<ReplyOf<'IndexQuery'>> {
+  if (prefix === '') return call('IndexQuery', request, options);
+  try {
+    return await call('IndexQuery', { ...request, prefix }, options);
+  } catch (error) {
+    const isUnknown =
+      KvError.is(error, 'INVALID_ARGUMENT') &&
+      error.message.includes('Unknown query parameter "prefix"');
+    if (!isUnknown) throw error;
+    return call('IndexQuery', request, options);
   }
 }

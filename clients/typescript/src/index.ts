@@ -1,4 +1,5 @@
 /** The client of KVStore for Node.js and browsers. */
+export type { IndexOptions, ReadyIndex } from './add-index.ts';
 export type { Aggregate, AggregateOptions, Figures, Usage, UsageOptions } from './analytics.ts';
 export { Atomic } from './atomic.ts';
 export type { Check, Committed, OperationResult } from './atomic.ts';
@@ -10,7 +11,7 @@ export type { Duration } from './duration.ts';
 export { Entry } from './entry.ts';
 export { KvError } from './errors.ts';
 export type { KvErrorCode, Problem } from './errors.ts';
-export type { FieldRange, FieldValue, FindOptions, Match } from './find.ts';
+export type { CountMatchesOptions, FieldRange, FieldValue, FindOptions, Match } from './find.ts';
 export type { GraphNode, Traversal, TraverseOptions } from './traverse.ts';
 export type { Consistency, Operations } from './gen/operations.ts';
 export type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';

@@ -1,5 +1,6 @@
 /** The store as a program has it: `const kv = new KvClient('http://127.0.0.1:8080')`. */
 /// <reference lib="esnext.disposable" preserve="true" />
+import { addIndex, type IndexOptions, type ReadyIndex } from './add-index.ts';
 import {
   type Aggregate,
   aggregateOf,
@@ -39,6 +40,8 @@ import type { CallOptions } from './http/transport.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
 import {
   checkSelective,
+  countMatches,
+  type CountMatchesOptions,
   type FieldValue,
   type FindOptions,
   foundPages,
@@ -303,6 +306,16 @@ export class KvClient implements AsyncDisposable {
   ): Promise<Page<Entry<Value>>> {
     const pages = (given: PageOptions) => foundPages(this.#call, index, match, given);
     return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
+  }
+
+  /** The number of entries that `find` would give. */
+  countMatches(index: string, match: Match, options: CountMatchesOptions = {}): Promise<number> {
+    return countMatches(this.#call, index, match, options);
+  }
+
+  /** Resolves when the index is ready. Throws `CONDITION_FAILED` if its build fails, or if the name has other settings. */
+  addIndex(name: string, options: IndexOptions): Promise<ReadyIndex> {
+    return addIndex(this.#call, name, options);
   }
 
   /** The nodes that the edges of an index lead to: `await kv.traverse('follows', 'ann', { follow: '/to' })`. */

@@ -5,7 +5,7 @@ import type { Call } from './lease.ts';
 import { callOptionsOf, READ_RULES, readFields, type ReadOptions } from './options.ts';
 
 export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
-  /** The field with the node that an edge leads to: `/to`, `number:/to` or `tag:to`. */
+  /** The field with the node that an edge leads to: `/to`, `number:/to`, `tag:to`, or `each:/to` for an array. */
   readonly follow: string;
   /** The most edges between a start and a node: 1 to 5, which is the default. */
   readonly depth?: number;
@@ -13,6 +13,8 @@ export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
   readonly limit?: number;
   /** Only edges with these values in the further fields of the index. */
   readonly eq?: FieldValue | readonly FieldValue[];
+  /** Only edges whose keys begin with it. Permissions are needed only for these. */
+  readonly prefix?: string;
 }
 
 export interface GraphNode {
@@ -36,6 +38,9 @@ export interface Traversal {
   readonly edges: number;
   /** Those of them that have no node in the field `follow`. `warning` names the first. */
   readonly skippedEdges: number;
+  /** Keys that lack a field of the index, and so are never followed. Undefined for a part of an index, or one built by 0.2.0. */
+  readonly leftOutKeys: number | undefined;
+  /** Says why nodes may be missing. */
   readonly warning: string | undefined;
   readonly revision: number;
 }
@@ -47,6 +52,7 @@ const TRAVERSE_RULES = {
   depth: checkCount,
   limit: checkCount,
   eq: textsOf,
+  prefix: checkText,
 };
 
 export async function traverse(
@@ -57,11 +63,16 @@ export async function traverse(
 ): Promise<Traversal> {
   checkName(index, 'the name of the index');
   checkOptions(options, TRAVERSE_RULES);
-  const { follow, depth, limit } = options;
+  const { follow, depth, limit, prefix } = options;
   // In a request, 0 would mean the highest.
   if (depth === 0 || limit === 0) throw invalid('depth and limit are at least 1');
   const request = {
-    ...{ index, start: textsOf(start, 'the start'), follow, depth: depth ?? 0, limit: limit ?? 0 },
+    index,
+    start: textsOf(start, 'the start'),
+    follow,
+    depth: depth ?? 0,
+    limit: limit ?? 0,
+    ...(prefix !== undefined && { prefix }),
     eq: 'eq' in options ? textsOf(options.eq, 'eq') : [],
     ...readFields(options),
   };
@@ -72,6 +83,7 @@ export async function traverse(
     truncatedBy: reply.truncated_by as Traversal['truncatedBy'],
     edges: reply.edges ?? 0,
     skippedEdges: reply.skipped_edges ?? 0,
+    leftOutKeys: reply.left_out_keys,
     warning: reply.warning,
     revision: reply.revision ?? 0,
   };

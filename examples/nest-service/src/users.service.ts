@@ -26,12 +26,7 @@ export class UsersService implements OnModuleInit {
 
   /** Adding the same index again changes nothing, so every instance does it. */
   async onModuleInit(): Promise<void> {
-    await this.kv.call('IndexAdd', {
-      name: BY_EMAIL,
-      prefix: PREFIX,
-      fields: ['/email'],
-      unique: true,
-    });
+    await this.kv.addIndex(BY_EMAIL, { prefix: PREFIX, fields: ['/email'], unique: true });
   }
 
   /** Returns the id. The store refuses a second user with the same address, also in a race. */

@@ -1,6 +1,5 @@
 /** Commands for secondary indexes. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { ReplyOf } from '@kvstore/client';
+import type { IndexOptions, ReplyOf } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -13,15 +12,13 @@ import { shownValue } from './keys.ts';
 
 type Index = NonNullable<ReplyOf<'IndexGet'>['index']>;
 
-const POLL_MS = 250;
-
 const add: ClientCommand = {
   name: 'index add',
   usage: 'NAME',
   operations: ['IndexAdd'],
   summary: 'Adds an index on JSON fields or tags, and waits until it is built',
   details:
-    'FIELD is a JSON pointer to a string, such as /mail, or number:/age, boolean:/active or tag:team. The build goes on if the command is interrupted.',
+    'FIELD is a JSON pointer to a string, such as /mail, or number:/age, boolean:/active or tag:team. nocase:/mail ignores case, and each:/labels indexes the elements of an array. The build goes on if the command is interrupted.',
   options: {
     field: { value: 'FIELD', text: 'what to index; up to three times', isRepeatable: true },
     prefix: { value: 'PREFIX', text: 'only keys that begin with it' },
@@ -31,16 +28,14 @@ const add: ClientCommand = {
   async run(session, given) {
     const [{ kv }, [name = '']] = [session, given.words];
     if (!given.has('field')) throw new UsageError('--field is missing, as in --field /mail');
-    const settings = { prefix: given.text('prefix') ?? '', unique: given.has('unique') };
-    const fields = [...given.all('field')];
-    let { index = {} } = await kv.call('IndexAdd', { name, fields, ...settings });
-    const progress = new Progress('keys indexed', false);
-    while (index.state === 'building' && !given.has('no-wait')) {
-      progress.add((index.keys ?? 0) - progress.count);
-      await sleep(POLL_MS);
-      ({ index = {} } = await kv.call('IndexGet', { name }));
-    }
-    progress.end();
+    const settings = {
+      fields: given.all('field'),
+      prefix: given.text('prefix') ?? '',
+      unique: given.has('unique'),
+    };
+    const { index = {} } = given.has('no-wait')
+      ? await kv.call('IndexAdd', { name, ...settings })
+      : await build(session, name, settings);
     if (index.detail) throw new CommandError(index.detail, ExitCode.unmet, 'CONDITION_FAILED');
     await show(session, [index]);
   },
@@ -80,6 +75,8 @@ const query: ClientCommand = {
     },
     from: { value: 'VALUE', text: 'the field after these has at least this value' },
     to: { value: 'VALUE', text: 'it is below this value' },
+    prefix: { value: 'PREFIX', text: 'only keys that begin with it' },
+    count: { text: 'print only the number of matching keys' },
     limit: { value: 'N', text: 'maximum number of keys' },
     reverse: { text: 'from the highest value to the lowest one' },
     revision: { value: 'N', text: 'as of this revision' },
@@ -87,15 +84,29 @@ const query: ClientCommand = {
   async run({ kv, output }, given) {
     const [from, to] = [given.text('from'), given.text('to')];
     const [revision, limit] = [given.number('revision', 1), given.number('limit')];
-    const entries = kv.find(
-      given.words[0] ?? '',
-      { eq: given.all('eq'), ...(from !== undefined && { from }), ...(to !== undefined && { to }) },
-      {
-        ...(revision !== undefined && { revision }),
-        ...(limit !== undefined && { limit }),
-        ...{ reverse: given.has('reverse'), omitLarge: true },
-      },
-    );
+    const [name = ''] = given.words;
+    const match = {
+      eq: given.all('eq'),
+      ...(from !== undefined && { from }),
+      ...(to !== undefined && { to }),
+    };
+    const options = {
+      prefix: given.text('prefix') ?? '',
+      ...(revision !== undefined && { revision }),
+    };
+    if (given.has('count')) {
+      if (limit !== undefined || given.has('reverse')) {
+        throw new UsageError('--count counts all matches: leave out --limit and --reverse');
+      }
+      const count = await kv.countMatches(name, match, options);
+      return output.isJson ? output.json({ count }) : output.write(`${count}\n`);
+    }
+    const entries = kv.find(name, match, {
+      ...options,
+      ...(limit !== undefined && { limit }),
+      reverse: given.has('reverse'),
+      omitLarge: true,
+    });
     await output.stream(entries, (entry): Row => {
       return output.isJson ? { ...entry.toJSON() } : { key: entry.key, value: shownValue(entry) };
     });
@@ -104,12 +115,41 @@ const query: ClientCommand = {
 
 export const indexCommands: readonly ClientCommand[] = [add, list, get, query];
 
-async function show({ output }: Session, indexes: readonly Index[]): Promise<void> {
-  await output.rows(indexes.map((index) => (output.isJson ? { ...index } : rowOf(index))));
-  for (const { name, detail } of indexes) if (detail) notice(`${name}: ${detail}`);
+async function build(
+  { kv }: Session,
+  name: string,
+  settings: IndexOptions,
+): Promise<ReplyOf<'IndexGet'>> {
+  const progress = new Progress('keys indexed', false);
+  try {
+    await kv.addIndex(name, {
+      ...settings,
+      onProgress: (keys) => progress.add(keys - progress.count),
+    });
+  } finally {
+    progress.end();
+  }
+  return kv.call('IndexGet', { name });
 }
 
-function rowOf({ namespace, name, prefix, fields = [], unique, state, keys = 0 }: Index): Row {
-  const settings = { prefix, fields: fields.join(' '), unique: unique === true };
-  return { namespace, name, ...settings, state, keys };
+async function show({ output }: Session, indexes: readonly Index[]): Promise<void> {
+  await output.rows(indexes.map((index) => (output.isJson ? { ...index } : rowOf(index))));
+  for (const { name, detail, warning } of indexes) {
+    if (detail) notice(`${name}: ${detail}`);
+    if (warning) notice(`warning: ${name}: ${warning}`);
+  }
+}
+
+function rowOf(index: Index): Row {
+  const { namespace, name, prefix, fields = [], unique = false, state, keys = 0 } = index;
+  return {
+    namespace,
+    name,
+    prefix,
+    fields: fields.join(' '),
+    unique,
+    state,
+    keys,
+    left_out: index.left_out_keys,
+  };
 }

@@ -20,7 +20,7 @@ export const traverse: ClientCommand = {
   options: {
     follow: {
       value: 'FIELD',
-      text: 'a JSON pointer to a string such as /to, or number:/to or tag:to',
+      text: 'a JSON pointer to a string such as /to, or number:/to, tag:to or each:/to',
     },
     depth: { value: 'N', text: 'the most edges from a start: 1 to 5, which is the default' },
     limit: { value: 'N', text: 'the most nodes: 1 to 10000, which is the default' },
@@ -30,6 +30,7 @@ export const traverse: ClientCommand = {
       isRepeatable: true,
       mayBeEmpty: true,
     },
+    prefix: { value: 'PREFIX', text: 'only edges whose keys begin with it' },
     revision: { value: 'N', text: 'as of this revision' },
   },
   async run({ kv, output }, given) {
@@ -38,8 +39,11 @@ export const traverse: ClientCommand = {
     if (follow === undefined) throw new UsageError('--follow is missing, as in --follow /to');
     const [depth, limit] = [given.number('depth', 1), given.number('limit', 1)];
     const revision = given.number('revision', 1);
+    const prefix = given.text('prefix');
     const { nodes, truncatedBy, warning } = await kv.traverse(index, start, {
-      ...{ follow, eq: given.all('eq') },
+      follow,
+      eq: given.all('eq'),
+      ...(prefix !== undefined && { prefix }),
       ...(depth !== undefined && { depth }),
       ...(limit !== undefined && { limit }),
       ...(revision !== undefined && { revision }),

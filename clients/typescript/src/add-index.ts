@@ -1,0 +1,81 @@
+/** Adds an index and waits for its build. `IndexAdd` alone also succeeds while it is being built, or has failed. */
+import {
+  checkArray,
+  checkBoolean,
+  checkFunction,
+  checkName,
+  checkOptions,
+  checkText,
+} from './checks.ts';
+import { KvError } from './errors.ts';
+import { sleep } from './http/timer.ts';
+import type { CallOptions } from './http/transport.ts';
+import type { Call } from './lease.ts';
+import { CALL_RULES, callOptionsOf } from './options.ts';
+
+/** `timeout` limits each request. `signal` ends the wait, and the build goes on. */
+export interface IndexOptions extends CallOptions {
+  /** One to three, such as `/mail`, `nocase:/mail`, `each:/labels`, `number:/age` or `tag:team`. */
+  readonly fields: readonly string[];
+  /** The index covers the keys that begin with it. By default, it covers all. */
+  readonly prefix?: string;
+  /** A write that would give a second key the same values fails with `UNIQUE_VIOLATION`. */
+  readonly unique?: boolean;
+  /** Called during a long build, with the number of keys that are indexed so far. */
+  readonly onProgress?: (keys: number) => void;
+}
+
+export interface ReadyIndex {
+  readonly keys: number;
+  /** How many keys with the prefix lack one of the fields. Undefined if the index was built by 0.2.0. */
+  readonly leftOutKeys: number | undefined;
+  /** Set if all keys are left out, which suggests a misspelt field. */
+  readonly warning: string | undefined;
+  /** The first revision at which it can be read. */
+  readonly readyRevision: number;
+}
+
+const POLL_MS = 250;
+const INDEX_RULES = {
+  ...CALL_RULES,
+  fields: checkArray,
+  prefix: checkText,
+  unique: checkBoolean,
+  onProgress: checkFunction,
+};
+
+export async function addIndex(
+  call: Call,
+  name: string,
+  options: IndexOptions,
+): Promise<ReadyIndex> {
+  checkName(name, 'the name of the index');
+  checkOptions(options, INDEX_RULES);
+  const { fields, prefix = '', unique = false, onProgress, signal } = options;
+  const given = callOptionsOf(options);
+  let { index = {} } = await call('IndexAdd', { name, fields, prefix, unique }, given);
+  const settings = (): string => JSON.stringify([index.fields, index.prefix, index.unique]);
+  const added = settings();
+  while (index.state === 'building') {
+    onProgress?.(index.keys ?? 0);
+    await sleep(POLL_MS, signal);
+    ({ index = {} } = await call('IndexGet', { name }, given));
+    if (settings() !== added) {
+      throw new KvError(
+        'CONDITION_FAILED',
+        `Another client has replaced the index ${name} during its build.`,
+      );
+    }
+  }
+  if (index.state !== 'ready') {
+    throw new KvError('CONDITION_FAILED', String(index.detail), {
+      problem: { state: index.state },
+    });
+  }
+  return {
+    keys: index.keys ?? 0,
+    leftOutKeys: index.left_out_keys,
+    warning: index.warning,
+    readyRevision: index.ready_revision ?? 0,
+  };
+}
