@@ -26,7 +26,8 @@ export class Delivery {
   /** Entries that were dropped since the start. */
   dropped = 0;
   /** Why the last write failed. Undefined: it did not. */
-  failing: string | undefined;
+  #writeFailure: string | undefined;
+  #isFailureLogged = false;
   readonly #destination: Destination;
   readonly #queueBytesMax: number;
   readonly #chainer: Chainer;
@@ -51,6 +52,16 @@ export class Delivery {
     this.#queueBytesMax = configured.queueBytesMax;
     this.#chainer = new Chainer(key, this.name);
     this.#log = log;
+    this.#destination.onRefused?.(() => {
+      this.#logState();
+      if (!this.#isSending) this.#sendIn(BATCH_RETRY.pauseMsMin);
+    });
+  }
+
+  /** Why records do not arrive. Undefined: they do. */
+  get failing(): string | undefined {
+    const reason = this.#writeFailure ?? this.#destination.refusal;
+    return reason && `audit records do not reach ${this.#place}: ${reason}`;
   }
 
   /** Records that the destination has accepted. */
@@ -96,6 +107,8 @@ export class Delivery {
     clearTimeout(this.#timer);
     const lost = this.#queue.length + this.dropped - this.#droppedOnRecord;
     if (lost > 0) this.#log.event('error', `${lost} audit records did not reach ${this.#place}`);
+    if (this.#destination.refusal !== undefined)
+      this.#log.event('error', `audit records that ${this.#place} has refused may be lost`);
     await Promise.all([this.#chainer.close(), this.#destination.close()]);
   }
 
@@ -129,13 +142,11 @@ export class Delivery {
     this.#isSending = false;
     const isAwaited = this.#waiters.size > 0;
     if (outcome.kind === 'split') return this.#sendIn(0);
+    this.#writeFailure = outcome.kind === 'failed' ? outcome.reason : undefined;
+    this.#logState();
     if (outcome.kind === 'failed') {
-      this.#noteFailure(outcome.reason);
       return this.#sendIn(isAwaited ? BATCH_RETRY.pauseMsMin : outcome.pauseMs);
     }
-    if (this.failing !== undefined)
-      this.#log.event('info', `audit records reach ${this.#place} again`);
-    this.failing = undefined;
     const hasBacklog = outcome.count < queued || this.#queueBytes >= BATCH_MAX.bytes / 2;
     if (this.#queue.length > 0) this.#sendIn(isAwaited || hasBacklog ? 0 : GATHER_MS);
   }
@@ -182,11 +193,13 @@ export class Delivery {
     });
   }
 
-  #noteFailure(reason: string): void {
-    const isFirst = this.failing === undefined && !this.#isClosed;
-    this.failing = `audit records do not reach ${this.#place}: ${reason}`;
-    if (!isFirst) return;
+  /** Logs the beginning and the end of a failure. */
+  #logState(): void {
+    const { failing } = this;
+    if (this.#isClosed || this.#isFailureLogged === (failing !== undefined)) return;
+    this.#isFailureLogged = failing !== undefined;
     const consequence = 'they are queued, and dropped when the queue is full';
-    this.#log.event('error', this.failing, { consequence });
+    if (failing === undefined) this.#log.event('info', `audit records reach ${this.#place} again`);
+    else this.#log.event('error', failing, { consequence });
   }
 }

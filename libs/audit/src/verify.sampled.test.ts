@@ -4,7 +4,7 @@ import { amount, type Dice, forSeeds } from '@kvstore/testing';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { KEY, linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
 import { FileDestination } from './destinations/file.ts';
-import { AuditKey } from './record.ts';
+import { AuditKey, chainRecords, encodeEntry, NO_RECORD } from './record.ts';
 import { verifyFiles } from './verify.ts';
 
 const folder = temporaryDirectory();
@@ -30,6 +30,19 @@ beforeAll(async () => {
     .map((name) => linesIn(join(folder.path, name)));
 });
 afterAll(() => folder.remove());
+
+test('records that a server got again after it rotated its file are not out of order', async () => {
+  const name = { gateway: 'gateway-1', destination: 'syslog', chain: KEY.newChainId() };
+  const entries = ['a', 'b', 'c', 'd'].map((key) => encodeEntry(put(key)));
+  const lines = Buffer.from(chainRecords(KEY, name, NO_RECORD, entries).lines)
+    .toString()
+    .split('\n');
+  const fileOf = (...numbers: number[]) => numbers.map((seq) => lines[seq - 1]!);
+  expect((await verify([fileOf(1, 2), fileOf(3, 1, 2, 3, 4)])).faults).toEqual([]);
+  expect((await verify([fileOf(3, 1, 2, 4)])).faults).toEqual([
+    expect.stringContaining('out of order'),
+  ]);
+});
 
 test('unmodified files are intact, in any order and with Windows line ends', async () => {
   expect(files.length).toBeGreaterThan(3);

@@ -55,6 +55,8 @@ interface Run {
   readonly place: string;
   readonly first: Signed;
   last: Signed;
+  /** The number of the record before it in its file, if that is not a lower one. */
+  readonly stepsBackFrom: number | undefined;
 }
 
 const FINDINGS_MAX = 1_000;
@@ -110,6 +112,7 @@ class Verifier {
   }
 
   finish(gateways: readonly string[] | undefined): Verdict {
+    for (const run of this.#runs) this.#checkOrder(run);
     const byChain = Map.groupBy(this.#runs, ({ first }) => first.chain);
     const chains = [...byChain.values()]
       .map((runs) => this.#join(runs))
@@ -182,12 +185,18 @@ class Verifier {
       run.last = record;
       return;
     }
-    if (run !== undefined && seq <= run.last.seq) {
-      this.#fault(`${place}: record ${seq} is out of order: it follows record ${run.last.seq}`);
-    }
-    const next = { place, first: record, last: record };
+    const stepsBackFrom = run !== undefined && seq <= run.last.seq ? run.last.seq : undefined;
+    const next = { place, first: record, last: record, stepsBackFrom };
     runs.set(chain, next);
     this.#runs.push(next);
+  }
+
+  /** Records that a server got again may begin before its present file does. They go on to where they left off. */
+  #checkOrder({ place, first, last, stepsBackFrom }: Run): void {
+    if (stepsBackFrom === undefined || (!isOfFile(first) && last.seq >= stepsBackFrom)) return;
+    this.#fault(
+      `${place}: record ${first.seq} is out of order: it follows record ${stepsBackFrom}`,
+    );
   }
 
   #join(runs: readonly Run[]): ChainSummary {

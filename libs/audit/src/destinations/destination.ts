@@ -4,6 +4,10 @@ export interface Destination {
   readonly place: string;
   /** Records leave this machine in plain text. */
   readonly isPlain?: boolean;
+  /** Set while lines that counted as accepted may have been refused afterwards. The destination still has them. */
+  readonly refusal?: string | undefined;
+  /** After such a refusal, `listener` has to cause a `write`, even of no lines. That sends them again. */
+  onRefused?(listener: () => void): void;
   /** Before each `write`. Describes the file if the next line is the first since it was opened. */
   prepare?(): Promise<OpenedFile | undefined>;
   /** Resolves when the destination has accepted all lines. Each ends with a line feed. `signal` ends the wait for a server. */

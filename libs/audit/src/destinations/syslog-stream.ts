@@ -1,81 +1,109 @@
 /**
- * The TCP or TLS connection to a syslog server. It connects again after it has ended.
+ * Sends frames to a syslog server over TCP or TLS, on one connection after another.
  *
  * A server refuses a client by closing a connection that looked established: in TLS 1.3 it checks the
  * client certificate after the client has finished its handshake, and rsyslog checks names later still.
  * It never says that it has accepted one.
  *
- * Invariant: the first write of a connection succeeds only if the connection outlasts a probation period after it.
+ * Invariants
+ *   1. The frames of successful writes are kept until their connection has proven itself: it has carried more
+ *      than socket buffers hold, or it has ended in a way that is no refusal.
+ *   2. A new connection sends the kept frames first, in their order.
+ *
+ * The first write of a connection also waits for a probation period. So a prompt refusal fails that write, and
+ * the administrative change that waits for it.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
+import { REFUSAL_AGE_MS_MAX, SyslogConnection, type Time } from './syslog-connection.ts';
 
 /** Added to the time that connecting took. `usual` leaves an administrative change time to be recorded. */
 const PROBATION_MS = { usual: 400, afterRefusal: 3_000 } as const;
-const KEEP_ALIVE_MS = 10_000;
+/** More than the socket buffers of both sides take while the server does not read. */
+const PROOF_BYTES = 16 * 1024 * 1024;
 
 export class SyslogStream {
+  /** Called when kept frames wait for the next write. */
+  onRefused: (() => void) | undefined;
   readonly #dial: () => Socket;
-  #socket: Socket | undefined;
-  /** Why it matters: among many retries, one refusal would come too late for the usual probation. */
+  readonly #time: Time;
+  #connection: SyslogConnection | undefined;
+  #stage: 'probation' | 'unproven' | 'proven' = 'probation';
+  #connectMs = 0;
+  #kept = '';
+  #resending = Promise.resolve();
   #wasRefused = false;
+  /** It is reported until a connection reaches the age `untilAgeMs`. */
+  #lateRefusal: { readonly reason: string; readonly untilAgeMs: number } | undefined;
 
-  constructor(dial: () => Socket) {
+  constructor(dial: () => Socket, time: Time) {
     this.#dial = dial;
+    this.#time = time;
   }
 
+  /** Why the frames of successful writes may not have arrived. */
+  get refusal(): string | undefined {
+    if (this.#lateRefusal === undefined) return undefined;
+    const { reason, untilAgeMs } = this.#lateRefusal;
+    const ageMs = this.#stage === 'probation' ? 0 : (this.#connection?.ageMs ?? 0);
+    return ageMs > untilAgeMs ? undefined : reason;
+  }
+
+  /** One call at a time. The caller keeps the frames of a call that fails. */
   async write(frames: string, signal: AbortSignal): Promise<void> {
+    if (this.#connection?.isOpen === false) await this.#connection.closed;
     signal.throwIfAborted();
-    const abort = (): void => void this.#socket?.destroy(signal.reason as Error);
-    signal.addEventListener('abort', abort);
-    try {
-      if (this.#socket?.writable === true) await writeTo(this.#socket, frames);
-      else await this.#connectAndWrite(frames);
-    } finally {
-      signal.removeEventListener('abort', abort);
-    }
+    const connection = this.#connection ?? (await this.#connect(signal));
+    if (this.#stage === 'probation') await this.#writeFirst(connection, frames, signal);
+    else await connection.within(signal, connection.write(frames));
+    if (!connection.isOpen) throw new Error('it has closed the connection');
+    if (this.#stage === 'proven') return;
+    this.#kept += frames;
+    this.#stage = this.#kept.length > PROOF_BYTES ? 'proven' : 'unproven';
+    if (this.#stage === 'proven') this.#release();
   }
 
   close(): void {
-    this.#socket?.destroy();
+    this.onRefused = undefined;
+    this.#connection?.close();
   }
 
-  async #connectAndWrite(frames: string): Promise<void> {
-    this.close();
-    const startMs = performance.now();
-    const socket = (this.#socket = this.#dial());
-    const hasTls = 'encrypted' in socket;
-    let alert: string | undefined;
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => {
-      if (String(code).includes('_ALERT_')) [alert, this.#wasRefused] = [code, true];
-      socket.destroy();
-    });
-    // It is read only to notice its end.
-    socket.setKeepAlive(true, KEEP_ALIVE_MS).resume();
-    await once(socket, hasTls ? 'secureConnect' : 'connect');
-    const connectMs = performance.now() - startMs;
+  async #connect(signal: AbortSignal): Promise<SyslogConnection> {
+    const connection = (this.#connection = new SyslogConnection(this.#dial(), this.#time));
+    this.#stage = 'probation';
+    void connection.closed.then(() => this.#onClosed(connection));
+    await connection.within(signal, connection.established());
+    this.#connectMs = connection.ageMs;
+    if (this.#kept !== '') this.#resending = connection.write(this.#kept);
+    return connection;
+  }
+
+  async #writeFirst(
+    connection: SyslogConnection,
+    frames: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    // Why the connection outlives the signal here: on a slow link, the kept frames take several calls.
+    await Promise.race([this.#resending, once(signal, 'abort')]);
+    signal.throwIfAborted();
+    await connection.within(signal, connection.write(frames));
     const probationMs = this.#wasRefused ? PROBATION_MS.afterRefusal : PROBATION_MS.usual;
-    await new Promise((resolve) => socket.write(frames, 'latin1', resolve));
-    this.#wasRefused = await endsWithin(socket, connectMs + probationMs);
-    if (!this.#wasRefused) return;
-    const cause = alert === undefined ? '' : ` (${alert})`;
-    const check = hasTls ? 'the certificate in cert_file' : 'this sender without TLS';
-    throw new Error(`it has closed the new connection${cause}: check that it accepts ${check}`);
+    this.#wasRefused = !(await connection.staysOpenFor(this.#connectMs + probationMs));
+    if (this.#wasRefused) throw new Error(connection.refusal);
   }
-}
 
-async function writeTo(socket: Socket, frames: string): Promise<void> {
-  await new Promise((resolve) => socket.write(frames, 'latin1', resolve));
-  if (socket.destroyed) throw socket.errored ?? new Error('it has closed the connection');
-}
+  #onClosed(connection: SyslogConnection): void {
+    this.#connection = undefined;
+    this.#wasRefused ||= connection.hasAlert;
+    if (this.#stage !== 'unproven') return;
+    if (!connection.mayBeRefused) return this.#release();
+    const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);
+    this.#lateRefusal = { reason: connection.refusal, untilAgeMs };
+    this.onRefused?.();
+  }
 
-async function endsWithin(socket: Socket, ms: number): Promise<boolean> {
-  if (socket.destroyed) return true;
-  const { promise, resolve } = Promise.withResolvers<void>();
-  socket.once('close', () => resolve());
-  // Why the immediate: after a stall of this process, timers run before the socket is polled.
-  const timer = setTimeout(() => setImmediate(resolve), ms);
-  await promise;
-  clearTimeout(timer);
-  return socket.destroyed || socket.readableEnded;
+  #release(): void {
+    this.#kept = '';
+    this.#lateRefusal = undefined;
+  }
 }

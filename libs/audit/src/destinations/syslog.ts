@@ -3,13 +3,14 @@
  * length in front over TCP and TLS (RFC 6587, RFC 5425).
  *
  * Syslog has no acknowledgements. A record counts as accepted when the operating system has taken it,
- * and the server has not refused the connection.
+ * and the server has not refused the connection. `SyslogStream` sends it again if the server does so later.
  */
 import { createSocket, type Socket as Datagrams } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { connectTls, judgedAddresses, judgedLookup, type ReadTls } from '@kvstore/outbound';
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
@@ -34,13 +35,24 @@ export class SyslogDestination implements Destination {
   readonly isPlain: boolean;
   readonly #options: SyslogOptions;
   readonly #sender = `${hostname().replaceAll(/[^!-~]/g, '') || '-'} kvstore ${process.pid} audit -`;
-  readonly #stream = new SyslogStream(() => this.#connect());
+  readonly #stream = new SyslogStream(() => this.#connect(), {
+    clock: systemClock,
+    timers: systemTimers,
+  });
 
   constructor(options: SyslogOptions) {
     const { transport, host, port } = options;
     this.place = `${transport}://${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
     this.isPlain = transport !== 'tls' && !isLoopback(host);
     this.#options = options;
+  }
+
+  get refusal(): string | undefined {
+    return this.#stream.refusal;
+  }
+
+  onRefused(listener: () => void): void {
+    this.#stream.onRefused = listener;
   }
 
   write(lines: Uint8Array, signal: AbortSignal): Promise<void> {

@@ -1,0 +1,101 @@
+/** One TCP or TLS connection to a syslog server, and what its end says about the frames that were sent on it. */
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import type { Clock, Timers } from '@kvstore/std';
+
+const KEEP_ALIVE_MS = 10_000;
+/**
+ * Up to which age an end without a TLS alert may be a refusal. A server that closes a socket with unread data
+ * resets it. Why an orderly close has less time: servers and proxies also end idle connections that way.
+ */
+export const REFUSAL_AGE_MS_MAX = { reset: 300_000, close: 20_000 } as const;
+
+export interface Time {
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+export class SyslogConnection {
+  readonly closed: Promise<void>;
+  readonly #socket: Socket;
+  readonly #hasTls: boolean;
+  readonly #time: Time;
+  readonly #dialedMs: number;
+  #error: NodeJS.ErrnoException | undefined;
+
+  constructor(socket: Socket, time: Time) {
+    this.#socket = socket;
+    this.#hasTls = 'encrypted' in socket;
+    this.#time = time;
+    this.#dialedMs = time.clock.monotonicMs();
+    this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
+    socket.on('error', (error) => {
+      this.#error ??= error;
+      socket.destroy();
+    });
+    // It is read only to notice its end.
+    socket.on('end', () => socket.destroy());
+    socket.setKeepAlive(true, KEEP_ALIVE_MS).resume();
+  }
+
+  get isOpen(): boolean {
+    return !this.#socket.destroyed;
+  }
+
+  get ageMs(): number {
+    return this.#time.clock.monotonicMs() - this.#dialedMs;
+  }
+
+  get hasAlert(): boolean {
+    return String(this.#error?.code).includes('_ALERT_');
+  }
+
+  /** Valid at the moment when it closes. */
+  get mayBeRefused(): boolean {
+    if (this.hasAlert) return true;
+    if (this.#error !== undefined) return this.ageMs < REFUSAL_AGE_MS_MAX.reset;
+    // A TLS library may have read frames that its server never saw.
+    return this.#hasTls && this.ageMs < REFUSAL_AGE_MS_MAX.close;
+  }
+
+  /** Its end as a refusal, with the remedy. */
+  get refusal(): string {
+    const cause = this.hasAlert ? ` (${this.#error?.code})` : '';
+    const check = this.#hasTls ? 'the certificate in cert_file' : 'this sender without TLS';
+    return `it has closed the new connection${cause}: check that it accepts ${check}`;
+  }
+
+  async established(): Promise<void> {
+    await once(this.#socket, this.#hasTls ? 'secureConnect' : 'connect');
+  }
+
+  /** Resolves when the operating system has taken the frames, or the connection has ended. */
+  write(frames: string): Promise<void> {
+    return new Promise((resolve) => this.#socket.write(frames, 'latin1', () => resolve()));
+  }
+
+  async staysOpenFor(ms: number): Promise<boolean> {
+    const { timers } = this.#time;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    // Why the end of the turn: after a stall of this process, timers run before the socket is polled.
+    const timer = timers.after(ms, () => timers.endOfTurn(resolve));
+    await Promise.race([promise, this.closed]);
+    timer.cancel();
+    return this.isOpen;
+  }
+
+  /** Ends the connection if `signal` aborts during `work`. */
+  async within<Result>(signal: AbortSignal, work: Promise<Result>): Promise<Result> {
+    const abort = (): void => void this.#socket.destroy(signal.reason as Error);
+    signal.addEventListener('abort', abort);
+    try {
+      return await work;
+    } finally {
+      signal.removeEventListener('abort', abort);
+    }
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+}
