@@ -13,6 +13,7 @@ import {
   EtcdKeyspace,
   EtcdTokens,
   FirstRevision,
+  regionProblem,
   regionRefusal,
   serveEtcd,
 } from '@kvstore/service/etcd';
@@ -63,7 +64,7 @@ export class EtcdServer {
       streams: this.#streams,
     });
     serveEtcd(routes, etcd.clientUrls);
-    const notReady = () => service.kv.notReady ?? refusal()?.detail ?? first.notReady;
+    const notReady = () => service.kv.notReady ?? regionProblem(service.identity) ?? first.notReady;
     const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,

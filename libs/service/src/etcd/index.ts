@@ -13,7 +13,7 @@ export {
   type RequestOf,
   type ResponseOf,
 } from './methods.ts';
-export { regionRefusal } from './region-fence.ts';
+export { regionProblem, regionRefusal } from './region-fence.ts';
 export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './registry.ts';
 export { blank, type Field, type Schema } from './schema.ts';
 export { serveEtcd } from './services.ts';

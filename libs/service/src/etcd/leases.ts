@@ -40,21 +40,23 @@ export function serveLeases(registry: EtcdRegistry): void {
   registry.unary('LeaseTimeToLive', (request, context) =>
     ifCurrent(context, timeToLive(keyspace, request, context)),
   );
-  registry.unary('LeaseLeases', async (_, { client, timeoutMs }) => {
-    const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
-    const leases: LeaseId[] = [];
-    for (let from: number | undefined = 0; from !== undefined;) {
-      const page: LeasesResult = await run.ask({
-        kind: 'leases',
-        namespace: keyspace.namespace,
-        from,
-      });
-      for (const ID of page.ids) leases.push({ ID });
-      from = page.next;
-    }
-    return { header: keyspace.header(run.revision ?? 0), leases };
-  });
+  registry.unary('LeaseLeases', (_, context) => ifCurrent(context, listLeases(keyspace, context)));
   serveKeepAlive(registry);
+}
+
+async function listLeases(keyspace: EtcdKeyspace, { client, timeoutMs }: OperationContext) {
+  const run = new QueryRun(client, LINEARIZABLE, timeoutMs);
+  const leases: LeaseId[] = [];
+  for (let from: number | undefined = 0; from !== undefined;) {
+    const page: LeasesResult = await run.ask({
+      kind: 'leases',
+      namespace: keyspace.namespace,
+      from,
+    });
+    for (const ID of page.ids) leases.push({ ID });
+    from = page.next;
+  }
+  return { header: keyspace.header(run.revision ?? 0), leases };
 }
 
 async function timeToLive(

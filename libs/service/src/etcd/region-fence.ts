@@ -1,6 +1,9 @@
 /**
  * Clients of etcd know no regions. They leave an endpoint only if it is unhealthy or fails, so a region that lacks
  * the present keys has to do both. Serializable reads are still served.
+ *
+ * That includes a standby with a complete copy: it lags, and has no keys with a lease, so every lock would look free.
+ * Its watches get the changes that it copies, and stay open.
  */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
@@ -8,9 +11,17 @@ import type { OperationContext } from '../operations/operation.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import { orRaise, raise } from './errors.ts';
 
-/** By the role as it was read less than a second ago. */
+const STANDBY = 'this store is a standby, which serves only serializable reads';
+
+/** Why streams are refused, by the role as it was read less than a second ago. */
 export function regionRefusal({ mirror, failover }: GatewayIdentity): Failure | undefined {
   return failover?.refusal ?? refusalFor(mirror?.follower.notUsable);
+}
+
+/** Why the port is unhealthy, by the same role. */
+export function regionProblem(identity: GatewayIdentity): string | undefined {
+  const isStandby = identity.mirror?.follower.state?.role === 'standby';
+  return regionRefusal(identity)?.detail ?? (isStandby ? STANDBY : undefined);
 }
 
 /** For a linearizable read. The role is read beside it, so no read succeeds that begins after a demotion. */
@@ -23,7 +34,10 @@ export function ifCurrent<Result>(
   if (mirror === undefined || mirror.link.edge !== undefined) return read;
   const role = sinks.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
   return Promise.all([read, role]).then(([result, answer]) => {
-    const refusal = refusalFor(mirror.follower.whyUnusable(orRaise(answer).result));
+    const state = orRaise(answer).result;
+    const refusal = refusalFor(
+      mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined),
+    );
     return refusal === undefined ? result : raise(refusal);
   });
 }
