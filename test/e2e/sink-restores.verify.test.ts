@@ -83,6 +83,7 @@ test('its copy equals each restored store, whether revisions rise or fall', asyn
   const original = await start('original');
   await original.kv.call('SinkAdd', { name: 'out', destination: 'hook', snapshot: true });
   await original.kv.put('a/large', LARGE);
+  await original.kv.put('..', LARGE);
   await original.kv.put('round', 'none');
   await copyAfter('none', original.node.rest);
   await backUp(original.node.rest);
@@ -95,7 +96,7 @@ test('its copy equals each restored store, whether revisions rise or fall', asyn
     // Why: a delivery takes up to a second to notice a pause, and could send the next put before the reset.
     await untilResets(round + 2);
     await kv.put('round', `${round}`);
-    const expected = { 'a/large': LARGE, [name]: 'own', round: `${round}` };
+    const expected = { '..': LARGE, 'a/large': LARGE, [name]: 'own', round: `${round}` };
     expect(await copyAfter(`${round}`, node.rest)).toEqual(expected);
     await kv.call('SinkPause', { name: 'out' });
   }

@@ -64,7 +64,11 @@ export async function readValue(
   store: string,
 ): Promise<Buffer | undefined> {
   if (data.omitted_bytes === undefined) return Buffer.from(data.value ?? '', data.encoding);
-  const url = `${store}/api/v1/keys/${encodeURIComponent(data.key)}?namespace=${data.namespace}`;
+  // URL parsers would resolve the keys `.` and `..` in a path.
+  const place = ['.', '..'].includes(data.key)
+    ? `?key=${data.key}&`
+    : `${encodeURIComponent(data.key)}?`;
+  const url = `${store}/api/v1/keys/${place}namespace=${data.namespace}`;
   let answer = await fetch(`${url}&revision=${parseId(id).revision}`);
   if (answer.status === 410) answer = await fetch(url);
   if (answer.status === 404) return undefined;

@@ -5,7 +5,7 @@
 import { backoffMs } from './backoff.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import { errorOf, KvError, type Problem } from './errors.ts';
-import { callOf, isAddressable } from './http/operation-call.ts';
+import { callOf, isDotSegment } from './http/operation-call.ts';
 import { sleep } from './http/timer.ts';
 import type { CallOptions, Transport } from './http/transport.ts';
 import { callOptionsOf, type ReadOptions } from './options.ts';
@@ -144,7 +144,7 @@ export class LargeValues {
     const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = json;
     const place = { namespace, key, ...(at !== undefined && { revision: at }) };
     // Why: `fetch` would decompress the value, and cannot name every key.
-    if (coding !== '' || !isAddressable(key)) return this.#query(place, options);
+    if (coding !== '' || isDotSegment(key)) return this.#query(place, options);
     // Why: at the address of the entry, a browser may answer with the JSON that it has from there. Both have the same ETag.
     const asked = callOf('Get', { ...place, min_revision: mod_revision });
     const call = { ...asked, headers: {}, isStreamed: true };

@@ -2,7 +2,7 @@
  * How calls about one key are sent, alone and with others. Reads go together as a batch, in which each has a result of its own.
  * Writes go together as one transaction: the store remembers one request for all of them, and a retry repeats none.
  */
-import type { AloneCall, BatchItem, BatchKind } from './batches.ts';
+import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
 import { millisecondsOf, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
@@ -13,7 +13,7 @@ import type {
   TransactionOperation,
   TransactionResult,
 } from './gen/operations.ts';
-import { callOf, isAddressable } from './http/operation-call.ts';
+import { callOf, isDotSegment } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import {
   callOptionsOf,
@@ -150,14 +150,11 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     ...(tags && { tags: { ...tags } }),
     ...(lease !== undefined && { lease }),
   };
-  if (keeps && !isAddressable(place.key)) {
-    const message = `a put of the key ${JSON.stringify(place.key)} cannot keep its time to live`;
-    throw new KvError('INVALID_ARGUMENT', message);
-  }
   const bytes = encoded.bytes?.length ?? 0;
   const units = encoded.text?.length ?? 0;
   const isApart = bytes > BYTES_TOGETHER_MAX || units > TEXT_TOGETHER_MAX;
   const isWhole = seconds === undefined || Number.isInteger(seconds);
+  const fitsBatch = () => isWhole && !keeps && bytesOf(encoded).length <= SMALL_MAX;
   const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...itemOf(place, options),
@@ -179,21 +176,24 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
         ...conditionsIn(conditions),
       } as const;
     },
-    alone: addressed(place, {
-      call: () => {
-        const asked = {
-          ...place,
-          ...fields,
-          ...once,
-          ...(conditions && { conditions }),
-        };
-        return { ...callOf('Put', asked, { keeps }), body: bytesOf(encoded) };
-      },
-      read: ({ text }) => {
-        const { version, revision } = JSON.parse(text) as Written;
-        return { version, revision };
-      },
-    }),
+    alone:
+      isDotSegment(place.key) && fitsBatch()
+        ? undefined
+        : {
+            call: () => {
+              const asked = {
+                ...place,
+                ...fields,
+                ...once,
+                ...(conditions && { conditions }),
+              };
+              return { ...callOf('Put', asked, { keeps }), body: bytesOf(encoded) };
+            },
+            read: ({ text }) => {
+              const { version, revision } = JSON.parse(text) as Written;
+              return { version, revision };
+            },
+          },
   };
 }
 
@@ -208,16 +208,18 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
     once,
     operation: { type: 'delete', key: place.key, ...conditionsIn(conditions) },
     // Strict: it says whether the key was there.
-    alone: addressed(place, {
-      call: () =>
-        callOf('Delete', {
-          ...place,
-          strict: true,
-          ...once,
-          ...(conditions && { conditions }),
-        }),
-      read: () => true,
-    }),
+    alone: isDotSegment(place.key)
+      ? undefined
+      : {
+          call: () =>
+            callOf('Delete', {
+              ...place,
+              strict: true,
+              ...once,
+              ...(conditions && { conditions }),
+            }),
+          read: () => true,
+        },
   };
 }
 
@@ -245,10 +247,13 @@ export function readOf(place: Place, options: ReadOptions): GetItem {
     scope: `${place.namespace} ${consistency} ${minRevision}`,
     isAlone: revision !== undefined,
     read,
-    alone: addressed(place, {
-      call: () => callOf('Get', { ...place, ...read }),
-      read: ({ text }) => new Entry(JSON.parse(text) as JsonEntry),
-    }),
+    alone:
+      isDotSegment(place.key) && revision === undefined
+        ? undefined
+        : {
+            call: () => callOf('Get', { ...place, ...read }),
+            read: ({ text }) => new Entry(JSON.parse(text) as JsonEntry),
+          },
   };
 }
 
@@ -263,10 +268,6 @@ function onceIn({ idempotencyKey }: WriteOptions) {
 
 function itemOf(place: Place, options: CallOptions) {
   return { ...place, scope: place.namespace, isAlone: false, options: callOptionsOf(options) };
-}
-
-function addressed({ key }: Place, alone: AloneCall): AloneCall | undefined {
-  return isAddressable(key) ? alone : undefined;
 }
 
 /** The same conditions as a transaction has them. */

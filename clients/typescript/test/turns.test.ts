@@ -97,7 +97,6 @@ test('a key that no URL can have is written under its own idempotency key, too',
   const kv = await storeOfWrites();
   await kv.put('..', 'x', { idempotencyKey: 'mine' });
   expect(store.asked[0]?.headers['idempotency-key']).toBe('mine');
-  await expect(kv.put('..', 'x', { ttl: 'keep' })).rejects.toThrow('cannot keep');
 });
 
 test('a request has at most 512 writes, of one namespace', async () => {

@@ -50,6 +50,31 @@ export function testClient(store: Store): void {
     expect(await kv.count()).toBe(0);
   });
 
+  test.each(['.', '..'])(
+    '%s, which no URL has in its path, is a key like any other',
+    async (key) => {
+      const { revision } = await kv.put(key, { a: 1 }, { ttl: '600500ms' });
+      await kv.patch(key, { b: 2 });
+      expect(await kv.expire(key, '1h')).toBe(true);
+      const { expiresAt } = (await kv.get(key))!;
+      await kv.update<object>(key, (value) => ({ ...value, c: 3 }));
+      const updated = await kv.get(key);
+      expect([updated?.value, updated?.expiresAt]).toEqual([{ a: 1, b: 2, c: 3 }, expiresAt]);
+      expect((await kv.get(key, { revision }))?.value).toEqual({ a: 1 });
+      expect(await Array.fromAsync(kv.history(key), (entry) => entry.revision)).toContain(revision);
+
+      const large = 'é'.repeat(600_000);
+      const written = await kv.put(key, large);
+      await kv.call('Delete', { key, strict: true });
+      expect(await kv.get(key)).toBeUndefined();
+      expect((await kv.get(key, { revision: written.revision }))?.text() === large).toBe(true);
+
+      await kv.withLock(key, async () => expect(await kv.count(key)).toBe(1));
+      await kv.series(key).append([{ value: 1 }]);
+      expect(await Array.fromAsync(kv.seriesNames())).toEqual([key]);
+    },
+  );
+
   test('a conditional put whose answer is lost writes once, and succeeds', async () => {
     const port = Number(new URL(store.rest).port);
     let answers = 0;

@@ -4,6 +4,9 @@
  * The key is everything after `/keys/`, percent-decoded once. `..`, `//`, a trailing slash, a
  * semicolon and NUL are part of it, and `/` and `%2F` are the same. It comes from the raw target
  * and not from the router, which decodes in its own way.
+ *
+ * URL parsers and proxies resolve the segments `.` and `..`, however they are encoded. So these two keys
+ * may be in the query instead: `/api/v1/keys/?key=..`.
  */
 import { failure, type Failure } from '@kvstore/contract';
 import { percentDecode } from './percent.ts';
@@ -21,9 +24,13 @@ export interface KeyTarget {
 
 /**
  * `url` must have been routed to `/api/v1/keys/*`, or to another route with this number of slashes
- * before its key.
+ * before its key. `field` is what the route calls its key.
  */
-export function parseKeyTarget(url: string, slashes = PREFIX_SLASHES): KeyTarget | Failure {
+export function parseKeyTarget(
+  url: string,
+  slashes = PREFIX_SLASHES,
+  field = 'key',
+): KeyTarget | Failure {
   if (url.includes('#')) return failure('INVALID_ARGUMENT', 'A # in a URL must be sent as %23.');
   const start = url.startsWith(PREFIX) ? PREFIX.length : keyStart(url, slashes);
   const question = url.indexOf('?', start);
@@ -35,7 +42,17 @@ export function parseKeyTarget(url: string, slashes = PREFIX_SLASHES): KeyTarget
       'A % in the key must be followed by two hexadecimal digits.',
     );
   }
-  return { kind: 'target', key, query: question === -1 ? '' : url.slice(question + 1) };
+  const query = question === -1 ? '' : url.slice(question + 1);
+  const inQuery = key.length === 0 ? dotKeyIn(query, field) : undefined;
+  return inQuery ?? { kind: 'target', key, query };
+}
+
+function dotKeyIn(query: string, field: string): KeyTarget | undefined {
+  const parts = query.split('&');
+  const at = parts.findIndex((part) => part.startsWith(`${field}=`));
+  const key = percentDecode(parts[at]?.slice(field.length + 1) ?? '');
+  if (key === undefined || !['.', '..'].includes(key.toString())) return undefined;
+  return { kind: 'target', key, query: parts.toSpliced(at, 1).join('&') };
 }
 
 export function queryOf(url: string): string {

@@ -85,9 +85,15 @@ export function callOf<Name extends OperationName>(
     check(value, field);
     return scalarText(value, field);
   };
-  const path = template.replaceAll(/\{(\w+)[^}]*\}/g, (_all, field: string) =>
-    pathPart(take(field, scalarText), field),
-  );
+  const query = new URLSearchParams();
+  const path = template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
+    const text = take(field, scalarText);
+    if (!isDotSegment(text)) return encodeURIComponent(text);
+    if (pattern === '')
+      throw invalid(`this operation has its ${field} in a URL, which cannot hold ${shown(text)}`);
+    query.set(field, text);
+    return '';
+  });
   const headers: Record<string, string> = {};
   const key = once ? take('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
@@ -95,7 +101,7 @@ export function callOf<Name extends OperationName>(
   const sort = { writes, needsKey: once && key === '' };
   if (body === '*') {
     headers['content-type'] = 'application/json';
-    return { method, path, headers, body: toJson(left) ?? '', ...sort };
+    return { method, path: targetOf(path, query), headers, body: toJson(left) ?? '', ...sort };
   }
   let value: string | Uint8Array | undefined;
   if (body === 'patch') {
@@ -111,14 +117,17 @@ export function callOf<Name extends OperationName>(
     if (encoding !== '') headers['content-encoding'] = encoding;
   }
   if (name === 'Get') headers['accept'] = ENTRY;
-  const query = new URLSearchParams();
   if (keeps) query.set('ttl', 'keep');
   conditionsInto(headers, query, left['conditions'] as Conditions | undefined);
   delete left['conditions'];
   for (const [field, each] of Object.entries(left)) queryInto(query, name, field, each);
-  const text = query.toString();
-  const whole = text === '' ? path : `${path}?${text}`;
-  return { method, path: whole, headers, ...sort, ...(value !== undefined && { body: value }) };
+  return {
+    method,
+    path: targetOf(path, query),
+    headers,
+    ...sort,
+    ...(value !== undefined && { body: value }),
+  };
 }
 
 function scalarText(value: unknown, field: string): string {
@@ -148,14 +157,17 @@ export function replyOf<Name extends OperationName>(
   return { ...document, ...(revision > 0 && !('revision' in document) && { revision }) };
 }
 
-/** A URL has no segments `.` and `..`, however they are written: the caller takes another route for these keys. */
-export function isAddressable(key: string): boolean {
-  return key !== '.' && key !== '..' && key !== '';
+/**
+ * A URL has no segments `.` and `..`, however they are written, so such a key goes into the query. Older gateways
+ * refuse that: callers prefer a route with a body, where one does the same.
+ */
+export function isDotSegment(key: string): boolean {
+  return key === '.' || key === '..';
 }
 
-function pathPart(text: string, field: string): string {
-  if (text !== '.' && text !== '..') return encodeURIComponent(text);
-  throw invalid(`this operation has its ${field} in a URL, which cannot hold ${shown(text)}`);
+function targetOf(path: string, query: URLSearchParams): string {
+  const text = query.toString();
+  return text === '' ? path : `${path}?${text}`;
 }
 
 function conditionsInto(

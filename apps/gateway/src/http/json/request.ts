@@ -33,6 +33,13 @@ import { transactionBody } from './transaction-body.ts';
 
 type Fields = Record<string, unknown>;
 
+/** The field `{key=**}` at the end of a route, and the query without it. */
+interface RestOfPath {
+  readonly field: string;
+  readonly value: string;
+  readonly query: string;
+}
+
 /** The decoder also sets the time limit of its call. */
 export function requestDecoder<Message>(
   schema: MessageSchema,
@@ -40,11 +47,14 @@ export function requestDecoder<Message>(
 ): (call: HttpCall) => Promise<Message> {
   const inPath = pathFields(route.path);
   const inQuery = queryFields(schema, route);
+  const restField = /\{(\w+)=\*\*\}$/.exec(route.path)?.[1];
   return async (call) => {
     const { request } = call;
-    const query = orThrow(parseQuery(queryOf(call.target), inQuery.table, inPath));
+    const rest =
+      restField === undefined ? undefined : restOfPath(call.target, route.path, restField);
+    const query = orThrow(parseQuery(rest?.query ?? queryOf(call.target), inQuery.table, inPath));
     const elsewhere: Fields = {
-      ...pathValues(request, schema, route.path, inPath),
+      ...pathValues(request, schema, inPath, rest),
       ...inQuery.read(query),
       ...headerValues(call, schema, query),
     };
@@ -80,13 +90,13 @@ export function hotRequestDecoder<Message>(
 function pathValues(
   request: HttpRequest,
   schema: MessageSchema,
-  path: string,
   names: ReadonlySet<string>,
+  rest: RestOfPath | undefined,
 ): Fields {
   const { params } = request as { readonly params?: Readonly<Record<string, string>> };
   const values: Fields = {};
   for (const name of names) {
-    if (path.endsWith(`{${name}=**}`)) values[name] = restOfPath(request, path);
+    if (name === rest?.field) values[name] = rest.value;
     else values[name] = isNumber(schema, name) ? numberOf(params?.[name], name) : params?.[name];
   }
   return values;
@@ -102,10 +112,10 @@ function numberOf(text = '', name: string): number {
   refuse(`The path must have a number of 1 to 2^53-1 for the ${name}.`);
 }
 
-function restOfPath({ raw }: HttpRequest, path: string): string {
-  const { key } = orThrow(parseKeyTarget(raw.url ?? '', path.split('/').length - 1));
+function restOfPath(target: string, path: string, field: string): RestOfPath {
+  const { key, query } = orThrow(parseKeyTarget(target, path.split('/').length - 1, field));
   if (!isUtf8(key)) refuse('The key is not UTF-8.');
-  return Buffer.from(key).toString('utf8');
+  return { field, value: Buffer.from(key).toString('utf8'), query };
 }
 
 function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): Fields {
