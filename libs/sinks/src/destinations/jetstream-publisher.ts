@@ -2,9 +2,11 @@
  * Publishes events to a stream of NATS JetStream, which it creates if there is none. Each namespace has
  * a subject, and `Nats-Msg-Id` lets the server drop what a retry repeats.
  *
- * The server compares that header across the whole stream. So where destinations share a stream, the header
- * also has the subject. The configuration usually tells that. Otherwise the first duplicate does, if the
- * stream holds other subjects: the dropped messages are then published again.
+ * The server compares only that header, across the whole stream. Another destination has the same ids for
+ * its events, and so has a store on a copy of this one's disk.
+ *
+ * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored one has
+ * its subject and body. Either that one is read back, or the header has a digest of both.
  *
  * The server accepts or refuses each message by itself. So an event is published only when the earlier
  * event of its key is acknowledged; events of different keys are in flight together. Rejected: chaining
@@ -13,6 +15,7 @@
  * Messages are written to the socket as one string, and share one subscription. Why not by the library: it
  * makes headers, buffers, a promise and a timer for each.
  */
+import { hash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import {
   JetStreamApiCodes,
@@ -20,9 +23,8 @@ import {
   type JetStreamManager,
   jetstreamManager,
   type StreamConfig,
-  type StreamState,
 } from '@nats-io/jetstream';
-import { createInbox, type Msg, type NatsConnection } from 'nats';
+import { createInbox, type Msg, type NatsConnection, PermissionViolationError } from 'nats';
 import { RefusedError } from '@kvstore/outbound';
 import type { Connection, SinkEvent } from './destination.ts';
 import { abortable } from './servers.ts';
@@ -33,8 +35,8 @@ export interface Stream {
   readonly subject: string;
   /** For a stream that is created. */
   readonly config: Partial<StreamConfig>;
-  /** It gets events under other subjects, too. A publisher sets this when it finds that out. */
-  isShared: boolean;
+  /** `event`: `Nats-Msg-Id` gets a digest only after the id alone was a duplicate. */
+  readonly messageId: 'event' | 'digest';
 }
 
 interface Message {
@@ -43,7 +45,14 @@ interface Message {
   readonly json: string;
 }
 
+interface Duplicate {
+  readonly message: Message;
+  /** Of the message in the stream that had its id first. */
+  readonly seq: number;
+}
+
 interface Ack {
+  readonly seq: number;
   readonly stream?: string;
   readonly duplicate?: boolean;
   readonly error?: { readonly err_code: number; readonly description: string };
@@ -58,6 +67,8 @@ interface Parts {
 
 /** The limits of a server also count the headers. */
 const HEADER_BYTES = 512;
+const DIGEST_LENGTH = 32;
+const READS_AT_ONCE = 32;
 const MESSAGE_TOO_LARGE = 10_054;
 /** An escaped `*`, which no namespace has. */
 const ALL_NAMESPACES = '%2A';
@@ -67,8 +78,10 @@ export class StreamPublisher implements Connection {
   readonly #parts: Parts;
   readonly #inbox = createInbox();
   readonly #unsent: Message[] = [];
-  /** The positions of the messages in flight that the server has dropped as duplicates. */
-  readonly #duplicates = new Set<number>();
+  /** The `seq` of each duplicate among the messages in flight, by its position. */
+  readonly #duplicates = new Map<number, number>();
+  /** Whether the user may read the stream. Undefined: it has not tried yet. */
+  #mayRead: boolean | undefined;
   #unacknowledged = 0;
   #waiting: PromiseWithResolvers<void> | undefined;
   /** Final: later acknowledgements could be taken for those of other messages. */
@@ -136,10 +149,11 @@ export class StreamPublisher implements Connection {
 
   /** One of all namespaces goes to every subject that has events: a consumer may read only one of them. */
   async #reset({ id, namespace, json }: SinkEvent): Promise<void> {
-    const { subject } = this.#parts.stream;
+    const { name, subject } = this.#parts.stream;
     const subjects = new Set([this.#subjectOf(namespace || ALL_NAMESPACES)]);
     if (namespace === '') {
-      const state = await this.#streamState();
+      const filter = { subjects_filter: `${subject}.*` };
+      const { state } = await this.#parts.manager.streams.info(name, filter);
       for (const each of Object.keys(state.subjects ?? {})) subjects.add(each);
     }
     for (const each of subjects) {
@@ -152,41 +166,55 @@ export class StreamPublisher implements Connection {
     return `${this.#parts.stream.subject}.${namespace.replaceAll('.', '%2E')}`;
   }
 
-  /** Its `subjects` are only those of this destination. */
-  async #streamState(): Promise<StreamState> {
-    const { manager, stream } = this.#parts;
-    const filter = { subjects_filter: `${stream.subject}.*` };
-    return (await manager.streams.info(stream.name, filter)).state;
+  /** Resolves when the stream has accepted every unsent message, now or earlier. */
+  async #flush(): Promise<void> {
+    let messages: readonly Message[] = this.#unsent.splice(0);
+    if (this.#parts.stream.messageId === 'event') {
+      messages = await this.#missingOf(await this.#publish(messages));
+    }
+    await this.#publish(messages.map(withDigest));
   }
 
-  /** Resolves when the stream has every unsent message under its subject. */
-  async #flush(): Promise<void> {
-    const { stream } = this.#parts;
-    const wasShared = stream.isShared;
-    const duplicates = await this.#publish(this.#unsent.splice(0));
-    if (wasShared || duplicates.length === 0) return;
-    const { num_subjects: all = 0, subjects: own = {} } = await this.#streamState();
-    if (all <= Object.keys(own).length) return;
-    stream.isShared = true;
-    await this.#publish(duplicates);
+  /** The messages that the stream cannot be shown to have. */
+  async #missingOf(duplicates: Duplicate[]): Promise<readonly Message[]> {
+    const missing: Message[] = [];
+    while (duplicates.length > 0) {
+      // Why one first: the server logs each request that it denies.
+      const some = duplicates.splice(0, this.#mayRead === undefined ? 1 : READS_AT_ONCE);
+      const isStored = await Promise.all(some.map((each) => this.#isStored(each)));
+      missing.push(...some.filter((_, at) => !isStored[at]).map(({ message }) => message));
+    }
+    return missing;
+  }
+
+  async #isStored({ message, seq }: Duplicate): Promise<boolean> {
+    if (this.#mayRead === false) return false;
+    const { manager, stream } = this.#parts;
+    try {
+      const stored = await manager.streams.getMessage(stream.name, { seq });
+      this.#mayRead = true;
+      return stored?.subject === message.subject && stored.string() === message.json;
+    } catch (error) {
+      if (!isDeniedRead((error as Error).cause)) throw error;
+      this.#mayRead = false;
+      return false;
+    }
   }
 
   /** Resolves when all are acknowledged, with those that the server has dropped as duplicates. */
-  async #publish(messages: readonly Message[]): Promise<readonly Message[]> {
+  async #publish(messages: readonly Message[]): Promise<Duplicate[]> {
     if (this.#failure !== undefined) throw this.#failure;
     if (messages.length === 0) return [];
-    const { socket, stream } = this.#parts;
-    const scope = stream.isShared ? `@${stream.subject}` : '';
     const commands = messages.map(({ subject, id, json }, at) => {
-      const header = `NATS/1.0\r\nNats-Msg-Id: ${id}${scope}\r\n\r\n`;
+      const header = `NATS/1.0\r\nNats-Msg-Id: ${id}\r\n\r\n`;
       const bytes = header.length + Buffer.byteLength(json);
       return `HPUB ${subject} ${this.#inbox}.${at} ${header.length} ${bytes}\r\n${header}${json}\r\n`;
     });
     this.#unacknowledged = messages.length;
     this.#duplicates.clear();
-    socket.write(commands.join(''));
+    this.#parts.socket.write(commands.join(''));
     await (this.#waiting = Promise.withResolvers()).promise;
-    return messages.filter((_, at) => this.#duplicates.has(at));
+    return Array.from(this.#duplicates, ([at, seq]) => ({ message: messages[at] as Message, seq }));
   }
 
   #onReply(error: Error | null, reply: Msg): void {
@@ -194,14 +222,15 @@ export class StreamPublisher implements Connection {
     const ack = parseAck(reply);
     const failure = failureOf(ack, this.#parts.stream);
     if (failure !== undefined) return this.#fail(failure);
-    if (ack?.duplicate) this.#duplicates.add(Number(reply.subject.slice(this.#inbox.length + 1)));
+    if (ack?.duplicate)
+      this.#duplicates.set(Number(reply.subject.slice(this.#inbox.length + 1)), ack.seq);
     if (--this.#unacknowledged === 0) this.#waiting?.resolve();
   }
 
   /** A server reports a missing permission apart from the message, and never acknowledges that. */
   async #monitor(): Promise<void> {
     for await (const status of this.#parts.nats.status()) {
-      if (status.type === 'error') this.#fail(status.error);
+      if (status.type === 'error' && !isDeniedRead(status.error)) this.#fail(status.error);
     }
     this.#fail(new Error('the connection was closed'));
   }
@@ -210,6 +239,17 @@ export class StreamPublisher implements Connection {
     this.#failure ??= error;
     this.#waiting?.reject(this.#failure);
   }
+}
+
+function withDigest({ subject, id, json }: Message): Message {
+  const digest = hash('sha256', `${subject} ${json}`).slice(0, DIGEST_LENGTH);
+  return { subject, id: `${id}@${digest}`, json };
+}
+
+function isDeniedRead(error: unknown): boolean {
+  return (
+    error instanceof PermissionViolationError && error.subject.startsWith('$JS.API.STREAM.MSG.GET.')
+  );
 }
 
 function parseAck(reply: Msg): Ack | undefined {

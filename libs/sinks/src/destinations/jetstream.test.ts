@@ -96,6 +96,57 @@ describe('in a stream with further subjects', () => {
   );
 });
 
+describe('a duplicate counts as delivered only if it is the same message', () => {
+  test.each(['two', 'one.below'])(
+    '%s gets an event whose id another subject had, which a consumer has removed',
+    async (subject) => {
+      await manager.streams.add({ name: 'KV_EVENTS', subjects: ['one.>', 'two.>'] });
+      const event = eventOf('a');
+      await (await open({ url: server.url, subject: 'one' })).deliver([event], NEVER);
+      await manager.streams.purge('KV_EVENTS');
+      for (let tries = 0; tries < 2; tries++)
+        await (await open({ url: server.url, subject })).deliver([event], NEVER);
+      const { state } = await manager.streams.info('KV_EVENTS', { subjects_filter: '>' });
+      expect(state.subjects).toEqual({ [`${subject}.shop`]: 1 });
+    },
+  );
+
+  test('stores on copies of one disk, whose ids are equal, each get their events in once', async () => {
+    const events = ['a', 'b', 'c'].map((key) => ({ ...eventOf(key), id: 'c:1:0' }));
+    for (const event of [...events, ...events])
+      await (await open({ url: server.url })).deliver([event], NEVER);
+    expect(await stored()).toEqual(events.map(({ json }) => ['shop', json]));
+  });
+
+  test('a user that may not read the stream publishes it again', async () => {
+    const publish = '["$JS.API.STREAM.INFO.*", "one.>", "two.>"]';
+    const config = `authorization { timeout: 30, users: [
+      { user: admin, password: p }, { user: kv, password: p, permissions: { publish: ${publish} } }] }`;
+    const { url } = await NatsServer.start({ jetstream: true, config });
+    const admin = await connect({ servers: url, user: 'admin', pass: 'p' });
+    try {
+      const { streams } = await jetstreamManager(admin, { timeout: 60_000 });
+      await streams.add({ name: 'KV_EVENTS', subjects: ['one.>', 'two.>'] });
+      const events = Array.from({ length: 40 }, (_, n) => eventOf(`key-${n % 7}`));
+      for (const subject of ['one', 'two', 'two'])
+        await (await open({ url, subject, user: 'kv', password: 'p' })).deliver(events, NEVER);
+      const { state } = await streams.info('KV_EVENTS', { subjects_filter: '>' });
+      expect(state.subjects).toEqual({ 'one.shop': 40, 'two.shop': 40 });
+    } finally {
+      await admin.close();
+    }
+  });
+
+  test('with message_id: digest, a retry adds nothing after a consumer has removed the message', async () => {
+    const connection = await open({ url: server.url, message_id: 'digest' });
+    const events = [eventOf('a')];
+    await connection.deliver(events, NEVER);
+    await manager.streams.purge('KV_EVENTS');
+    await connection.deliver(events, NEVER);
+    expect((await manager.streams.info('KV_EVENTS')).state.last_seq).toBe(1);
+  });
+});
+
 test('a server that stays silent is passed over', async () => {
   await withSilentServer(async (port) => {
     const url = `nats://127.0.0.1:${port},${server.url}`;

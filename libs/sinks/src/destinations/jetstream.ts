@@ -16,13 +16,27 @@ const DIAL_MS = 3_000;
 
 export const jetstream: DestinationType = {
   fields: [
-    ...['url', 'stream', 'subject', 'replicas', 'max_age'],
-    ...['user', 'password', 'token', 'credentials_file', ...TLS_FIELDS],
+    'url',
+    'stream',
+    'subject',
+    'message_id',
+    'replicas',
+    'max_age',
+    'user',
+    'password',
+    'token',
+    'credentials_file',
+    ...TLS_FIELDS,
   ],
   make(fields, log, siblings) {
     const { hasTls, place, isPlain } = serversOf(fields, 'nats', DEFAULT_PORT);
     const isShared = siblings.some((sibling) => sharesStream(fields, sibling));
-    const stream: Stream = { ...streamOf(fields), isShared };
+    const messageId = fields.choice(
+      'message_id',
+      ['event', 'digest'],
+      isShared ? 'digest' : 'event',
+    );
+    const stream: Stream = { ...streamOf(fields), messageId };
     const readTls = reloading(() => fields.tlsFiles(hasTls), fields.origin, log);
     const options = {
       servers: serverUrls(fields),
@@ -65,7 +79,7 @@ function serverUrls(fields: Fields): string[] {
   return addresses.map(({ host, port }) => `nats://${hostPort(host, port)}`);
 }
 
-function streamOf(fields: Fields): Omit<Stream, 'isShared'> {
+function streamOf(fields: Fields): Omit<Stream, 'messageId'> {
   const name = fields.text('stream', 'KV_EVENTS');
   if (!/^[\w-]{1,64}$/.test(name)) fields.refuse('stream does not match [A-Za-z0-9_-]{1,64}');
   const subject = fields.text('subject', 'kvstore.events');
