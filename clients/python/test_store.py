@@ -31,6 +31,15 @@ class TwoStores(unittest.TestCase):
             pickle.loads(pickle.dumps(kv)).put(key, 'v')
         self.assertEqual([KvClient(each).get(key) is None for each in (ADDRESS, UNRELATED)], [False, True])
 
+    def test_a_watch_does_not_resume_in_the_other_one(self):
+        with KvClient(ADDRESS).watch(uuid.uuid4().hex) as watch:
+            other = KvClient(UNRELATED)
+            with other.watch('k') as there:
+                watch._api, watch._revision = other._api, there._revision
+            watch._disconnect()
+            with self.assertRaisesRegex(KvError, 'REVISION_COMPACTED: .* has reached the store'):
+                next(watch)
+
 
 class Reports(unittest.TestCase):
     def surveyed(self, *reports):

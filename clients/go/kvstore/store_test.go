@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"kvstore/kvstorepb"
 )
 
 // The node with a token is another store. It refuses a call for this one before it asks for the token.
@@ -46,6 +48,14 @@ func TestUnrelatedStoreThatWasDownAtFirstIsAvoided(t *testing.T) {
 		if len(store.warnings) != 1 {
 			t.Error(store.warnings)
 		}
+	}
+}
+
+func TestWatchDoesNotResumeInAnotherStore(t *testing.T) {
+	watcher := &Watcher{events: make(chan Event), ready: make(chan struct{}), store: "0000000000001"}
+	watcher.run(context.Background(), connect(t), &kvstorepb.WatchRequest{Prefix: "k"})
+	if errorOf(watcher.Err()).Code != "REVISION_COMPACTED" {
+		t.Error(watcher.Err())
 	}
 }
 

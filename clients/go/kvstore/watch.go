@@ -22,6 +22,8 @@ type Watcher struct {
 	events chan Event
 	ready  chan struct{}
 	err    error
+	// store is the id of the store that the revisions belong to. Released gateways name none.
+	store string
 }
 
 // Watch delivers the changes of the keys with a prefix, until its context ends.
@@ -92,6 +94,9 @@ func (w *Watcher) follow(
 		if err != nil {
 			return err
 		}
+		if err := w.checkStore(message.GetStore()); err != nil {
+			return err
+		}
 		answered()
 		for _, change := range message.Events {
 			event := Event{Type: change.Type, Entry: *entryOf(change)}
@@ -109,6 +114,17 @@ func (w *Watcher) follow(
 		revision := message.Revision
 		request.FromRevision = &revision
 	}
+}
+
+func (w *Watcher) checkStore(store string) error {
+	if w.store == "" {
+		w.store = store
+	}
+	if store == "" || store == w.store {
+		return nil
+	}
+	message := "changes are missing: the watch began in the store " + w.store + ", and has reached the store " + store
+	return &Error{Code: "REVISION_COMPACTED", Message: message}
 }
 
 // complete reads a value that is too large for an event.

@@ -11,7 +11,7 @@ import time
 from collections import deque
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Optional
+from typing import TYPE_CHECKING, Any, NoReturn, Optional
 from urllib.parse import urlencode
 
 from ._api import escape
@@ -54,6 +54,8 @@ class Watch:
         self._path = f"/watch/{escape(self._bounds.pop('prefix', ''))}"
         # Everything up to it has been delivered.
         self._revision = from_revision
+        # The id of the store that the revision belongs to. Released gateways name none.
+        self._store: Optional[str] = None
         self._events: deque[Event] = deque()
         self._connection: Optional[http.client.HTTPConnection] = None
         self._response: Optional[http.client.HTTPResponse] = None
@@ -155,9 +157,11 @@ class Watch:
         if name == 'failed':
             return self._disconnect()
         if name == 'compacted':
-            self._is_closed = True
-            self._disconnect()
-            raise KvError('REVISION_COMPACTED', message['detail'])
+            self._end_with_gap(message['detail'])
+        store = message.get('store', self._store)
+        if self._store not in (None, store):
+            self._end_with_gap(f'changes are missing: the watch began in the store {self._store}, and has reached the store {store}')
+        self._store = store
         revision = message['revision']
         try:
             events = [Event(each['type'], each['key'], revision, self._entry(each)) for each in message.get('events', [])]
@@ -169,6 +173,11 @@ class Watch:
             raise
         self._revision = revision
         self._events.extend(events)
+
+    def _end_with_gap(self, detail: str) -> NoReturn:
+        self._is_closed = True
+        self._disconnect()
+        raise KvError('REVISION_COMPACTED', detail)
 
     def _entry(self, change: dict[str, Any]) -> Optional[Entry]:
         if change['type'] != 'put':

@@ -26,7 +26,7 @@ export { TokenAuthenticator } from './auth/token-authenticator.ts';
 export { readTokens } from './auth/token-file.ts';
 export type { Verifiers } from './auth/verifiers.ts';
 export { Calls, type Codec, type Endpoint, isFailure, type TraceableCall } from './call.ts';
-export { STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
+export { isStoreId, STORE_ID_HEADER, type StoreIdentity } from './status/store-identity.ts';
 export { type Found, KvApi } from './kv/kv-api.ts';
 export {
   checkContentType,
@@ -92,6 +92,7 @@ export {
 export { isOutage } from './watch/outage.ts';
 export type { WatchOutput } from './watch/watch-output.ts';
 export { TransactionAnswer } from './operations/transaction-answer.ts';
+export type { WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';
 export { pointerOf, readStoredJson, valueAt } from './analytics/json-value.ts';

@@ -43,7 +43,13 @@ export class Service {
     this.audit = parts.audit;
     this.kv = new KvApi(client);
     this.stores = new Stores(identity.failover?.client ?? client, this.kv, access);
-    this.watches = new Watches(this.stores, authenticator, metrics, parts.audit);
+    this.watches = new Watches(
+      this.stores,
+      this.storeIdentity,
+      authenticator,
+      metrics,
+      parts.audit,
+    );
     const restoreAccess = new RestoreAccess(parts);
     const { stores } = this;
     const destinations = parts.sinks?.destinations ?? [];

@@ -77,7 +77,9 @@ export function testRest(store: Store): void {
 
   test('and its watch shows what has been written', () => {
     const [opened, changed] = run('Watching').split('\n\n');
-    expect(opened).toMatch(/^retry: 1000\nid: \d+\nevent: open\ndata: {"revision":\d+}$/);
+    expect(opened).toMatch(
+      /^retry: 1000\nid: \d+\nevent: open\ndata: {"revision":\d+,"store":"[\da-f]{13}"}$/,
+    );
     expect(changed).toMatch(/^id: \d+\nevent: change\ndata: .*"key":"light\/hall","value":"on"/);
   });
 

@@ -143,7 +143,8 @@ export class GraphqlEdge {
     const prepared = this.#prepare(request);
     if (prepared.plan.operation === OperationTypeNode.SUBSCRIPTION) {
       if (stream === undefined) refuse(NEEDS_STREAM);
-      await stream.subscribe(prepared);
+      const { extensions } = request.body as { readonly extensions?: unknown };
+      await stream.subscribe(prepared, extensions);
       return SUBSCRIBED;
     }
     const executed = await execute(prepared, context);

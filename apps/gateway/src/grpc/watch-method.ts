@@ -1,5 +1,5 @@
 /** `Watch`: each revision is one message, which is encoded once for all watchers of a range. */
-import { decodeMessage, streamOf } from '@kvstore/api';
+import { decodeMessage, encodeMessage, streamOf } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { StreamCall, StreamHandler } from '@kvstore/grpc';
@@ -17,7 +17,7 @@ import type { Revision } from '@kvstore/std';
 import { originOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
 
-const { request: asked } = streamOf('Watch');
+const { request: asked, reply } = streamOf('Watch');
 
 export function watchMethod({ calls, watches }: Service): StreamHandler {
   const begin: StreamHandler = (message, call) => {
@@ -64,9 +64,9 @@ class StreamOutput implements WatchOutput {
     this.requestId = requestIdOf(call.metadata.get(REQUEST_ID_HEADER));
   }
 
-  open(revision: Revision): void {
+  open(revision: Revision, store?: string): void {
     this.#given = revision;
-    this.#call.write(messageOf(revision, []));
+    this.#call.write(encodeMessage(reply, { revision, store }));
   }
 
   changes(revision: WatchedRevision, before?: Before): boolean {

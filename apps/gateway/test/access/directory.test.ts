@@ -50,6 +50,7 @@ test('a watch ends when the directory refuses its user', async () => {
   const { client, access } = gateway;
   const watches = new Watches(
     new Stores(client, new KvApi(client), access),
+    gateway.gateway.service.storeIdentity,
     authenticator,
     new MetricRegistry(),
   );

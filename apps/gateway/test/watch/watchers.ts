@@ -49,7 +49,7 @@ const sse: Connect = ({ gateway }, { prefix = '', from, authorization, ...rest }
     createInterface(response)
       .on('error', () => undefined)
       .on('line', (line) => {
-        if (line.startsWith('id: ')) revision = Number(line.slice(4));
+        if (line.startsWith('id: ')) revision = Number.parseInt(line.slice(4), 10);
         if (!line.startsWith('data: ')) return;
         const data = JSON.parse(line.slice(6)) as JsonMessage;
         if (data.code === undefined) receiver.message({ ...data, revision });

@@ -2,7 +2,7 @@
  * One `watch` subscription, over as many connections as it takes.
  *
  * Invariant: each attempt starts at the revision of the last result that the sink has received, and an attempt that was
- * abandoned delivers nothing. So no change is lost or repeated.
+ * abandoned delivers nothing. So no change is lost or repeated. The extension `store` names the store of that revision.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, setTimeout } from '../clock.ts';
@@ -12,11 +12,13 @@ import { isInterruption, isUnauthenticated } from './interruptions.ts';
 export interface Payload {
   readonly query: string;
   readonly variables?: Record<string, unknown> | null | undefined;
+  readonly extensions?: Record<string, unknown> | null | undefined;
 }
 
 export interface Result {
   readonly data?: unknown;
   readonly errors?: readonly unknown[] | undefined;
+  readonly extensions?: unknown;
 }
 
 export interface Sink {
@@ -52,8 +54,9 @@ export class ResumingSubscription {
   readonly #payload: Payload;
   readonly #sink: Sink;
   readonly #hooks: ResumingHooks;
-  /** It is updated in place, so that a client which is configured to retry by itself resumes too. */
+  /** These are updated in place, so that a client which is configured to retry by itself resumes too. */
   readonly #variables: Record<string, unknown>;
+  readonly #extensions: Record<string, unknown>;
   readonly #revisionVariable: string;
   readonly #backoff = new Backoff(RETRY);
   #attempt = 0;
@@ -67,7 +70,8 @@ export class ResumingSubscription {
     this.#client = client;
     this.#revisionVariable = revisionVariableOf(payload.query);
     this.#variables = { ...payload.variables };
-    this.#payload = { ...payload, variables: this.#variables };
+    this.#extensions = { store: null, ...payload.extensions };
+    this.#payload = { ...payload, variables: this.#variables, extensions: this.#extensions };
     this.#sink = sink;
     this.#hooks = hooks;
     this.#subscribe();
@@ -106,6 +110,8 @@ export class ResumingSubscription {
     }
     if (change.revision === undefined) return this.#fail(notResumable());
     this.#variables[this.#revisionVariable] = change.revision;
+    const { store } = (result.extensions ?? {}) as { readonly store?: string };
+    if (store !== undefined) this.#extensions['store'] = store;
     this.#hasResults = true;
     this.#backoff.reset();
     this.#expectResult();

@@ -20,6 +20,8 @@ export interface Subscription {
   readonly previous: boolean;
   /** Changes above it follow; undefined: those from now on. */
   from: number | undefined;
+  /** The id of the store that `from` belongs to. Released gateways name none. */
+  store: string | undefined;
   /** It has begun, or gone on after this revision. */
   subscribed(revision: number): void;
   changed(revision: number, events: readonly JsonEvent[]): void;
@@ -37,6 +39,7 @@ interface Message {
   readonly oldest?: number;
   readonly code?: string;
   readonly detail?: string;
+  readonly store?: string;
   readonly store_ids?: string;
 }
 
@@ -241,13 +244,18 @@ export class WatchSocket {
     for (const id of this.#subscriptions.keys()) this.#end(id, error);
   }
 
-  #take({ op, id, revision = 0, events = [], oldest, code, detail }: Message): void {
+  #take({ op, id, revision = 0, events = [], oldest, store, code, detail }: Message): void {
     if (op === 'error' && code === 'UNAUTHENTICATED') {
       void this.#refused(String(detail));
       return;
     }
     const subscription = this.#subscriptions.get(id ?? 0);
     if (subscription === undefined || id === undefined) return;
+    if (store !== undefined) {
+      const { store: expected = store } = subscription;
+      if (store !== expected) return this.#end(id, otherStore(expected, store));
+      subscription.store = store;
+    }
     if (op === 'subscribed' || op === 'progress' || op === 'change') subscription.from = revision;
     if (op === 'subscribed') subscription.subscribed(revision);
     else if (op === 'progress') subscription.progressed(revision);
@@ -269,6 +277,11 @@ export class WatchSocket {
     this.remove(id);
     subscription?.failed(error);
   }
+}
+
+function otherStore(expected: string, found: string): KvError {
+  const message = `changes are missing: the watch began in the store ${expected}, and has reached the store ${found}`;
+  return new KvError('REVISION_COMPACTED', message);
 }
 
 function isPassing(code: string | undefined): boolean {

@@ -101,19 +101,20 @@ export class Watch<Value = unknown>
       namespace: of.namespace,
       previous: options.previous === true,
       from: options.fromRevision,
+      store: undefined,
       subscribed: (revision) => {
         this.#wasAccepted = true;
         this.#ready.resolve(revision);
       },
       changed: (revision, events) => this.#changed(revision, events),
       progressed: () => undefined,
-      failed: (error) => void this.#failed(error),
+      failed: (error) => this.#failed(error),
     };
     const ends = [of.closing, options.signal];
     for (const signal of ends) signal?.addEventListener('abort', this.#abort, { once: true });
     if (ends.some((signal) => signal?.aborted)) this.close();
     else if (this.#known === undefined) this.#subscribe();
-    else void this.#deliverCurrent();
+    else this.#beginListing();
   }
 
   /** For collections: `watch` delivers each event as `convert` returns it. */
@@ -193,7 +194,13 @@ export class Watch<Value = unknown>
   readonly #abort = (): void => this.close();
 
   #subscribe(): void {
-    if (!this.#isDone) this.#id = this.#of.socket.add(this.#subscription);
+    if (!this.#isDone) this.#replaceSubscription(this.#subscription);
+  }
+
+  #replaceSubscription(subscription: Subscription): void {
+    const former = this.#id;
+    this.#id = this.#of.socket.add(subscription);
+    if (former !== undefined) this.#of.socket.remove(former);
   }
 
   /** Keeps the place in the store's history instead of what is in it. */
@@ -229,16 +236,15 @@ export class Watch<Value = unknown>
     for (const wake of waiting) wake();
   }
 
-  async #failed(error: unknown): Promise<void> {
+  #failed(error: unknown): void {
     this.#id = undefined;
-    const known = this.#known;
-    if (known === undefined) return this.#fail(error);
-    if (KvError.is(error, 'REVISION_COMPACTED')) return this.#deliverCurrent();
+    if (this.#known === undefined) return this.#fail(error);
+    if (KvError.is(error, 'REVISION_COMPACTED')) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
-    // Only the revision has changed, so it is of another history. Equal revisions of a key mean nothing there.
+    // Only the revision has changed, so it is of another history.
     this.#wasAccepted = false;
-    for (const key of known.keys()) known.set(key, 0);
-    return this.#deliverCurrent();
+    this.#forgetRevisions();
+    return this.#beginListing();
   }
 
   #fail(error: unknown): void {
@@ -247,21 +253,44 @@ export class Watch<Value = unknown>
     this.close();
   }
 
-  /** Waits for the store by subscribing, because the socket can tell an outage from a refusal that will not pass. */
+  /**
+   * Subscribes before it lists. That waits through an outage, and tells which store the listing is of. The subscription
+   * stays until the listing has ended, so that the socket remains at its gateway.
+   */
+  #beginListing(): void {
+    if (this.#isDone) return;
+    let isListing = false;
+    const probe: Subscription = {
+      ...this.#subscription,
+      previous: false,
+      from: undefined,
+      store: undefined,
+      subscribed: () => {
+        if (isListing) return;
+        isListing = true;
+        if (probe.store !== this.#subscription.store) this.#forgetRevisions();
+        this.#subscription.store = probe.store;
+        void this.#deliverCurrent();
+      },
+      changed: () => undefined,
+      failed: (error) => {
+        // A later failure is met again by the subscription after the listing.
+        if (!isListing) this.#fail(error);
+      },
+    };
+    this.#replaceSubscription(probe);
+  }
+
+  /** Equal revisions of a key mean nothing in another history. */
+  #forgetRevisions(): void {
+    const known = this.#known as Map<string, number>;
+    for (const key of known.keys()) known.set(key, 0);
+  }
+
   async #listAgain(): Promise<void> {
     this.#extraMs = Math.min(2 * this.#extraMs || EXTRA_MS.first, EXTRA_MS.max);
     await sleep(PAUSE_MS);
-    if (this.#isDone) return;
-    const id = this.#of.socket.add({
-      ...this.#subscription,
-      from: undefined,
-      subscribed: () => {
-        this.#of.socket.remove(id);
-        this.#id = undefined;
-        void this.#deliverCurrent();
-      },
-    });
-    this.#id = id;
+    this.#beginListing();
   }
 
   async #deliverCurrent(): Promise<void> {

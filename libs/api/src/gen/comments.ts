@@ -144,6 +144,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "WatchResponse.revision": "All changes up to it have been delivered now. The first answer says where the watch begins. With `current` it is 0 until the last page of a snapshot, so an interrupted snapshot starts again.",
     "WatchResponse.events": "What happened in this revision, in the order of the operations. None: nothing happened since the answer before.",
     "WatchResponse.snapshot": "Present if the events are a page of the current keys, as puts in key order.",
+    "WatchResponse.store": "Only in the first answer: the id of the store. If a resumed watch gets another one, its revision was not of this store.",
     "SnapshotPage": "The position of a page in a snapshot. All its pages show one revision, and no change comes between them.",
     "SnapshotPage.first": "The snapshot begins: discard the keys that came before.",
     "SnapshotPage.last": "The snapshot is complete with this page.",

@@ -241,6 +241,8 @@ export interface WatchResponse {
   readonly events: readonly Change[];
   /** Present if the events are a page of the current keys, as puts in key order. */
   readonly snapshot: SnapshotPage | undefined;
+  /** Only in the first answer: the id of the store. If a resumed watch gets another one, its revision was not of this store. */
+  readonly store: string | undefined;
 }
 
 export interface ChangesRequest {

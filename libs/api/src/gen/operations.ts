@@ -151,6 +151,7 @@ const WatchResponse = message('WatchResponse', [
   ['revision', 1, 'uint64', 'one'],
   ['events', 2, Change, 'list'],
   ['snapshot', 3, SnapshotPage, 'optional'],
+  ['store', 4, 'text', 'optional'],
 ]);
 const ChangesRequest = message('ChangesRequest', [
   ['after', 1, 'text', 'one'],

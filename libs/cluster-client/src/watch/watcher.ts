@@ -119,6 +119,8 @@ export class Watcher implements Watch, Listener {
       this.#hasDoubts = false;
       const { next } = answer.result;
       if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
+      // The sink may have closed the watch as it opened.
+      if (this.#state !== 'reading') return;
       for (const changes of revisions.take(answer.result)) {
         const revision = changes[0]?.record.modRevision as Revision;
         if (!this.#deliver(new WatchedRevision(revision, changes))) return;

@@ -179,10 +179,10 @@ class AuditedRequest {
   /** A watch is recorded when it opens or fails to, and again if it loses its access. */
   watching(output: WatchOutput): WatchOutput {
     return {
-      open: (revision) => {
+      open: (revision, store) => {
         this.answered({ revision });
         this.end(undefined);
-        output.open(revision);
+        output.open(revision, store);
       },
       changes: (revision, before) => output.changes(revision, before),
       progress: (revision) => output.progress(revision),

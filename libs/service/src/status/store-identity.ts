@@ -16,6 +16,7 @@ export const STORE_ID_HEADER = 'kv-store-id';
 
 /** Sent by a client that has learned no id yet. Released gateways ignore it. */
 const NONE = 'none';
+const ID = /^[\da-f]{13}$/;
 const ID_LIST = /^[\da-f]{13}(?:, ?[\da-f]{13})*$/;
 
 type Cluster = Pick<FeedSource, 'clusterTag'>;
@@ -26,10 +27,20 @@ export class StoreIdentity {
   readonly #mirror: Relatives | undefined;
   /** The last accepted header. Clients repeat theirs, so most requests cost two comparisons. */
   #accepted: { readonly expected: string; readonly clusterTag: number } | undefined;
+  /** Watches ask for the id with each change. */
+  #own: { readonly id: string; readonly clusterTag: number } | undefined;
 
   constructor(cluster: Cluster, mirror: Relatives | undefined) {
     this.#cluster = cluster;
     this.#mirror = mirror;
+  }
+
+  /** Undefined: not known yet. It changes if a gateway without a disk follows a new cluster. */
+  get id(): string | undefined {
+    const { clusterTag } = this.#cluster;
+    if (clusterTag === undefined) return undefined;
+    if (this.#own?.clusterTag !== clusterTag) this.#own = { clusterTag, id: idOf(clusterTag) };
+    return this.#own.id;
   }
 
   /** Its own id, then those of its relatives, separated by commas. Undefined: not known yet. */
@@ -68,6 +79,10 @@ export class StoreIdentity {
     const detail = `Nothing was done: this gateway serves the store ${ids.slice(0, 13)}, and the request expects ${expected}. Check the address.`;
     return failure('WRONG_STORE', detail, { extra: { store_ids: ids } });
   }
+}
+
+export function isStoreId(value: unknown): value is string {
+  return typeof value === 'string' && ID.test(value);
 }
 
 function idOf(clusterTag: number): string {

@@ -5,8 +5,8 @@ import type { Revision } from '@kvstore/std';
 import type { Before } from './shown-revision.ts';
 
 export interface WatchOutput {
-  /** The first call. Changes after `revision` follow. */
-  open(revision: Revision): void;
+  /** The first call. Changes after `revision` follow. All revisions are of the store with this id. */
+  open(revision: Revision, store?: string): void;
   /** Takes the changes of a revision. False: no further ones until `resume` is called. */
   changes(revision: WatchedRevision, before?: Before): boolean;
   /** All changes up to `revision` were passed on. */

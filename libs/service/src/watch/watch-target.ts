@@ -5,14 +5,24 @@ import { FailureException, Limits, refuse } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
 import { bytesOf, knownNamespace, refuseField } from '../operations/fields.ts';
+import type { StoreIdentity } from '../status/store-identity.ts';
 
 const PROGRESS_MS_DEFAULT = 10_000;
 const PROGRESS_MS_MIN = 100;
 const PROGRESS_MS_MAX = 3_600_000;
 
+export type WatchCall = StreamRequestOf<'Watch'> & {
+  /** The store that `from_revision` came from, for clients that cannot compare the ids by themselves. */
+  readonly from_store?: string | undefined;
+};
+
 export interface WatchTarget {
   readonly range: WatchRange;
   readonly after: Revision | undefined;
+  /** The id of the store that `after` belongs to, if it is known. */
+  readonly afterStore?: string | undefined;
+  /** Absent: the watch does not notice that the store is replaced. */
+  readonly store?: Pick<StoreIdentity, 'id'>;
   readonly previous: boolean;
   readonly progressMs: number;
   /** Begins with a snapshot, unless it can resume at `after`. */
@@ -21,7 +31,7 @@ export interface WatchTarget {
   readonly waitsForStore?: boolean;
 }
 
-export function watchTargetOf(request: StreamRequestOf<'Watch'>): WatchTarget {
+export function watchTargetOf(request: WatchCall): WatchTarget {
   const { from_revision: after, progress_ms: progressMs, previous, current } = request;
   if (after !== undefined && !isCount(after)) refuseField('from_revision is above 2^53-1');
   const isRare = progressMs === 0 || progressMs >= PROGRESS_MS_MIN;
@@ -31,6 +41,7 @@ export function watchTargetOf(request: StreamRequestOf<'Watch'>): WatchTarget {
   return {
     range: rangeOf(request),
     after: after as Revision | undefined,
+    afterStore: request.from_store,
     previous,
     current,
     progressMs: progressMs || PROGRESS_MS_DEFAULT,

@@ -3,7 +3,6 @@
  *
  * Invariant: a watch ends at most `VERIFY_MS` after its credentials are not valid any more.
  */
-import type { StreamRequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Stores } from '../access/stores.ts';
@@ -12,7 +11,8 @@ import type { Subject } from '../audit/subject.ts';
 import type { Caller, Credentials, Authenticator } from '../auth/authenticator.ts';
 import { checkTimeout } from '../kv/kv-input.ts';
 import type { OperationContext } from '../operations/operation.ts';
-import { type WatchTarget, watchTargetOf } from './watch-target.ts';
+import type { StoreIdentity } from '../status/store-identity.ts';
+import { type WatchCall, type WatchTarget, watchTargetOf } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
 import { Watching } from './watching.ts';
 
@@ -28,6 +28,7 @@ interface Opener {
 
 export class Watches {
   readonly #stores: Stores;
+  readonly #identity: StoreIdentity;
   readonly #authenticator: Authenticator;
   readonly #open: Readonly<Record<WatchProtocol, Map<Watching, Opener>>> = {
     sse: new Map(),
@@ -41,12 +42,14 @@ export class Watches {
 
   constructor(
     stores: Stores,
+    identity: StoreIdentity,
     authenticator: Authenticator,
     metrics: MetricRegistry,
     audit?: RequestAudit,
   ) {
     this.#audit = audit;
     this.#stores = stores;
+    this.#identity = identity;
     this.#authenticator = authenticator;
     authenticator.onRevoked(() => this.#endRevoked());
     this.#ticker = setInterval(() => void this.verifyAgain(), VERIFY_MS).unref();
@@ -60,7 +63,7 @@ export class Watches {
   watch(
     protocol: WatchProtocol,
     sender: Sender,
-    request: StreamRequestOf<'Watch'>,
+    request: WatchCall,
     output: WatchOutput,
     timeoutMs: number = Limits.timeoutMsDefault,
   ): Watching {
@@ -73,7 +76,8 @@ export class Watches {
       const { client } = this.#stores.of(caller);
       audited?.decoded(request, client);
       // GraphQL clients take every error of a subscription as final.
-      const target = { ...watchTargetOf(request), waitsForStore: protocol === 'graphql' };
+      const waitsForStore = protocol === 'graphql';
+      const target = { ...watchTargetOf(request), waitsForStore, store: this.#identity };
       const refusal = checkTimeout(timeoutMs);
       if (refusal !== undefined) throw new FailureException(refusal);
       const open = this.#open[protocol];

@@ -2,9 +2,11 @@
  * One watch of a client, in any protocol: opening, changes, progress, end. The edge provides an
  * output that writes to its connection, and calls `resume` when that has room again.
  *
- * Invariant: a client that reads gets a message at most `progressMs` after the last one.
+ * Invariants
+ *   1. A client that reads gets a message at most `progressMs` after the last one.
+ *   2. All its revisions are of the store that `open` has named.
  */
-import type { Failure } from '@kvstore/contract';
+import { type Failure, failure } from '@kvstore/contract';
 import type { KvClient, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
 import type { Revision } from '@kvstore/std';
 import { CurrentWatch } from './current-watch.ts';
@@ -14,9 +16,13 @@ import { WithPrevious } from './with-previous.ts';
 
 export class Watching implements WatchSink {
   readonly #output: WatchOutput;
-  readonly #watch: Watch;
+  readonly #target: WatchTarget;
+  readonly #watchAfter: (after: Revision | undefined) => Watch;
+  #watch: Watch;
+  #store: string | undefined;
+  /** The last revision that was passed on. */
+  #passed: Revision | undefined;
   readonly #previous: WithPrevious | undefined;
-  readonly #progressMs: number;
   #ticker: NodeJS.Timeout | undefined;
   readonly #onOver: () => void;
 
@@ -29,14 +35,17 @@ export class Watching implements WatchSink {
     onOver: () => void,
   ) {
     this.#onOver = onOver;
-    const { range, after, previous, progressMs, current = false, waitsForStore = false } = target;
+    const { range, previous, current = false, waitsForStore = false } = target;
     this.#output = output;
-    this.#progressMs = progressMs;
+    this.#target = target;
     this.#previous = previous
       ? new WithPrevious(client, output, () => this.#watch.resume())
       : undefined;
-    const request = { range, after, timeoutMs, waitsForStore };
-    this.#watch = current ? new CurrentWatch(client, request, this) : client.watch(request, this);
+    this.#watchAfter = (after) => {
+      const request = { range, after, timeoutMs, waitsForStore };
+      return current ? new CurrentWatch(client, request, this) : client.watch(request, this);
+    };
+    this.#watch = this.#watchAfter(target.after);
   }
 
   /** By the store. With `previous`, some of that may not have reached the output yet. */
@@ -65,13 +74,20 @@ export class Watching implements WatchSink {
   }
 
   open(revision: Revision): void {
+    this.#store = this.#target.store?.id;
+    const { after, afterStore = this.#store } = this.#target;
+    const hasResumed = revision > 0 && revision === after;
+    if (hasResumed && afterStore !== this.#store) return this.#discardPosition();
+    this.#passed = revision;
     this.#previous?.open(revision);
-    this.#output.open(revision);
-    this.#ticker = setInterval(() => this.#tick(), this.#progressMs);
+    this.#output.open(revision, this.#store);
+    this.#ticker = setInterval(() => this.#tick(), this.#target.progressMs);
     this.#ticker.unref();
   }
 
   deliver(revision: WatchedRevision): boolean {
+    if (this.#endIfReplaced()) return false;
+    this.#passed = revision.revision;
     this.#ticker?.refresh();
     return (this.#previous ?? this.#output).changes(revision);
   }
@@ -83,10 +99,31 @@ export class Watching implements WatchSink {
     else this.#previous.end(why, delivered);
   }
 
+  #discardPosition(): void {
+    const { current, afterStore } = this.#target;
+    this.#watch.close();
+    if (current === true) {
+      this.#watch = this.#watchAfter(undefined);
+      return;
+    }
+    const detail = `The revision is of the store ${afterStore}, and this is the store ${this.#store}. List the keys, and watch from the revision of the listing.`;
+    this.end(failure('REVISION_COMPACTED', detail), undefined);
+  }
+
+  /** The client then reconnects, and learns the id of the new store. */
+  #endIfReplaced(): boolean {
+    if (this.#target.store?.id === this.#store) return false;
+    this.#watch.close();
+    this.end(failure('UNAVAILABLE', 'This gateway serves another store now.'), this.#passed);
+    return true;
+  }
+
   /** Progress also prevents proxies from closing a quiet connection. */
   #tick(): void {
+    if (this.#endIfReplaced()) return;
     const { delivered } = this.#watch;
-    if (this.#previous?.isBusy !== true && delivered !== undefined)
-      this.#output.progress(delivered);
+    if (this.#previous?.isBusy === true || delivered === undefined) return;
+    this.#passed = delivered;
+    this.#output.progress(delivered);
   }
 }

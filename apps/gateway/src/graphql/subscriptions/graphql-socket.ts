@@ -137,7 +137,7 @@ export class GraphqlSocket implements SocketHandler {
         this.#subscriber(id, this.#sender),
       );
       this.#subscriptions.set(id, subscription);
-      subscription.start();
+      subscription.start(message.payload.extensions);
     } catch (error) {
       this.#fail(id, error);
     }

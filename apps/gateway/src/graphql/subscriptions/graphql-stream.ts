@@ -29,7 +29,7 @@ export class GraphqlStream implements Subscriber {
   }
 
   /** Throws only before anything is sent. */
-  async subscribe(prepared: Prepared): Promise<void> {
+  async subscribe(prepared: Prepared, extensions: unknown): Promise<void> {
     const subscription = new Subscription(this.#parts, prepared, this);
     const caller = await this.#parts.service.calls.authenticateWatcher(this.sender.credentials);
     // A comment sends the head now: the watch may have to wait for the store.
@@ -39,7 +39,7 @@ export class GraphqlStream implements Subscriber {
     this.sender.reply.raw
       .on('drain', () => this.outbox.flush())
       .on('close', () => subscription.close());
-    return subscription.start();
+    return subscription.start(extensions);
   }
 
   next(results: readonly Buffer[]): void {

@@ -29,6 +29,7 @@ import {
 } from './change-encoder.ts';
 import type { Outbox, Sending } from './outbox.ts';
 import { ResultBatch } from './result-batch.ts';
+import { storeIn, withStore } from './store-extension.ts';
 
 /** What all subscriptions of a gateway share. */
 export interface SubscriptionParts {
@@ -63,6 +64,9 @@ export class Subscription implements WatchOutput, Sending {
   #waitingBytes = 0;
   #watching: Watching | undefined;
   #isClosed = false;
+  #asksForStore = false;
+  /** Set until the first result is sent. */
+  #storeToReport: string | undefined;
 
   /** Throws if the operation selects no watch. */
   constructor(parts: SubscriptionParts, { plan, variables }: Prepared, subscriber: Subscriber) {
@@ -73,10 +77,14 @@ export class Subscription implements WatchOutput, Sending {
     this.#selection = { plan, variables, fingerprint, requestId: subscriber.sender.requestId };
   }
 
-  start(): void {
+  /** `extensions` are those of the request. */
+  start(extensions: unknown): void {
     try {
+      const store = storeIn(extensions);
+      this.#asksForStore = store !== undefined;
       const args = argumentsOf(this.#field, this.#selection.variables);
-      const request = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
+      const message = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
+      const request = { ...message, from_store: store ?? undefined };
       const { watches } = this.#parts.service;
       this.#watching = watches.watch('graphql', this.#subscriber.sender, request, this);
     } catch (error) {
@@ -94,7 +102,8 @@ export class Subscription implements WatchOutput, Sending {
     this.#watching?.close();
   }
 
-  open(revision: Revision): void {
+  open(revision: Revision, store?: string): void {
+    if (this.#asksForStore) this.#storeToReport = store;
     this.progress(revision);
   }
 
@@ -128,7 +137,9 @@ export class Subscription implements WatchOutput, Sending {
 
   #send(result: Buffer): void {
     if (this.#isClosed) return;
-    this.#batch.add(result);
+    const store = this.#storeToReport;
+    this.#storeToReport = undefined;
+    this.#batch.add(store === undefined ? result : withStore(result, store));
     if (this.#waiting.length > 0) return this.#subscriber.outbox.add(this);
     const wasPaused = this.#waitingBytes > WAITING_BYTES_MAX;
     this.#waitingBytes = 0;

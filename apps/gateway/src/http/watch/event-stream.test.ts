@@ -80,7 +80,9 @@ test('every change of a prefix is an event, with its revision as the id', async 
     'content-type': 'text/event-stream',
     'x-accel-buffering': 'no',
   });
-  expect(await events.first(1)).toEqual([{ id: '1', event: 'open', data: { revision: 1 } }]);
+  expect(await events.first(1)).toEqual([
+    { id: '1', event: 'open', data: { revision: 1, store: '00000000000c1' } },
+  ]);
   await put('a/1', 'x');
   await put('b', 'elsewhere');
   await gateway.request('/api/v1/keys/a/1', { method: 'DELETE' });
@@ -205,7 +207,7 @@ test('a client that does not take the end of its stream either is cut off', asyn
     const server = createServer((raw, response) => {
       const request = { raw, id: 'r' } as HttpRequest;
       const reply = { raw: response, hijack: () => undefined } as unknown as HttpReply;
-      const output = new EventStream(request, reply, () => undefined, 20);
+      const output = new EventStream(request, reply, () => undefined, { lingerMs: 20 });
       output.open(1 as Revision);
       response.write(Buffer.alloc(32 * 1024 * 1024));
       output.end(failure('OVERLOADED', 'slow'), 1 as Revision);

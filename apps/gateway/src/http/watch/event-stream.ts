@@ -1,7 +1,7 @@
 /**
  * Server-sent events (HTML, 9.2): `open`, then `change` for each revision, and `progress` while
  * there is none. The id of each event is its revision. So a browser that reconnects continues where
- * it was.
+ * it was. With `current` the id is `REVISION@STORE`, so that another store sends a new snapshot.
  */
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
@@ -12,39 +12,51 @@ import { EventResponse } from './event-response.ts';
 
 const RETRY_MS = 1_000;
 
+interface EventStreamOptions {
+  readonly hasStoreInIds?: boolean;
+  readonly lingerMs?: number;
+}
+
 export class EventStream implements WatchOutput {
   readonly #request: HttpRequest;
   readonly #response: EventResponse;
   readonly #opened: (why: Failure | undefined) => void;
+  readonly #hasStoreInIds: boolean;
+  #idSuffix = '';
 
   /** `opened` is called once, with the reason if the request must be refused. */
   constructor(
     request: HttpRequest,
     reply: HttpReply,
     opened: (why: Failure | undefined) => void,
-    lingerMs?: number,
+    { hasStoreInIds = false, lingerMs }: EventStreamOptions = {},
   ) {
     this.#request = request;
     this.#response = new EventResponse(request, reply, lingerMs);
     this.#opened = opened;
+    this.#hasStoreInIds = hasStoreInIds;
   }
 
-  open(revision: Revision): void {
-    this.#write(`retry: ${RETRY_MS}\n${eventOf('open', revision, JSON.stringify({ revision }))}`);
+  open(revision: Revision, store?: string): void {
+    if (this.#hasStoreInIds && store !== undefined) this.#idSuffix = `@${store}`;
+    const event = eventOf('open', this.#idOf(revision), JSON.stringify({ revision, store }));
+    this.#write(`retry: ${RETRY_MS}\n${event}`);
     if (this.#request.raw.method === 'HEAD') this.#response.end();
     this.#opened(undefined);
   }
 
-  changes(revision: WatchedRevision, before?: Before): boolean {
-    return this.#write(
-      before === undefined ? revision.as(changeEvent) : eventWith(revision, before),
-    );
+  changes(watched: WatchedRevision, before?: Before): boolean {
+    if (before === undefined && this.#idSuffix === '') return this.#write(watched.as(changeEvent));
+    const { revision } = watched;
+    const data =
+      before === undefined ? watched.as(asJson) : jsonOf(revision, eventsOf(watched, before));
+    return this.#write(eventOf('change', this.#idOf(revision), data));
   }
 
   progress(revision: Revision): void {
     // Waiting data also shows the client that the connection is alive.
     if (this.#response.unreadBytes > 0) return;
-    this.#write(eventOf('progress', revision, JSON.stringify({ revision })));
+    this.#write(eventOf('progress', this.#idOf(revision), JSON.stringify({ revision })));
   }
 
   /**
@@ -70,6 +82,10 @@ export class EventStream implements WatchOutput {
     this.end(why, undefined);
   }
 
+  #idOf(revision: Revision): string {
+    return `${revision}${this.#idSuffix}`;
+  }
+
   #write(text: string | Buffer): boolean {
     this.#response.write(text);
     return !this.#response.isFull;
@@ -80,12 +96,7 @@ function changeEvent(watched: WatchedRevision): Buffer {
   return Buffer.from(eventOf('change', watched.revision, watched.as(asJson)));
 }
 
-function eventWith(watched: WatchedRevision, before: Before): string {
-  const { revision } = watched;
-  return eventOf('change', revision, jsonOf(revision, eventsOf(watched, before)));
-}
-
 /** JSON has no line breaks, so the event needs only one `data` line. */
-function eventOf(name: string, revision: Revision, data: string): string {
-  return `id: ${revision}\nevent: ${name}\ndata: ${data}\n\n`;
+function eventOf(name: string, id: Revision | string, data: string): string {
+  return `id: ${id}\nevent: ${name}\ndata: ${data}\n\n`;
 }

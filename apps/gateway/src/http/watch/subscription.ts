@@ -56,9 +56,9 @@ export class Subscription implements WatchOutput {
     return true;
   }
 
-  open(revision: Revision): void {
+  open(revision: Revision, store?: string): void {
     this.#given = revision;
-    this.#say('subscribed', { revision });
+    this.#say('subscribed', { revision, store });
   }
 
   changes(revision: WatchedRevision, before?: Before): boolean {

@@ -38,12 +38,14 @@ test('watches share a connection, each under its id, with the bodies of server-s
     op: 'subscribed',
     id: 'all',
     revision: 0,
+    store: '00000000000c1',
   });
   await client.next(2);
   expect(await client.ask({ op: 'subscribe', id: 2, key: 'a/1', previous: true })).toEqual({
     op: 'subscribed',
     id: 2,
     revision: 1,
+    store: '00000000000c1',
   });
   await put('a/1', 'größe');
   await client.next(2, 3);

@@ -1,5 +1,5 @@
 /** `GET /api/v1/watch/{prefix}`: changes as server-sent events. */
-import { isOutage, Service } from '@kvstore/service';
+import { isOutage, isStoreId, Service, type WatchCall } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';
 import { type Route, type StreamRequestOf, streamOf } from '@kvstore/api';
 import { type Failure, FailureException, refuse } from '@kvstore/contract';
@@ -38,7 +38,9 @@ export class WatchController {
     const call = new HttpCall(request, reply);
     const wanted = withLastEvent(await decode(call), request);
     const opened = Promise.withResolvers<Failure | undefined>();
-    const output = new EventStream(request, reply, opened.resolve);
+    const output = new EventStream(request, reply, opened.resolve, {
+      hasStoreInIds: wanted.current,
+    });
     const { calls, watches } = this.#service;
     const caller = await calls.authenticateWatcher(call.credentials);
     if (reply.raw.destroyed) return;
@@ -62,13 +64,13 @@ export class WatchController {
 }
 
 /** Uses the header that a browser sends when it reconnects, because it is newer than the URL. */
-function withLastEvent(
-  message: StreamRequestOf<'Watch'>,
-  { raw }: HttpRequest,
-): StreamRequestOf<'Watch'> {
+function withLastEvent(message: StreamRequestOf<'Watch'>, { raw }: HttpRequest): WatchCall {
   const last = raw.headers['last-event-id'];
   if (typeof last !== 'string' || last === '') return message;
-  const revision = /^\d{1,16}$/.test(last) ? Number(last) : NaN;
-  if (isCount(revision)) return { ...message, from_revision: revision };
+  const [, digits, store] = /^(\d{1,16})(?:@(.*))?$/.exec(last) ?? [];
+  const revision = Number(digits);
+  if (isCount(revision) && (store === undefined || isStoreId(store))) {
+    return { ...message, from_revision: revision, from_store: store };
+  }
   refuse('Last-Event-ID is no revision.');
 }
