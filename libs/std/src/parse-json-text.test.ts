@@ -47,3 +47,16 @@ test('numbers outside of the named member are plain', () => {
   const value = parseExactJson('{"a":1.0,"\\u006ason":{"b":[1.0]},"c":["x",1.0]}', 'json');
   expect(JSON.stringify(value)).toBe('{"a":1,"json":{"b":[1.0]},"c":["x",1]}');
 });
+
+test('members keep their order, also those whose names are integers', () => {
+  const names = fc.shuffledSubarray(['b', '10', '2', '0', '01', '__proto__']);
+  const keepsOrder = fc.property(names, names, (outer, inner) => {
+    const objectOf = (each: string[], value: string) =>
+      `{${each.map((name) => `"${name}":${value}`).join()}}`;
+    const text = `{"json":[${objectOf(outer, objectOf(inner, '1'))}]}`;
+    const escaped = text.replaceAll('"1', '"\\u0031').replaceAll('2"', '\\u0032"');
+    expect(JSON.stringify(parseExactJson(text))).toBe(text);
+    expect(JSON.stringify(parseExactJson(escaped, 'json'))).toBe(text);
+  });
+  fc.assert(keepsOrder);
+});

@@ -25,6 +25,8 @@ export const isExactNumber = isRawJSON;
 const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
 /** Matches all numbers but short integers, also within strings. */
 const LONG_NUMBER = /(?:^|[:,[])\s*((?:-0|-?\d+[.eE]|-?\d{16})[\d.eE+-]*)/g;
+/** Matches all names that JavaScript would sort before the others, and some strings. */
+const INTEGER_NAME = /(?:"\d+|\\u003\d+)"\s*:/;
 
 export function parseJsonText(text: string): unknown {
   const value: unknown = JSON.parse(text);
@@ -33,12 +35,14 @@ export function parseJsonText(text: string): unknown {
 
 /**
  * A number that would be written differently after parsing, such as `1.10` or `9007199254740993`, becomes
- * an `ExactNumber`. With `within`, that holds only inside of members with this name.
+ * an `ExactNumber`, and members keep their order even if their names are integers. With `within`, that holds
+ * only inside of members with this name.
  */
 export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
   const mayHaveMember =
     within === WHOLE_TEXT || text.includes(`"${within}"`) || text.includes('\\u00');
-  if (!mayHaveMember || !hasChangingNumber(text)) return parseJsonText(text);
+  const mayChange = mayHaveMember && (hasChangingNumber(text) || INTEGER_NAME.test(text));
+  if (!mayChange) return parseJsonText(text);
   JSON.parse(text);
   return build(text, within === WHOLE_TEXT, within);
 }
@@ -72,7 +76,7 @@ function build(text: string, isExact: boolean, exactMember?: string): unknown {
       outer.push(open);
       open = { isObject: char === '{', isExact: isNextExact(), items: [] };
     } else if (char === '}' || char === ']') {
-      const value = open.isObject ? objectOf(open.items) : open.items;
+      const value = open.isObject ? objectOf(open) : open.items;
       open = outer.pop() as Open;
       open.items.push(value);
     } else if (char === '"') {
@@ -89,8 +93,13 @@ function build(text: string, isExact: boolean, exactMember?: string): unknown {
 }
 
 /** Why not by assignment: a member may be named `__proto__`. */
-function objectOf(items: readonly unknown[]): object {
+function objectOf({ items, isExact }: Open): object {
   const members: [string, unknown][] = [];
   for (let at = 0; at < items.length; at += 2) members.push([items[at] as string, items[at + 1]]);
-  return Object.fromEntries(members);
+  const object = Object.fromEntries(members);
+  const mayBeReordered = isExact && members.some(([name]) => /^\d+$/.test(name));
+  if (!mayBeReordered) return object;
+  // Only a proxy can list integer names in another order than the ascending one.
+  const names = [...new Set(members.map(([name]) => name))];
+  return new Proxy(Object.freeze(object), { ownKeys: () => names });
 }

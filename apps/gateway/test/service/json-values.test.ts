@@ -184,3 +184,10 @@ test('a condition on json: null is refused, and not taken for no condition', asy
   expect(await post('/graphql', JSON.stringify({ query }))).toContain('gives no value');
   expect((await stored()).status).toBe(404);
 });
+
+test.each(['a variable', 'a REST batch'])('members in %s keep their order', async (name) => {
+  const json = '{"b":1,"10":{"2":0,"1":0},"9":3}';
+  await WRITES[name]?.(json);
+  expect((await stored()).text).toBe(json);
+  expect(await read('json')).toBe(`{"data":{"key":{"json":${json}}}}`);
+});
