@@ -53,6 +53,7 @@ test('a body beside ttl is applied or refused, and never dropped', async () => {
 
 test.each([
   [/is not JSON \(at byte 5/, '{"a":}'],
+  [/patch is empty/, ''],
   [/"a" twice/, '{"a":1,"\\u0061":2}'],
   [/deeper than 64/, '['.repeat(100_000)],
   [/not UTF-8/, Buffer.from('"\xff"', 'latin1')],

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { refuse } from '@kvstore/contract';
 import type { HttpCall } from '../http-call.ts';
+import { queryOf } from '../request-target.ts';
 
 export const MERGE_PATCH_TYPE = 'application/merge-patch+json';
 
@@ -11,7 +12,7 @@ const PLACEHOLDER_BYTES_MAX = 16;
 
 export function hasPatch(call: HttpCall): boolean {
   const { body } = call.request as { readonly body?: Buffer };
-  if (body === undefined || body.length === 0) return false;
+  if (body === undefined || body.length === 0) return isMergePatch(call) && !hasTtl(call);
   if (isMergePatch(call) || body.length > PLACEHOLDER_BYTES_MAX) return true;
   return !PLACEHOLDER.test(body.toString());
 }
@@ -24,7 +25,12 @@ export function patchIn(call: HttpCall, body: Uint8Array): string {
         'To change only the time to live, send ?ttl= without a body.',
     );
   }
+  if (body.length === 0) refuse('The patch is empty: send JSON such as {"name": "Ada"}.');
   return isUtf8(body) ? Buffer.from(body).toString() : refuse('The patch is not UTF-8.');
+}
+
+function hasTtl({ target }: HttpCall): boolean {
+  return new URLSearchParams(queryOf(target)).has('ttl');
 }
 
 function isMergePatch(call: HttpCall): boolean {
