@@ -32,6 +32,9 @@ export const SUBSCRIPTIONS_MAX = 1_000;
 const ID_LENGTH_MAX = 128;
 const INIT_TIMEOUT_MS = 3_000;
 const MESSAGE_END = Buffer.from('}');
+/** A client shows the reason of a close, which may have 123 bytes. */
+const SEND_CREDENTIALS = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
+const CHECK_CREDENTIALS = 'the credentials were refused; check the token, or the user and password';
 
 export class GraphqlSocket implements SocketHandler {
   /** graphql-ws does not reconnect after 1008, which a laptop would get when it wakes up. */
@@ -115,8 +118,7 @@ export class GraphqlSocket implements SocketHandler {
     }
     audit?.refused('graphql', 'Connect', sender, caller);
     if (isOutage(caller)) return this.#askToReconnect(caller);
-    // A client shows the reason, which may have 123 bytes.
-    const remedy = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
+    const remedy = sender.credentials === undefined ? SEND_CREDENTIALS : CHECK_CREDENTIALS;
     return this.#socket.close(CloseCode.Forbidden, `${caller.code}: ${remedy}`);
   }
 
