@@ -81,10 +81,8 @@ describe.each(Object.entries(CLIENTS))('resuming %s', (_name, connect) => {
     await writer.put('k', 'three');
     expect(await nextText(results)).toBe('three');
     authenticator.replace([WRITER]);
-    const refusal = await results
-      .next()
-      .catch((error: Error & { reason?: string }) => error.reason ?? error.message);
-    expect(refusal).toMatch(/UNAUTHENTICATED|401/);
+    const refusal = await results.next().catch((error: Error) => error.message);
+    expect(refusal).toMatch(/UNAUTHENTICATED: the credentials were refused|401/);
   });
 
   test('missing history is an error without current', async () => {

@@ -1,11 +1,14 @@
 /** Classifies the errors of graphql-ws and graphql-sse: a list of GraphQL errors, a close event, or an `Error`. */
 
 interface GraphqlError {
+  readonly locations?: unknown;
+  readonly path?: unknown;
   readonly extensions?: { readonly code?: string; readonly retryable?: boolean };
 }
 
 interface TransportError {
   readonly code?: unknown;
+  readonly reason?: string;
   readonly response?: { readonly status: number };
 }
 
@@ -14,6 +17,7 @@ const FINAL_CLOSE_CODES: readonly unknown[] = [
   1009, 4004, 4400, 4401, 4403, 4406, 4409, 4421, 4429,
 ];
 const PASSING_STATUSES = [408, 429];
+const NOT_UNDERSTOOD_STATUSES = [400, 406];
 
 /** Whether the same subscription may succeed later. */
 export function isInterruption(error: unknown): boolean {
@@ -25,6 +29,24 @@ export function isInterruption(error: unknown): boolean {
 
 export function isUnauthenticated(error: unknown): boolean {
   return Array.isArray(error) && extensionsOf(error)?.code === 'UNAUTHENTICATED';
+}
+
+/** Whether the gateway does not know a part of the document, or subscriptions over server-sent events. */
+export function isNotUnderstood(error: unknown): boolean {
+  if (Array.isArray(error)) {
+    return (error as GraphqlError[]).some(
+      ({ locations, path }) => locations !== undefined && path === undefined,
+    );
+  }
+  const { response } = (error ?? {}) as TransportError;
+  return response !== undefined && NOT_UNDERSTOOD_STATUSES.includes(response.status);
+}
+
+/** A close event becomes an `Error`, because urql and most logs show only a message. */
+export function withMessage(error: unknown): unknown {
+  const { code, reason } = (error ?? {}) as TransportError;
+  if (error instanceof Error || typeof code !== 'number') return error;
+  return Object.assign(new Error(`the socket was closed with ${code} ${reason}`), { code, reason });
 }
 
 function extensionsOf([first]: readonly GraphqlError[]): GraphqlError['extensions'] {

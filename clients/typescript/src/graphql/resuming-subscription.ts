@@ -7,7 +7,12 @@
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, setTimeout } from '../clock.ts';
 import { KvError } from '../errors.ts';
-import { isInterruption, isUnauthenticated } from './interruptions.ts';
+import {
+  isInterruption,
+  isNotUnderstood,
+  isUnauthenticated,
+  withMessage,
+} from './interruptions.ts';
 
 export interface Payload {
   readonly query: string;
@@ -60,7 +65,10 @@ export class ResumingSubscription {
   readonly #revisionVariable: string;
   readonly #backoff = new Backoff(RETRY);
   #attempt = 0;
+  /** The current attempt has had a result. */
   #hasResults = false;
+  /** Any attempt has had one. */
+  #wasAccepted = false;
   #isOver = false;
   #unsubscribe: (() => void) | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -91,7 +99,7 @@ export class ResumingSubscription {
         if (isCurrent()) this.#receive(result);
       },
       error: (error) => {
-        if (isCurrent() && !this.#recover(error)) this.#fail(error);
+        if (isCurrent() && !this.#recover(error)) this.#fail(withMessage(error));
       },
       // A watch never completes by itself.
       complete: () => {
@@ -113,6 +121,7 @@ export class ResumingSubscription {
     const { store } = (result.extensions ?? {}) as { readonly store?: string };
     if (store !== undefined) this.#extensions['store'] = store;
     this.#hasResults = true;
+    this.#wasAccepted = true;
     this.#backoff.reset();
     this.#expectResult();
     try {
@@ -126,7 +135,9 @@ export class ResumingSubscription {
   /** Returns false if the error is final. */
   #recover(error: unknown): boolean {
     // Credentials that have expired may have successors, which only a new connection sends.
-    if (this.#hasResults && isUnauthenticated(error)) this.#reconnect(error);
+    const hasExpired = this.#hasResults && isUnauthenticated(error);
+    const isOlderGateway = this.#wasAccepted && isNotUnderstood(error);
+    if (hasExpired || isOlderGateway) this.#reconnect(error);
     else if (isInterruption(error)) this.#retry(error);
     else return false;
     return true;
