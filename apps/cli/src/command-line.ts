@@ -62,32 +62,21 @@ function leadingOptions(line: readonly string[]): readonly [readonly string[], r
   }
 }
 
-/** For the help: client commands, of which `member list` and the like are one line. */
+/** The first word of a command such as `member list` lists its subcommands. */
 function otherCommands(services: readonly Command[]): readonly Command[] {
   const all = allClientCommands();
   const groups = Map.groupBy(all, ({ name }) => name.split(' ')[0] as string);
   const names = [...services.map(({ name }) => name), ...all.map(({ name }) => name), 'completion'];
   return [
-    ...[...groups].map(([name, commands]): Command => {
-      const own = commands.find((each) => each.name === name);
-      const verbs = commands.flatMap((each) => each.name.split(' ')[1] ?? []).join(', ');
-      return {
-        name,
-        summary: own === undefined ? verbs : lineOf(own) + (verbs && `; also ${verbs}`),
-        run: async (words) => showGroup(name, commands, words),
-      };
-    }),
+    ...[...groups].map(([name, commands]): Command => ({
+      name,
+      run: async (words) => showGroup(name, commands, words),
+    })),
     {
       name: 'completion',
-      summary: 'prints the completion script for bash, zsh or fish',
       run: (words) => completion(words, names, clientCommandOf),
     },
   ];
-}
-
-function lineOf(command: ClientCommand): string {
-  const summary = summaryOf(command);
-  return summary.charAt(0).toLowerCase() + summary.slice(1);
 }
 
 function showGroup(

@@ -1,27 +1,22 @@
-/** The commands of `kvstore`. */
+/** The commands of `kvstore` that need no running store. `overview.ts` describes them. */
 import { callByKvstore } from '@kvstore/std';
 import type { Command } from './dispatch.ts';
 import { exitWithShell } from './exit-with-shell.ts';
 import { ignoreOutputErrors } from './output-errors.ts';
 
 export const commands: readonly Command[] = [
-  service('start', 'standalone', 'one durable node in this process, with its data in ./data'),
-  service(
-    'cluster',
-    'supervisor',
-    'several nodes on this machine, each a process; also add, remove, status …',
-  ),
-  service('node', 'node', 'of a cluster: all of a node in one process, with its gateway'),
-  service('consensus', 'consensus', 'of a node of a cluster: orders writes'),
-  service('storage', 'storage', 'of a node of a cluster: keeps the data, and answers reads'),
-  service('gateway', 'gateway', 'of a cluster: REST, gRPC and GraphQL'),
-  service('backup-service', 'backup', 'of a cluster: makes backups, and verifies them'),
-  service('restore', 'restore', 'makes the data directory of a new node from a backup'),
-  service('recover', 'recover', 'when most nodes are lost: one that is left becomes a new cluster'),
-  service('operator', 'operator', 'in Kubernetes: grows, shrinks, repairs and upgrades a cluster'),
+  service('start', 'standalone'),
+  service('cluster', 'supervisor'),
+  service('node', 'node'),
+  service('consensus', 'consensus'),
+  service('storage', 'storage'),
+  service('gateway', 'gateway'),
+  service('backup-service', 'backup'),
+  service('restore', 'restore'),
+  service('recover', 'recover'),
+  service('operator', 'operator'),
   {
     name: 'configure',
-    summary: 'writes the configuration of a cluster on several machines',
     async run(words) {
       const { configure } = await import('./configure/configure.ts');
       process.stdout.write(configure(words));
@@ -29,7 +24,6 @@ export const commands: readonly Command[] = [
   },
   {
     name: 'certificates',
-    summary: 'creates a certificate authority, and certificates for TLS',
     async run(words) {
       const { certificates } = await import('./certificates/certificates.ts');
       process.stdout.write(certificates(words));
@@ -37,7 +31,6 @@ export const commands: readonly Command[] = [
   },
   {
     name: 'docs',
-    summary: 'prints a page of the manual, or lists the pages',
     async run(words) {
       const { docs } = await import('./docs/docs.ts');
       process.stdout.write(docs(words));
@@ -46,10 +39,9 @@ export const commands: readonly Command[] = [
 ];
 
 /** Each has a bundle of its own. */
-function service(name: string, app: string, summary: string): Command {
+function service(name: string, app: string): Command {
   return {
     name,
-    summary,
     async run(words) {
       // It reads its own command line, and takes the name of the program for its help.
       process.argv.splice(1, Infinity, `kvstore ${name}`, ...words);

@@ -6,7 +6,6 @@ async function type(line: string, names = ['start', 'get']) {
   const seen = { ran: [] as string[], out: '', notice: '', failed: false };
   const command = (name: string): Command => ({
     name,
-    summary: `does ${name}`,
     run: async (words) => void seen.ran.push([name, ...words].join(' ')),
   });
   await dispatch(line.split(' ').filter(Boolean), names.map(command), {
@@ -26,9 +25,12 @@ test('a command gets the words after its name, also those that the program has i
   });
 });
 
-test.each(['--help', '-h', 'help'])('%s lists the commands', async (line) => {
+test.each(['--help', '-h', 'help'])('%s lists each command once, keys first', async (line) => {
   const { out, failed } = await type(line);
-  expect(out).toMatch(/^ {2}start {2}does start\n {2}get {4}does get$/m);
+  const listed = out.match(/(?<=^ {2})\S+/gm) ?? [];
+  const names = [...commands, ...allClientCommands()].map(({ name }) => name.replace(/ .*/, ''));
+  expect(listed[0]).toBe('get');
+  expect(listed.toSorted()).toEqual([...new Set(names), 'completion'].toSorted());
   expect(failed).toBe(false);
 });
 
@@ -39,7 +41,7 @@ test('--version prints the version alone', async () => {
 test('no command shows the help, one that does not exist the nearest, and both fail', async () => {
   const none = await type('');
   expect(none).toMatchObject({ ran: [], out: '', failed: true });
-  expect(none.notice).toContain('start  does start');
+  expect(none.notice).toBe((await type('--help')).out);
   for (const [line, nearest] of [
     ['strat', '; the nearest is start'],
     ['gte --http-port 0', '; the nearest is get'],

@@ -1,12 +1,11 @@
 /** Selects the command, and prints the list of commands. */
 import { version } from '@kvstore/process';
 import { nearestCommand } from '@kvstore/std';
+import { overview } from './overview.ts';
 import { escapeControls } from './terminal.ts';
 
 export interface Command {
   readonly name: string;
-  /** One line of the help. */
-  readonly summary: string;
   /** `words`: what follows its name. Resolves when its output is complete; the process may keep running. */
   run(words: readonly string[]): Promise<void>;
 }
@@ -29,10 +28,10 @@ export async function dispatch(
     return fail();
   }
   if (name === '--version') return out(`${version}\n`);
-  if (name === '--help' || name === '-h' || name === 'help') return out(helpOf(commands));
+  if (name === '--help' || name === '-h' || name === 'help') return out(overview());
   const command = commands.find((each) => each.name === name);
   if (command !== undefined) return command.run(words);
-  if (name === undefined) notice(helpOf(commands));
+  if (name === undefined) notice(overview());
   else {
     const nearest = nearestCommand(
       name,
@@ -44,16 +43,4 @@ export async function dispatch(
     );
   }
   fail();
-}
-
-function helpOf(commands: readonly Command[]): string {
-  const width = Math.max(...commands.map(({ name }) => name.length)) + 2;
-  return [
-    'Usage: kvstore COMMAND [options]',
-    '',
-    ...commands.map(({ name, summary }) => `  ${name.padEnd(width)}${summary}`),
-    '',
-    'kvstore COMMAND --help lists the options of a command, kvstore --version prints the version.',
-    '',
-  ].join('\n');
 }
