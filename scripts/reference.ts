@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ErrorCodes, errorRow, GrpcStatus } from '@kvstore/contract';
-import { describeConfig } from '@kvstore/config';
+import { type ConfigTopic, configTopics } from '@kvstore/config';
 import { assertScalarType, buildSchema, printSchema } from 'graphql';
 import { scalars } from '../apps/gateway/src/graphql/resolvers/scalars.ts';
 import { SCHEMA } from '../apps/gateway/src/graphql/schema/index.ts';
@@ -51,8 +51,8 @@ ${table(['code', 'title', 'HTTP', 'gRPC', 'retryable', 'what to do'], rows)}
 `;
 }
 
-function configurationPage(): string {
-  const rows = describeConfig().map((option) => [
+function topicSection({ name, title, options }: ConfigTopic): string {
+  const rows = options.map((option) => [
     `\`${option.yamlPath}\``,
     `\`${option.flag}\``,
     `\`${option.variable}\``,
@@ -60,6 +60,11 @@ function configurationPage(): string {
     option.default === undefined ? '' : `\`${option.default}\``,
     option.doc,
   ]);
+  const columns = ['kvstore.yaml', 'flag', 'variable', 'type', 'default', 'meaning'];
+  return `## ${title}\n\n\`kvstore start --help ${name}\` prints these options.\n\n${table(columns, rows)}`;
+}
+
+function configurationPage(): string {
   return `# Configuration
 
 ${GENERATED}
@@ -84,7 +89,7 @@ badger_config:
   memtable_size: 32MB
 \`\`\`
 
-${table(['kvstore.yaml', 'flag', 'variable', 'type', 'default', 'meaning'], rows)}
+${configTopics().map(topicSection).join('\n\n')}
 `;
 }
 

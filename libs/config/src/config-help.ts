@@ -1,16 +1,70 @@
-/** The text of `--help`, from the table of options. */
-import { describeConfig } from './config-table.ts';
+/** The text of `--help`: the common options, those of one topic, or all. */
+import { describeConfig, type OptionDescription } from './config-table.ts';
+import { type ConfigTopic, configTopics } from './config-topics.ts';
 
 const PREAMBLE = `Options: flags > environment > kvstore.yaml (or --config FILE, KVSTORE_CONFIG) > defaults.
 kvstore.yaml is looked for in the working directory, then in /etc/kvstore.
-A secret is given as a file: --cluster-secret-file, KVSTORE_CLUSTER_SECRET_FILE, or the variable itself.
-`;
+A secret is given as a file: --cluster-secret-file, KVSTORE_CLUSTER_SECRET_FILE, or the variable itself.`;
 
-export function configHelp(command: string): string {
-  const lines = describeConfig().map((option) => {
+const COMMON_FLAGS = [
+  '--data-dir',
+  '--host',
+  '--http-port',
+  '--grpc-port',
+  '--etcd-port',
+  '--cors-origins',
+  '--auth-token-file',
+  '--tls-cert-file',
+  '--tls-key-file',
+  '--join',
+  '--wait-for-init',
+  '--backup-folder',
+  '--backup-bucket',
+  '--memory-limit',
+  '--log-level',
+];
+const ALL = 'all';
+const TOPIC_WIDTH = 12;
+
+/** The word after `--help` in `argv` names the topic. */
+export function configHelp(command: string, argv: readonly string[]): string {
+  const topics = configTopics();
+  const wanted = topicIn(argv);
+  const shown = topics.filter(({ name }) => wanted === name || wanted === ALL);
+  const sections = [`Usage: ${command} [options]`, PREAMBLE];
+  if (shown.length > 0) {
+    sections.push(...shown.map(({ title, options }) => optionList(title, options)));
+  } else if (wanted === undefined) {
+    sections.push(optionList('Common options', commonOptions()), topicList(topics));
+  } else {
+    sections.push(`There is no topic ${JSON.stringify(wanted)}.`, topicList(topics));
+  }
+  return `${sections.join('\n\n')}\n`;
+}
+
+function topicIn(argv: readonly string[]): string | undefined {
+  const next = argv[argv.findIndex((word) => word === '--help' || word === '-h') + 1];
+  return next?.startsWith('-') ? undefined : next;
+}
+
+function commonOptions(): readonly OptionDescription[] {
+  const all = describeConfig();
+  return COMMON_FLAGS.flatMap((common) => all.filter(({ flag }) => flag === common));
+}
+
+function optionList(title: string, options: readonly OptionDescription[]): string {
+  const lines = options.map((option) => {
+    const usage = `${option.flag} <${option.type}>`;
     const fallback = option.default === undefined ? '' : ` (default ${option.default})`;
-    return `  ${`${option.flag} <${option.type}>`.padEnd(50)} ${option.variable}\n      ${option.doc}${fallback}`;
+    return `  ${usage.padEnd(50)} ${option.variable}\n      ${option.doc}${fallback}`;
   });
-  const others = ['--config <path>', '--help', '--version'].map((flag) => `  ${flag}`);
-  return [`Usage: ${command} [options]`, '', PREAMBLE, ...lines, ...others, ''].join('\n');
+  return [title, ...lines].join('\n');
+}
+
+function topicList(topics: readonly ConfigTopic[]): string {
+  const lines = topics.map(({ name, title }) => `  ${name.padEnd(TOPIC_WIDTH)}${title}`);
+  return [
+    `--version prints the version. --help ${ALL} lists every option, and --help TOPIC those of one topic:`,
+    ...lines,
+  ].join('\n');
 }

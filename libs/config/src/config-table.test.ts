@@ -16,8 +16,22 @@ test('no two options share a flag, a variable or a path', () => {
   }
 });
 
-test('help names every flag, its variable and its default', () => {
-  const help = configHelp('kvstore');
+const flagsIn = (...argv: string[]): readonly string[] =>
+  configHelp('kvstore', argv).match(/(?<=^ {2})--\S+/gm) ?? [];
+
+test('each option is in exactly one topic', () => {
+  const flags = describeConfig().map(({ flag }) => flag);
+  expect(flagsIn('--help', 'all').toSorted()).toEqual(flags.toSorted());
+});
+
+test('help shows the common options, those of a topic, or that there is no such topic', () => {
+  expect(flagsIn('--help', '--http-port', '0')).toHaveLength(15);
+  expect(flagsIn('-h', 'sinks')).toEqual(['--sink-destinations']);
+  expect(configHelp('kvstore', ['--help', 'ssl'])).toMatch(/no topic "ssl"[^]*^ {2}tls /m);
+});
+
+test('--help all names every flag, its variable and its default', () => {
+  const help = configHelp('kvstore', ['--help', 'all']);
   for (const option of describeConfig()) {
     expect(help).toContain(option.flag);
     expect(help).toContain(option.variable);

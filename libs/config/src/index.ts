@@ -10,6 +10,7 @@ export {
 export type { Arguments, Option, Options } from './arguments.ts';
 export type { GrowthPlan } from './capacity-plan.ts';
 export { configHelp } from './config-help.ts';
+export { type ConfigTopic, configTopics } from './config-topics.ts';
 export { loadConfig, processSources } from './config-loader.ts';
 export type { ConfigOutcome } from './config-loader.ts';
 export { configTable, describeConfig } from './config-table.ts';

@@ -62,8 +62,8 @@ export function runService(
   return runMain(async () => {
     const outcome = await loadConfig(processSources());
     if (outcome.kind === 'help') {
-      const [, program = ''] = process.argv;
-      process.stdout.write(configHelp(program.startsWith('kvstore ') ? program : command));
+      const [, program = '', ...argv] = process.argv;
+      process.stdout.write(configHelp(program.startsWith('kvstore ') ? program : command, argv));
       return;
     }
     if (outcome.kind === 'version') {
