@@ -4,7 +4,7 @@
  * Most of the write path runs once for each entry of the log, a few hundred times a second. With
  * V8's thresholds it stays unoptimized for the first ten thousand entries, and takes twice the
  * time. Only the quick compiler (Maglev) comes sooner: the slow one would take the cores that serve
- * (ADR 23).
+ * (ADR 28).
  */
 import { setFlagsFromString } from 'node:v8';
 

@@ -3,7 +3,7 @@
  *
  * By default, marking of the old generation starts as soon as its headroom is smaller than the
  * young generation, which grows to 64 MiB under load: a gateway with 37 MiB of live objects then
- * starts marking after every second scavenge (ADR 16).
+ * starts marking after every second scavenge (ADR 28).
  *
  * Off the heap, where requests, frames and blocks live, V8 tolerates about 130 MiB of garbage, and
  * on it several times what is live. So collections are started earlier (ADR 28).
