@@ -1,5 +1,5 @@
 /**
- * The invariants of the specification that the simulator checks, and how often each was looked at. An
+ * The invariants that the simulator checks, and how often each was looked at. An
  * invariant that nothing ever checked protects nothing: a long run in which one has no hits fails.
  */
 export const INVARIANTS = {
@@ -61,9 +61,9 @@ export const INVARIANTS = {
 } as const;
 export type InvariantId = keyof typeof INVARIANTS;
 
-/** Of the specification's list, those whose part does not exist yet or is not driven by the simulation. */
+/** Invariants of parts that the simulator does not run. */
 export const NOT_APPLICABLE: Readonly<Record<string, string>> = {
-  I34: 'backup and point-in-time recovery: not built yet',
+  I34: 'backup and point-in-time recovery: checked by the model in test/life',
 };
 
 export class InvariantViolation extends Error {

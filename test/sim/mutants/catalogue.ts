@@ -1,4 +1,4 @@
-/** The seeded bugs of the simulator, and those of the specification whose part does not exist yet or is not driven here. */
+/** The seeded bugs of the simulator, and why two numbers of the list are not seeded. */
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import { LEASE_MUTANTS } from './lease-mutants.ts';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts';
