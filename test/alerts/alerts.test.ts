@@ -59,7 +59,7 @@ test('the dashboard has the types of Grafana, and a field that it lacks would be
   });
 
   test.each(Object.entries(scenarios))('%s fires its alerts', (name, scenario) => {
-    const { causes, minutes, lacks = [] } = scenario;
+    const { causes, minutes } = scenario;
     const { scrapes, metrics, series } = JSON.parse(
       readFileSync(fileOf(name), 'utf8'),
     ) as Recording;
@@ -68,7 +68,7 @@ test('the dashboard has the types of Grafana, and a field that it lacks would be
     const alerts = causes.map((each) => `KVStore${each}`);
     const judged = rules.filter(({ alert }) => alerts.length === 0 || alerts.includes(alert));
     const needed = judged.flatMap(({ expr }) => metricsIn(expr));
-    expect([...metrics, ...lacks]).toEqual(expect.arrayContaining(needed));
+    expect(metrics).toEqual(expect.arrayContaining(needed));
     // A fault may fire further ones.
     const firing = `ALERTS{alertstate="firing", alertname=~"${alerts.join('|') || '.+'}"}`;
     const interval = `${SCRAPE_SECONDS}s`;

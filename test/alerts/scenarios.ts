@@ -27,8 +27,6 @@ type Variables = Readonly<Record<string, string>>;
 export interface Scenario {
   /** The alerts that have to fire, without `KVStore`. If there is none, no alert may. */
   readonly causes: readonly string[];
-  /** Metrics that are newer than its recording, which says nothing about their rules. */
-  readonly lacks?: readonly string[];
   readonly args: readonly string[];
   readonly minutes: number;
   /** Returns variables for the cluster. `folder` is empty; the data will be in `data` below it. */
@@ -66,12 +64,7 @@ async function followers(cluster: ClusterProcess): Promise<readonly [string, str
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
   quiet: {
-    ...{ causes: [], args: [], minutes: 10, prepare: withBackupCopy },
-    lacks: [
-      'kvstore_storage_sink_needs_resync',
-      'kvstore_gateway_mirror_two_primaries',
-      'kvstore_other_store_seen',
-    ],
+causes: [], args: [], minutes: 10, prepare: withBackupCopy,
   },
   'slow-disk': {
     ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },
