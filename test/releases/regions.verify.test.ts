@@ -62,6 +62,20 @@ test('they switch in both directions with a unique index, and each yields to a f
   }
 }, 300_000);
 
+test('the released region stays the primary when its successor returns after a forced promotion', async () => {
+  const [old, current] = await startMixed('return');
+  await kvstore(current, 'mirror follow --wait');
+  await kvstore(current, 'mirror promote');
+  await kvstore(current, 'put uncopied v');
+  await current.kill();
+  await kvstore(old, 'mirror promote --force');
+  await current.start();
+  // The released region would yield to any other answer.
+  expect(await current.mirror()).toMatchObject({ role: 'demoted' });
+  expect(await kvstore(current, 'mirror export')).toContain('uncopied');
+  expect(await old.call('PUT', 'keys/k', 'v')).toHaveProperty('revision');
+}, 120_000);
+
 test('a webhook gets every write across a switch to the new region under a writer', async () => {
   const receiver = await webhookReceiver(directory.path);
   try {

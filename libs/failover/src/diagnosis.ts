@@ -33,6 +33,8 @@ export function witnessProblem(
 export function whyNotServing(region: Region | undefined, hasActiveNamespaces: boolean): string {
   if (region === undefined) return 'this gateway cannot read the state of its own region';
   const { role, state } = region;
+  if (state.phase === 'yielded' && role === 'standby')
+    return 'this standby is older than its primary, and cannot take over: run kvstore mirror follow --discard';
   if (state.phase === 'yielded') return 'the other region has taken over';
   if (state.phase === 'taking-over')
     return 'this region is taking over, and waits until the other one has stopped';

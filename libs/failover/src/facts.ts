@@ -8,7 +8,7 @@ export type Role = 'primary' | 'standby' | 'copying' | 'demoted';
  *   new          a standby, which promises; or a primary whose peer has not agreed yet
  *   taking-over  it promises no more, and waits for the promises of the old primary to expire
  *   established  every older primary is fenced
- *   yielded      a newer primary exists or may exist, so this one never serves again
+ *   yielded      a newer primary exists or may exist, so this generation never serves again
  */
 export type Phase = 'new' | 'taking-over' | 'established' | 'yielded';
 
@@ -29,6 +29,10 @@ export interface FailoverState {
   readonly binding?: Binding | undefined;
   /** The standby can take no other lock than the bound one. */
   readonly isConfirmed?: boolean | undefined;
+  /** The turn of the region when it yielded. It is a primary in a later one only if an operator has promoted it since. */
+  readonly yieldedTurn?: number | undefined;
+  /** The highest generation that it has seen since it yielded. */
+  readonly successor?: number | undefined;
 }
 
 export const BLANK: FailoverState = { phase: 'new' };
@@ -41,13 +45,15 @@ export interface Region {
   /** A standby has a higher one than its source, and keeps it when it is promoted. */
   readonly generation: number;
   readonly role: Role;
+  /** Rises with every change of the role. */
+  readonly turn: number;
   readonly state: FailoverState;
   /** Of the state. */
   readonly version: number;
 }
 
 /** What a gateway answers to the other region, from a read that began after the question. */
-export interface Report extends Omit<Region, 'version'> {
+export interface Report extends Omit<Region, 'version' | 'turn'> {
   readonly isServing: boolean;
 }
 

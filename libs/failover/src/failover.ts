@@ -30,6 +30,7 @@ export interface FailoverParts {
 }
 
 const ROUNDS_PER_PROMISE = 30;
+const POLL_MS = 50;
 const NOT_ASKED = 'not asked yet';
 
 export class Failover {
@@ -83,6 +84,16 @@ export class Failover {
     return { isServing, isPeerOk: peer === undefined, isWitnessOk: witness === undefined };
   }
 
+  /** Resolves when the other region has stored that it was replaced, or after `timeoutMs`. */
+  async untilPeerYields(timeoutMs: number): Promise<void> {
+    const { clock, timers } = this.#parts;
+    const endMs = clock.monotonicMs() + timeoutMs;
+    const isPending = () => this.#protocol.answers.peer?.state.phase === 'established';
+    while (isPending() && !this.#isStopped && clock.monotonicMs() + POLL_MS < endMs) {
+      await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
+    }
+  }
+
   start(): void {
     this.#round = this.#run();
   }
@@ -118,7 +129,7 @@ export class Failover {
   }
 
   async #carryOut(request: Request): Promise<unknown> {
-    const { home, witness, log } = this.#parts;
+    const { home, witness } = this.#parts;
     switch (request.kind) {
       case 'read': {
         const region = await home.read();
@@ -134,14 +145,19 @@ export class Failover {
           return false;
         });
       case 'promote':
-      case 'demote': {
-        const why = await home[request.kind]();
-        if (why === undefined) log.event('warn', `failover: this region is ${request.kind}d`);
-        else
-          log.event('error', `failover: cannot ${request.kind} this region`, { cause: why.detail });
-        return why === undefined;
-      }
+      case 'demote':
+        return this.#logChange(request.kind, await home[request.kind]());
+      case 'advance':
+        return this.#logChange('reinstate', await home.advance(...request.with));
     }
+  }
+
+  /** Returns whether it has succeeded. */
+  #logChange(verb: 'promote' | 'demote' | 'reinstate', why: Failure | undefined): boolean {
+    const { log } = this.#parts;
+    if (why === undefined) log.event('warn', `failover: this region is ${verb}d`);
+    else log.event('error', `failover: cannot ${verb} this region`, { cause: why.detail });
+    return why === undefined;
   }
 
   async #ask(): Promise<Answers> {

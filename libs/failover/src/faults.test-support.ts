@@ -14,6 +14,8 @@ export function runFaults(world: World, dice: Dice): boolean {
   const all = faultsOf(world, dice);
   // Each seed has some kinds only, so that these meet more often.
   const faults = [all.partition, ...Object.values(all).filter(() => dice.oneIn(2))];
+  // A demoted region that is cut off cannot learn of a second witness, so the manual forbids to promote it then.
+  if (!faults.includes(all.moveWitness)) faults.push(() => reinstate(world));
   world.run(20_000);
   world.lateOneIn = dice.pick([0, 0, 10, 50]);
   for (let step = 0; step < 24; step++) {
@@ -32,6 +34,15 @@ export function runFaults(world: World, dice: Dice): boolean {
   const newest = Math.max(...world.stores.map(({ generation }) => generation));
   const isOrphaned = world.locks.some((lock) => lock !== 'missing' && lock.generation > newest);
   return !isOrphaned && !faults.includes(all.loseDisks);
+}
+
+/** An operator promotes a region that has yielded, and has stopped serving. */
+export function reinstate({ stores, gateways }: World): void {
+  for (const [site, store] of stores.entries()) {
+    const isServing = gateways.some((each) => each.site === site && each.protocol.isServing);
+    if (store.role !== 'demoted' || store.state.phase !== 'yielded' || isServing) continue;
+    Object.assign(store, { role: 'primary', source: '', turn: store.turn + 1 });
+  }
 }
 
 /** Histories that random faults rarely make. Each is for a world whose regions have accepted their lock. */
@@ -147,7 +158,8 @@ function faultsOf(world: World, dice: Dice) {
     },
     failBack: (): void => {
       const [older, newer] = byAge();
-      if (newer.role === 'primary' && newer.source === older.cluster) follow(older, newer);
+      const isSuccessor = newer.source === older.cluster || older.state.phase === 'yielded';
+      if (newer.role === 'primary' && isSuccessor) follow(older, newer);
     },
     rebuildStandby: (): void => {
       const [older, newer] = byAge();

@@ -4,7 +4,7 @@
  */
 import { Definitions, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
-import { demote, generationOf, isIncomplete, promote } from '@kvstore/mirrors';
+import { advance, demote, generationOf, isIncomplete, promote } from '@kvstore/mirrors';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { BLANK, type FailoverState, type Region } from './facts.ts';
@@ -36,13 +36,17 @@ export class Home {
     if ('code' in all) return all;
     const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
     if (mirror.kind === 'failure') return mirror;
-    const { role, source } = mirror.result;
+    const { role, source, turn } = mirror.result;
     const [cluster, generation] = [this.#cluster(), generationOf(mirror.revision)];
     const { name } = this.#idOf({ cluster, generation });
     const found = all.find(({ id }) => id.name === name);
     const isCopying = role === 'edge' || isIncomplete(mirror.result);
     return {
-      ...{ cluster, source, generation, role: isCopying ? 'copying' : role },
+      cluster,
+      source,
+      generation,
+      role: isCopying ? 'copying' : role,
+      turn,
       state: found === undefined ? BLANK : (JSON.parse(decodeUtf8(found.body)) as FailoverState),
       version: found?.version ?? 0,
     };
@@ -68,6 +72,20 @@ export class Home {
 
   async demote(): Promise<Failure | undefined> {
     const done = await demote(this.#client, this.#timeoutMs);
+    return 'code' in done ? done : undefined;
+  }
+
+  /** Why the state first: a generation without one belongs to no pair. */
+  async advance(
+    region: Region,
+    generation: number,
+    state: FailoverState,
+  ): Promise<Failure | undefined> {
+    const id = this.#idOf({ cluster: region.cluster, generation });
+    const body = encodeUtf8(JSON.stringify(state));
+    const stored = await this.#definitions.set(id, body, 0, this.#timeoutMs);
+    if (stored.kind === 'failure' && stored.code !== 'CONDITION_FAILED') return stored;
+    const done = await advance(this.#client, generation, this.#timeoutMs);
     return 'code' in done ? done : undefined;
   }
 

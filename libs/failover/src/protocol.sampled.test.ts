@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { amount, Dice, forSeeds, longTest } from '@kvstore/testing';
 import { transformSync } from 'esbuild';
-import { LINKS, runFaults, TRAPS } from './faults.test-support.ts';
+import { LINKS, reinstate, runFaults, TRAPS } from './faults.test-support.ts';
 import { Protocol } from './protocol.ts';
 import { Store, World } from './simulation.test-support.ts';
 
@@ -83,6 +83,20 @@ test('a planned switchover does not wait, also without the witness', () => {
   world.stores[1].role = 'primary';
   world.run(20_000);
   expect(serving(world)).toEqual([1]);
+});
+
+test('a region that is promoted after it has yielded takes over, and its successor yields when it returns', () => {
+  const world = armed();
+  const [east, west] = world.stores;
+  [east.role, west.role] = ['demoted', 'primary'];
+  world.run(20_000);
+  west.isUp = false;
+  reinstate(world);
+  world.run(60_000);
+  expect(serving(world)).toEqual([3]);
+  west.isUp = true;
+  world.run(20_000);
+  expect([serving(world), west.role]).toEqual([[3], 'demoted']);
 });
 
 test('a witness that is set up again empty decides a failover, also after a failback', () => {

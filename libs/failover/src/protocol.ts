@@ -9,11 +9,13 @@
  * Invariants
  *   1. `isServing` is true only within a promise, by both clocks. Why both: the monotonic clock may
  *      stand still while a machine is suspended, and the wall clock may jump.
- *   2. A region is established only when the older primary is demoted for good, or when `waitMs` has
+ *   2. A region is established only when the older primary is demoted and has yielded, or when `waitMs` has
  *      passed on a monotonic clock since the lock was taken and the phase was stored.
  *   3. A primary accepts promises of a lock only while its standby can take no other lock.
  *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a late
  *      answer undoes nothing.
+ *   5. A region that is promoted after it has yielded moves to a generation above its successor, and takes over
+ *      like a promoted standby. So it never yields to a promotion that it knew of.
  */
 import type { Clock } from '@kvstore/std';
 import type { Answers, FailoverState, FailoverTimes, Lock, Region, Report } from './facts.ts';
@@ -30,6 +32,8 @@ export interface Requests {
   swap(from: Lock | 'missing', to: Lock): boolean;
   promote(region: Region): boolean;
   demote(region: Region): boolean;
+  /** Moves a primary to `generation`, which begins with `state` unless it has one. */
+  advance(region: Region, generation: number, state: FailoverState): boolean;
 }
 
 export type Request = {
@@ -83,12 +87,13 @@ export class Protocol {
     const region = yield* request('read');
     this.region = region;
     if (region === undefined) return;
-    if (region.role !== 'primary' || region.state.phase === 'yielded') this.#promise = undefined;
+    if (region.role !== 'primary' || region.state.phase !== 'established')
+      this.#promise = undefined;
     if (region.state.phase === 'taking-over') this.#waitedMs(region);
     else this.#wait = undefined;
     const answers = yield* request('ask');
     this.#observe(region, answers);
-    if (isSuperseded(region, answers)) return yield* this.#yield(region);
+    if (isSuperseded(region, answers)) return yield* this.#yield(region, answers);
     switch (region.state.phase) {
       case 'new':
         return yield* this.#prepare(region, answers);
@@ -121,10 +126,23 @@ export class Protocol {
     this.answers = answers;
   }
 
-  *#yield(region: Region): Steps {
+  *#yield(region: Region, answers: Answers): Steps {
     this.#promise = undefined;
-    const { state, role } = region;
-    if (state.phase !== 'yielded') yield* request('store', region, { ...state, phase: 'yielded' });
+    const { state, role, turn } = region;
+    const { pair, times, yieldedTurn = turn } = state;
+    const { peer } = answers;
+    const successor = newestGeneration(region, answers);
+    const isPeerNewer = isPartner(region, peer) && peer.generation > region.generation;
+    const { binding } = isPeerNewer ? peer.state : state;
+    if (role === 'primary' && turn > yieldedTurn) {
+      // Why not the next one: the other region gets that if it follows this one meanwhile.
+      yield* request('advance', region, successor + 2, { phase: 'new', pair, times, binding });
+      return;
+    }
+    const next: FailoverState = { ...state, phase: 'yielded', yieldedTurn, successor, binding };
+    if (successor !== state.successor || !isSameBinding(next, state)) {
+      yield* request('store', region, next);
+    }
     if (role === 'primary') yield* request('demote', region);
   }
 
@@ -239,6 +257,13 @@ function follows({ role, source, generation }: Report, region: Region): boolean 
 function hasYielded(region: Region, peer: Report | undefined): boolean {
   if (!isPartner(region, peer) || peer.generation >= region.generation) return false;
   return peer.state.phase === 'yielded' && peer.role === 'demoted';
+}
+
+function newestGeneration(region: Region, { peer, lock }: Answers): number {
+  const { generation, state } = region;
+  const ofLock = typeof lock === 'object' && lock.pair === state.pair ? lock.generation : 0;
+  const ofPeer = isPartner(region, peer) ? peer.generation : 0;
+  return Math.max(state.successor ?? generation + 1, ofLock, ofPeer);
 }
 
 function isSuperseded(region: Region, { peer, lock }: Answers): boolean {

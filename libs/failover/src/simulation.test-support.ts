@@ -33,6 +33,7 @@ export class Store {
   isUp = true;
   state: FailoverState = BLANK;
   version = 0;
+  turn = 0;
   generation: number;
   role: Role;
 
@@ -43,8 +44,8 @@ export class Store {
   }
 
   read(): Region {
-    const { cluster, source, generation, role, state, version } = this;
-    return { cluster, source, generation, role, state, version };
+    const { cluster, source, generation, role, turn, state, version } = this;
+    return { cluster, source, generation, role, turn, state, version };
   }
 }
 
@@ -222,6 +223,13 @@ export class World {
         return changeRole(request.with[0], 'standby', 'primary');
       case 'demote':
         return changeRole(request.with[0], 'primary', 'demoted');
+      case 'advance':
+        return atStore((store) => {
+          const [, generation, state] = request.with;
+          if (store.role !== 'primary' || store.generation >= generation) return false;
+          Object.assign(store, { generation, state, version: 1 });
+          return true;
+        });
     }
   }
 

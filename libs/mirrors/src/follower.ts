@@ -17,7 +17,8 @@ import type { MirrorLink } from './link.ts';
 import { moveEdge } from './move-edge.ts';
 import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
 import { control, follow, isIncomplete, mirrorState } from './roles.ts';
-import { caught, isFailure, TIMEOUT_MS } from './store.ts';
+import { heldCursor } from './source/hold.ts';
+import { isFailure, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
 export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
@@ -36,9 +37,9 @@ const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision:
 export class Follower {
   /** Of the active-active namespaces. */
   readonly active: Exchange;
+  readonly monitor: PeerMonitor;
   readonly #parts: FollowerParts;
   readonly #stop = new AbortController();
-  readonly #monitor: PeerMonitor;
   #state: MirrorState | undefined;
   /** When the turn or the step of the state was first seen. */
   #sinceMs = 0;
@@ -54,12 +55,16 @@ export class Follower {
   constructor(parts: FollowerParts) {
     this.#parts = parts;
     this.active = new Exchange(parts, this.#stop.signal);
-    this.#monitor = new PeerMonitor(parts, this.#stop.signal);
+    this.monitor = new PeerMonitor(
+      parts,
+      this.#stop.signal,
+      () => this.active.documents.length > 0,
+    );
     const { metrics } = parts;
     metrics.gauge(
       'kvstore_gateway_mirror_two_primaries',
       '1 if this store is a primary, and the other region last answered as one, too. 0 with active-active.',
-      () => this.#state && Number(this.#monitor.hasRival(this.#state)),
+      () => this.#state && Number(this.monitor.hasRival(this.#state)),
     );
     metrics.observe(
       'gauge',
@@ -133,6 +138,11 @@ export class Follower {
       : undefined;
   }
 
+  /** Of a demoted store: the other region is known to have its revisions up to this one. Throws `FailureException`. */
+  async copiedRevision({ cursor }: MirrorState): Promise<number> {
+    return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
+  }
+
   /** For how long the store has had its role. The wall clock counts only for a change before this gateway started. */
   msInRole({ changedAt }: MirrorState): number {
     if (this.#state?.changedAt !== changedAt) return 0;
@@ -143,7 +153,7 @@ export class Follower {
 
   /** Adds what only this gateway knows. */
   withProblem(state: MirrorState): MirrorState {
-    const problem = this.#monitor.hasRival(state) ? TWO_PRIMARIES : this.#problem;
+    const problem = this.monitor.hasRival(state) ? TWO_PRIMARIES : this.#problem;
     return problem === '' ? state : { ...state, problem };
   }
 
@@ -214,7 +224,7 @@ export class Follower {
       state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
     );
     if (state.role === 'edge') return;
-    await caught(() => this.#monitor.check(state, this.active.documents.length > 0));
+    await this.monitor.poll(state);
   }
 
   async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {

@@ -10,7 +10,15 @@ export { Follower } from './follower.ts';
 export { knownPeer } from './known-peer.ts';
 export { type MirrorLink, openLink, openPeer } from './link.ts';
 export { Peer } from './peer.ts';
-export { demote, follow, generationOf, isIncomplete, mirrorState, promote } from './roles.ts';
+export {
+  advance,
+  demote,
+  follow,
+  generationOf,
+  isIncomplete,
+  mirrorState,
+  promote,
+} from './roles.ts';
 export { heldCursor } from './source/hold.ts';
 export { readPage } from './source/read-page.ts';
 export { planForced, planSwitch } from './switch/plan.ts';

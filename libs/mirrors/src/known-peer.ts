@@ -1,6 +1,6 @@
 /**
  * What a store last learned of the other one while it was no primary. It is a local definition in JSON, and counts
- * until the store follows another source, or is set up again. Both functions throw `FailureException`.
+ * until the store follows another source, or is set up again. The asynchronous functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
@@ -8,7 +8,9 @@ import { Definitions } from '@kvstore/cluster-client';
 import { clusterOf } from '@kvstore/sinks';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import type { Status } from './status.ts';
 import { type MirrorClient, must, ORIGIN, TIMEOUT_MS } from './store.ts';
+import { isOfEarlierRelease } from './succession.ts';
 
 interface Stored {
   readonly writer: string;
@@ -40,6 +42,17 @@ export async function rememberPeer(
   const stored: Stored = { writer: historyId(clusterOf(client), state.lineage), peer };
   const body = encodeUtf8(JSON.stringify(stored));
   must(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
+}
+
+/** The pages of an earlier release have no turn, so its successor stores that of its demotion. */
+export async function rememberDemotion(
+  client: MirrorClient,
+  state: MirrorState,
+  other: Status,
+): Promise<void> {
+  const { role, cluster = '', lineage = 0, turn = 0 } = other;
+  if (role !== 'demoted' || !isOfEarlierRelease(other) || state.source !== cluster) return;
+  await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
 }
 
 /** Names one unbroken sequence of revisions. */

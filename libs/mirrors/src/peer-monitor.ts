@@ -1,15 +1,17 @@
 /** Asks the other region for its role. It demotes a primary that was replaced, and reports two primaries. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ReplyOf } from '@kvstore/api';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { clusterOf } from '@kvstore/sinks';
 import type { MirrorState } from '@kvstore/state-machine';
 import { manualPage } from '@kvstore/std';
 import { mirrorDocument } from './document.ts';
-import { knownPeer, rememberPeer } from './known-peer.ts';
+import { knownPeer, rememberDemotion, rememberPeer } from './known-peer.ts';
 import type { MirrorLink } from './link.ts';
-import { demote, peerStatus } from './roles.ts';
+import { demote, generationOf, peerStatus } from './roles.ts';
 import type { Status } from './status.ts';
-import { ask, isFailure, type MirrorClient, must, TIMEOUT_MS } from './store.ts';
-import { isSuccessor, mustYield } from './succession.ts';
+import { ask, caught, isFailure, type MirrorClient, must, TIMEOUT_MS } from './store.ts';
+import { isOfEarlierRelease, mustYield } from './succession.ts';
 import { copiedBy } from './uncopied.ts';
 
 interface Parts {
@@ -22,15 +24,26 @@ interface Parts {
 export const TWO_PRIMARIES =
   'The other region is a primary too, and the two diverge: demote one of them.';
 const ASK_PEER_MS = 2_000;
+/** Longer than from one question to the end of the next one. */
+const CONFIRMED_MS = 3 * ASK_PEER_MS;
+/** Shorter than the peer waits for the status. */
+const STATUS_WAIT_MS = 1_500;
 
 export class PeerMonitor {
   readonly #parts: Parts;
   readonly #signal: AbortSignal;
+  readonly #isActiveActive: () => boolean;
   #askedMs = -Infinity;
+  #checking: Promise<unknown> | undefined;
+  /** Questions in a row without an answer. Each goes to the next address. */
+  #failures = 0;
+  #isPeerUpgraded = false;
+  #confirmed: { readonly turn: number; readonly askedMs: number } | undefined;
   /** The own turn in which the peer last answered as a second primary. */
   #contestedTurn: number | undefined;
 
-  constructor(parts: Parts, signal: AbortSignal) {
+  constructor(parts: Parts, signal: AbortSignal, isActiveActive: () => boolean) {
+    this.#isActiveActive = isActiveActive;
     this.#parts = parts;
     this.#signal = signal;
   }
@@ -39,35 +52,85 @@ export class PeerMonitor {
     return this.#contestedTurn === turn;
   }
 
-  /** For a primary or a demoted store. Throws `FailureException`. */
-  async check(state: MirrorState, isActiveActive: boolean): Promise<void> {
-    const { client, link, log, hasWitness = false } = this.#parts;
-    if (performance.now() - this.#askedMs < ASK_PEER_MS) return;
-    this.#askedMs = performance.now();
+  /** It has asked the peer lately, in this turn, and has not learned that it was replaced. A peer that is away counts. */
+  isConfirmed({ turn }: MirrorState): boolean {
+    const last = this.#confirmed;
+    return last?.turn === turn && performance.now() - last.askedMs < CONFIRMED_MS;
+  }
+
+  /** For a primary or a demoted store. */
+  async poll(state: MirrorState): Promise<void> {
+    const isUrgent = state.role === 'primary' && !this.isConfirmed(state);
+    if (isUrgent || performance.now() - this.#askedMs >= ASK_PEER_MS) await this.#checkOnce(state);
+  }
+
+  /**
+   * A primary of an earlier release yields as soon as its former standby shows itself as a primary. So that standby
+   * first finds out whether it has to yield itself. Returns whether it has asked. Throws `FailureException`.
+   */
+  async beforeStatus(state: MirrorState): Promise<boolean> {
+    if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
+    if ((await knownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
+    await Promise.race([this.#checkOnce(state), delay(STATUS_WAIT_MS, undefined, { ref: false })]);
+    return true;
+  }
+
+  #checkOnce(state: MirrorState): Promise<unknown> {
+    this.#checking ??= caught(() => this.#check(state)).finally(() => (this.#checking = undefined));
+    return this.#checking;
+  }
+
+  async #check(state: MirrorState): Promise<void> {
+    const { client, link } = this.#parts;
+    const askedMs = (this.#askedMs = performance.now());
     const other = await peerStatus(link.peer, ASK_PEER_MS, this.#signal);
-    if (isFailure(other)) return;
-    // Stores begin as primaries.
-    const areNew = state.turn === 0 && (other.turn ?? 0) === 0;
-    if (other.role !== 'primary' || areNew || other.cluster === clusterOf(client)) {
-      this.#contestedTurn = undefined;
-      return;
+    if (isFailure(other)) {
+      this.#failures += 1;
+      if (this.#failures < link.peer.addressCount) return;
+    } else {
+      this.#failures = 0;
+      this.#isPeerUpgraded = !isOfEarlierRelease(other);
+      await rememberDemotion(client, state, other);
+      const isRival = isSecondPrimary(other, state, clusterOf(client));
+      if (isRival && (await this.#isReplacedBy(other, state))) return this.#yieldTo(other, state);
+      this.#setAlarm(isRival && !this.#isActiveActive(), state);
     }
-    if (state.role === 'demoted') return this.#yieldTo(other, state);
+    this.#confirmed = { turn: state.turn, askedMs };
+  }
+
+  #setAlarm(isOn: boolean, state: MirrorState): void {
+    if (isOn && !this.hasRival(state)) this.#parts.log.event('error', TWO_PRIMARIES);
+    this.#contestedTurn = isOn ? state.turn : undefined;
+  }
+
+  async #isReplacedBy(other: Status, state: MirrorState): Promise<boolean> {
+    const { client, link, hasWitness = false } = this.#parts;
+    if (state.role === 'demoted') return true;
     const own = {
       ...mirrorDocument(state, clusterOf(client)),
       known_peer: await knownPeer(client, state),
     };
-    // A witness lets only the newer generation serve, so that one must not step down.
-    if (hasWitness ? isSuccessor(other, own) : mustYield(own, other))
-      return this.#yieldTo(other, state);
-    if (!isActiveActive && !this.hasRival(state)) log.event('error', TWO_PRIMARIES);
-    this.#contestedTurn = isActiveActive ? undefined : state.turn;
+    if (!mustYield(own, other)) return false;
+    if (!hasWitness) return true;
+    // The older generation of a pair yields or advances by itself. If this one stepped down too, none would serve.
+    const { pair, generation } = must(
+      await link.peer.call<ReplyOf<'FailoverStatus'>>(
+        'GET',
+        '/admin/failover',
+        {},
+        ASK_PEER_MS,
+        this.#signal,
+      ),
+    );
+    const { revision } = await ask(client, { kind: 'retention' });
+    return !pair || (generation ?? 0) > generationOf(revision);
   }
 
   async #yieldTo(other: Status, state: MirrorState): Promise<void> {
     const { client, log } = this.#parts;
     const { cluster = '', lineage = 0, turn = 0 } = other;
     const isPrimary = state.role === 'primary';
+    this.#confirmed = undefined;
     // A former standby has had its keys from the other region until its promotion.
     const inherited =
       state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
@@ -84,4 +147,10 @@ export class PeerMonitor {
     }
     await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
   }
+}
+
+function isSecondPrimary(other: Status, { turn }: MirrorState, cluster: string): boolean {
+  // Stores begin as primaries.
+  const areNew = turn === 0 && (other.turn ?? 0) === 0;
+  return other.role === 'primary' && !areNew && other.cluster !== cluster;
 }

@@ -49,6 +49,10 @@ export class Peer {
     this.#credentials = credentials;
   }
 
+  get addressCount(): number {
+    return this.#urls.length;
+  }
+
   /**
    * `path` is below `/api/v1`. `silenceMs` limits the time without a byte, so a slow link still works.
    * The answer is parsed, and not checked.

@@ -79,6 +79,13 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
   return control(client, { kind: 'promote', how }, timeoutMs);
 }
 
+/** Moves a primary to a later generation. */
+export function advance(client: Client, generation: number, timeoutMs: number): Changed {
+  // Why one more: an export from the start of the generation has to fail, because it would lack the older keys.
+  const base = revision(generation * REVISIONS_APART + 1);
+  return control(client, { kind: 'advance', base }, timeoutMs);
+}
+
 /** Makes the store a mirror of its peer. The copy itself is the work of a `Follower`. */
 export function follow(client: MirrorClient, link: MirrorLink, options: FollowOptions): Changed {
   const { peer, edge } = link;

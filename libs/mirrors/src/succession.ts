@@ -3,7 +3,8 @@
  *
  * Invariants
  *   1. A primary yields only to a promotion that knew of it, and never to one that it knew of. So at most one yields.
- *   2. A region of an earlier release yields to any former standby of its own, so that standby does not yield to it.
+ *   2. A region of an earlier release yields to any former standby of its own, so that standby yields only if it has
+ *      seen that region demoted, and does so before it shows its role (`PeerMonitor.beforeStatus`).
  */
 import type { Status } from './status.ts';
 
@@ -26,9 +27,11 @@ function knewOf(one: Status, other: Status): boolean {
     return isOfEarlierRelease(one) && (one.cursor ?? 0) > (other.changed_revision ?? 0);
   }
   // In a planned switch `one` has handed over, even if it never saw the result.
-  const hasHandedOver = isSuccessor(other, one) && other.lost_from === undefined;
+  // Of an earlier release only the turn of a demotion is known.
+  const wasDemoted = other.lost_from === undefined || isOfEarlierRelease(one);
+  const hasHandedOver = isSuccessor(other, one) && wasDemoted;
   const isLater = (one.turn ?? 0) > (knownTurn(other, one) ?? Infinity);
-  return hasHandedOver && isLater && !isOfEarlierRelease(one);
+  return hasHandedOver && isLater;
 }
 
 function knownTurn({ known_peer: known }: Status, other: Status): number | undefined {
@@ -42,6 +45,6 @@ function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;
 }
 
-function isOfEarlierRelease(status: Status): boolean {
+export function isOfEarlierRelease(status: Status): boolean {
   return status.changed_revision === undefined;
 }

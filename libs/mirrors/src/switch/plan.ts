@@ -8,6 +8,11 @@ import { type MirrorClient, refuse, sharedDefinitions } from '../store.ts';
 import { backlogs, ownIndexes, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
 import { EDGE, switchableSource, type SwitchOptions } from './switch-over.ts';
 
+interface ForceOptions {
+  readonly allowsIncomplete: boolean;
+  readonly hasWitness: boolean;
+}
+
 const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
 const LEASES = 'Leases, their keys and locks are not copied.';
 
@@ -33,15 +38,15 @@ export async function planSwitch(
 export async function planForced(
   client: MirrorClient,
   state: MirrorState,
-  allowsIncomplete: boolean,
+  { allowsIncomplete, hasWitness }: ForceOptions,
 ): Promise<MirrorPlan> {
   if (state.role === 'primary') return NO_CHANGE;
   if (state.role === 'edge') refuse(EDGE);
   if (state.role === 'demoted') {
-    return {
-      waits_for: [],
-      would_lose: ['This store lacks all that the other region has written since the demotion.'],
-    };
+    const losses = ['This store lacks all that the other region has written since the demotion.'];
+    if (hasWitness)
+      losses.push('If it was replaced, it drops its history, and its sinks need a resync.');
+    return { waits_for: [], would_lose: losses };
   }
   if (isIncomplete(state) && !allowsIncomplete) refuse(INCOMPLETE.detail);
   const seconds = Math.ceil((ageMsOf(state) ?? 0) / 1_000);

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sink } from '@kvstore/api';
 import { type Failure, failure } from '@kvstore/contract';
 import type { MirrorState } from '@kvstore/state-machine';
+import { rememberDemotion } from '../known-peer.ts';
 import type { Peer } from '../peer.ts';
 import { peerStatus, promote } from '../roles.ts';
 import { ask, caught, isFailure, type MirrorClient, must, refuse, TIMEOUT_MS } from '../store.ts';
@@ -119,6 +120,8 @@ async function takeOver(
   }, endMs);
   if (left !== '') refuse(left);
   const promoted = must(await promote(client, { kind: 'drained', turn }, TIMEOUT_MS));
+  // If this fails, the `PeerMonitor` does it.
+  await caught(() => rememberDemotion(client, promoted, demoted));
   // In JSON a time is a text.
   const demotedAt = new Date(demoted.changed_at ?? 0).getTime();
   return { promoted, demotedAt, delivered: sinks.filter((sink) => hasDelivered(sink, last)) };

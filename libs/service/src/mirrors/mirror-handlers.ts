@@ -22,11 +22,16 @@ import { holdName, isHoldName, type MirrorState } from '@kvstore/state-machine';
 import { decodeDocument, NO_DOCUMENT } from '../access/access-document.ts';
 import { refuseField } from '../operations/fields.ts';
 import type { Handler, OperationContext } from '../operations/operation.ts';
+import { TimeLeft } from '../operations/time-left.ts';
 import { ownerOf, presentQuery } from '../sinks/feed-access.ts';
 import { fail, must, rangeOf, SinkRequest } from '../sinks/sink-request.ts';
 
-export const status: Handler<'MirrorStatus'> = async (_request, context) =>
-  answer(await mirrorState(context.client, context.timeoutMs), context);
+export const status: Handler<'MirrorStatus'> = async (_request, context) => {
+  const read = () => mirrorState(context.client, context.timeoutMs);
+  const state = must(await read());
+  const hasAsked = await context.identity.mirror?.follower.monitor.beforeStatus(state);
+  return answer(hasAsked === true ? await read() : state, context);
+};
 
 export const followPeer: Handler<'MirrorFollow'> = async (
   { discard: discards, dry_run: isDryRun },
@@ -48,18 +53,27 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
   if (incomplete && !force) refuseField('incomplete needs force');
   if (skipsSinks && force)
     refuseField('skip_sinks has no effect with force, which waits for nothing');
+  const { failover } = context.identity;
   const options = { skipsSinks, timeoutMs };
   if (request.dry_run) {
     const state = must(await mirrorState(client, timeoutMs));
     const plan = force
-      ? planForced(sinks.client, state, incomplete)
+      ? planForced(sinks.client, state, {
+          allowsIncomplete: incomplete,
+          hasWitness: failover !== undefined,
+        })
       : planSwitch(sinks.client, linkOf(context).peer, state, options);
     return answer(state, context, await plan);
   }
-  const done = force
-    ? promote(sinks.client, { kind: incomplete ? 'incomplete' : 'forced' }, timeoutMs)
-    : switchOver(sinks.client, linkOf(context).peer, options);
-  return answer(await done, context);
+  if (force) {
+    const how = { kind: incomplete ? 'incomplete' : 'forced' } as const;
+    return answer(await promote(sinks.client, how, timeoutMs), context);
+  }
+  const left = new TimeLeft(timeoutMs);
+  const promoted = must(await switchOver(sinks.client, linkOf(context).peer, options));
+  // Why: if this region is lost next, a forced promotion of the other one has to know of this one.
+  await failover?.untilPeerYields(left.ms / 2);
+  return answer(promoted, context);
 };
 
 export const demoteStore: Handler<'MirrorDemote'> = async ({ if_cluster: meant }, context) => {

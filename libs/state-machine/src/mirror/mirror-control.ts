@@ -8,6 +8,7 @@
  *     promote  u8 how · drained: u64 turn
  *     demote   u64 copied
  *     restore
+ *     advance  u64 base
  */
 import {
   assertNever,
@@ -40,7 +41,9 @@ export type MirrorAction =
   /** `copied`: the successor has the revisions up to this one. 0: not known. */
   | { readonly kind: 'demote'; readonly copied: Revision }
   /** A restore is about to remove all keys. Mirrors must not copy that. */
-  | { readonly kind: 'restore' };
+  | { readonly kind: 'restore' }
+  /** A primary continues above this revision and these ids. It keeps its keys and its lineage, and drops its history. */
+  | { readonly kind: 'advance'; readonly base: Revision };
 
 interface Follow extends Pick<MirrorState, 'source' | 'sourceLineage' | 'namespace' | 'prefix'> {
   readonly kind: 'follow';
@@ -64,7 +67,7 @@ export interface MirrorControlCommand extends Write {
   readonly action: MirrorAction;
 }
 
-const ACTIONS = ['follow', 'claim', 'promote', 'demote', 'restore'] as const;
+const ACTIONS = ['follow', 'claim', 'promote', 'demote', 'restore', 'advance'] as const;
 const PROMOTIONS = ['drained', 'forced', 'incomplete'] as const;
 const BASE_MAX = 2 ** 52;
 const PREFIX_BYTES_MAX = 1_024;
@@ -72,7 +75,7 @@ const FIELDS_MAX = new Uint8Array(PREFIX_BYTES_MAX + 600);
 
 export const mirrorControl: WriteType<MirrorControlCommand> = {
   number: 22,
-  level: () => MIRRORS_LEVEL,
+  level: ({ action }) => (action.kind === 'advance' ? REGION_CHECKS_LEVEL : MIRRORS_LEVEL),
   bytesMax: () => onKeyBytesMax(FIELDS_MAX, []),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({
@@ -81,9 +84,9 @@ export const mirrorControl: WriteType<MirrorControlCommand> = {
   }),
   invalidReason({ action }) {
     if (action.kind === 'claim') return action.holder === '' ? 'a claim has a holder' : undefined;
+    if ('base' in action && action.base > BASE_MAX) return 'a revision advances to 2^52 at most';
     if (action.kind !== 'follow') return undefined;
-    const { role, namespace, prefix, base } = action;
-    if (base > BASE_MAX) return 'a revision advances to 2^52 at most';
+    const { role, namespace, prefix } = action;
     const isRange = role === 'edge' ? isNamespace(namespace) : !namespace && prefix.length === 0;
     const isValid = isRange && prefix.length <= PREFIX_BYTES_MAX;
     return isValid ? undefined : 'an edge has a range, and a standby has none';
@@ -124,6 +127,8 @@ function carryOut(keyspace: Keyspace, action: MirrorAction): string | undefined 
     case 'restore':
       mirror.startsOver();
       return undefined;
+    case 'advance':
+      return advance(keyspace, action.base);
     default:
       return assertNever(action);
   }
@@ -143,6 +148,15 @@ function follow(keyspace: Keyspace, action: Follow): string | undefined {
   const range = { namespace, prefix: action.prefix.slice() };
   const copy = { notAfter: base, place: '' };
   become(keyspace, { role, source, sourceLineage, ...range, copy });
+  return undefined;
+}
+
+function advance(keyspace: Keyspace, base: Revision): string | undefined {
+  if (keyspace.mirror.state.role !== 'primary') return 'this store is no primary';
+  if (base <= keyspace.revision) return undefined;
+  keyspace.retention.beginAt(base);
+  keyspace.leases.skipIdsTo(base);
+  keyspace.skipIdsTo(base);
   return undefined;
 }
 
@@ -192,6 +206,7 @@ function writeAction(writer: ByteWriter, action: MirrorAction): void {
   }
   if (action.kind === 'claim') writer.bytes8(encodeUtf8(action.holder));
   if (action.kind === 'demote') writer.u64(action.copied);
+  if (action.kind === 'advance') writer.u64(action.base);
   if (action.kind !== 'promote') return;
   writer.u8(PROMOTIONS.indexOf(action.how.kind));
   if (action.how.kind === 'drained') writer.u64(action.how.turn);
@@ -218,6 +233,8 @@ function readAction(reader: ByteReader): MirrorAction {
       return { kind, copied: revision(reader.u64()) };
     case 'restore':
       return { kind };
+    case 'advance':
+      return { kind, base: revision(reader.u64()) };
     default:
       throw new DecodeError('unknown action of a mirror');
   }
