@@ -2,7 +2,7 @@
 import type { FrameSecret } from '@kvstore/contract';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { ControlTransport, HttpLimits } from '@kvstore/nest-kit';
-import type { ExchangeProtection, ServiceParts, Stores } from '@kvstore/service';
+import type { ExchangeProtection, GatewayIdentity, ServiceParts, Stores } from '@kvstore/service';
 import type { Leadership } from '@kvstore/service/etcd';
 import type { GatewayModuleOptions } from './gateway.module.ts';
 import type { GrpcLimits } from './grpc/grpc-server.ts';
@@ -42,7 +42,7 @@ export interface GatewayOptions
 
 export interface SinkDelivery {
   readonly destinations: readonly string[];
-  start(stores: Stores): { stop(): Promise<void> };
+  start(stores: Stores, identity: GatewayIdentity): { stop(): Promise<void> };
 }
 
 export interface EtcdOptions {

@@ -122,7 +122,7 @@ export class Gateway {
     this.#openGateways?.start();
     this.#options.identity.mirror?.follower.start();
     this.#options.identity.failover?.start();
-    this.#delivery = this.#options.sinks?.start(this.service.stores);
+    this.#delivery = this.#options.sinks?.start(this.service.stores, this.service.identity);
     return this;
   }
 

@@ -6,6 +6,8 @@ import { Follower, openLink } from '@kvstore/mirrors';
 import type { HealthRegistry, ServiceStart } from '@kvstore/process';
 import type { GatewayIdentity } from '@kvstore/service';
 
+type Mirror = NonNullable<GatewayIdentity['mirror']>;
+
 interface Parts {
   readonly client: ClusterClient;
   readonly gateway: string;
@@ -19,7 +21,7 @@ interface Parts {
 export function openMirror(
   { config, log }: ServiceStart,
   { health, isProtected, ...parts }: Parts,
-): NonNullable<GatewayIdentity['mirror']> {
+): Mirror {
   const link = openLink(config, log);
   // Why by the credentials: an edge has to start while its source cannot be asked.
   if (link.edge !== undefined && link.hasCredentials && !isProtected) {
@@ -35,8 +37,13 @@ export function openMirror(
     log,
     hasWitness: config.failoverWitness !== undefined,
   });
-  if (link.edge !== undefined) health.addReadiness('mirror', () => follower.notReady);
+  const mirror = { link, follower };
+  addMirrorCheck(health, mirror);
+  return mirror;
+}
+
+export function addMirrorCheck(health: HealthRegistry, mirror: Mirror): void {
+  if (mirror.link.edge !== undefined) health.addReadiness('mirror', () => mirror.follower.notReady);
   // Why no readiness: the regions must reach each other through their load balancers.
-  else health.addNote('mirror', () => follower.notUsable);
-  return { link, follower };
+  else health.addNote('mirror', () => mirror.follower.notUsable);
 }

@@ -2,7 +2,7 @@
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { ServiceStart } from '@kvstore/process';
-import { eventOf, refusalOfOwner } from '@kvstore/service';
+import { eventOf, expiryLimitOfSinks, refusalOfOwner } from '@kvstore/service';
 import { configuredDestinations, Dispatcher } from '@kvstore/sinks';
 import type { SinkDelivery } from './gateway-options.ts';
 
@@ -20,10 +20,11 @@ export async function openSinks(
   return {
     destinations: [...destinations.keys()],
     plainPlaces: [...destinations.values()].flatMap(({ isPlain, place }) => (isPlain ? place : [])),
-    start: (stores) =>
+    start: (stores, identity) =>
       new Dispatcher({
         ...{ ...parts, gateway, cluster, clock, timers, log, destinations, show: eventOf },
         refusalOf: (sink) => refusalOfOwner(stores, sink),
+        expiryLimit: expiryLimitOfSinks(identity),
       }),
   };
 }

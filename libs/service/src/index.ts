@@ -96,3 +96,4 @@ export type { WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';
 export { pointerOf, readStoredJson, valueAt } from './analytics/json-value.ts';
+export { expiryLimitOfSinks } from './mirrors/expiry-limit.ts';

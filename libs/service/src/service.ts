@@ -6,6 +6,7 @@ import { Stores } from './access/stores.ts';
 import type { RequestAudit } from './audit/request-audit.ts';
 import { Calls, type CallsParts } from './call.ts';
 import { KvApi } from './kv/kv-api.ts';
+import { expiryLimitOfWatches } from './mirrors/expiry-limit.ts';
 import { observeValues } from './monitoring/client-metrics.ts';
 import { clusterTracer } from './monitoring/cluster-spans.ts';
 import type { RequestMonitor } from './monitoring/request-monitor.ts';
@@ -49,6 +50,7 @@ export class Service {
       authenticator,
       metrics,
       parts.audit,
+      expiryLimitOfWatches(identity),
     );
     const restoreAccess = new RestoreAccess(parts);
     const { stores } = this;

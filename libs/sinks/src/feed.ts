@@ -10,12 +10,13 @@
  *      fails with REVISION_COMPACTED.
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
  *   3. The feed of a demoted store ends at its demotion. Keys that expire later may live on in the other region.
+ *      For the same reason it stops before an expiry above `expiryLimit`.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
 import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
-import type { Change, ChangesResult, Query, ResultOf } from '@kvstore/state-machine';
+import type { Change, ChangesResult, MirrorState, Query, ResultOf } from '@kvstore/state-machine';
 import { type Clock, encodeUtf8, type Revision, sharesPrefix, type Timers } from '@kvstore/std';
 import { type Cursor, cursorAfter, END, isInSnapshot } from './cursor.ts';
 
@@ -47,7 +48,11 @@ export interface FeedParts {
   readonly show: (change: Change) => Draft<ShownChange>;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly expiryLimit?: ExpiryLimit | undefined;
 }
+
+/** The last revision whose expiries may be reported. Undefined: not known yet. May throw `FailureException`. */
+export type ExpiryLimit = (state: MirrorState) => Promise<number | undefined>;
 
 /** Why the range may not be read, by the access rules that are known now. */
 export type Refusal = () => Promise<Failure | undefined>;
@@ -125,12 +130,20 @@ export class Feed {
   async #pageBeforeDemotion(from: Cursor, result: ChangesResult, limit: number): Promise<Page> {
     const page = this.#pageOf(from, result, limit);
     if (!page.events.some(({ type }) => type === 'expire')) return page;
-    const { role, changedRevision: last } = await this.#ask({ kind: 'mirror' });
-    const events = page.events.filter((event) => (event.mod_revision ?? 0) <= last);
-    if (role !== 'demoted' || events.length === page.events.length) return page;
-    if (from.revision < last) return { events, next: cursorAfter(last), isLast: true };
-    await new Promise<void>((resolve) => this.#parts.timers.after(WAIT_MS, resolve));
-    return { events, next: from, isLast: true };
+    const { expiryLimit, timers } = this.#parts;
+    const state = await this.#ask({ kind: 'mirror' });
+    const isDemoted = state.role === 'demoted';
+    const allowed = expiryLimit === undefined ? Infinity : await expiryLimit(state);
+    const last = Math.min(allowed ?? 0, isDemoted ? state.changedRevision : Infinity);
+    const withheld = page.events.find(
+      (event) => event.type === 'expire' && revisionOf(event) > last,
+    );
+    if (withheld === undefined) return page;
+    const end = (revisionOf(withheld) - 1) as Revision;
+    const events = page.events.filter((event) => revisionOf(event) <= end);
+    if (from.revision < end) return { events, next: cursorAfter(end), isLast: isDemoted };
+    await new Promise<void>((resolve) => timers.after(WAIT_MS, resolve));
+    return { events, next: from, isLast: isDemoted };
   }
 
   #pageOf(from: Cursor, { changes, next }: ChangesResult, limit: number): Page {
@@ -208,6 +221,10 @@ export class Feed {
     if (answer.kind === 'failure') throw new FailureException(answer);
     return answer.result;
   }
+}
+
+function revisionOf(event: FeedEvent): number {
+  return event.mod_revision ?? 0;
 }
 
 function placeOf(namespace: string, key: Uint8Array): string {

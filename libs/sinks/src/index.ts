@@ -12,7 +12,15 @@ export {
 } from './cursor.ts';
 export { configuredDestinations } from './destinations/configured.ts';
 export { Dispatcher } from './dispatcher.ts';
-export { clusterOf, Feed, type FeedRange, type Page, type Refusal } from './feed.ts';
+export {
+  clusterOf,
+  type ExpiryLimit,
+  Feed,
+  type FeedEvent,
+  type FeedRange,
+  type Page,
+  type Refusal,
+} from './feed.ts';
 export {
   decodeSink,
   encodeSink,

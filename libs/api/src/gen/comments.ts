@@ -162,6 +162,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "ChangesRequest.sink": "A sink with the destination \"pull\", which has its own namespace and prefix. `after` becomes its cursor.",
     "ChangesRequest.wait_seconds": "How long to wait for a change if there is none, at most 60 seconds; 0: do not wait.",
     "ChangesRequest.limit": "Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow.",
+    "ChangesRequest.large_value": "Needs a limit of 1. The change has its value even if that is above 320 KiB. False: such a value is left out.",
     "ChangesResponse.changes": "In the order of their revisions.",
     "ChangesResponse.next": "`after` of the next request. It also moves past changes of other keys.",
     "ChangesResponse.more": "More changes may be there already.",

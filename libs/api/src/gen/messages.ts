@@ -258,6 +258,8 @@ export interface ChangesRequest {
   readonly wait_seconds: number;
   /** Changes in a page, at most 1,000; 0: 1,000. A page may have fewer although more follow. */
   readonly limit: number;
+  /** Needs a limit of 1. The change has its value even if that is above 320 KiB. False: such a value is left out. */
+  readonly large_value: boolean;
 }
 
 export interface ChangesResponse {

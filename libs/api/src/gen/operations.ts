@@ -160,6 +160,7 @@ const ChangesRequest = message('ChangesRequest', [
   ['sink', 4, 'text', 'one'],
   ['wait_seconds', 5, 'int64', 'one'],
   ['limit', 6, 'uint32', 'one'],
+  ['large_value', 7, 'bool', 'one'],
 ]);
 const ChangesResponse = message('ChangesResponse', [
   ['changes', 1, Change, 'list'],

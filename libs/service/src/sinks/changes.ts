@@ -5,6 +5,7 @@
  * acknowledged before the request is behind its cursor.
  */
 import type { RequestOf } from '@kvstore/api';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
   clusterOf,
@@ -13,6 +14,7 @@ import {
   cursorText,
   decodeSink,
   Feed,
+  type FeedEvent,
   hasGap,
   isAhead,
   isInSnapshot,
@@ -21,6 +23,8 @@ import {
   resynced,
   type Sink,
 } from '@kvstore/sinks';
+import type { Revision } from '@kvstore/std';
+import { expiryLimitOfSinks } from '../mirrors/expiry-limit.ts';
 import { refuseField } from '../operations/fields.ts';
 import type { Handler, OperationContext } from '../operations/operation.ts';
 import { TimeLeft } from '../operations/time-left.ts';
@@ -35,6 +39,7 @@ const WAIT_SECONDS_MAX = 60;
 export const changes: Handler<'Changes'> = async (request, context) => {
   const { after, sink: name, wait_seconds: seconds, limit } = request;
   if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
+  if (request.large_value && limit !== 1) refuseField('large_value needs a limit of 1');
   if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait is not between 0 and 60 s');
   const { client, sinks, call, timeoutMs } = context;
   const steps = new SinkRequest(context);
@@ -49,7 +54,13 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   let run: string | undefined;
   if (sink !== undefined) ({ from, run } = await acknowledge(name, from, steps));
 
-  const parts = { client: sinks.client, show: eventOf, clock: systemClock, timers: systemTimers };
+  const parts = {
+    client: sinks.client,
+    show: eventOf,
+    clock: systemClock,
+    timers: systemTimers,
+    expiryLimit: sink && expiryLimitOfSinks(context.identity),
+  };
   const feed = new Feed(parts, range, refusal, run);
   let page: Page = { events: [], next: from ?? cursorAfter(present) };
   const isBehind = (): boolean =>
@@ -63,8 +74,30 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     isLate = steps.leftMs < timeoutMs / 2;
   }
   const next = cursorText(clusterOf(sinks.client), page.next);
-  return { changes: page.events, next, more: isBehind() };
+  const [first] = page.events;
+  const events = request.large_value && first ? [await withValue(first, context)] : page.events;
+  return { changes: events, next, more: isBehind() };
 };
+
+/** It also reads keys that are not UTF-8, which no other request can name. The feed has checked the permissions. */
+async function withValue(
+  event: FeedEvent,
+  { sinks, kv, timeoutMs }: OperationContext,
+): Promise<FeedEvent> {
+  const { omitted_bytes: omitted, ...others } = event;
+  if (!omitted) return event;
+  const { id, namespace, key_base64: exact } = event;
+  const key = exact ? Buffer.from(exact, 'base64') : Buffer.from(event.key);
+  // Why that of the id: in a snapshot, `mod_revision` may be older than the history.
+  const atRevision = Number(id.split(':')[1]) as Revision;
+  const found = must(
+    await sinks.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
+  );
+  if (found.kind !== 'found') return event;
+  const { value, release } = must(await kv.wholeValueOf(found, timeoutMs));
+  release();
+  return { ...others, value };
+}
 
 async function pullSink(
   { sink: name, only_namespace: namespace, prefix }: RequestOf<'Changes'>,

@@ -12,6 +12,7 @@ import type { Caller, Credentials, Authenticator } from '../auth/authenticator.t
 import { checkTimeout } from '../kv/kv-input.ts';
 import type { OperationContext } from '../operations/operation.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
+import type { WatchExpiryLimit } from './region-watch.ts';
 import { type WatchCall, type WatchTarget, watchTargetOf } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
 import { Watching } from './watching.ts';
@@ -39,6 +40,7 @@ export class Watches {
   };
   readonly #ticker: NodeJS.Timeout;
   readonly #audit: RequestAudit | undefined;
+  readonly #expiryLimit: WatchExpiryLimit | undefined;
 
   constructor(
     stores: Stores,
@@ -46,7 +48,9 @@ export class Watches {
     authenticator: Authenticator,
     metrics: MetricRegistry,
     audit?: RequestAudit,
+    expiryLimit?: WatchExpiryLimit,
   ) {
+    this.#expiryLimit = expiryLimit;
     this.#audit = audit;
     this.#stores = stores;
     this.#identity = identity;
@@ -82,7 +86,8 @@ export class Watches {
       if (refusal !== undefined) throw new FailureException(refusal);
       const open = this.#open[protocol];
       const to = audited?.watching(output) ?? output;
-      const watching = new Watching(client, target, timeoutMs, to, () => open.delete(watching));
+      const onOver = (): void => void open.delete(watching);
+      const watching = new Watching(client, target, timeoutMs, to, onOver, this.#expiryLimit);
       open.set(watching, { caller, credentials });
       return watching;
     } catch (error) {
@@ -102,7 +107,8 @@ export class Watches {
     audited?.decoded(target, client);
     const open = this.#open.etcd;
     const to = audited?.watching(output) ?? output;
-    const watching = new Watching(client, target, timeoutMs, to, () => open.delete(watching));
+    const onOver = (): void => void open.delete(watching);
+    const watching = new Watching(client, target, timeoutMs, to, onOver, this.#expiryLimit);
     open.set(watching, { caller: client.caller, credentials: call.credentials });
     return watching;
   }

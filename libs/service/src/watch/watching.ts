@@ -10,6 +10,7 @@ import { type Failure, failure } from '@kvstore/contract';
 import type { KvClient, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
 import type { Revision } from '@kvstore/std';
 import { CurrentWatch } from './current-watch.ts';
+import { RegionWatch, type WatchExpiryLimit } from './region-watch.ts';
 import type { WatchTarget } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
 import { WithPrevious } from './with-previous.ts';
@@ -33,6 +34,7 @@ export class Watching implements WatchSink {
     timeoutMs: number,
     output: WatchOutput,
     onOver: () => void,
+    expiryLimit?: WatchExpiryLimit,
   ) {
     this.#onOver = onOver;
     const { range, previous, current = false, waitsForStore = false } = target;
@@ -43,7 +45,9 @@ export class Watching implements WatchSink {
       : undefined;
     this.#watchAfter = (after) => {
       const request = { range, after, timeoutMs, waitsForStore };
-      return current ? new CurrentWatch(client, request, this) : client.watch(request, this);
+      const open = (sink: WatchSink): Watch =>
+        current ? new CurrentWatch(client, request, sink) : client.watch(request, sink);
+      return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
     };
     this.#watch = this.#watchAfter(target.after);
   }

@@ -5,11 +5,10 @@ import { UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
-import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
+import { changesFrom } from './mirror-export.ts';
 
 type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
-type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
 const POLL_MS = 250;
 /** The fields that a table leaves out. */
@@ -112,7 +111,7 @@ const exportWrites: ClientCommand = {
     }
     const from = given.number('from', 1) ?? mirror.lost_from;
     if (typeof from !== 'number') notice('all writes of this store were copied');
-    else await session.output.jsonLines(changesFrom(session, from), (change) => change);
+    else await session.output.jsonLines(changesFrom(session.kv, from), (change) => change);
     await nameDifferingSettings(session);
   },
 };
@@ -163,12 +162,6 @@ function explainLogin(error: unknown): never {
   );
 }
 
-function explainCompaction(error: unknown): never {
-  if (!KvError.is(error, 'REVISION_COMPACTED')) throw error;
-  const remedy = '--from prints the later writes, and `kvstore export` the present keys';
-  throw new CommandError(`${error.message.replace(/[.]$/, '')}. ${remedy}`, undefined, error.code);
-}
-
 async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'>): Promise<void> {
   const { detail, plan } = mirror;
   const shown = plan
@@ -179,30 +172,4 @@ async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'
     : Object.fromEntries(Object.entries(mirror).filter(([name]) => !UNLISTED.has(name)));
   await output.document(output.isJson ? { ...mirror } : shown);
   if (detail) notice(detail);
-}
-
-async function* changesFrom(session: Session, from: number): AsyncGenerator<Row, void> {
-  for (let after = String(from - 1), more = true; more;) {
-    const page = await session.kv.call('Changes', { after }).catch(explainCompaction);
-    for (const change of page.changes ?? []) {
-      if (!change.lease) yield await withValue(session, change);
-    }
-    [after, more] = [page.next ?? '', page.more === true];
-  }
-}
-
-async function withValue({ kv }: Session, change: Change): Promise<Row> {
-  const { omitted_bytes: omitted, ...others } = change;
-  const { namespace = '', key = '', mod_revision: revision = 0 } = change;
-  if (!omitted) return others;
-  // Only the etcd port can read this key.
-  if (change.key_base64) return { ...change };
-  // Why a listing: `get` cannot read the keys `.` and `..` at a revision.
-  const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));
-  if (entry?.key !== key)
-    throw new CommandError(
-      `the value of ${JSON.stringify(key)} at revision ${revision} cannot be read`,
-    );
-  const { value, encoding, content_encoding } = entry.toJSON();
-  return { ...others, value, encoding, content_encoding };
 }

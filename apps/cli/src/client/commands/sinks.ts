@@ -84,6 +84,7 @@ const changes: ClientCommand = {
     sink: { value: 'NAME', text: 'a pull sink; --after becomes its cursor' },
     wait: { value: 'DURATION', text: 'for a change, if there is none; at most 60s' },
     limit: { value: 'NUMBER', text: 'changes in the page, at most 1000' },
+    'large-value': { text: 'with --limit 1: include the value even if it is above 320 KiB' },
   },
   async run(session, given) {
     const [wait, sink] = [given.text('wait'), given.text('sink')];
@@ -98,6 +99,7 @@ const changes: ClientCommand = {
         limit: given.number('limit', 1) ?? 0,
       },
       ...(seconds > 0 && { wait_seconds: seconds }),
+      ...(given.has('large-value') && { large_value: true }),
     };
     const options = seconds > 0 ? { timeout: `${seconds + 10}s` as const } : {};
     await session.output.json(await session.kv.call('Changes', request, options));

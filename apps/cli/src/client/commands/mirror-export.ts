@@ -1,0 +1,50 @@
+/** The lines of `mirror export`. It reads only the past, which a fenced region still serves. */
+import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
+import { CommandError } from '../../command-error.ts';
+import type { Row } from '../output.ts';
+
+type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
+
+export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<Row, void> {
+  for (let after = String(from - 1), more = true; more;) {
+    const page = await kv.call('Changes', { after }).catch(explainCompaction);
+    for (const change of page.changes ?? []) {
+      if (!change.lease) yield await withValue(kv, change, after);
+      after = change.id ?? after;
+    }
+    [after, more] = [page.next ?? '', page.more === true];
+  }
+}
+
+/** `after`: the cursor before the change. */
+async function withValue(kv: KvClient, change: Change, after: string): Promise<Row> {
+  const { omitted_bytes: omitted, ...others } = change;
+  if (!omitted) return others;
+  // Why not always from the feed: a gateway of an earlier release cannot do that.
+  const whole = await (change.key_base64 ? fromFeed(kv, change, after) : fromListing(kv, change));
+  if (whole === undefined) {
+    throw new CommandError(
+      `the value of ${JSON.stringify(change.key)} at revision ${change.mod_revision} cannot be read`,
+    );
+  }
+  const { value, encoding, content_encoding } = whole;
+  return { ...others, value, encoding, content_encoding };
+}
+
+async function fromFeed(kv: KvClient, { id }: Change, after: string) {
+  const { changes = [] } = await kv.call('Changes', { after, limit: 1, large_value: true });
+  return changes.find((change) => change.id === id && !change.omitted_bytes);
+}
+
+/** Why a listing: `get` cannot read the keys `.` and `..` at a revision. */
+async function fromListing(kv: KvClient, change: Change) {
+  const { namespace = '', key = '', mod_revision: revision = 0 } = change;
+  const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));
+  return entry?.key === key ? entry.toJSON() : undefined;
+}
+
+function explainCompaction(error: unknown): never {
+  if (!KvError.is(error, 'REVISION_COMPACTED')) throw error;
+  const remedy = '--from prints the later writes, and `kvstore export` the present keys';
+  throw new CommandError(`${error.message.replace(/[.]$/, '')}. ${remedy}`, undefined, error.code);
+}

@@ -1,0 +1,76 @@
+/**
+ * A watch in one of two regions. It holds an expiry back until the region knows whether it may report it, and ends if it may not.
+ *
+ * Invariant: a revision that is held back does not count as delivered.
+ */
+import type { Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
+import { type Failure, failure } from '@kvstore/contract';
+import type { Change } from '@kvstore/state-machine';
+import { revision, type Revision } from '@kvstore/std';
+
+/** The last revision whose expiries may be reported. Undefined: not known yet. */
+export type WatchExpiryLimit = () => number | undefined;
+
+const RETRY_MS = 100;
+const DEMOTED = failure(
+  'NOT_PRIMARY',
+  'This store was demoted, and a key that has expired here may live on in the other region. Watch the primary.',
+);
+
+export class RegionWatch implements Watch, WatchSink {
+  readonly #watch: Watch;
+  readonly #sink: WatchSink;
+  readonly #limit: WatchExpiryLimit;
+  #held: WatchedRevision | undefined;
+  #retry: NodeJS.Timeout | undefined;
+
+  constructor(open: (sink: WatchSink) => Watch, sink: WatchSink, limit: WatchExpiryLimit) {
+    this.#sink = sink;
+    this.#limit = limit;
+    this.#watch = open(this);
+  }
+
+  get delivered(): Revision | undefined {
+    return this.#held === undefined ? this.#watch.delivered : revision(this.#held.revision - 1);
+  }
+
+  resume(): void {
+    if (this.#held === undefined) this.#watch.resume();
+  }
+
+  close(): void {
+    clearTimeout(this.#retry);
+    this.#watch.close();
+  }
+
+  open(at: Revision): void {
+    this.#sink.open(at);
+  }
+
+  deliver(watched: WatchedRevision): boolean {
+    const limit = watched.changes.some(isExpiry) ? this.#limit() : Infinity;
+    if (limit !== undefined && watched.revision <= limit) {
+      this.#held = undefined;
+      return this.#sink.deliver(watched);
+    }
+    this.#held = watched;
+    if (limit === undefined) {
+      this.#retry = setTimeout(() => {
+        if (this.deliver(watched)) this.#watch.resume();
+      }, RETRY_MS);
+    } else {
+      this.close();
+      this.#sink.end(DEMOTED, this.delivered);
+    }
+    return false;
+  }
+
+  end(why: Failure, delivered: Revision | undefined): void {
+    clearTimeout(this.#retry);
+    this.#sink.end(why, this.#held === undefined ? delivered : this.delivered);
+  }
+}
+
+function isExpiry({ record }: Change): boolean {
+  return record.kind === 'tombstone' && record.cause === 'expire';
+}
