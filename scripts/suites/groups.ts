@@ -40,6 +40,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
     regions: [
       'libs/failover/**',
       'apps/gateway/test/mirrors/*',
+      'test/regions/*',
       'test/{e2e,integration}/{active,console-mirror,edge,failover*,regions*}',
     ],
     etcd: ['test/etcd/**', 'test/e2e/etcd-*'],

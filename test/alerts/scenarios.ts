@@ -64,7 +64,10 @@ async function followers(cluster: ClusterProcess): Promise<readonly [string, str
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
   quiet: {
-causes: [], args: [], minutes: 10, prepare: withBackupCopy,
+    causes: [],
+    args: [],
+    minutes: 10,
+    prepare: withBackupCopy,
   },
   'slow-disk': {
     ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },

@@ -51,6 +51,8 @@ export class GatewayHarness {
   /** Set it before `start`. */
   mirror: GatewayIdentity['mirror'];
   /** Set it before `start`. */
+  failover: GatewayIdentity['failover'];
+  /** Set it before `start`. */
   etcd: GatewayOptions['etcd'];
   #gateway: Gateway | undefined;
 
@@ -73,6 +75,7 @@ export class GatewayHarness {
         version: '0.1.0',
         nats: () => null,
         ...(this.mirror && { mirror: this.mirror }),
+        ...(this.failover && { failover: this.failover }),
         invite: async () => ({
           node: nodeId('node-2'),
           inviter: nodeId('node-1'),

@@ -1,4 +1,5 @@
 /** A demoted region does not pass for a current one: at its edges, and at its etcd port. */
+import { failure } from '@kvstore/contract';
 import { pair, Region, until } from './pair.test-support.ts';
 
 afterEach(() => Region.closeAll());
@@ -39,4 +40,19 @@ test('the etcd port of a demoted region is unhealthy, refuses linearizable reads
   await region.mirror('promote', { force: true });
   expect(await statuses()).toEqual([200, 200, 200, 200]);
   await until(async () => (await fetch(`${origin}/health`)).ok);
+});
+
+test('/readyz stays 200, and its check names an incomplete copy and a demotion', async () => {
+  const east = await Region.start();
+  const west = await Region.start(east);
+  const says = (region: Region, pattern: RegExp) =>
+    until(async () => pattern.test((await region.readiness()).join(' ')));
+  const { write } = west;
+  west.write = () => Promise.resolve(failure('UNAVAILABLE', 'stalled'));
+  await west.mirror('follow');
+  await east.mirror('demote');
+  await says(west, /^200 .*no complete copy/);
+  await says(east, /^200 .*was demoted/);
+  west.write = write;
+  await says(west, /^200 ok/);
 });

@@ -2,15 +2,22 @@
 import { LINEARIZABLE, type WriteResult } from '@kvstore/cluster-client';
 import { MetricRegistry } from '@kvstore/metrics';
 import { Follower, type MirrorLink, Peer } from '@kvstore/mirrors';
+import { type Caller, NO_AUTHENTICATION } from '@kvstore/service';
 import type { Change, Query, ResultOf, WriteRequest } from '@kvstore/state-machine';
 import { crc32c, decodeUtf8 } from '@kvstore/std';
 import { changes, TcpProxy } from '@kvstore/testing';
+import { addMirrorCheck } from '../../src/open-mirror.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { Witness } from './witness.test-support.ts';
 
 type Fields = Record<string, unknown>;
 
+/** Requests are still served when a test has added users. */
+const OWNER: Caller = { kind: 'caller', principal: 'anonymous', isOwner: true };
+const AS_OWNER = { ...NO_AUTHENTICATION, admit: () => OWNER };
+
 let clusters = 0;
-const open: Region[] = [];
+const open = new Set<Region | Witness>();
 
 export class Region {
   readonly harness = new GatewayHarness();
@@ -22,9 +29,11 @@ export class Region {
   /** The follower writes through it. */
   write = (request: WriteRequest): Promise<WriteResult> => this.client.write(request, 1_000);
   readonly #link: MirrorLink;
+  readonly #hasWitness: boolean;
   #follower: Follower;
 
-  private constructor(edge: MirrorLink['edge']) {
+  private constructor(edge: MirrorLink['edge'], hasWitness: boolean) {
+    this.#hasWitness = hasWitness;
     this.client.clusterTag = clusters += 1;
     this.client.nowMs = Date.now();
     const peer = new Peer(this.urls, () => ({ authorization: undefined }), this.harness.log);
@@ -38,27 +47,33 @@ export class Region {
       secret: new Uint8Array(32),
     };
     this.harness.mirror = { link: this.#link, follower: this.#follower };
+    addMirrorCheck(this.harness.health, this.harness.mirror);
   }
 
   /** Without a peer it is its own, until another region names it. */
-  static async start(peer?: Region, edge?: MirrorLink['edge']): Promise<Region> {
-    const region = new Region(edge);
-    open.push(region);
+  static async start(peer?: Region, edge?: MirrorLink['edge'], witness?: Witness): Promise<Region> {
+    const region = new Region(edge, witness !== undefined);
+    open.add(region);
     region.proxy = await TcpProxy.start(0);
     region.proxy.refuse();
     region.urls.push((peer ?? region).url);
-    await region.harness.start();
+    region.harness.failover = await witness?.failoverOf(region.harness, region.#link);
+    await region.harness.start({}, [], AS_OWNER);
     region.proxy.redirect(region.harness.gateway.httpPort);
     region.proxy.heal();
     if (peer !== undefined && edge === undefined) peer.urls[0] = region.url;
     return region;
   }
 
-  static async closeAll(): Promise<void> {
-    const all = open.splice(0);
-    await Promise.all(all.map((region) => region.#follower.stop()));
-    await TcpProxy.closeAll();
-    await Promise.all(all.map(({ harness }) => harness.close()));
+  static async closeAll(stores: readonly (Region | Witness)[] = [...open]): Promise<void> {
+    for (const store of stores) open.delete(store);
+    await Promise.all(stores.map((store) => store.close()));
+  }
+
+  async close(): Promise<void> {
+    await this.#follower.stop();
+    await this.proxy.close();
+    await this.harness.close();
   }
 
   get url(): string {
@@ -102,6 +117,18 @@ export class Region {
     return verb
       ? this.call('POST', `admin/mirror/${verb}`, request)
       : this.call('GET', 'admin/mirror');
+  }
+
+  /** The status of `/readyz`, and what its check `mirror` says. */
+  async readiness(): Promise<readonly [status: number, mirror: string | undefined]> {
+    const answer = await this.harness.request('/readyz?verbose');
+    const { checks, mirror } = answer.json<{ checks?: { mirror?: string }; mirror?: string }>();
+    return [answer.status, checks?.mirror ?? mirror];
+  }
+
+  /** Whether it takes writes. This one changes nothing. */
+  async isServing(): Promise<boolean> {
+    return !('code' in (await this.call('DELETE', 'keys/never-written')));
   }
 
   async text(key: string): Promise<string | number> {
@@ -161,12 +188,11 @@ export class Region {
   #newFollower(): Follower {
     const { client, harness } = this;
     return new Follower({
-      ...{
-        link: this.#link,
-        gateway: 'gateway-1',
-        log: harness.log,
-        metrics: new MetricRegistry(),
-      },
+      link: this.#link,
+      gateway: 'gateway-1',
+      log: harness.log,
+      metrics: new MetricRegistry(),
+      hasWitness: this.#hasWitness,
       client: {
         ...{ clusterTag: client.clusterTag, featureLevel: client.featureLevel },
         ...{ query: client.query.bind(client), nextChanges: client.nextChanges.bind(client) },
@@ -178,17 +204,35 @@ export class Region {
 
 export async function until(holds: () => Promise<boolean>): Promise<void> {
   const endMs = performance.now() + 60_000;
-  while (!(await holds())) {
+  for (let pauseMs = 20; !(await holds()); pauseMs = Math.min(pauseMs * 1.25, 200)) {
     if (performance.now() > endMs) throw new Error(`never held: ${holds.toString()}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
-export async function pair(): Promise<readonly [primary: Region, standby: Region]> {
-  const primary = await Region.start();
-  const standby = await Region.start(primary);
+export async function pair(
+  witness?: Witness,
+): Promise<readonly [primary: Region, standby: Region]> {
+  const primary = await Region.start(undefined, undefined, witness);
+  const standby = await Region.start(primary, undefined, witness);
   await primary.call('PUT', 'keys/first', '1');
   expect(await standby.mirror('follow')).toMatchObject({ role: 'standby', is_incomplete: true });
   await standby.catchUp(primary);
   return [primary, standby];
+}
+
+/** Resolves when the primary serves, and a failover is possible. */
+export async function witnessedPair(): Promise<
+  readonly [primary: Region, standby: Region, Witness]
+> {
+  const witness = new Witness();
+  await witness.harness.start();
+  open.add(witness);
+  const [primary, standby] = await pair(witness);
+  await until(async () => {
+    await witness.round();
+    return (await standby.call('GET', 'admin/failover'))['witness'] === 'ok';
+  });
+  await witness.round();
+  return [primary, standby, witness];
 }

@@ -1,45 +1,67 @@
 /**
- * Two regions and an edge, and what an operator and bad luck do to them. The seed chooses the steps. Gateways,
+ * Two regions, an edge and perhaps a witness, and what an operator and bad luck do to them. The seed chooses the steps. Gateways,
  * followers and state machines are the real ones, and run in real time.
  *
  * Invariants
  *   1. Two primaries that reach each other both raise the alarm, and no promotion yields to one that it knew of.
  *   2. A planned switch loses no key, rule or event.
- *   3. A demoted store exports every value that the other region never had, and reports no later expiry.
+ *   3. A demoted store exports every value that the other region never had, names such rules, and reports no later expiry.
  *   4. A unique index that was ready admits no duplicate.
  *   5. A receiver equals the primary. It needs a resync only after a forced promotion or an older disk.
- *   6. A mirror that calls itself current equals its source, and the source of such an edge is a primary.
+ *   6. A mirror that calls itself current equals its source, and the source of such an edge serves.
+ *   7. The health checks and the lag of a sink agree with the state of the store.
+ *   8. With a witness, at most one region serves.
  */
 import { SeededRandom } from '@kvstore/std';
-import { pair, Region, until } from './pair.test-support.ts';
-import { contentOf, Receiver } from './receiver.test-support.ts';
-import { Site } from './site.test-support.ts';
-
-type Step = readonly [weight: number, name: string, take: () => unknown];
+import {
+  pair,
+  Region,
+  until,
+  witnessedPair,
+} from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import { Receiver } from '../../apps/gateway/test/mirrors/receiver.test-support.ts';
+import type { Witness } from '../../apps/gateway/test/mirrors/witness.test-support.ts';
+import {
+  checkExport,
+  checkHealth,
+  checkMirror,
+  checkNamedRules,
+  checkSchema,
+  checkUnique,
+} from './checks.ts';
+import { LARGE_BYTES, Site } from './site.ts';
+import { type Model, pickStep, type Step } from './steps.ts';
 
 /** An index over these takes two steps to build. */
 const INDEXED_KEYS = 140;
 const STEP_MS = 1_000;
+/** The silence and the wait of a takeover fit into so many leaps of the witness's clock. */
+const TAKEOVER_LEAPS = 10;
 
-export class Operations {
+export class StandbyModel implements Model {
   readonly trace: string[] = [];
   readonly #random: SeededRandom;
   readonly #sites: readonly [Site, Site];
   readonly #edge: Site;
+  readonly #witness: Witness | undefined;
+  /** Only some seeds have them, because each gateway starts a thread for them. */
+  readonly #hasSchemas: boolean;
   #receiver = new Receiver();
   #isLinked = true;
   #serial = 0;
   #nowMs = Date.now();
 
-  private constructor(seed: number, east: Region, west: Region, edge: Region) {
+  private constructor(seed: number, east: Region, west: Region, edge: Region, witness?: Witness) {
+    this.#witness = witness;
+    this.#hasSchemas = seed % 5 === 0;
     this.#random = new SeededRandom(seed);
     this.#sites = [new Site('east', east), new Site('west', west)];
     this.#edge = new Site('edge', edge);
     this.#sites[0].feedsReceiver = true;
   }
 
-  static async start(seed: number): Promise<Operations> {
-    const [east, west] = await pair();
+  static async start(seed: number, hasWitness: boolean): Promise<StandbyModel> {
+    const [east, west, witness] = hasWitness ? await witnessedPair() : await pair();
     const range = { namespace: 'default', prefix: 'k/' };
     const edge = await Region.start(east, range);
     const operations = Array.from({ length: INDEXED_KEYS }, (_, n) => ({
@@ -53,11 +75,11 @@ export class Operations {
       only_namespace: range.namespace,
       prefix: range.prefix,
     });
-    await east.call('PUT', 'admin/roles/reader', { permissions: ['kvstore:read'] });
+    await east.call('PUT', 'admin/roles/admin', { permissions: ['kvstore:*', 'cluster:*'] });
     await until(async () => 'name' in (await west.call('GET', 'admin/sinks/out')));
     await edge.catchUp(east);
     edge.urls.push(west.url);
-    return new Operations(seed, east, west, edge);
+    return new StandbyModel(seed, east, west, edge, witness);
   }
 
   async step(): Promise<void> {
@@ -65,8 +87,7 @@ export class Operations {
     for (const { region } of [...this.#sites, this.#edge]) region.client.nowMs = this.#nowMs;
     for (const site of this.#sites) await this.#write(site);
     const site = this.#sites[this.#random.below(2)] as Site;
-    const steps = (await this.#stepsOf(site)).flatMap((step) => Array<Step>(step[0]).fill(step));
-    const [, name, take] = steps[this.#random.below(steps.length)] as Step;
+    const [, name, take] = pickStep(this.#random, await this.#stepsOf(site));
     this.trace.push(`${site.name} (${await site.role()}): ${name}`);
     await take();
     await this.#check();
@@ -75,6 +96,13 @@ export class Operations {
   async end(): Promise<void> {
     this.#link(true);
     await this.#check();
+    await this.#passTime(TAKEOVER_LEAPS);
+    for (const site of this.#sites) if (await site.region.isServing()) await checkSchema(site);
+  }
+
+  close(): Promise<void> {
+    const regions = [...this.#sites, this.#edge].map(({ region }) => region);
+    return Region.closeAll(this.#witness ? [...regions, this.#witness] : regions);
   }
 
   async #stepsOf(site: Site): Promise<readonly Step[]> {
@@ -84,6 +112,8 @@ export class Operations {
       this.#isLinked ? [1, 'cut', () => this.#link(false)] : [5, 'heal', () => this.#link(true)],
       [1, 'restart', () => region.restartFollower()],
       [2, site.putDiskBack ? 'older disk' : 'copy disk', () => this.#useDiskCopy(site)],
+      [this.#witness ? 3 : 0, 'isolate', () => this.#isolate(site)],
+      [this.#witness ? 3 : 0, 'wait', () => this.#passTime(TAKEOVER_LEAPS)],
     ];
     const force = () => this.#force(site);
     if (role === 'demoted')
@@ -101,7 +131,9 @@ export class Operations {
       [1, 'demote', () => region.mirror('demote')],
       [1, 'restore', () => this.#restore(site)],
       [3, 'index', () => this.#addIndex(site)],
-      [1, 'quota', () => region.call('PUT', 'admin/quotas/shop', { keys: ++this.#serial })],
+      [1, 'quota', () => this.#setRule(site, 'quotas/shop', { keys: ++this.#serial })],
+      [1, 'user', () => this.#setUser(site)],
+      [this.#hasSchemas ? 4 : 0, 'schema', () => this.#setSchema(site)],
       [2, 'receive', () => this.#receive(site)],
     ];
   }
@@ -112,16 +144,41 @@ export class Operations {
 
   #link(isLinked: boolean): void {
     this.#isLinked = isLinked;
+    if (isLinked) this.#witness?.heal();
     for (const { region } of this.#sites) {
       if (isLinked) region.proxy.heal();
       else region.cutOff();
     }
   }
 
+  /** It takes writes for a while, which are not copied. */
+  async #isolate(site: Site): Promise<void> {
+    this.#link(false);
+    this.#witness?.cutOff(site.region.harness);
+    for (let left = this.#random.below(8); left > 0; left--) await this.#write(site);
+    await this.#passTime(TAKEOVER_LEAPS);
+  }
+
+  async #setUser(site: Site): Promise<void> {
+    const user = { roles: ['admin'], auth_method: 'certificate', watches: ++this.#serial };
+    return this.#setRule(site, `users/user-${this.#random.below(2)}`, user);
+  }
+
+  #setSchema(site: Site): Promise<void> {
+    const schema = JSON.stringify({ minimum: 0, maximum: ++this.#serial });
+    return this.#setRule(site, 'schema', { prefix: 's/', schema });
+  }
+
+  async #setRule({ region }: Site, path: string, rule: object): Promise<void> {
+    if (!(await region.isServing())) return;
+    const { detail } = await region.call('PUT', `admin/${path}?timeout=60s`, rule);
+    expect(detail).toBeUndefined();
+  }
+
   async #write({ region }: Site): Promise<void> {
     const [path, serial] = [`keys/k/${this.#random.below(6)}`, ++this.#serial];
     const kind = this.#random.below(12);
-    if (kind === 0) await region.call('PUT', path, 'v'.repeat(400_000 + serial));
+    if (kind === 0) await region.call('PUT', path, 'v'.repeat(LARGE_BYTES + serial));
     else if (kind < 3) await region.call('DELETE', path);
     else await region.call('PUT', kind < 7 ? `${path}?ttl=2s` : path, `${serial}`);
   }
@@ -173,7 +230,13 @@ export class Operations {
 
   async #force(site: Site): Promise<void> {
     const wasStandby = (await site.role()) === 'standby';
+    await site.recordValues();
     if ('code' in (await site.region.mirror('promote', { force: true }))) return;
+    site.wasReinstated ||= !wasStandby && this.#witness !== undefined;
+    await this.#notePromotion(site, wasStandby);
+  }
+
+  async #notePromotion(site: Site, wasStandby: boolean): Promise<void> {
     site.promotion = ++this.#serial;
     site.feedsReceiver = false;
     if (wasStandby) site.isUnique = (await site.indexState()) !== undefined;
@@ -182,18 +245,15 @@ export class Operations {
   /** Under a writer. The receiver and the builds are stalled at first. */
   async #switchTo(site: Site): Promise<void> {
     const source = this.#other(site);
-    const promote = (timeout: string) =>
-      site.region.call('POST', `admin/mirror/promote?timeout=${timeout}`, {});
-    let answer: object | undefined = await promote('4s');
-    if ('code' in answer) {
-      answer = undefined;
+    await site.recordValues();
+    if (!(await this.#promote(site, '4s'))) {
       const receiver = source.feedsReceiver ? this.#receiver : new Receiver();
-      void promote('6s').then((done) => (answer = done));
-      await until(async () => {
+      await this.#promote(site, '6s', async () => {
         await source.region.call('PUT', 'keys/k/busy', `${++this.#serial}`);
         for (const { region } of this.#sites) region.client.step();
-        await receiver.drain(source.region);
-        return answer !== undefined;
+        // A fenced primary holds its expiries back, so the reader would wait.
+        const isFenced = (await source.role()) === 'primary' && !(await source.region.isServing());
+        if (!isFenced) await receiver.drain(source.region);
       });
     }
     if ((await site.role()) !== 'primary') return;
@@ -201,11 +261,28 @@ export class Operations {
     site.promotion = source.knows = ++this.#serial;
     expect(await site.keys()).toEqual(await source.keys());
     expect(await site.rules()).toEqual(await source.rules());
-    site.feedsReceiver = source.feedsReceiver;
+    expect(await site.indexState()).toEqual(await source.indexState());
+    await this.#passTime(3);
+    [site.feedsReceiver, source.feedsReceiver] = [source.feedsReceiver, false];
     await this.#receive(site);
   }
 
+  /** Returns whether it has succeeded. */
+  async #promote(site: Site, timeout: string, meanwhile?: () => Promise<void>): Promise<boolean> {
+    let answer: object | undefined;
+    const answered = site.region
+      .call('POST', `admin/mirror/promote?timeout=${timeout}`, {})
+      .then((done) => (answer = done));
+    await until(async () => {
+      await meanwhile?.();
+      if ((await site.role()) === 'primary') await this.#witness?.round(100);
+      return answer !== undefined;
+    });
+    return !('code' in (await answered));
+  }
+
   async #receive(site: Site): Promise<void> {
+    if (this.#witness && !(await site.region.isServing())) return;
     if (!site.feedsReceiver)
       await site.region.call('POST', 'admin/sinks/out/resume', { resync: true });
     for (const each of this.#sites) each.feedsReceiver = each === site;
@@ -213,24 +290,54 @@ export class Operations {
     expect(this.#receiver.keys).toEqual(await site.keys());
   }
 
-  async #check(): Promise<void> {
-    if (this.#isLinked) {
-      await this.#checkPrimaries();
-      await Promise.all([...this.#sites, this.#edge].map((site) => this.#checkMirror(site)));
+  /** Rounds of the failover, each after a third of a promise. */
+  async #passTime(leaps: number): Promise<void> {
+    for (let leap = 0; leap < leaps; leap++) await this.#round(true);
+  }
+
+  async #round(isLeap = false): Promise<void> {
+    if (this.#witness === undefined) return;
+    const before = await Promise.all(this.#sites.map((site) => site.role()));
+    await (isLeap ? this.#witness.leap() : this.#witness.round());
+    for (const [n, site] of this.#sites.entries()) {
+      if (before[n] !== 'standby' || (await site.role()) !== 'primary') continue;
+      this.trace.push(`${site.name} took over`);
+      await this.#notePromotion(site, true);
     }
+    expect(await Promise.all(this.#sites.map(({ region }) => region.isServing()))).toContain(false);
+  }
+
+  async #check(): Promise<void> {
+    const stores = [...this.#sites, this.#edge];
+    await this.#checkPrimaries();
+    await Promise.all(
+      stores.map(async (site) => {
+        if (this.#isLinked) await checkMirror(site, this.#sites);
+        await checkHealth(site);
+      }),
+    );
     for (const site of this.#sites) {
-      const role = await site.role();
-      if (role === 'demoted') await this.#checkExport(site);
-      if (role === 'primary') await this.#checkUnique(site);
+      const [role, other] = [await site.role(), this.#other(site)];
+      if (role === 'demoted') {
+        await checkExport(site, other);
+        if (this.#isLinked && (await other.role()) === 'primary')
+          await checkNamedRules(site, other);
+      } else if (role === 'primary') {
+        await checkUnique(site);
+        await this.#checkSinkLag(site);
+      }
     }
   }
 
   async #checkPrimaries(): Promise<void> {
-    const statuses = () => Promise.all(this.#sites.map(({ region }) => region.mirror()));
-    if ((await statuses()).some(({ role }) => role !== 'primary')) return;
+    const roles = await Promise.all(this.#sites.map((site) => site.role()));
+    await this.#round();
+    if (roles.some((role) => role !== 'primary')) return;
     await until(async () => {
-      const both = await statuses();
+      await this.#round();
+      const both = await Promise.all(this.#sites.map(({ region }) => region.mirror()));
       return (
+        !this.#isLinked ||
         both.some(({ role }) => role === 'demoted') ||
         both.every(({ detail }) => String(detail).includes('primary too'))
       );
@@ -240,37 +347,9 @@ export class Operations {
     }
   }
 
-  async #checkMirror(mirror: Site): Promise<void> {
-    const sinceMs = Date.now();
-    const read = () => mirror.region.ask({ kind: 'mirror' });
-    let state = await read();
-    if (state.role !== 'standby' && state.role !== 'edge') return;
-    await until(async () => {
-      state = await read();
-      return state.syncedAt > sinceMs || state.problem.includes('answers:');
-    });
-    if (state.syncedAt <= sinceMs) return;
-    const [east, west] = this.#sites;
-    const source = (await east.region.mirror())['cluster'] === state.source ? east : west;
-    expect(await mirror.keys()).toEqual(await source.keys());
-    if (state.role === 'edge') expect(await source.role()).toBe('primary');
-    mirror.knows = source.promotion;
-  }
-
-  async #checkExport(site: Site): Promise<void> {
-    const { lost_from: from } = await site.region.mirror();
-    const exported = from === undefined ? [] : await site.changesAfter(Number(from) - 1);
-    const other = this.#other(site);
-    await other.recordValues();
-    const saved = new Set([...other.values, ...exported.map(contentOf)]);
-    expect([...(await site.keys())].filter(([, value]) => !saved.has(value))).toEqual([]);
-    const { changedRevision } = await site.region.ask({ kind: 'mirror' });
-    expect(await site.changesAfter(changedRevision)).toEqual([]);
-  }
-
-  async #checkUnique(site: Site): Promise<void> {
-    site.isUnique ||= (await site.indexState()) === 'ready';
-    if (!site.isUnique) return;
-    expect(await site.region.call('PUT', 'keys/u/twin', { mail: '99' })).toHaveProperty('code');
+  async #checkSinkLag(site: Site): Promise<void> {
+    if (!site.feedsReceiver) return;
+    const { lag } = await site.region.call('GET', 'admin/sinks/out');
+    if (lag === 0) expect(this.#receiver.keys).toEqual(await site.keys());
   }
 }

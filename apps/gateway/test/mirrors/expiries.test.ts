@@ -1,0 +1,48 @@
+/** A primary starts again after a key has expired. Its sinks and watches learn of that unless it was replaced. */
+import { pair, Region, until } from './pair.test-support.ts';
+import { Receiver } from './receiver.test-support.ts';
+
+afterEach(() => Region.closeAll());
+
+/** The primary's first question to its standby has no answer yet when this resolves. */
+async function restartAfter(meanwhile: (primary: Region, standby: Region) => Promise<unknown>) {
+  const [east, west] = await pair();
+  await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
+  await east.call('PUT', 'keys/brief?ttl=1m', 'v');
+  await west.catchUp(east);
+  west.proxy.blackHole();
+  await meanwhile(east, west);
+  const watch = await fetch(`${east.url}/api/v1/watch/brief`);
+  await east.restartFollower();
+  east.client.nowMs += 61_000;
+  await east.revision();
+  return { east, west, watch, receiver: new Receiver() };
+}
+
+test('a primary that was replaced reports no expiry, before or after it has learned of that', async () => {
+  const { east, west, watch, receiver } = await restartAfter((primary, standby) => {
+    // It tries every address before it gives up, which leaves the test a minute.
+    primary.urls.push(...Array<string>(30).fill(standby.url));
+    return standby.mirror('promote', { force: true });
+  });
+  expect(await east.call('GET', 'changes?sink=out')).toMatchObject({ changes: [{ type: 'put' }] });
+  west.proxy.heal();
+  const watched = await watch.text();
+  expect(watched).toContain('NOT_PRIMARY');
+  expect(watched).not.toContain('"expire"');
+  await receiver.drain(east);
+  expect(receiver.events).toEqual(['put brief']);
+});
+
+test('a primary whose standby is away reports the expiry', async () => {
+  const { east, west, watch, receiver } = await restartAfter(() => Promise.resolve());
+  west.cutOff();
+  await receiver.drain(east);
+  expect(receiver.events).toEqual(['put brief', 'expire brief']);
+  await east.call('PUT', 'keys/brief', 'again');
+  const reader = watch.body?.pipeThrough(new TextDecoderStream()).getReader();
+  let watched = '';
+  await until(async () => (watched += (await reader?.read())?.value).includes('again'));
+  await reader?.cancel();
+  expect(watched.match(/"type":"\w+"/g)).toEqual(['"type":"expire"', '"type":"put"']);
+});

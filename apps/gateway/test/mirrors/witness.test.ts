@@ -1,0 +1,59 @@
+/** Regions with a witness: what an operator does by hand, and what a fenced primary tells others. */
+import { Region, until, witnessedPair } from './pair.test-support.ts';
+import { Receiver } from './receiver.test-support.ts';
+import type { Witness } from './witness.test-support.ts';
+
+afterEach(() => Region.closeAll());
+
+function passTimeUntil(witness: Witness, holds: () => Promise<boolean>): Promise<void> {
+  return until(() => witness.leap().then(holds));
+}
+
+test('a region that is promoted after its successor was lost serves, and that one yields when it returns', async () => {
+  const [east, west, witness] = await witnessedPair();
+  await west.mirror('promote', { force: true });
+  await passTimeUntil(witness, () => west.isServing());
+  const { revision } = await west.call('PUT', 'keys/of-west', 'v');
+  for (const region of [east, west]) region.cutOff();
+  witness.cutOff(west.harness);
+
+  await east.mirror('promote', { force: true });
+  await passTimeUntil(witness, () => east.isServing());
+  expect(await west.isServing()).toBe(false);
+  expect((await east.call('PUT', 'keys/of-east', 'v'))['revision']).toBeGreaterThan(
+    Number(revision),
+  );
+
+  for (const { proxy } of [east, west]) proxy.heal();
+  witness.heal();
+  await passTimeUntil(witness, async () => (await west.mirror())['lost_from'] === revision);
+  expect(await west.mirror()).toMatchObject({ role: 'demoted' });
+  expect(await east.text('of-east')).toBe('v');
+});
+
+test('a fenced primary lets its edge grow old and reports no expiry, until it serves again', async () => {
+  const [east, west, witness] = await witnessedPair();
+  const edge = await Region.start(east, { namespace: 'default', prefix: '' });
+  await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
+  await east.call('PUT', 'keys/brief?ttl=1m', 'v');
+  await edge.catchUp(east);
+  west.cutOff();
+  for (const { harness } of [east, west]) witness.cutOff(harness);
+  await passTimeUntil(witness, async () => !(await east.isServing()));
+  const fencedAt = Date.now();
+  east.client.nowMs += 61_000;
+
+  await edge.shows('detail', /Not served here/);
+  expect((await edge.ask({ kind: 'mirror' })).syncedAt).toBeLessThanOrEqual(fencedAt);
+  expect(await east.call('GET', 'changes?sink=out')).toMatchObject({
+    changes: [{ type: 'put' }],
+    more: true,
+  });
+
+  west.proxy.heal();
+  await passTimeUntil(witness, () => east.isServing());
+  await edge.catchUp(east);
+  const receiver = new Receiver();
+  await receiver.drain(east);
+  expect(receiver.events).toEqual(['put brief', 'expire brief']);
+});

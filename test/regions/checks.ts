@@ -1,0 +1,80 @@
+/** The invariants of `StandbyModel` that concern one store. Nothing is written while they are checked. */
+import { until } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import type { Site } from './site.ts';
+
+/** The regions reach each other. */
+export async function checkMirror(
+  mirror: Site,
+  [east, west]: readonly [Site, Site],
+): Promise<void> {
+  const sinceMs = Date.now();
+  const read = () => mirror.region.ask({ kind: 'mirror' });
+  let state = await read();
+  if (state.role !== 'standby' && state.role !== 'edge') return;
+  await until(async () => {
+    state = await read();
+    return state.syncedAt > sinceMs || state.problem.includes('answers:');
+  });
+  if (state.syncedAt <= sinceMs) return;
+  const source = (await east.region.mirror())['cluster'] === state.source ? east : west;
+  expect(await mirror.keys()).toEqual(await source.keys());
+  if (state.role === 'edge') expect(await source.region.isServing()).toBe(true);
+  mirror.knows = source.promotion;
+}
+
+/** A gateway reads its role twice a second, so the checks may lag that much. */
+export async function checkHealth({ region }: Site): Promise<void> {
+  await until(async () => {
+    const { role, copy, syncedAt } = await region.ask({ kind: 'mirror' });
+    const [status, check] = await region.readiness();
+    if (role === 'edge') return status === (syncedAt > 0 ? 200 : 503);
+    expect(status).toBe(200);
+    if (role === 'standby') return (check === 'ok') === (copy === undefined && syncedAt > 0);
+    const etcd = await fetch(`http://127.0.0.1:${region.harness.gateway.etcdPort}/health`);
+    await etcd.text();
+    return (check === 'ok') === (role === 'primary') && etcd.ok === (await region.isServing());
+  });
+}
+
+export async function checkExport(demoted: Site, other: Site): Promise<void> {
+  const { region } = demoted;
+  const { changedRevision } = await region.ask({ kind: 'mirror' });
+  expect(await demoted.changesAfter(changedRevision)).toEqual([]);
+  const from = (await region.mirror())['lost_from'] as number | undefined;
+  const { oldest } = await region.ask({ kind: 'retention' });
+  if (demoted.wasReinstated && from !== undefined && from <= oldest) {
+    return expect(demoted.exported(from)).rejects.toThrow('`kvstore export` the present keys');
+  }
+  await other.recordValues();
+  const saved = new Set([
+    ...other.values,
+    ...(from === undefined ? [] : await demoted.exported(from)),
+  ]);
+  expect([...(await demoted.keys())].filter(([, value]) => !saved.has(value))).toEqual([]);
+}
+
+/** The regions reach each other. */
+export async function checkNamedRules(demoted: Site, primary: Site): Promise<void> {
+  const theirs = await primary.rules();
+  const lost = [...(await demoted.rules())].filter(([name, rule]) => theirs.get(name) !== rule);
+  if (lost.length === 0) return;
+  const sentences = lost.map(([name]): unknown => expect.stringContaining(name));
+  expect(await demoted.region.mirror('follow', { dry_run: true })).toMatchObject({
+    plan: { would_lose: expect.arrayContaining(sentences) },
+  });
+}
+
+export async function checkUnique(primary: Site): Promise<void> {
+  primary.isUnique ||= (await primary.indexState()) === 'ready';
+  if (!primary.isUnique) return;
+  expect(await primary.region.call('PUT', 'keys/u/twin', { mail: '99' })).toHaveProperty('code');
+}
+
+/** The region serves. */
+export async function checkSchema({ region }: Site): Promise<void> {
+  const { schemas } = await region.call('GET', 'admin/schemas');
+  if ((schemas as object[]).length === 0) return;
+  expect(await region.call('PUT', 'keys/s/a?timeout=60s', '-1')).toMatchObject({
+    code: 'SCHEMA_VIOLATION',
+  });
+}

@@ -1,0 +1,100 @@
+/** A store of the model, with the truth about it that the model keeps. */
+import { KvClient } from '@kvstore/client';
+import { changesFrom } from '../../apps/cli/src/client/commands/mirror-export.ts';
+import type { Region } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import { contentOf, type Shown } from '../../apps/gateway/test/mirrors/receiver.test-support.ts';
+
+export const LARGE_BYTES = 330_000;
+
+export class Site {
+  readonly name: string;
+  readonly region: Region;
+  /** Names its last promotion. */
+  promotion = 0;
+  /** The promotion of the other region that it has certainly learned of while it was no primary. */
+  knows: number | undefined;
+  /** It has had a unique index that was ready in either region. */
+  isUnique = false;
+  /** Its sink has been continued or resynced since it became the primary. */
+  feedsReceiver = false;
+  /** It was promoted from the role `demoted` beside a witness, which may have dropped its history. */
+  wasReinstated = false;
+  /** Every value that it was seen to have, or to have copied. */
+  readonly values = new Set<string>();
+  putDiskBack: (() => void) | undefined;
+
+  constructor(name: string, region: Region) {
+    this.name = name;
+    this.region = region;
+  }
+
+  async role(): Promise<string> {
+    return (await this.region.ask({ kind: 'mirror' })).role;
+  }
+
+  /** Without the keys that only fill the index. */
+  async keys(): Promise<Map<string, string>> {
+    const { entries } = await this.region.call('GET', 'keys?prefix=k/&consistency=eventual');
+    return new Map((entries as Shown[]).map((entry) => [entry.key, contentOf(entry)]));
+  }
+
+  /** Users, roles, quotas and schemas, by their names in messages. A fenced region has them, too. */
+  async rules(): Promise<Map<string, string>> {
+    const { region } = this;
+    const rules = new Map<string, string>();
+    for (const kind of ['user', 'role']) {
+      const listed = (await region.call('GET', `admin/${kind}s`))[`${kind}s`] as Record<
+        string,
+        string
+      >[];
+      for (const each of listed)
+        rules.set(`${kind} "${each['username'] ?? each['name']}"`, JSON.stringify(each));
+    }
+    const { definitions } = await region.ask({
+      kind: 'definitions',
+      prefix: [],
+      resumeAt: undefined,
+    });
+    for (const { id, body } of definitions.filter((each) => /^(quota|schema)/.test(each.id.kind))) {
+      const path = [id.namespace, id.name].filter(Boolean).join('/');
+      rules.set(`${id.kind} ${JSON.stringify(path)}`, Buffer.from(body).toString('hex'));
+    }
+    return rules;
+  }
+
+  async indexState(): Promise<unknown> {
+    return (await this.region.call('GET', 'admin/indexes/mail'))['state'];
+  }
+
+  async changesAfter(revision: number): Promise<Shown[]> {
+    const changes: Shown[] = [];
+    let page: Record<string, unknown> = { next: revision, more: true };
+    while (page['more'] === true) {
+      page = await this.region.call(
+        'GET',
+        `changes?only_namespace=default&prefix=k/&after=${String(page['next'])}`,
+      );
+      expect(page).not.toHaveProperty('code');
+      changes.push(...(page['changes'] as Shown[]));
+    }
+    return changes;
+  }
+
+  /** The values that `mirror export` prints, in the form of `keys`. */
+  async exported(from: number): Promise<string[]> {
+    const kv = new KvClient(`127.0.0.1:${this.region.harness.gateway.httpPort}`, {
+      timeout: '60s',
+      retry: false,
+    });
+    const lines = (await Array.fromAsync(changesFrom(kv, from))) as Partial<Shown>[];
+    return lines.map(({ value = '' }) =>
+      value.length < LARGE_BYTES ? value : `${value.length} bytes`,
+    );
+  }
+
+  /** Call it before its history is lost. */
+  async recordValues(): Promise<void> {
+    const { oldest } = await this.region.ask({ kind: 'retention' });
+    for (const change of await this.changesAfter(oldest)) this.values.add(contentOf(change));
+  }
+}
