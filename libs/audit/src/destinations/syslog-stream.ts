@@ -17,7 +17,7 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { REFUSAL_AGE_MS_MAX, SyslogConnection, type Time } from './syslog-connection.ts';
 
-/** Added to the time that connecting took. `usual` leaves an administrative change time to be recorded. */
+/** `usual` is well within the second that an administrative change or a stop waits for its record. */
 const PROBATION_MS = { usual: 400, afterRefusal: 3_000 } as const;
 /** More than the socket buffers of both sides take while the server does not read. */
 const PROOF_BYTES = 16 * 1024 * 1024;
@@ -29,7 +29,6 @@ export class SyslogStream {
   readonly #time: Time;
   #connection: SyslogConnection | undefined;
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
-  #connectMs = 0;
   #kept = '';
   #resending = Promise.resolve();
   #wasRefused = false;
@@ -73,7 +72,6 @@ export class SyslogStream {
     this.#stage = 'probation';
     void connection.closed.then(() => this.#onClosed(connection));
     await connection.within(signal, connection.established());
-    this.#connectMs = connection.ageMs;
     if (this.#kept !== '') this.#resending = connection.write(this.#kept);
     return connection;
   }
@@ -88,7 +86,7 @@ export class SyslogStream {
     signal.throwIfAborted();
     await connection.within(signal, connection.write(frames));
     const probationMs = this.#wasRefused ? PROBATION_MS.afterRefusal : PROBATION_MS.usual;
-    this.#wasRefused = !(await connection.staysOpenFor(this.#connectMs + probationMs));
+    this.#wasRefused = !(await connection.staysOpenFor(probationMs));
     if (this.#wasRefused) throw new Error(connection.refusal);
   }
 
