@@ -1,5 +1,6 @@
 """The data source in a local Spark, on real nodes. test/e2e/spark.verify.test.ts starts them, and sets the variables."""
 
+import base64
 import gzip
 import json
 import os
@@ -11,6 +12,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
+from urllib.request import urlopen
 
 from pyspark import TaskContext
 from pyspark.sql import SparkSession
@@ -20,6 +22,7 @@ from kvstore import KvClient, KvError
 from kvstore.spark import KvDataSource
 
 REST = os.environ['KVSTORE_REST']
+ETCD = os.environ['KVSTORE_ETCD']
 # The options for an empty store that demands TLS, a client certificate and credentials.
 SECURE = json.loads(os.environ['KVSTORE_SECURE'])
 TOKEN = os.environ['KVSTORE_SECURE_TOKEN']
@@ -119,6 +122,16 @@ class Reads(unittest.TestCase):
         next_put = min(revision for revision, _, value in log if value and revision > rows[-1][0])
         self.assertTrue(any(rows == state_at(log, each) for each in range(max(before, rows[-1][0]), next_put)))
         print(f'read {len(rows)} keys of one revision, beside {sum(each[0] >= next_put for each in log)} later changes')
+
+    def test_keys_that_are_not_utf8_are_read_once(self):
+        keys = [b'raw/a', b'raw/\x80', 'raw/é'.encode(), 'raw/😀'.encode(), b'raw/\xfe', b'raw/\xff']
+        for key in keys:
+            text = base64.b64encode(key).decode()
+            urlopen(f'{ETCD}/v3/kv/put', json.dumps({'key': text, 'value': text}).encode()).close()
+        self.assertEqual(list(kv.keys('raw/', every=1)), ['raw/a', 'raw/é', 'raw/😀'])
+        for size in (1, 2, 3):
+            reader = direct('reader', prefix='raw/', partition_size=size)
+            self.assertEqual([row['value'] for row in rows_of(reader, reader.partitions())], keys)
 
     def test_a_revision_of_the_past_and_an_empty_range(self):
         revision = kv.put('past', LARGE)

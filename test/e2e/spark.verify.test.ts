@@ -83,9 +83,13 @@ async function startSecureNode(): Promise<Readonly<Record<string, string>>> {
 withSpark(
   'Spark reads one revision, writes, and streams over restarts (needs pyspark, Java and openssl)',
   async () => {
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await NodeProcess.start({
+      dataDir: directory.path,
+      env: { KVSTORE_ETCD_PORT: '0' },
+    });
     const { stdout, stderr } = await runSpark([join(sources, 'test_spark.py')], {
       KVSTORE_REST: node.rest,
+      KVSTORE_ETCD: node.etcd,
       KVSTORE_SECURE: JSON.stringify(await startSecureNode()),
       KVSTORE_SECURE_TOKEN: TOKEN,
     });

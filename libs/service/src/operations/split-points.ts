@@ -3,9 +3,11 @@
  * needs only range queries, so storages of any version answer it.
  *
  * Invariant: all pages together have keys number 0, N, 2N … of one state, wherever a page ends.
+ * Keys that are not UTF-8 are left out: no request can name them as the bound of a part.
  *
  *   position: u64 revision · u64 log time (0: none) · u32 keys to skip · u16+key to resume at
  */
+import { isUtf8 } from 'node:buffer';
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import type { RangeQuery, RangeResult, ReadPoint } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
@@ -41,7 +43,7 @@ export async function splitPoints(
     const part: RangeResult = await run.ask({ ...query, at, resumeAt, limit: skip || 1 });
     ({ at, resumeAt } = part);
     if (skip === 0 && part.count > 0) {
-      points.push(part);
+      if (part.entries.every(({ key }) => isUtf8(key))) points.push(part);
       skip = every;
     }
     skip -= part.count;
