@@ -37,7 +37,7 @@ export type { ByteSource } from './parts.ts';
 export type { MergePatch, PatchOptions } from './patch.ts';
 export type { KeyRange, Range } from './range.ts';
 export { Series } from './series.ts';
-export type { AppendOptions, NewSample, Sample, SeriesReadOptions } from './series.ts';
+export type { AppendOptions, NewSample, Sample, SeriesReadOptions, TimeRange } from './series.ts';
 export type { PutEvent, RemovalEvent, WatchEvent } from './watch/events.ts';
 export { Watch } from './watch/watch.ts';
 export type { WatchOptions } from './watch/watch.ts';

@@ -9,6 +9,7 @@ import {
   usageOf,
   type UsageOptions,
 } from './analytics.ts';
+import { SampleClock } from './sample-clock.ts';
 import { Series, seriesNames } from './series.ts';
 import { Atomic } from './atomic.ts';
 import type { Claim } from './call-order.ts';
@@ -93,6 +94,7 @@ const NOT_AWAITED: ReadonlySet<OperationName> = new Set([
 const checkSource = rule('a stream, a Blob or a File', isByteSource);
 
 export class KvClient implements AsyncDisposable {
+  readonly #sampleClock = new SampleClock();
   readonly #connection: Connection;
   readonly #namespace: string;
 
@@ -193,7 +195,7 @@ export class KvClient implements AsyncDisposable {
 
   /** A time series: `await kv.series('load').append([{ value: 0.5 }])`. */
   series(name: string): Series {
-    return new Series(this, name);
+    return new Series(this, name, this.#sampleClock);
   }
 
   /** The names of the series that begin with `prefix`. */

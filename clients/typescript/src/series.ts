@@ -3,18 +3,23 @@ import { type Caller, pagesOf } from './analytics.ts';
 import {
   checkArray,
   checkCount,
+  checkBoolean,
   checkMembers,
   checkName,
   checkPrintable,
   checkText,
+  invalid,
   rule,
   type Rules,
   typeOf,
 } from './checks.ts';
 import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from './duration.ts';
-import type { SeriesAggregate } from './gen/operations.ts';
+import type { SampleInput, SeriesAggregate } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
+import { KvError } from './errors.ts';
 import { CALL_RULES } from './options.ts';
+import { SampleClock } from './sample-clock.ts';
+import { warnOnce } from './warnings.ts';
 
 export interface Sample {
   /** Milliseconds since 1970. Of a bucket: its start. */
@@ -23,7 +28,7 @@ export interface Sample {
 }
 
 export interface NewSample {
-  /** By default the time of the call, by the clock of this machine. */
+  /** By default the time of the call, by the clock of this machine. Such a sample replaces no other. */
   readonly time?: Date | number;
   readonly value: number;
 }
@@ -34,16 +39,24 @@ export interface AppendOptions extends CallOptions {
   readonly idempotencyKey?: string;
 }
 
-/** `timeout` is for each page. */
-export interface SeriesReadOptions extends CallOptions {
+/** A number is milliseconds since 1970. */
+export interface TimeRange {
   readonly from?: Date | number;
   /** It is excluded. */
   readonly to?: Date | number;
-  /** The length of a bucket. Without it, samples come as they are. */
+}
+
+/** `timeout` is for each page. */
+export interface SeriesReadOptions extends TimeRange, CallOptions {
+  /** The length of a bucket, such as `'5m'`. Without it, samples come as they are. */
   readonly step?: Duration;
   /** The value of a bucket: `avg` by default. */
   readonly aggregate?: SeriesAggregate;
   readonly revision?: number;
+  /** Newest first. */
+  readonly reverse?: boolean;
+  /** At most so many samples or buckets. */
+  readonly limit?: number;
 }
 
 /** It follows the name in every key of a series. */
@@ -62,22 +75,29 @@ const APPEND_RULES: Rules = {
   retention: checkDuration,
   idempotencyKey: checkPrintable,
 };
-const READ_RULES: Rules = {
-  ...{ ...CALL_RULES, from: checkTime, to: checkTime },
-  ...{ step: checkDuration, aggregate: checkText, revision: checkCount },
+const RANGE_RULES: Rules = { from: checkTime, to: checkTime };
+const LATEST_RULES: Rules = {
+  ...CALL_RULES,
+  ...RANGE_RULES,
+  step: checkDuration,
+  aggregate: checkText,
+  revision: checkCount,
 };
+const READ_RULES: Rules = { ...LATEST_RULES, reverse: checkBoolean, limit: checkCount };
 
 export class Series {
   readonly name: string;
   readonly #kv: Caller;
+  readonly #clock: SampleClock;
 
-  constructor(kv: Caller, name: string) {
+  constructor(kv: Caller, name: string, clock = new SampleClock()) {
     checkName(name, 'the name');
     this.name = name;
     this.#kv = kv;
+    this.#clock = clock;
   }
 
-  /** Up to 10,000 samples, all or none. A sample replaces an earlier one with the same time. */
+  /** Up to 10,000 samples, all or none. A sample with a time replaces earlier ones with that time. */
   async append(
     samples: readonly NewSample[],
     options: AppendOptions = {},
@@ -85,37 +105,94 @@ export class Series {
     checkArray(samples, 'samples');
     checkMembers(options, 'options', APPEND_RULES);
     const { retention = 0, idempotencyKey = '', ...call } = options;
-    const now = Date.now();
     const request = {
       name: this.name,
-      samples: samples.map((sample) => {
-        checkMembers(sample, 'a sample', SAMPLE_RULES);
-        return { time_ms: Number(sample.time ?? now), value: sample.value };
-      }),
+      samples: this.#inputsOf(samples),
       retention_seconds: wholeSeconds(retention),
       idempotency_key: idempotencyKey,
     };
-    const { revision = 0 } = await this.#kv.call('SeriesAppend', request, call);
+    const { revision = 0 } = await this.#kv
+      .call('SeriesAppend', request, call)
+      .catch((error: unknown) => {
+        if (!KvError.is(error, 'INVALID_ARGUMENT') || !error.message.includes('keep_others'))
+          throw error;
+        warnOnce(
+          'a gateway of version 0.2.0 lets a sample without a time replace that of another client in the same millisecond: upgrade it',
+        );
+        const plain = request.samples.map(({ time_ms, value }) => ({ time_ms, value }));
+        return this.#kv.call('SeriesAppend', { ...request, samples: plain }, call);
+      });
     return { revision };
   }
 
-  /** In ascending order of time, at one revision. Buckets without a sample are left out. */
+  #inputsOf(samples: readonly NewSample[]): readonly SampleInput[] {
+    for (const sample of samples) checkMembers(sample, 'a sample', SAMPLE_RULES);
+    warnOfSeconds(samples[0]?.time, 'the time of a sample');
+    const untimed = samples.filter(({ time }) => time === undefined);
+    let next = this.#clock.reserve(this.name, untimed.length);
+    return samples.map(({ time, value }) =>
+      time === undefined
+        ? { time_ms: next++, value, keep_others: true }
+        : { time_ms: Number(time), value },
+    );
+  }
+
+  /** In order of time, at one revision. Buckets without a sample are left out. */
   async *read(options: SeriesReadOptions = {}): AsyncGenerator<Sample, void> {
     checkMembers(options, 'options', READ_RULES);
-    const { from, to, step, aggregate, revision = 0, ...call } = options;
+    const { from, to, step, aggregate, revision = 0, reverse, limit = Infinity, ...call } = options;
+    warnOfSeconds(from, 'from');
+    warnOfSeconds(to, 'to');
+    if (typeof step === 'number') {
+      warnOnce(
+        "a number as step means seconds, although times are milliseconds: write its unit, as in '60s' or '500ms'",
+      );
+    }
     const request = {
-      ...{ name: this.name, limit: PAGE, revision, ...(aggregate !== undefined && { aggregate }) },
+      name: this.name,
+      limit: Math.min(limit, PAGE),
+      revision,
       from: from === undefined ? '' : String(Number(from)),
       to: to === undefined ? '' : String(Number(to)),
       step: step === undefined ? '' : `${millisecondsOf(step)}ms`,
+      ...(aggregate !== undefined && { aggregate }),
+      ...(reverse === true && { reverse }),
     };
+    let left = limit;
     for await (const { samples = [] } of pagesOf(this.#kv, 'SeriesGet', request, call)) {
-      for (const { time_ms: time = 0, value = 0 } of samples) yield { time, value };
+      for (const { time_ms: time = 0, value = 0 } of samples.slice(0, left)) yield { time, value };
+      left -= samples.length;
+      if (left <= 0) return;
     }
+  }
+
+  /** The sample with the highest time, or the last bucket. Undefined if there is none. */
+  async latest(
+    options: Omit<SeriesReadOptions, 'reverse' | 'limit'> = {},
+  ): Promise<Sample | undefined> {
+    checkMembers(options, 'options', LATEST_RULES);
+    const { value } = await this.read({ ...options, reverse: true, limit: 1 }).next();
+    return value ?? undefined;
+  }
+
+  /** It needs `from` or `to`. `deleted` also counts samples that later appends had replaced. */
+  async deleteRange(
+    range: TimeRange,
+    options: CallOptions = {},
+  ): Promise<{ readonly deleted: number; readonly revision: number }> {
+    checkMembers(range, 'the range', RANGE_RULES);
+    checkMembers(options, 'options', CALL_RULES);
+    const request = { name: this.name, from: boundOf(range.from), to: boundOf(range.to) };
+    const { deleted = 0, revision = 0 } = await this.#kv.call('SeriesDelete', request, options);
+    return { deleted, revision };
   }
 
   /** Deletes all samples. False if there were none. */
   async delete(options: CallOptions = {}): Promise<boolean> {
+    const { from, to } = options as TimeRange;
+    if (from !== undefined || to !== undefined) {
+      throw invalid('delete() deletes all samples: call deleteRange({ from, to })');
+    }
     const { deleted = 0 } = await this.#kv.call(
       'DeleteRange',
       { prefix: this.name + MARK },
@@ -123,6 +200,18 @@ export class Series {
     );
     return deleted > 0;
   }
+}
+
+function boundOf(time: Date | number | undefined): string {
+  return typeof time === 'object' ? time.toISOString() : String(time ?? '');
+}
+
+/** As seconds, these numbers are of the years 2001 to 2096. */
+function warnOfSeconds(time: Date | number | undefined, name: string): void {
+  if (typeof time !== 'number' || time < 1e9 || time >= 4e9) return;
+  warnOnce(
+    `${name} looks like seconds, but is read as milliseconds, in 1970: multiply it by 1000, or give a Date`,
+  );
 }
 
 /** It passes every other key with the prefix, too. */

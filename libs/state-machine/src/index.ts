@@ -143,7 +143,7 @@ export { levelOfQuery } from './queries/query-level.ts';
 export { RangeItems } from './queries/range-result.ts';
 export type { RangeResult } from './queries/range-result.ts';
 export type { RangeGive, RangeQuery } from './queries/range.ts';
-export { compareStamps, stampOf, STAMPS_LEVEL } from './stamps.ts';
+export { compareStamps, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
 export type { Stamp } from './stamps.ts';
 export { USAGE_LEVEL } from './queries/usage.ts';
 export type { UsageGroup, UsageQuery, UsageResult } from './queries/usage.ts';

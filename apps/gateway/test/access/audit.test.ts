@@ -284,6 +284,18 @@ test('a refusal has the id of its answer, and no name that may be a secret', asy
   );
 });
 
+test('a deletion of samples has its series and its range of time', async () => {
+  await clientOf('ann').series('own/load').deleteRange({ from: 1, to: 2 });
+  expect(await entries()).toMatchObject([
+    {
+      operation: 'SeriesDelete',
+      result: 'OK',
+      keys: ['own/load'],
+      parameters: { from: '1', to: '2' },
+    },
+  ]);
+});
+
 test('a search has its index, and not the fields of values that it looks for', async () => {
   const kv = clientOf('root');
   await Promise.allSettled([

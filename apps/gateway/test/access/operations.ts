@@ -46,6 +46,10 @@ export const rows: Readonly<Record<OperationName, Row>> = {
     needs: ['kvstore:write'],
   },
   SeriesGet: { request: { name: key, from: '1' }, needs: ['kvstore:list', 'kvstore:read'] },
+  SeriesDelete: {
+    request: { name: key, from: '1' },
+    needs: ['kvstore:write', 'kvstore:list', 'kvstore:read'],
+  },
   Patch: { request: { key, patch: '{}' }, needs: ['kvstore:write', 'kvstore:read'] },
   SetTtl: { request: { key, ttl_seconds: 60 }, needs: ['kvstore:write'] },
   DeleteRange: { request: { prefix: 'own/' }, needs: ['kvstore:write'] },
@@ -148,6 +152,7 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
   aggregate: ['Aggregate', 'aggregate(prefix: "own/") { count }'],
   hotKeys: ['HotKeys', 'hotKeys { keys { key } }'],
   series: ['SeriesGet', 'series(name: "own/a") { revision }'],
+  seriesDelete: ['SeriesDelete', 'seriesDelete(input: {name: "own/a", from: "1"}) { deleted }'],
   seriesAppend: [
     'SeriesAppend',
     'seriesAppend(input: {name: "own/a", samples: [{timeMs: 1, value: 1}]}) { revision }',

@@ -14,7 +14,7 @@ import { namespaces } from './cases/namespaces.ts';
 import { quotaDelete, quotaGet, quotaList, quotaSet } from './cases/quotas.ts';
 import { compact, retention, setRetention } from './cases/retention.ts';
 import * as schemas from './cases/schemas.ts';
-import { seriesAppend, seriesGet } from './cases/series.ts';
+import { seriesAppend, seriesDelete, seriesGet } from './cases/series.ts';
 import { patch } from './cases/patch.ts';
 import { setTtl } from './cases/set-ttl.ts';
 import {
@@ -63,6 +63,7 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   Aggregate: aggregate,
   SeriesAppend: seriesAppend,
   SeriesGet: seriesGet,
+  SeriesDelete: seriesDelete,
   SetTtl: setTtl,
   Patch: patch,
   DeleteRange: deleteRange,

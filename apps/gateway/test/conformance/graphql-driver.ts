@@ -108,8 +108,9 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     'aggregate',
     'count sum min max groups { group count sum min max } skipped { reason keys firstKey } revision nextCursor',
   ),
-  SeriesAppend: mutation('seriesAppend', 'SeriesAppendInput', 'revision'),
-  SeriesGet: query('series', 'samples { timeMs value } revision nextCursor'),
+  SeriesAppend: mutation('seriesAppend', 'SeriesAppendInput', 'revision keptOthers'),
+  SeriesDelete: mutation('seriesDelete', 'SeriesDeleteInput', 'deleted revision'),
+  SeriesGet: query('series', 'samples { timeMs value } revision reversed nextCursor'),
   Retention: () => ({
     document: `{ retention { ${RETENTION} } }`,
     variables: {},

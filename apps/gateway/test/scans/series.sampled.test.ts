@@ -1,6 +1,6 @@
 /** Time series against a list of all appends. */
 import 'reflect-metadata';
-import type { ReplyOf, Sample, SeriesReadOptions } from '@kvstore/client';
+import { KvClient, type ReplyOf, type Sample, type SeriesReadOptions } from '@kvstore/client';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
 import { scanHarness } from '../../test-support/scan-harness.ts';
 
@@ -20,7 +20,8 @@ const AGGREGATES = {
 };
 
 interface Append {
-  readonly samples: readonly Sample[];
+  samples: readonly Sample[];
+  readonly keepsOthers?: boolean;
   readonly retention: number;
   readonly idempotencyKey: string;
   readonly endMs: number;
@@ -40,8 +41,11 @@ function appendOf(dice: Dice, n: number): Append {
   });
   const retention = dice.pick([0, 0, 20, 300]);
   const endMs = retention === 0 ? Infinity : gateway.client.nowMs + 1_000 * retention;
+  const samples = [sample(), ...dice.list(4, sample)];
+  const keepsOthers = dice.oneIn(3);
   return {
-    samples: [sample(), ...dice.list(4, sample)],
+    samples: keepsOthers ? [...new Map(samples.map((it) => [it.time, it])).values()] : samples,
+    keepsOthers,
     retention,
     idempotencyKey: `k${n}`,
     endMs,
@@ -49,13 +53,20 @@ function appendOf(dice: Dice, n: number): Append {
 }
 
 function expectedOf(appends: readonly Append[], options: SeriesReadOptions): readonly Sample[] {
+  if (options.reverse) return expectedOf(appends, { ...options, reverse: false }).toReversed();
   const { from = 0, to = Infinity, step, aggregate = 'avg' } = options;
   const live = appends.filter(({ endMs }) => endMs > gateway.client.nowMs);
-  const latest = new Map(live.flatMap(({ samples }) => samples).map((it) => [it.time, it]));
-  const samples = [...latest.values()]
+  const byTime = new Map<number, readonly Sample[]>();
+  for (const { samples, keepsOthers } of live) {
+    for (const it of samples)
+      byTime.set(it.time, keepsOthers ? [...(byTime.get(it.time) ?? []), it] : [it]);
+  }
+  const samples = [...byTime.values()]
+    .flat()
     .filter(({ time }) => time >= Number(from) && time < Number(to))
     .sort((a, b) => a.time - b.time);
-  const stepMs = step === undefined ? 1 : parseInt(String(step));
+  if (step === undefined) return samples;
+  const stepMs = parseInt(String(step));
   return [...Map.groupBy(samples, ({ time }) => time - (time % stepMs))].map(([time, bucket]) => ({
     time,
     value: AGGREGATES[aggregate](bucket.map(({ value }) => value)),
@@ -85,26 +96,47 @@ async function readPages(
   return all;
 }
 
-test('reads equal the appends that are live, with late samples, equal times and retries', () =>
+test('reads equal the appends that are live, with late samples, equal times, retries and deletions', () =>
   forSeeds(amount(2, 60), async (dice) => {
     gateway.client.clear();
     const series = harness.kv.series('s');
     const appends: Append[] = [];
-    const send = ({ samples, retention, idempotencyKey }: Append) =>
-      series.append(samples, { retention, idempotencyKey });
+    const sent: Append[] = [];
+    const send = ({ samples, retention, idempotencyKey, keepsOthers = false }: Append) =>
+      harness.kv.call('SeriesAppend', {
+        name: 's',
+        samples: samples.map(({ time, value }) => ({
+          time_ms: time,
+          value,
+          keep_others: keepsOthers,
+        })),
+        retention_seconds: retention,
+        idempotency_key: idempotencyKey,
+      });
     const append = (): Promise<unknown> => {
-      appends.push(appendOf(dice, appends.length));
-      return send(appends.at(-1)!);
+      const next = appendOf(dice, appends.length);
+      sent.push(next);
+      appends.push({ ...next });
+      return send(next);
+    };
+    const deleteSome = (): Promise<unknown> => {
+      const from = dice.pick(sent).samples[0]!.time;
+      const to = from + dice.pick([1, 1_000, 60_001, 1_800_000]);
+      for (const each of appends)
+        each.samples = each.samples.filter(({ time }) => time < from || time >= to);
+      return series.deleteRange({ from, to });
     };
     for (const other of ['s/', 's/@sample', 's0'])
       await harness.kv.series(other).append([{ value: 9 }]);
     for (let round = 0; round < 12; round++) {
       for (let n = 0; n < 8; n++) await append();
       // A retry neither wins over later appends, nor extends the retention.
-      await send(dice.pick(appends));
+      await send(dice.pick(sent));
       gateway.client.nowMs += dice.pick([0, 7_000, 20_000]);
+      if (dice.oneIn(2)) await Promise.all([deleteSome(), deleteSome()]);
       const [from = 0, to = 0] = [timeOf(dice), timeOf(dice)].sort();
       const options: SeriesReadOptions = {
+        reverse: dice.oneIn(2),
         ...(dice.oneIn(4) ? {} : { from }),
         ...(dice.oneIn(3) ? {} : { to: to + 1 }),
         ...(!dice.oneIn(3) && {
@@ -133,7 +165,7 @@ describe('with a key for each of many samples', () => {
     harness.queries = 0;
   }, 120_000);
 
-  test('a short read visits only its own blocks, and a long one ends pages between buckets', async () => {
+  test('a short read visits only its own blocks, and a long one ends pages between buckets, in either order', async () => {
     const series = harness.kv.series('s');
     const middle = samples.slice(1_003, 1_008);
     const range = { from: middle[0]!.time, to: middle[4]!.time + 1 };
@@ -150,6 +182,24 @@ describe('with a key for each of many samples', () => {
     const all = { samples, retention: 0, idempotencyKey: '', endMs: Infinity };
     expect(await Array.fromAsync(series.read(options))).toEqual(expectedOf([all], options));
     await expect(Array.fromAsync(series.read({ step: '1h' }))).rejects.toThrow('shorter step');
+
+    harness.queries = 0;
+    expect(await series.latest()).toEqual(samples.at(-1));
+    expect(harness.queries).toBe(4);
+    harness.onQuery = () => 2_000;
+    expect(await Array.fromAsync(series.read({ reverse: true }))).toEqual(samples.toReversed());
+  });
+
+  test('no revision of a long deletion shows a sample that was replaced', async () => {
+    const series = harness.kv.series('s');
+    const corrected = samples.map(({ time }) => ({ time, value: -1 }));
+    const before = await series.append(corrected);
+    const after = await series.deleteRange({ from: MIDNIGHT + 1 });
+    expect(after).toEqual({ deleted: 2 * (COUNT - 1), revision: before.revision + 5 });
+    for (let { revision } = before; revision < after.revision; revision++) {
+      expect(await Array.fromAsync(series.read({ revision }))).toEqual(corrected);
+    }
+    expect(await Array.fromAsync(series.read())).toEqual(corrected.slice(0, 1));
   });
 });
 
@@ -198,4 +248,39 @@ test('the largest append is accepted, and read in one piece', async () => {
   }));
   await series.append(samples, { retention: '36500d' });
   expect(await Array.fromAsync(series.read())).toEqual(samples);
+});
+
+const valuesOf = async (options?: SeriesReadOptions) =>
+  Array.fromAsync(harness.kv.series('s').read(options), ({ value }) => value);
+
+test('no sample without a time replaces another, in one call or from many clients', async () => {
+  const clock = jest.spyOn(Date, 'now').mockReturnValue(Date.now());
+  try {
+    await harness.kv.series('s').append([{ value: 1 }, { value: 2 }, { value: 3 }]);
+    await harness.kv.series('s').append([{ value: 4 }]);
+    expect(await valuesOf()).toEqual([1, 2, 3, 4]);
+    const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+    const clients = Array.from({ length: 10 }, () => new KvClient(address, { timeout: '60s' }));
+    await Promise.all(
+      Array.from({ length: 100 }, (_, i) => clients[i % 10]!.series('s').append([{ value: 1 }])),
+    );
+  } finally {
+    clock.mockRestore();
+  }
+  expect(total(await valuesOf({ step: '1d', aggregate: 'sum' }))).toBe(110);
+  const all = await Array.fromAsync(harness.kv.series('s').read());
+  expect(await readPages({}, 4, async () => undefined)).toEqual(all);
+  expect(await readPages({ reverse: true }, 4, async () => undefined)).toEqual(all.toReversed());
+  expect(await valuesOf({ limit: 2 })).toEqual([1, 1]);
+});
+
+test('a deletion does not bring back what another one has deleted from the same block', async () => {
+  const series = harness.kv.series('s');
+  await series.append([1, 2, 3].map((value) => ({ time: MIDNIGHT + value, value })));
+  harness.onQuery = async () => {
+    if (harness.queries === 2) await series.deleteRange({ to: MIDNIGHT + 2 });
+    return 0;
+  };
+  expect(await series.deleteRange({ from: MIDNIGHT + 3 })).toMatchObject({ deleted: 1 });
+  expect(await valuesOf()).toEqual([2]);
 });

@@ -540,6 +540,8 @@ export interface SampleInput {
   /** Milliseconds since 1970; 0 is refused. */
   readonly time_ms: number;
   readonly value: number;
+  /** It is stored beside earlier samples with the same time; false: it replaces them. */
+  readonly keep_others?: boolean;
 }
 
 export interface SeriesAppendRequest {
@@ -554,6 +556,24 @@ export interface SeriesAppendRequest {
 }
 
 export interface SeriesAppendResponse {
+  readonly revision?: number;
+  /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
+  readonly kept_others?: boolean;
+}
+
+/** One of from and to is needed. */
+export interface SeriesDeleteRequest {
+  readonly namespace?: string;
+  readonly name?: string;
+  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  readonly from?: string;
+  /** The same, and excluded; empty: up to the last sample. */
+  readonly to?: string;
+}
+
+export interface SeriesDeleteResponse {
+  /** The number of stored samples, including those that later appends had replaced. */
+  readonly deleted?: number;
   readonly revision?: number;
 }
 
@@ -578,6 +598,8 @@ export interface SeriesGetRequest {
   readonly consistency?: Consistency;
   /** Wait until the store has reached it; 0: do not wait. */
   readonly min_revision?: number;
+  /** Newest first; false: oldest first. */
+  readonly reverse?: boolean;
 }
 
 export interface Sample {
@@ -587,11 +609,13 @@ export interface Sample {
 }
 
 export interface SeriesGetResponse {
-  /** In ascending order of time. Buckets without a sample are left out. */
+  /** In order of time. Buckets without a sample are left out. */
   readonly samples?: readonly Sample[];
   readonly revision?: number;
   /** Unset on the last page. */
   readonly next_cursor?: string;
+  /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
+  readonly reversed?: boolean;
 }
 
 export interface NamespacesRequest {
@@ -2317,6 +2341,11 @@ export interface Operations {
    */
   readonly SeriesGet: { readonly request: SeriesGetRequest; readonly reply: SeriesGetResponse };
   /**
+   * Deletes the samples of a time series in a range of time. A large range is deleted in several revisions. After
+   * COMMIT_UNKNOWN, send the request again.
+   */
+  readonly SeriesDelete: { readonly request: SeriesDeleteRequest; readonly reply: SeriesDeleteResponse };
+  /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.
    */
@@ -2548,6 +2577,7 @@ export const routes = {
   HotKeys: {"method":"GET","path":"/api/v1/admin/hot-keys","body":"","answer":"","once":false,"namespaced":false},
   SeriesAppend: {"method":"POST","path":"/api/v1/series/{name=**}","body":"*","answer":"","once":true,"namespaced":true},
   SeriesGet: {"method":"GET","path":"/api/v1/series/{name=**}","body":"","answer":"","once":false,"namespaced":true},
+  SeriesDelete: {"method":"DELETE","path":"/api/v1/series/{name=**}","body":"","answer":"","once":false,"namespaced":true},
   Changes: {"method":"GET","path":"/api/v1/changes","body":"","answer":"","once":false,"namespaced":false},
   SetTtl: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"","answer":"","once":true,"namespaced":true},
   Patch: {"method":"PATCH","path":"/api/v1/keys/{key=**}","body":"patch","answer":"","once":true,"namespaced":true},

@@ -20,6 +20,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "HotKeys": "Shows the keys that were read and written most in the last minute. It covers the requests of the gateway that answers.",
     "SeriesAppend": "Appends samples to a time series. It takes up to 10,000 of up to 500 different hours, all or none.",
     "SeriesGet": "Reads the samples of a time series, or buckets of them. Every page shows the same revision. CONDITION_FAILED names a key of the series whose value no append has written.",
+    "SeriesDelete": "Deletes the samples of a time series in a range of time. A large range is deleted in several revisions. After COMMIT_UNKNOWN, send the request again.",
     "Watch": "Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does not reach back so far: list the keys, and watch from the revision of the listing.",
     "Changes": "Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone, CURSOR_INVALID for a cursor of another cluster.",
     "SetTtl": "Changes when a key expires, and nothing else. KEY_NOT_FOUND when there is no such key.",
@@ -257,6 +258,12 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SeriesAppendRequest.samples": "In any order. A sample replaces an earlier one with the same time.",
     "SeriesAppendRequest.retention_seconds": "How long these samples are kept, from now on; 0: they do not expire.",
     "SampleInput.time_ms": "Milliseconds since 1970; 0 is refused.",
+    "SampleInput.keep_others": "It is stored beside earlier samples with the same time; false: it replaces them.",
+    "SeriesAppendResponse.kept_others": "Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it.",
+    "SeriesDeleteRequest": "One of from and to is needed.",
+    "SeriesDeleteRequest.from": "Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample.",
+    "SeriesDeleteRequest.to": "The same, and excluded; empty: up to the last sample.",
+    "SeriesDeleteResponse.deleted": "The number of stored samples, including those that later appends had replaced.",
     "SeriesAggregate": "What becomes of the samples in a bucket.",
     "SeriesAggregate.SERIES_AGGREGATE_UNSPECIFIED": "The default: their mean.",
     "SeriesGetRequest.name": "A series that does not exist has no samples.",
@@ -268,8 +275,10 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SeriesGetRequest.cursor": "next_cursor of the page before, with the same request otherwise.",
     "SeriesGetRequest.revision": "Read the past; 0: the present.",
     "SeriesGetRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
-    "SeriesGetResponse.samples": "In ascending order of time. Buckets without a sample are left out.",
+    "SeriesGetRequest.reverse": "Newest first; false: oldest first.",
+    "SeriesGetResponse.samples": "In order of time. Buckets without a sample are left out.",
     "SeriesGetResponse.next_cursor": "Unset on the last page.",
+    "SeriesGetResponse.reversed": "Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first.",
     "Sample.time_ms": "Milliseconds since 1970. Of a bucket: its start, a multiple of the step.",
     "NamespacesRequest.min_revision": "Wait until the store has reached it; 0: do not wait.",
     "NamespacesResponse.revision": "What was read.",
@@ -759,6 +768,12 @@ export const declarationTexts = (): DeclarationTexts => ({
         "from": "2026-12-27T12:00:00Z",
         "step": "5m",
         "aggregate": "max"
+      }
+    ],
+    "SeriesDelete": [
+      {
+        "name": "room/1",
+        "to": "2026-12-27T12:00:00Z"
       }
     ],
     "Watch": [

@@ -578,6 +578,8 @@ export interface SampleInput {
   /** Milliseconds since 1970; 0 is refused. */
   readonly time_ms: number;
   readonly value: number;
+  /** It is stored beside earlier samples with the same time; false: it replaces them. */
+  readonly keep_others: boolean;
 }
 
 export interface SeriesAppendRequest {
@@ -592,6 +594,24 @@ export interface SeriesAppendRequest {
 }
 
 export interface SeriesAppendResponse {
+  readonly revision: number;
+  /** Confirms keep_others, which a gateway of version 0.2.0 skips over gRPC. Unset if no sample had it. */
+  readonly kept_others: boolean | undefined;
+}
+
+/** One of from and to is needed. */
+export interface SeriesDeleteRequest {
+  readonly namespace: string;
+  readonly name: string;
+  /** Milliseconds since 1970, or a time with its zone in ISO 8601; empty: from the first sample. */
+  readonly from: string;
+  /** The same, and excluded; empty: up to the last sample. */
+  readonly to: string;
+}
+
+export interface SeriesDeleteResponse {
+  /** The number of stored samples, including those that later appends had replaced. */
+  readonly deleted: number;
   readonly revision: number;
 }
 
@@ -616,6 +636,8 @@ export interface SeriesGetRequest {
   readonly consistency: Consistency;
   /** Wait until the store has reached it; 0: do not wait. */
   readonly min_revision: number;
+  /** Newest first; false: oldest first. */
+  readonly reverse: boolean;
 }
 
 export interface Sample {
@@ -625,11 +647,13 @@ export interface Sample {
 }
 
 export interface SeriesGetResponse {
-  /** In ascending order of time. Buckets without a sample are left out. */
+  /** In order of time. Buckets without a sample are left out. */
   readonly samples: readonly Sample[];
   readonly revision: number;
   /** Unset on the last page. */
   readonly next_cursor: string | undefined;
+  /** Confirms reverse, which a gateway of version 0.2.0 skips over gRPC. Unset: the oldest sample is first. */
+  readonly reversed: boolean | undefined;
 }
 
 export interface NamespacesRequest {

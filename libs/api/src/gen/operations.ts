@@ -348,7 +348,8 @@ const HotKeysResponse = message('HotKeysResponse', [
 const SampleInput = message('SampleInput', [
   ['time_ms', 1, 'uint64', 'required'],
   ['value', 2, 'double', 'required'],
-], (): messages.SampleInput => ({ time_ms: 0, value: 0 }));
+  ['keep_others', 3, 'bool', 'one'],
+], (): messages.SampleInput => ({ time_ms: 0, value: 0, keep_others: false }));
 const SeriesAppendRequest = message('SeriesAppendRequest', [
   ['namespace', 1, 'text', 'one'],
   ['name', 2, 'text', 'one'],
@@ -358,6 +359,17 @@ const SeriesAppendRequest = message('SeriesAppendRequest', [
 ], (): messages.SeriesAppendRequest => ({ namespace: '', name: '', samples: [], retention_seconds: 0, idempotency_key: '' }));
 const SeriesAppendResponse = message('SeriesAppendResponse', [
   ['revision', 1, 'uint64', 'one'],
+  ['kept_others', 2, 'bool', 'optional'],
+]);
+const SeriesDeleteRequest = message('SeriesDeleteRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['name', 2, 'text', 'one'],
+  ['from', 3, 'text', 'one'],
+  ['to', 4, 'text', 'one'],
+]);
+const SeriesDeleteResponse = message('SeriesDeleteResponse', [
+  ['deleted', 1, 'uint64', 'one'],
+  ['revision', 2, 'uint64', 'one'],
 ]);
 const SeriesGetRequest = message('SeriesGetRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -371,6 +383,7 @@ const SeriesGetRequest = message('SeriesGetRequest', [
   ['revision', 9, 'uint64', 'one'],
   ['consistency', 10, Consistency, 'one'],
   ['min_revision', 11, 'uint64', 'one'],
+  ['reverse', 12, 'bool', 'one'],
 ]);
 const Sample = message('Sample', [
   ['time_ms', 1, 'uint64', 'one'],
@@ -380,6 +393,7 @@ const SeriesGetResponse = message('SeriesGetResponse', [
   ['samples', 1, Sample, 'list'],
   ['revision', 2, 'uint64', 'one'],
   ['next_cursor', 3, 'text', 'optional'],
+  ['reversed', 4, 'bool', 'optional'],
 ]);
 const NamespacesRequest = message('NamespacesRequest', [
   ['consistency', 1, Consistency, 'one'],
@@ -1598,6 +1612,17 @@ export const operations = {
     request: SeriesGetRequest,
     reply: SeriesGetResponse,
   } as Operation<messages.SeriesGetRequest, messages.SeriesGetResponse>,
+  /**
+   * Deletes the samples of a time series in a range of time. A large range is deleted in several revisions. After
+   * COMMIT_UNKNOWN, send the request again.
+   */
+  SeriesDelete: {
+    name: 'SeriesDelete',
+    path: '/kvstore.v1.KVStore/SeriesDelete',
+    routes: [{"method":"DELETE","path":"/api/v1/series/{name=**}","body":"","answer":""}],
+    request: SeriesDeleteRequest,
+    reply: SeriesDeleteResponse,
+  } as Operation<messages.SeriesDeleteRequest, messages.SeriesDeleteResponse>,
   /**
    * Reads a page of the changes after a cursor, of one namespace or of all. REVISION_COMPACTED if some of them are gone,
    * CURSOR_INVALID for a cursor of another cluster.

@@ -60,6 +60,11 @@ export function subjectOf(operation: string, input: object): Subject {
     const parameters = { index, revision: revision || undefined };
     return { namespace: namespace || DEFAULT_NAMESPACE, parameters };
   }
+  if (operation === 'SeriesGet' || operation === 'SeriesDelete') {
+    const { namespace, name, from, to, revision } = input as RequestOf<'SeriesGet'>;
+    const given = Object.entries({ from, to, revision }).filter(([, value]) => value);
+    return { namespace: namespace || DEFAULT_NAMESPACE, keys: [name], parameters: objectOf(given) };
+  }
   const message = input as Message;
   const items = KEY_FIELDS.flatMap((field) => message[field] || []) as (string | { key: string })[];
   const keys = [...new Set(items.map((item) => (typeof item === 'string' ? item : item.key)))];

@@ -14,6 +14,7 @@ export const WAITING: ReadonlySet<string> = new Set([
   'usage',
   'aggregate',
   'seriesget',
+  'seriesdelete',
 ]);
 
 /** They are about the cluster, and wait for members that do not answer. */

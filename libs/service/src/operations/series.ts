@@ -4,4 +4,5 @@ import type { Handlers } from './operation.ts';
 export const seriesHandlers = {
   SeriesAppend: async (...call) => (await import('../series/append.ts')).append(...call),
   SeriesGet: async (...call) => (await import('../series/read.ts')).read(...call),
-} satisfies Pick<Handlers, 'SeriesAppend' | 'SeriesGet'>;
+  SeriesDelete: async (...call) => (await import('../series/delete.ts')).deleteSamples(...call),
+} satisfies Pick<Handlers, 'SeriesAppend' | 'SeriesGet' | 'SeriesDelete'>;

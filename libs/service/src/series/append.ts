@@ -2,15 +2,14 @@
  * `SeriesAppend`: one transaction with a block for each hour. The blocks are ordinary keys, so roles,
  * quotas, idempotency keys and expiry apply as to any write. Their stamps say which append was later.
  */
+import { randomUUID } from 'node:crypto';
 import { Limits, refuse } from '@kvstore/contract';
 import type { Operation } from '@kvstore/state-machine';
 import { bytesOf, namespaceOf, refuseField } from '../operations/fields.ts';
 import type { Handler } from '../operations/operation.ts';
-import { blockKey, HOUR_MS, prefixOf, TIME_END_MS } from './block-key.ts';
-import { encodeBlock, type Sample } from './block.ts';
+import { blockKey, HOUR_MS, prefixOf, spanOf, TIME_END_MS } from './block-key.ts';
+import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { appendRefusal } from './refusal.ts';
-
-const CONTENT_TYPE = 'application/vnd.kvstore.samples';
 
 export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, timeoutMs }) => {
   const { samples, retention_seconds: retention } = request;
@@ -19,10 +18,19 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   if (retention < 0 || retention * 1_000 > Limits.ttlMsMax) {
     refuseField(`retention_seconds is ${retention}: it is at most 100 years, or 0 for no limit`);
   }
-  const hours = byHour(samples);
-  if (hours.length > Limits.seriesHoursMax) {
+  const hours = new Set(samples.map(({ time_ms: time }) => Math.floor(time / HOUR_MS)));
+  if (hours.size > Limits.seriesHoursMax) {
     const limit = `the limit is ${Limits.seriesHoursMax}: send them in several appends`;
-    refuse(`The samples are of ${hours.length} different hours, ${limit}.`);
+    refuse(`The samples are of ${hours.size} different hours, ${limit}.`);
+  }
+  const replacing = samples.filter((sample) => !sample.keep_others);
+  const keeping = samples.filter((sample) => sample.keep_others);
+  const puts = byHour(replacing).map((hour) => putOf(prefix, hour, retention, retention));
+  if (keeping.length > 0) {
+    checkDistinct(keeping);
+    // Why the idempotency key: a retry must be the same command.
+    const salt = uniqueSalt(`${principal} ${request.idempotency_key || randomUUID()}`, true);
+    puts.push(...byHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }
   const outcome = await kv.write(
     {
@@ -31,14 +39,14 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
       principal,
       idempotencyKey: request.idempotency_key || undefined,
       compares: [],
-      success: hours.map((hour) => putOf(prefix, hour, retention)),
+      success: puts,
       failure: [],
     },
     timeoutMs,
   );
   return outcome.kind === 'failure'
     ? appendRefusal(request.name, outcome)
-    : { revision: outcome.revision };
+    : { revision: outcome.revision, kept_others: keeping.length > 0 || undefined };
 };
 
 function checkSamples(samples: readonly Sample[]): void {
@@ -50,6 +58,12 @@ function checkSamples(samples: readonly Sample[]): void {
   if (at < 0) return;
   const form = 'milliseconds since 1970, above 0 and before the year 10000';
   refuseField(`samples[${at}].time_ms is ${samples[at]?.time_ms}: write ${form}`);
+}
+
+/** A block has one sample for each time. */
+function checkDistinct(samples: readonly Sample[]): void {
+  if (new Set(samples.map(({ time_ms: time }) => time)).size === samples.length) return;
+  refuse('Two samples with keep_others have the same time: send them in separate appends.');
 }
 
 /** In ascending order. Of samples with the same time, the last one stays. */
@@ -67,10 +81,15 @@ function byHour(samples: readonly Sample[]): readonly (readonly Sample[])[] {
   return hours;
 }
 
-function putOf(prefix: string, samples: readonly Sample[], retentionSeconds: number): Operation {
-  const value = encodeBlock(samples, retentionSeconds);
-  const span = { first: samples[0]?.time_ms ?? 0, last: samples.at(-1)?.time_ms ?? 0 };
+function putOf(
+  prefix: string,
+  samples: readonly Sample[],
+  retentionSeconds: number,
+  salt: number,
+): Operation {
+  const value = encodeBlock(samples, salt);
+  const span = spanOf(samples);
   const ttlMs = retentionSeconds === 0 ? undefined : retentionSeconds * 1_000;
-  const content = { value, contentType: CONTENT_TYPE, tags: [], ttlMs };
+  const content = { value, contentType: BLOCK_CONTENT_TYPE, tags: [], ttlMs };
   return { kind: 'put', key: bytesOf(blockKey(prefix, span, value)), ...content, isStamped: true };
 }

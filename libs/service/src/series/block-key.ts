@@ -13,6 +13,7 @@ import { hash } from 'node:crypto';
 import { isoTime } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { refuseField } from '../operations/fields.ts';
+import type { Sample } from './block.ts';
 
 export const HOUR_MS = 3_600_000;
 export const TIME_END_MS = Limits.seriesTimeEndMs;
@@ -47,6 +48,10 @@ export function prefixOf(name: string): string {
 export function blockKey(prefix: string, span: Span, block: Uint8Array): string {
   const digest = hash('sha256', block, 'base64url').slice(0, DIGEST_LENGTH);
   return `${prefix}${textOf(span.first, periodOf(span))}.${digest}`;
+}
+
+export function spanOf(samples: readonly Sample[]): Span {
+  return { first: samples[0]?.time_ms ?? 0, last: samples.at(-1)?.time_ms ?? 0 };
 }
 
 /** No block with a later key has a sample before this time. */

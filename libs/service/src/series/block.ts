@@ -1,13 +1,19 @@
 /**
  * A block: samples of one append and one hour, in ascending order of time. It is the value of a key.
  *
- *   u8 format (1) · retention in seconds · count · first time · last time − first time · u8 digits · samples
+ *   u8 format (1) · salt · count · first time · last time − first time · u8 digits · samples
  *   sample: signed change of the gap to the sample before (not for the first one) · value
  *   value:  digits 0–9: signed change of value × 10^digits.  255: the 8 bytes of a float, big-endian
  *
  * Numbers without a size are LEB128, signed ones after zigzag. So a regular measurement with a few
  * decimals takes two or three bytes. Every value is read back with the bits that it had.
+ *
+ * The salt is part of the digest, so it decides which blocks with equal samples share a key:
+ *   below 2^48   the retention in seconds: the same append writes the same key
+ *   from 2^48    a hash, which gives the block a key of its own
+ *   from 2^49    the same, and its samples do not replace earlier ones with the same time
  */
+import { hash } from 'node:crypto';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 
 export interface Sample {
@@ -15,7 +21,11 @@ export interface Sample {
   readonly value: number;
 }
 
+export const BLOCK_CONTENT_TYPE = 'application/vnd.kvstore.samples';
+
 const FORMAT = 1;
+const UNIQUE_SALT_MIN = 2 ** 48;
+const KEEPING_SALT_MIN = 2 ** 49;
 const SCALES = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 const FLOATS = 255;
 /** The zigzag of a difference of two such integers is still exact. */
@@ -23,14 +33,19 @@ const SCALED_MAX = 2 ** 50;
 const VARINT_BYTES_MAX = 8;
 const FLOAT = new DataView(new ArrayBuffer(8));
 
-/** `samples`: at least one, with ascending times. The retention is stored so that it is part of the block's digest. */
-export function encodeBlock(samples: readonly Sample[], retentionSeconds: number): Uint8Array {
+/** Equal seeds give equal salts. */
+export function uniqueSalt(seed: string, keepsOthers: boolean): number {
+  const min = keepsOthers ? KEEPING_SALT_MIN : UNIQUE_SALT_MIN;
+  return min + hash('sha256', seed, 'buffer').readUIntBE(0, 6);
+}
+
+/** `samples`: at least one, with ascending times. */
+export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Array {
   const [first, last] = [samples[0]?.time_ms ?? 0, samples.at(-1)?.time_ms ?? 0];
   const digits = SCALES.findIndex((scale) => samples.every(({ value }) => isExact(value, scale)));
   const scale = SCALES[digits];
   const writer = new ByteWriter(32 + 4 * samples.length).u8(FORMAT);
-  for (const each of [retentionSeconds, samples.length, first, last - first])
-    writeVarint(writer, each);
+  for (const each of [salt, samples.length, first, last - first]) writeVarint(writer, each);
   writer.u8(scale === undefined ? FLOATS : digits);
   let [before, gap, scaled] = [first, 0, 0];
   for (const { time_ms: time, value } of samples) {
@@ -59,6 +74,7 @@ function isExact(value: number, scale: number): boolean {
 export class BlockReader {
   readonly first: number;
   readonly last: number;
+  readonly keepsOthers: boolean;
   /** Of the present sample, after `next`. */
   time = -1;
   value = 0;
@@ -72,7 +88,7 @@ export class BlockReader {
   constructor(bytes: Uint8Array) {
     const reader = (this.#reader = new ByteReader(bytes));
     if (reader.u8() !== FORMAT) throw new DecodeError('an unknown format');
-    readVarint(reader);
+    this.keepsOthers = readVarint(reader) >= KEEPING_SALT_MIN;
     this.#left = readVarint(reader);
     this.first = readVarint(reader);
     this.last = this.first + readVarint(reader);

@@ -1,9 +1,18 @@
-/** Collects ascending samples in buckets, up to a limit. With a step of 1 ms, each sample is a bucket. */
+/** Collects ascending samples in buckets, up to a limit. With a step of 0, each sample is a bucket. */
 import type { SeriesAggregate } from '@kvstore/api';
 import { Statistics } from '../operations/statistics.ts';
 import type { Sample } from './block.ts';
 
 export type Aggregate = Exclude<SeriesAggregate, 'SERIES_AGGREGATE_UNSPECIFIED'>;
+
+export interface Bucketing {
+  readonly stepMs: number;
+  readonly aggregate: Aggregate;
+}
+
+export function bucketStart(time: number, stepMs: number): number {
+  return stepMs === 0 ? time : time - (time % stepMs);
+}
 
 export class Buckets {
   /** The complete buckets, each with its start as time. */
@@ -17,7 +26,7 @@ export class Buckets {
   #first = 0;
   #last = 0;
 
-  constructor(stepMs: number, aggregate: Aggregate, limit: number) {
+  constructor({ stepMs, aggregate }: Bucketing, limit: number) {
     this.#stepMs = stepMs;
     this.#aggregate = aggregate;
     this.#limit = limit;
@@ -31,7 +40,7 @@ export class Buckets {
   add(time: number, value: number): void {
     if (this.openAt < 0 || time - this.openAt >= this.#stepMs) {
       this.close();
-      this.openAt = time - (time % this.#stepMs);
+      this.openAt = bucketStart(time, this.#stepMs);
       this.#first = value;
     }
     this.#open.add(value);
@@ -62,5 +71,20 @@ export class Buckets {
       case 'LAST':
         return this.#last;
     }
+  }
+}
+
+/** Takes any number of samples, and keeps at least the last `count` buckets. */
+export class LastBuckets extends Buckets {
+  readonly #count: number;
+
+  constructor(bucketing: Bucketing, count: number) {
+    super(bucketing, Infinity);
+    this.#count = count;
+  }
+
+  override close(): void {
+    super.close();
+    if (this.closed.length === 2 * this.#count) this.closed.splice(0, this.#count);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Merges blocks into one ascending sequence of samples. Of samples with the same time, that of the
- * latest stamp stays. Blocks are decoded as they are read, and dropped at their end.
+ * Merges blocks into one ascending sequence of samples. A sample replaces those with the same time and
+ * an earlier stamp, unless its block keeps others: then it follows them. Blocks are decoded as they
+ * are read, and dropped at their end.
  */
 import { failure, FailureException } from '@kvstore/contract';
 import { compareStamps, type Stamp } from '@kvstore/state-machine';
@@ -15,9 +16,9 @@ export interface Block {
 }
 
 /** Of the blocks whose periods overlap. */
-const HELD_BYTES_MAX = 32 * 1024 * 1024;
+export const HELD_BYTES_MAX = 32 * 1024 * 1024;
 /** What the objects of a block take. */
-const BLOCK_BYTES = 640;
+export const BLOCK_BYTES = 640;
 
 export class Merge {
   /** Of the present sample, after `next`. */
@@ -27,6 +28,8 @@ export class Merge {
   work = 0;
   /** A binary heap. The first block has the earliest sample. */
   readonly #heap: Block[] = [];
+  /** The values of the present time that are still to come, the next one last. */
+  readonly #ties: number[] = [];
   #heldBytes = 0;
 
   /** Takes the samples of the block from `from` on. Throws `FailureException`. */
@@ -46,21 +49,29 @@ export class Merge {
 
   /** Moves to the next sample before `end`. False if there is none. Throws `FailureException`. */
   next(end: number): boolean {
+    if (this.#ties.length === 0) {
+      const time = this.#heap[0]?.samples.time;
+      if (time === undefined || time >= end) return false;
+      this.#takeAllAt(time);
+    }
+    this.value = this.#ties.pop() as number;
+    return true;
+  }
+
+  #takeAllAt(time: number): void {
     const heap = this.#heap;
-    for (let block = heap[0]; block !== undefined && block.samples.time < end; block = heap[0]) {
-      const { time, value } = block.samples;
+    let isReplaced = false;
+    this.time = time;
+    for (let block = heap[0]; block?.samples.time === time; block = heap[0]) {
+      if (!isReplaced) this.#ties.push(block.samples.value);
+      isReplaced ||= !block.samples.keepsOthers;
       if (this.#advance(block)) this.#sink(block);
       else {
         this.#heldBytes -= block.bytes + BLOCK_BYTES;
         const last = heap.pop() as Block;
         if (last !== block) this.#sink(last);
       }
-      if (time === this.time) continue;
-      this.time = time;
-      this.value = value;
-      return true;
     }
-    return false;
   }
 
   /** Puts the block in place of the first one, and restores the order. */
@@ -76,19 +87,27 @@ export class Merge {
     heap[at] = block;
   }
 
-  #advance({ key, samples }: Block): boolean {
+  #advance(block: Block): boolean {
     this.work += 1;
-    try {
-      return samples.next();
-    } catch (error) {
-      throw error instanceof DecodeError ? foreignKey(key) : error;
-    }
+    return nextSample(block);
+  }
+}
+
+/** False at the end of the block. Throws `FailureException`. */
+export function nextSample({ key, samples }: Block): boolean {
+  try {
+    return samples.next();
+  } catch (error) {
+    throw error instanceof DecodeError ? foreignKey(key) : error;
   }
 }
 
 /** Why the key too: blocks of two regions may share a stamp, and all reads must choose the same one. */
 function isBefore(a: Block, b: Block): boolean {
-  const order = a.samples.time - b.samples.time || compareStamps(b.stamp, a.stamp);
+  const order =
+    a.samples.time - b.samples.time ||
+    compareStamps(b.stamp, a.stamp) ||
+    Number(b.samples.keepsOthers) - Number(a.samples.keepsOthers);
   return order === 0 ? a.key > b.key : order < 0;
 }
 

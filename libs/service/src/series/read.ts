@@ -1,181 +1,92 @@
 /**
- * `SeriesGet`: a page of samples or buckets. Blocks arrive by the start of their period, so all
- * samples before that time are final and leave the merge. Memory holds only blocks that overlap.
+ * `SeriesGet`: a page of samples or buckets.
  *
  * Invariants
  *   1. All pages of a read show one revision.
- *   2. A bucket is computed whole, in one page. A cursor is the start of the next one.
+ *   2. A bucket is computed whole, in one page.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SeriesGetRequest } from '@kvstore/api';
 import { parseDuration } from '@kvstore/config';
-import {
-  RangeItems,
-  type RangeQuery,
-  type RangeResult,
-  type ReadPoint,
-  stampOf,
-} from '@kvstore/state-machine';
+import type { ReadPoint } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
 import { decodeCursor, encodeCursor } from '../operations/cursor.ts';
-import { textOf } from '../operations/entry.ts';
-import { bytesOf, refuseField } from '../operations/fields.ts';
+import { refuseField } from '../operations/fields.ts';
 import type { Handler } from '../operations/operation.ts';
 import { entriesQuery, limitOf, readPoint, Scan, writePoint } from '../operations/scan.ts';
-import { timeOf } from '../operations/time-field.ts';
-import { blockKey, HOUR_MS, keyRanges, periodStart, prefixOf, TIME_END_MS } from './block-key.ts';
-import { BlockReader } from './block.ts';
-import { Buckets } from './buckets.ts';
-import { type Block, foreignKey, Merge } from './merge.ts';
+import { prefixOf, TIME_END_MS } from './block-key.ts';
+import { BlockScan } from './block-scan.ts';
+import type { Sample } from './block.ts';
+import type { Bucketing } from './buckets.ts';
+import { ascendingPage, descendingPage } from './pages.ts';
+import { rangeOf, type TimeRange } from './time-range.ts';
 
 const POINTS_DEFAULT = 1_000;
 const POINTS_MAX = 10_000;
-/** Samples that are decoded before other requests run. */
-const WORK_PER_TURN = 20_000;
+
+/** Where a page begins. */
+interface Position {
+  readonly at: ReadPoint;
+  readonly time: number;
+  /** Samples of that time which earlier pages had. Each is of another block, and a merge holds fewer than 2^16. */
+  readonly skip: number;
+}
 
 export const read: Handler<'SeriesGet'> = async (request, context) => {
-  const { name, step, aggregate, revision, cursor } = request;
+  const { name, step, aggregate, revision, cursor, reverse } = request;
   const prefix = prefixOf(name);
   const query = entriesQuery({ ...request, prefix });
   const range = rangeOf(request);
-  const buckets = bucketsOf(request);
-  const listing = [
-    'series',
-    query.namespace,
-    name,
-    range.from,
-    range.to,
-    step,
-    aggregate,
-    revision,
-  ];
-  const { at, from } =
-    cursor === '' ? { ...range, at: query.at } : decodeCursor(cursor, listing, readPosition);
+  const limit = limitOf(request.limit, POINTS_DEFAULT, POINTS_MAX);
+  const bucketing = bucketingOf(request);
+  const kind = reverse ? 'series-reverse' : 'series';
+  const listing = [kind, query.namespace, name, range.from, range.to, step, aggregate, revision];
+  const position = cursor === '' ? undefined : decodeCursor(cursor, listing, readPosition);
+  const { at = query.at, skip = 0 } = position ?? {};
+  const rest = position === undefined ? range : restOf(range, position.time, reverse);
+
   const scan = new Scan(request, context, 'raise it, or ask for a shorter step');
-  const page = new Page(scan, prefix, { ...range, from: Math.max(from, range.from) }, buckets);
-  const { point, isLast } = await page.read({ ...query, at });
-  const position = isLast ? undefined : writePoint(new ByteWriter(), point).u64(buckets.openAt);
+  const blocks = new BlockScan(scan, prefix, { ...query, at });
+  const readPage = reverse ? descendingPage : ascendingPage;
+  const { samples, next } = await readPage(blocks, rest, bucketing, skip + limit);
+  const { point } = blocks;
   return {
-    samples: buckets.closed,
+    samples: samples.slice(skip),
     revision: point.revision,
-    next_cursor: position && encodeCursor(listing, position.finish()),
+    next_cursor:
+      next === undefined ? undefined : encodeCursor(listing, writePosition(point, next, samples)),
+    reversed: reverse || undefined,
   };
 };
 
-/** `to` is excluded. */
-interface TimeRange {
-  readonly from: number;
-  readonly to: number;
+function restOf({ from, to }: TimeRange, time: number, reverse: boolean): TimeRange {
+  return reverse ? { from, to: Math.min(time + 1, to) } : { from: Math.max(time, from), to };
 }
 
-class Page {
-  readonly #scan: Scan;
-  readonly #prefix: string;
-  readonly #range: TimeRange;
-  readonly #buckets: Buckets;
-  readonly #merge = new Merge();
-
-  constructor(scan: Scan, prefix: string, range: TimeRange, buckets: Buckets) {
-    this.#scan = scan;
-    this.#prefix = prefix;
-    this.#range = range;
-    this.#buckets = buckets;
-  }
-
-  async read(query: RangeQuery): Promise<{ readonly point: ReadPoint; readonly isLast: boolean }> {
-    const { from, to } = this.#range;
-    const buckets = this.#buckets;
-    let { at } = query;
-    for (const [start, end] of keyRanges(this.#prefix, from, to)) {
-      const bounds = { from: bytesOf(start), to: end === '' ? undefined : bytesOf(end) };
-      let resumeAt: Uint8Array | undefined;
-      do {
-        const slice: RangeResult = await this.#scan.ask({ ...query, ...bounds, at, resumeAt });
-        ({ at, resumeAt } = slice);
-        await this.#take(slice);
-        const isLate = resumeAt !== undefined && this.#scan.isLate && buckets.closed.length > 0;
-        if (buckets.isFull || isLate) return { point: at, isLast: false };
-      } while (resumeAt !== undefined);
-    }
-    while (!this.#drain(to)) await nextTurn();
-    const isLast = !buckets.isFull;
-    if (isLast) buckets.close();
-    return { point: at as ReadPoint, isLast };
-  }
-
-  async #take(slice: RangeResult): Promise<void> {
-    const { from, to } = this.#range;
-    for (const items = new RangeItems(slice.items); items.nextEntry();) {
-      const block = blockOf(this.#prefix, items);
-      while (!this.#drain(periodStart(block.samples))) await nextTurn();
-      if (this.#buckets.isFull) break;
-      if (block.samples.last >= from && block.samples.first < to) this.#merge.add(block, from);
-    }
-    slice.release();
-  }
-
-  /** Moves the samples before `end` into buckets. False: it must be called again, in the next turn. */
-  #drain(end: number): boolean {
-    const [merge, buckets] = [this.#merge, this.#buckets];
-    while (merge.work < WORK_PER_TURN) {
-      if (buckets.isFull || !merge.next(end)) return true;
-      buckets.add(merge.time, merge.value);
-    }
-    merge.work = 0;
-    return false;
-  }
-}
-
-/** Throws `FailureException` unless key and value belong together. */
-function blockOf(prefix: string, item: RangeItems): Block {
-  const key = textOf(item.key);
-  const record = item.record as NonNullable<RangeItems['record']>;
-  // Why a copy: a view would keep the whole slice in memory.
-  const value = new Uint8Array(record.value);
-  try {
-    const samples = new BlockReader(value);
-    const isOfOneHour = Math.floor(samples.first / HOUR_MS) === Math.floor(samples.last / HOUR_MS);
-    if (isOfOneHour && samples.last < TIME_END_MS && blockKey(prefix, samples, value) === key) {
-      return { key, stamp: stampOf(record), bytes: value.length, samples };
-    }
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-  }
-  throw foreignKey(key);
-}
-
-function rangeOf(request: SeriesGetRequest): TimeRange {
-  const [from, to] = [boundOf(request, 'from') ?? 0, boundOf(request, 'to') ?? TIME_END_MS];
-  return from < to ? { from, to } : refuseField('from must be before to');
-}
-
-function boundOf(request: SeriesGetRequest, field: 'from' | 'to'): number | undefined {
-  const text = request[field];
-  if (text === '') return undefined;
-  const time = /^\d+$/.test(text) ? Number(text) : timeOf(text, field);
-  if (time >= 0 && time < TIME_END_MS) return time;
-  return refuseField(`${field} is not between the years 1970 and 9999; a number is milliseconds`);
-}
-
-function bucketsOf({ step, aggregate, limit }: SeriesGetRequest): Buckets {
-  const points = limitOf(limit, POINTS_DEFAULT, POINTS_MAX);
+function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   const given = aggregate === 'SERIES_AGGREGATE_UNSPECIFIED' ? undefined : aggregate;
   if (step === '') {
     return given === undefined
-      ? new Buckets(1, 'LAST', points)
+      ? { stepMs: 0, aggregate: 'LAST' }
       : refuseField('aggregate needs a step');
   }
   const stepMs =
     parseDuration(step) ||
     refuseField('step is a duration from 1ms to 2^53 ms, in ms, s, m, h or d, such as 5m');
-  return new Buckets(stepMs, given ?? 'AVG', points);
+  return { stepMs, aggregate: given ?? 'AVG' };
 }
 
-/** point · u64 time from which to read */
-function readPosition(bytes: Uint8Array) {
+/** point · u64 time · u16 skip, unless it is 0 */
+function writePosition(at: ReadPoint, time: number, page: readonly Sample[]): Uint8Array {
+  const writer = writePoint(new ByteWriter(), at).u64(time);
+  const skip = page.filter((sample) => sample.time_ms === time).length;
+  return (skip === 0 ? writer : writer.u16(skip)).finish();
+}
+
+function readPosition(bytes: Uint8Array): Position {
   const reader = new ByteReader(bytes);
-  const position = { at: readPoint(reader), from: reader.u64() };
+  const [at, time] = [readPoint(reader), reader.u64()];
+  const skip = reader.remaining > 0 ? reader.u16() : 0;
   reader.end();
-  if (position.from >= TIME_END_MS) throw new DecodeError('a time beyond all samples');
-  return position;
+  if (time >= TIME_END_MS) throw new DecodeError('a time beyond all samples');
+  return { at, time, skip };
 }

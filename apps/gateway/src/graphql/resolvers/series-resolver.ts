@@ -19,4 +19,12 @@ export class SeriesResolver {
   ): Promise<ReplyOf<'SeriesAppend'>> {
     return context.run('SeriesAppend', input);
   }
+
+  @Mutation()
+  seriesDelete(
+    @Args('input') input: Input,
+    @Context() context: GraphqlContext,
+  ): Promise<ReplyOf<'SeriesDelete'>> {
+    return context.run('SeriesDelete', input);
+  }
 }

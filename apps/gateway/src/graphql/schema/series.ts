@@ -13,6 +13,8 @@ extend type Query {
     step: String
     "The value of a bucket: AVG by default."
     aggregate: SeriesAggregate
+    "Newest first."
+    reverse: Boolean
     "1,000 by default, at most 10,000."
     limit: Int
     "nextCursor of the page before, with the same arguments otherwise."
@@ -34,6 +36,11 @@ extend type Mutation {
     "The samples."
     input: SeriesAppendInput!
   ): SeriesAppended!
+  "Deletes the samples of a time series in a range of time."
+  seriesDelete(
+    "The series and the range."
+    input: SeriesDeleteInput!
+  ): SeriesDeleted
 }
 
 "What becomes of the samples in a bucket."
@@ -54,7 +61,7 @@ enum SeriesAggregate {
   LAST
 }
 
-"Samples or buckets, in ascending order of time."
+"Samples or buckets, in order of time."
 type SeriesPage {
   "Buckets without a sample are left out."
   samples: [Sample!]!
@@ -62,6 +69,8 @@ type SeriesPage {
   revision: BigInt!
   "Null: this is the last page."
   nextCursor: String
+  "True if the newest one is first, otherwise null."
+  reversed: Boolean
 }
 
 "A sample, or a bucket."
@@ -76,6 +85,8 @@ type Sample {
 type SeriesAppended {
   "Of all its samples."
   revision: BigInt!
+  "True if a sample had keepOthers, otherwise null."
+  keptOthers: Boolean
 }
 
 "Samples for one series."
@@ -98,5 +109,27 @@ input SampleInput {
   timeMs: BigInt!
   "What was measured."
   value: Float!
+  "It is stored beside earlier samples with the same time, and does not replace them."
+  keepOthers: Boolean
+}
+
+"A range of time in one series. One of from and to is needed."
+input SeriesDeleteInput {
+  "A series that does not exist has no samples."
+  name: String!
+  "Milliseconds since 1970, or a time with its zone in ISO 8601."
+  from: String
+  "The same. It is excluded."
+  to: String
+  "Without it: default."
+  namespace: String
+}
+
+"A deletion that is committed."
+type SeriesDeleted {
+  "The number of stored samples, including those that later appends had replaced."
+  deleted: BigInt!
+  "From this revision on, all of them are gone."
+  revision: BigInt!
 }
 `;

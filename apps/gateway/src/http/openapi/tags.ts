@@ -9,7 +9,7 @@ export const TAGS = {
   Leases: 'Keys that expire with the client that wrote them, and locks.',
   Indexes: 'Find keys by the fields of their values, and traverse graphs.',
   Schemas: 'Validate the values under a prefix with a JSON Schema.',
-  Series: 'Append and read time series.',
+  Series: 'Append, read and delete samples of time series.',
   Analytics: 'Add up sizes and values, and find the busiest keys.',
   Sinks: 'Deliver changes to webhooks, brokers and consumers.',
   Access: 'Manage users and roles.',
@@ -68,6 +68,7 @@ export const TAG_OF: Readonly<Record<OperationName | 'Watch', keyof typeof TAGS>
 
   SeriesAppend: 'Series',
   SeriesGet: 'Series',
+  SeriesDelete: 'Series',
 
   Usage: 'Analytics',
   Aggregate: 'Analytics',

@@ -4,6 +4,7 @@ const T = Date.UTC(2026, 0, 2);
 const sample = (ms: number, value: number) => ({ time_ms: T + ms, value });
 const name = 'room/1';
 const one = [sample(0, 1.5)];
+const keeping = [{ time_ms: T, value: 1, keep_others: true }];
 
 export const seriesAppend: OperationCases = {
   method: 'SeriesAppend',
@@ -17,6 +18,15 @@ export const seriesAppend: OperationCases = {
         ask: { name, samples: [sample(0, 2)], idempotency_key: 'k' },
         reply: 'IDEMPOTENCY_CONFLICT',
       },
+    ],
+    'samples that keep others have a block of their own, unless they are a retry': [
+      { quota: { keys: 1 } },
+      {
+        ask: { name, samples: keeping, idempotency_key: 'k' },
+        reply: { revision: 1, kept_others: true },
+      },
+      { ask: { name, samples: keeping, idempotency_key: 'k' }, reply: { revision: 1 } },
+      { ask: { name, samples: keeping }, reply: 'QUOTA_EXCEEDED' },
     ],
     'a quota counts blocks': [
       { quota: { keys: 1 } },
@@ -43,6 +53,11 @@ export const seriesAppend: OperationCases = {
         ask: { name, samples: [{ time_ms: T * 1_000, value: 1 }] },
         reply: 'INVALID_ARGUMENT',
         says: /milliseconds/,
+      },
+      {
+        ask: { name, samples: [1, 2].map((value) => ({ time_ms: T, value, keep_others: true })) },
+        reply: 'INVALID_ARGUMENT',
+        says: /separate appends/,
       },
       { ask: { name, samples: one, retention_seconds: -1 }, reply: 'INVALID_ARGUMENT' },
       { ask: { name: 'a/@samples', samples: one }, reply: 'INVALID_ARGUMENT' },
@@ -82,6 +97,8 @@ export const seriesGet: OperationCases = {
         ask: ({ next_cursor: cursor }) => ({ name, cursor }),
         reply: { samples: [sample(62_000, 0.5)] },
       },
+      { ask: { name, reverse: true, limit: 1 }, reply: { samples: [sample(62_000, 0.5)] } },
+      { ask: ({ next_cursor: cursor }) => ({ name, cursor }), reply: 'CURSOR_INVALID' },
       { ask: { name, revision: 1, limit: 1 }, reply: { samples: [sample(1_000, 1)] } },
     ],
     'what cannot be': [
@@ -93,6 +110,24 @@ export const seriesGet: OperationCases = {
       { ask: { name, cursor: 'abc' }, reply: 'CURSOR_INVALID' },
       { put: `${name}/@samples/notes`, value: 'text' },
       { ask: { name }, reply: 'CONDITION_FAILED', says: /@samples\/notes/ },
+    ],
+  },
+};
+
+export const seriesDelete: OperationCases = {
+  method: 'SeriesDelete',
+  route: 'DELETE /api/v1/series/{name}',
+  cases: {
+    'a range within a block takes one revision, and leaves the other samples': [
+      { series: name, samples: [sample(0, 1), sample(1, 2), sample(2, 3)] },
+      { ask: { name, from: `${T + 1}`, to: `${T + 2}` }, reply: { deleted: 1, revision: 2 } },
+      { ask: { name, to: '2026-01-02T00:00Z' }, reply: { revision: 2 } },
+      { ask: { name, from: '0' }, reply: { deleted: 2, revision: 3 } },
+    ],
+    'a range that is missing, empty or in seconds is refused': [
+      { ask: { name }, reply: 'INVALID_ARGUMENT', says: /give one of them/ },
+      { ask: { name, from: '5', to: '5' }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name, from: `${T / 1_000}` }, reply: 'INVALID_ARGUMENT', says: /like seconds/ },
     ],
   },
 };

@@ -1,0 +1,20 @@
+/**
+ * Times for samples that have none. Within a series they ascend, a millisecond apart if necessary, so
+ * the samples of a client keep their order. No call begins more than a second ahead of the clock.
+ */
+const AHEAD_MS_MAX = 1_000;
+const SERIES_MAX = 10_000;
+
+export class SampleClock {
+  /** The next free time of the series that were used last. */
+  readonly #next = new Map<string, number>();
+
+  /** Returns the first of `count` consecutive milliseconds. */
+  reserve(series: string, count: number): number {
+    const now = Date.now();
+    const first = Math.min(Math.max(now, this.#next.get(series) ?? 0), now + AHEAD_MS_MAX);
+    if (this.#next.size === SERIES_MAX) this.#next.clear();
+    this.#next.set(series, first + count);
+    return first;
+  }
+}

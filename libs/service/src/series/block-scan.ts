@@ -1,0 +1,114 @@
+/** Reads the blocks of a series from the store. All queries of one scan show one revision. */
+import {
+  RangeItems,
+  type RangeQuery,
+  type RangeResult,
+  type ReadPoint,
+  stampOf,
+} from '@kvstore/state-machine';
+import { assert, DecodeError } from '@kvstore/std';
+import { textOf } from '../operations/entry.ts';
+import { bytesOf } from '../operations/fields.ts';
+import type { Scan } from '../operations/scan.ts';
+import { blockKey, HOUR_MS, keyRanges, periodStart, TIME_END_MS } from './block-key.ts';
+import { BlockReader } from './block.ts';
+import { type Block, foreignKey } from './merge.ts';
+import type { TimeRange } from './time-range.ts';
+
+export interface StoredBlock extends Block {
+  readonly modRevision: number;
+  readonly expiresAt: number | undefined;
+}
+
+interface BlockSlice {
+  readonly blocks: Iterable<StoredBlock>;
+  /** Whether time runs short while keys are left. */
+  readonly isLate: boolean;
+}
+
+export class BlockScan {
+  readonly #scan: Scan;
+  readonly #prefix: string;
+  readonly #query: RangeQuery;
+  #at: ReadPoint | undefined;
+
+  constructor(scan: Scan, prefix: string, query: RangeQuery) {
+    this.#scan = scan;
+    this.#prefix = prefix;
+    this.#query = query;
+    this.#at = query.at;
+  }
+
+  get point(): ReadPoint {
+    assert(this.#at !== undefined, 'a scan has a point after its first query');
+    return this.#at;
+  }
+
+  get isLate(): boolean {
+    return this.#scan.isLate;
+  }
+
+  /** The blocks that may have samples in the range, by the start of their period. */
+  async *slices({ from, to }: TimeRange): AsyncGenerator<BlockSlice, void> {
+    for (const [start, end] of keyRanges(this.#prefix, from, to)) {
+      yield* this.#slices(start, end, this.#query);
+    }
+  }
+
+  /** The time from which the range has its last blocks, up to `limit` of them. Undefined: it has none. */
+  async startOfLast(limit: number, { from, to }: TimeRange): Promise<number | undefined> {
+    const bounds = keyRanges(this.#prefix, from, to).flat();
+    const query = { ...this.#query, reverse: true, limit };
+    for await (const { blocks } of this.#slices(bounds[0] ?? '', bounds.at(-1) ?? '', query)) {
+      const earliest = [...blocks].at(-1);
+      if (earliest !== undefined) return periodStart(earliest.samples);
+    }
+    return undefined;
+  }
+
+  async *#slices(start: string, end: string, query: RangeQuery): AsyncGenerator<BlockSlice, void> {
+    const [from, to] = [bytesOf(start), end === '' ? undefined : bytesOf(end)];
+    let resumeAt: Uint8Array | undefined;
+    do {
+      const slice: RangeResult = await this.#scan.ask({
+        ...query,
+        from,
+        to,
+        at: this.#at,
+        resumeAt,
+      });
+      this.#at = slice.at;
+      ({ resumeAt } = slice);
+      try {
+        yield { blocks: this.#blocks(slice), isLate: resumeAt !== undefined && this.isLate };
+      } finally {
+        slice.release();
+      }
+    } while (resumeAt !== undefined);
+  }
+
+  *#blocks(slice: RangeResult): Generator<StoredBlock, void> {
+    for (const items = new RangeItems(slice.items); items.nextEntry();) {
+      yield blockOf(this.#prefix, items);
+    }
+  }
+}
+
+/** Throws `FailureException` unless key and value belong together. */
+function blockOf(prefix: string, item: RangeItems): StoredBlock {
+  const key = textOf(item.key);
+  const record = item.record as NonNullable<RangeItems['record']>;
+  // Why a copy: a view would keep the whole slice in memory.
+  const value = new Uint8Array(record.value);
+  try {
+    const samples = new BlockReader(value);
+    const isOfOneHour = Math.floor(samples.first / HOUR_MS) === Math.floor(samples.last / HOUR_MS);
+    if (isOfOneHour && samples.last < TIME_END_MS && blockKey(prefix, samples, value) === key) {
+      const { modRevision, expiresAt } = record;
+      return { key, stamp: stampOf(record), bytes: value.length, samples, modRevision, expiresAt };
+    }
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+  }
+  throw foreignKey(key);
+}

@@ -1,0 +1,225 @@
+/**
+ * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that reaches beyond
+ * it by one with its other samples.
+ *
+ * Invariants
+ *   1. Samples outside the range read the same at every revision: the rest of a block is written in the
+ *      transaction that deletes the block, with its stamp and what is left of its retention.
+ *   2. A block is changed only if it is as it was read, so concurrent deletions bring no sample back.
+ *   3. The blocks of an hour go in the order of their stamps, so a replaced sample does not reappear
+ *      between two transactions. This holds as far as they fit `HELD_BYTES_MAX`.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { SeriesDeleteRequest } from '@kvstore/api';
+import { failure, FailureException, Limits } from '@kvstore/contract';
+import {
+  type Compare,
+  compareStamps,
+  type Operation,
+  type Stamp,
+  stampTags,
+} from '@kvstore/state-machine';
+import { bytesOf, namespaceOf, refuseField } from '../operations/fields.ts';
+import type { Handler, OperationContext } from '../operations/operation.ts';
+import { entriesQuery, Scan } from '../operations/scan.ts';
+import { TimeLeft } from '../operations/time-left.ts';
+import { blockKey, HOUR_MS, prefixOf, spanOf } from './block-key.ts';
+import { BlockScan, type StoredBlock } from './block-scan.ts';
+import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
+import { BLOCK_BYTES, HELD_BYTES_MAX, nextSample } from './merge.ts';
+import { appendRefusal } from './refusal.ts';
+import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
+
+/** A change has up to two operations. */
+const STEP_CHANGES_MAX = Limits.transactionOperationsMax / 2;
+/** Bytes of blocks that are decoded before other requests run. */
+const BYTES_PER_TURN = 64 * 1024;
+const PASSES_MAX = 32;
+const LINEARIZABLE = { consistency: 'CONSISTENCY_UNSPECIFIED', min_revision: 0 } as const;
+
+/** What happens to one block. */
+interface Change {
+  readonly stamp: Stamp;
+  readonly compare: Compare;
+  readonly operations: readonly Operation[];
+  readonly deleted: number;
+  /** An upper bound of its size in a transaction. */
+  readonly bytes: number;
+}
+
+export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) => {
+  checkBounds(request);
+  const deletion = new Deletion(request, context);
+  try {
+    await deletion.run();
+    return { deleted: deletion.deleted, revision: deletion.revision };
+  } catch (error) {
+    if (!(error instanceof FailureException)) throw error;
+    const { deleted } = deletion;
+    if (deleted === 0) return appendRefusal(request.name, error.failure);
+    // Why not the original failure: it would say that nothing was written.
+    const detail = `${deleted} samples are deleted, and others may be left: send the request again. ${error.failure.detail}`;
+    return failure('COMMIT_UNKNOWN', detail, { extra: { deleted } });
+  }
+};
+
+/** Seconds or a date, read as milliseconds, are in January 1970: as `from`, they would delete everything. */
+function checkBounds(request: RangeFields): void {
+  if (request.from === '' && request.to === '') {
+    refuseField('from and to are empty: give one of them; from=0 deletes all samples');
+  }
+  for (const field of ['from', 'to'] as const) {
+    if (!/^\d{8,10}$/.test(request[field])) continue;
+    refuseField(
+      `${field} is ${request[field]}, which looks like seconds or a date: write milliseconds since 1970, or a time in ISO 8601`,
+    );
+  }
+}
+
+class Deletion {
+  deleted = 0;
+  revision = 0;
+  readonly #namespace: string;
+  readonly #prefix: string;
+  readonly #range: TimeRange;
+  readonly #context: OperationContext;
+  readonly #time: TimeLeft;
+  #hasConflict = false;
+
+  constructor(request: SeriesDeleteRequest, context: OperationContext) {
+    this.#namespace = namespaceOf(request);
+    this.#prefix = prefixOf(request.name);
+    this.#range = rangeOf(request);
+    this.#context = context;
+    this.#time = new TimeLeft(context.timeoutMs);
+  }
+
+  /** Throws `FailureException`. */
+  async run(): Promise<void> {
+    const [namespace, prefix] = [this.#namespace, this.#prefix];
+    // This changes no key. It refuses a caller who may not write, and it advances the log time of an
+    // idle store, from which the remaining retentions are computed.
+    await this.#transact([], [], [{ kind: 'delete', key: bytesOf(prefix) }]);
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      const scan = new Scan(LINEARIZABLE, this.#context, 'raise it, or delete a shorter range');
+      this.#hasConflict = false;
+      await this.#pass(
+        new BlockScan(scan, prefix, entriesQuery({ namespace, prefix, revision: 0 })),
+      );
+      if (!this.#hasConflict) return;
+    }
+    throw new FailureException(
+      failure('UNAVAILABLE', 'Other requests keep changing these samples.'),
+    );
+  }
+
+  async #pass(scan: BlockScan): Promise<void> {
+    const held: Change[] = [];
+    let [heldBytes, turnBytes, lastHour] = [0, 0, 0];
+    for await (const { blocks } of scan.slices(this.#range)) {
+      for (const block of blocks) {
+        turnBytes += block.bytes;
+        if (turnBytes > BYTES_PER_TURN) turnBytes = await nextTurn(0);
+        const change = this.#changeOf(block, scan.point.logTime ?? 0);
+        if (change === undefined) continue;
+        const hour = Math.floor(block.samples.first / HOUR_MS);
+        if ((hour > lastHour && held.length >= STEP_CHANGES_MAX) || heldBytes > HELD_BYTES_MAX) {
+          await this.#commit(held.splice(0));
+          heldBytes = 0;
+        }
+        held.push(change);
+        heldBytes += change.bytes;
+        lastHour = hour;
+      }
+    }
+    await this.#commit(held);
+  }
+
+  /** Undefined: the block has no sample in the range. */
+  #changeOf(block: StoredBlock, logTime: number): Change | undefined {
+    const { stamp, samples, expiresAt } = block;
+    const rest: Sample[] = [];
+    let deleted = 0;
+    while (nextSample(block)) {
+      if (samples.time >= this.#range.from && samples.time < this.#range.to) deleted++;
+      else rest.push({ time_ms: samples.time, value: samples.value });
+    }
+    if (deleted === 0) return undefined;
+    const key = bytesOf(block.key);
+    const compare: Compare = {
+      key,
+      target: 'mod-revision',
+      relation: 'equal',
+      operand: block.modRevision,
+    };
+    const operations: Operation[] = [{ kind: 'delete', key }];
+    let bytes = BLOCK_BYTES + 3 * key.length;
+    if (rest.length > 0) {
+      // Why a salt: another block may have just these samples, with another stamp.
+      const seed = `${block.key} ${stamp.logTime} ${stamp.revision}`;
+      const value = encodeBlock(rest, uniqueSalt(seed, samples.keepsOthers));
+      operations.push({
+        kind: 'put',
+        key: bytesOf(blockKey(this.#prefix, spanOf(rest), value)),
+        value,
+        contentType: BLOCK_CONTENT_TYPE,
+        tags: stampTags(stamp),
+        ttlMs: expiresAt === undefined ? undefined : expiresAt - logTime,
+      });
+      bytes += value.length;
+    }
+    return { stamp, compare, operations, deleted, bytes };
+  }
+
+  async #commit(changes: readonly Change[]): Promise<void> {
+    const step: Change[] = [];
+    let bytes = 0;
+    for (const change of changes.toSorted((a, b) => compareStamps(a.stamp, b.stamp))) {
+      if (step.length === STEP_CHANGES_MAX || bytes + change.bytes > Limits.inlineBytesMax) {
+        await this.#commitStep(step.splice(0));
+        bytes = 0;
+      }
+      step.push(change);
+      bytes += change.bytes;
+    }
+    await this.#commitStep(step);
+  }
+
+  /** Blocks that have changed or expired meanwhile are left to another pass. */
+  async #commitStep(changes: readonly Change[]): Promise<void> {
+    if (changes.length === 0) return;
+    const { failed } = await this.#transact(
+      changes.map(({ compare }) => compare),
+      changes.flatMap(({ operations }) => operations),
+    );
+    if (failed.length > 0) {
+      this.#hasConflict = true;
+      const stale = new Set(failed.map(({ place }) => place));
+      return this.#commitStep(changes.filter((_, place) => !stale.has(place)));
+    }
+    for (const { deleted } of changes) this.deleted += deleted;
+  }
+
+  async #transact(
+    compares: readonly Compare[],
+    success: readonly Operation[],
+    otherwise: readonly Operation[] = [],
+  ) {
+    const { kv, principal } = this.#context;
+    const outcome = await kv.write(
+      {
+        kind: 'transaction',
+        namespace: this.#namespace,
+        principal,
+        idempotencyKey: undefined,
+        compares,
+        success,
+        failure: otherwise,
+      },
+      Math.max(this.#time.ms, 1),
+    );
+    if (outcome.kind === 'failure') throw new FailureException(outcome);
+    this.revision = outcome.revision;
+    return outcome;
+  }
+}

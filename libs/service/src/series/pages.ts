@@ -1,0 +1,103 @@
+/**
+ * A page of buckets, in either order. Blocks arrive by the start of their period, so all samples before
+ * that time are final and leave the merge. Memory holds only blocks that overlap.
+ *
+ * Blocks can only be decoded forwards. So a descending page reads windows of time, each one forwards,
+ * from the end of the range on. Each window has twice as many blocks as the one before.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { periodStart } from './block-key.ts';
+import type { BlockScan } from './block-scan.ts';
+import type { Sample } from './block.ts';
+import { type Bucketing, Buckets, bucketStart, LastBuckets } from './buckets.ts';
+import { Merge } from './merge.ts';
+import type { TimeRange } from './time-range.ts';
+
+/** Samples that are decoded before other requests run. */
+const WORK_PER_TURN = 20_000;
+const WINDOW_BLOCKS_MIN = 2;
+const WINDOW_BLOCKS_MAX = 1_000;
+
+interface Page {
+  readonly samples: readonly Sample[];
+  /** The first millisecond that the next page reads. Undefined: this is the last one. */
+  readonly next: number | undefined;
+}
+
+export async function ascendingPage(
+  scan: BlockScan,
+  range: TimeRange,
+  bucketing: Bucketing,
+  limit: number,
+): Promise<Page> {
+  const buckets = new Buckets(bucketing, limit);
+  const isWhole = await fill(
+    buckets,
+    scan,
+    range,
+    () => buckets.closed.length > 0 && buckets.openAt > range.from,
+  );
+  return { samples: buckets.closed, next: isWhole ? undefined : buckets.openAt };
+}
+
+export async function descendingPage(
+  scan: BlockScan,
+  range: TimeRange,
+  bucketing: Bucketing,
+  limit: number,
+): Promise<Page> {
+  const { stepMs } = bucketing;
+  let samples: readonly Sample[] = [];
+  const mayEnd = (): boolean => samples.length > 0;
+  let { to } = range;
+  let blocks = WINDOW_BLOCKS_MIN;
+  while (to > range.from) {
+    if (scan.isLate && mayEnd()) return { samples, next: to - 1 };
+    const start = await scan.startOfLast(blocks, { from: range.from, to });
+    if (start === undefined) break;
+    const from = Math.max(bucketStart(start, stepMs), range.from);
+    const buckets = new LastBuckets(bucketing, limit + 1);
+    if (!(await fill(buckets, scan, { from, to }, mayEnd))) return { samples, next: to - 1 };
+    samples = samples.concat(buckets.closed.toReversed());
+    const beyond = samples[limit];
+    if (beyond !== undefined) {
+      return { samples: samples.slice(0, limit), next: beyond.time_ms + Math.max(stepMs - 1, 0) };
+    }
+    to = from;
+    blocks = Math.min(2 * blocks, WINDOW_BLOCKS_MAX);
+  }
+  return { samples, next: undefined };
+}
+
+/** False if samples are left: the buckets are full, or time runs short and `mayEnd` agrees. */
+async function fill(
+  buckets: Buckets,
+  scan: BlockScan,
+  range: TimeRange,
+  mayEnd: () => boolean,
+): Promise<boolean> {
+  const { from, to } = range;
+  const merge = new Merge();
+  for await (const { blocks, isLate } of scan.slices(range)) {
+    for (const block of blocks) {
+      while (!drain(merge, buckets, periodStart(block.samples))) await nextTurn();
+      if (buckets.isFull) return false;
+      if (block.samples.last >= from && block.samples.first < to) merge.add(block, from);
+    }
+    if (isLate && mayEnd()) return false;
+  }
+  while (!drain(merge, buckets, to)) await nextTurn();
+  if (buckets.isFull) return false;
+  buckets.close();
+  return true;
+}
+
+/** Moves the samples before `end` into buckets. False: it must be called again, in the next turn. */
+function drain(merge: Merge, buckets: Buckets, end: number): boolean {
+  while (merge.work < WORK_PER_TURN) {
+    if (buckets.isFull || !merge.next(end)) return true;
+    buckets.add(merge.time, merge.value);
+  }
+  merge.work = 0;
+  return false;
+}

@@ -1,0 +1,26 @@
+/** The fields `from` and `to` of a request. */
+import { refuseField } from '../operations/fields.ts';
+import { timeOf } from '../operations/time-field.ts';
+import { TIME_END_MS } from './block-key.ts';
+
+export type RangeFields = Readonly<Record<'from' | 'to', string>>;
+
+/** `to` is excluded. */
+export interface TimeRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Throws `FailureException`. */
+export function rangeOf(request: RangeFields): TimeRange {
+  const [from, to] = [boundOf(request, 'from') ?? 0, boundOf(request, 'to') ?? TIME_END_MS];
+  return from < to ? { from, to } : refuseField('from must be before to');
+}
+
+function boundOf(request: RangeFields, field: 'from' | 'to'): number | undefined {
+  const text = request[field];
+  if (text === '') return undefined;
+  const time = /^\d+$/.test(text) ? Number(text) : timeOf(text, field);
+  if (time >= 0 && time < TIME_END_MS) return time;
+  return refuseField(`${field} is not between the years 1970 and 9999; a number is milliseconds`);
+}
