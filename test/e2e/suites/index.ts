@@ -22,6 +22,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   indexes: testIndexes,
   'leases and locks': testLeases,
   analytics: testAnalytics,
+  'imports of CSV': (store) => testExamplesOf('docs/csv.md', store),
   'time series': (store) => testExamplesOf('docs/series.md', store),
   'the client in TypeScript': testClient,
   'merge patches': testPatches,

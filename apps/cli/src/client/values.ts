@@ -13,13 +13,9 @@ export const VALUE_HELP =
 
 const LARGER = `is larger than ${Limits.valueBytesMax} bytes`;
 
-/** `what` and `remedy` are for the error if it is too large. */
-export async function readValue(
-  word: string,
-  what = 'the value',
-  remedy?: string,
-): Promise<string | Uint8Array> {
-  const tooLong = `${what} ${LARGER}${remedy === undefined ? '' : `: ${remedy}`}`;
+/** `what` is for the error if it is too large. */
+export async function readValue(word: string, what = 'the value'): Promise<string | Uint8Array> {
+  const tooLong = `${what} ${LARGER}`;
   if (word === '-') return readWhole(process.stdin, tooLong);
   if (word.startsWith('@@') || !word.startsWith('@')) return word.replace(/^@@/, '@');
   const path = word.slice(1);

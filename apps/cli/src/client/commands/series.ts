@@ -7,15 +7,34 @@ import {
 } from '@kvstore/client';
 import { type Arguments, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { numberText } from '../csv/numbers.ts';
+import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
 import { causeOf } from '../import/checks.ts';
-import { appendsOf, readSamples, sampleTime, sampleValue } from '../samples.ts';
+import { withSource } from '../import/source.ts';
+import { quoted } from '../json-scanner.ts';
+import { appendsIn, type SampleOptions } from '../series/sample-file.ts';
+import { TimeZone } from '../series/time-zone.ts';
+import { DATE_ORDERS, TIME_UNITS, type TimeOptions, TimeReader } from '../series/times.ts';
 import { durationOf, secondsOf } from '../session.ts';
 
 const TIMES = 'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
 const RETENTION = {
   value: 'DURATION',
   text: 'how long they are kept, from now on; else they do not expire',
+};
+const RANGE = {
+  from: { value: 'TIME', text: 'from this time on' },
+  to: { value: 'TIME', text: 'before this time' },
+};
+const TIME_OPTIONS = {
+  'time-unit': {
+    value: 'UNIT',
+    text: 'of numbers: s, ms (default), us, ns, date (20261227) or excel',
+  },
+  'time-zone': { value: 'ZONE', text: 'of times without one: UTC, Europe/Berlin or +01:00' },
+  'date-order': { value: 'ORDER', text: 'of dates such as 01/02/2026: dmy or mdy' },
 };
 
 const append: ClientCommand = {
@@ -24,11 +43,15 @@ const append: ClientCommand = {
   operations: ['SeriesAppend'],
   summary: 'Appends a sample to a time series',
   details: TIMES,
-  options: { time: { value: 'TIME', text: 'of the sample, else now' }, retention: RETENTION },
+  options: {
+    time: { value: 'TIME', text: 'of the sample, else now' },
+    retention: RETENTION,
+    ...TIME_OPTIONS,
+  },
   async run({ kv, output }, given) {
     const [name = '', value = ''] = given.words;
-    const time = timeIn(given, 'time') ?? Date.now();
-    const sample = { time, value: sampleValue(value, 'VALUE') };
+    const [time] = timesIn(given, ['time'], notice);
+    const sample = { value: sampleValue(value), ...(time && { time }) };
     await output.document(await kv.series(name).append([sample], retentionIn(given)));
   },
 };
@@ -38,21 +61,37 @@ const importFile: ClientCommand = {
   usage: 'NAME FILE',
   operations: [],
   summary: 'Appends the samples of a file to a time series',
-  details: `FILE, or - for standard input, has a line TIME,VALUE for each sample, and at most 16 MiB. All of it is checked first. ${TIMES}`,
-  options: { retention: RETENTION },
+  details: `FILE, or - for standard input, is CSV with a column of times and one of values. Its separator, decimal mark, encoding and header are detected. All of it is checked first. ${TIMES}`,
+  options: {
+    retention: RETENTION,
+    'time-column': { value: 'COLUMN', text: 'the name or position of the times' },
+    'value-column': { value: 'COLUMN', text: 'the name or position of the values' },
+    'skip-empty': { text: 'leaves out rows whose value is empty, NaN, NULL or N/A' },
+    'keep-last': { text: 'of rows with the same millisecond, the last one stays' },
+    ...TIME_OPTIONS,
+    ...CSV_OPTIONS,
+  },
   async run({ kv, output }, given) {
     const [name = '', file = ''] = given.words;
-    const [series, options] = [kv.series(name), retentionIn(given)];
+    const [series, retention, options] = [
+      kv.series(name),
+      retentionIn(given),
+      sampleOptionsOf(given),
+    ];
     let done = { samples: 0, revision: 0 };
-    for (const samples of appendsOf(await readSamples(file))) {
-      const { revision } = await series.append(samples, options).catch((error: Error) => {
-        if (done.samples === 0) throw error;
-        throw new CommandError(
-          `only the earliest ${done.samples} samples were appended, and it is safe to run the command again: ${causeOf(error)}`,
-        );
-      });
-      done = { samples: done.samples + samples.length, revision };
-    }
+    await withSource(file, async (source) => {
+      for await (const part of appendsIn(source, file === '-' ? 'standard input' : file, options)) {
+        // Why dates: the client would repeat the warning about numbers that look like seconds.
+        const samples = part.map(({ time, value }) => ({ time: new Date(time), value }));
+        const { revision } = await series.append(samples, retention);
+        done = { samples: done.samples + samples.length, revision };
+      }
+    }).catch((error: unknown) => {
+      if (done.samples === 0) throw error;
+      throw new CommandError(
+        `only ${done.samples} samples were appended, and it is safe to run the command again: ${causeOf(error)}`,
+      );
+    });
     await output.document(done);
   },
 };
@@ -64,8 +103,7 @@ const get: ClientCommand = {
   summary: 'Prints the samples of a time series, or buckets of them',
   details: TIMES,
   options: {
-    from: { value: 'TIME', text: 'from this time on' },
-    to: { value: 'TIME', text: 'before this time' },
+    ...RANGE,
     since: { value: 'DURATION', text: 'from this long ago on', excludes: ['from'] },
     step: { value: 'DURATION', text: 'the length of a bucket' },
     aggregate: {
@@ -73,13 +111,21 @@ const get: ClientCommand = {
       text: 'of a bucket: avg (default), min, max, sum, count, first or last',
     },
     revision: { value: 'N', text: 'as of this revision' },
+    reverse: { text: 'newest first' },
+    limit: { value: 'N', text: 'at most so many samples or buckets' },
+    ...TIME_OPTIONS,
   },
   async run({ kv, output }, given) {
     const [since, step] = [given.text('since'), given.text('step')];
     const start = since && Math.max(0, Date.now() - millisecondsOf(durationOf(since)));
+    const [from, to] = timesIn(given, ['from', 'to'], notice);
     const options = {
-      ...{ from: start ?? timeIn(given, 'from'), to: timeIn(given, 'to') },
-      ...{ step: step && durationOf(step), aggregate: given.text('aggregate') },
+      from: start ?? from,
+      to,
+      step: step && `${millisecondsOf(durationOf(step))}ms`,
+      aggregate: given.text('aggregate'),
+      reverse: given.has('reverse'),
+      limit: given.number('limit', 1),
       revision: given.number('revision', 1),
     };
     const samples = kv.series(given.words[0] ?? '').read(options as SeriesReadOptions);
@@ -105,18 +151,67 @@ const list: ClientCommand = {
 const remove: ClientCommand = {
   name: 'series delete',
   usage: 'NAME',
-  operations: [],
-  summary: 'Deletes all samples of a time series',
-  async run({ kv, output }, { words: [name = ''] }) {
-    await output.document({ existed: await kv.series(name).delete() });
+  operations: ['SeriesDelete'],
+  summary: 'Deletes all samples of a time series, or those in a range of time',
+  details: TIMES,
+  options: { ...RANGE, ...TIME_OPTIONS },
+  async run({ kv, output }, given) {
+    const series = kv.series(given.words[0] ?? '');
+    const [from, to] = timesIn(given, ['from', 'to'], refuse);
+    if (from === undefined && to === undefined)
+      await output.document({ existed: await series.delete() });
+    else
+      await output.document(await series.deleteRange({ ...(from && { from }), ...(to && { to }) }));
   },
 };
 
 export const seriesCommands: readonly ClientCommand[] = [append, importFile, get, list, remove];
 
-function timeIn(given: Arguments, option: string): number | undefined {
-  const text = given.text(option);
-  return text === undefined ? undefined : sampleTime(text, `--${option}`);
+/** `onDoubt` gets the message about a number that does not look like milliseconds. */
+function timesIn(
+  given: Arguments,
+  options: readonly string[],
+  onDoubt: (message: string) => void,
+): readonly (Date | undefined)[] {
+  const reader = new TimeReader(timeOptionsOf(given));
+  const times = options.map((option) => {
+    const text = given.text(option);
+    return text === undefined ? undefined : new Date(reader.read(text, `--${option}`));
+  });
+  if (reader.unused !== undefined) refuse(reader.unused);
+  if (reader.doubt !== undefined) onDoubt(reader.doubt);
+  if (reader.hasTruncated) notice('times are cut to whole milliseconds');
+  return times;
+}
+
+function timeOptionsOf(given: Arguments): TimeOptions {
+  const zone = given.text('time-zone');
+  return {
+    unit: choiceOf(given, 'time-unit', TIME_UNITS),
+    zone: zone === undefined ? undefined : new TimeZone(zone),
+    dateOrder: choiceOf(given, 'date-order', DATE_ORDERS),
+  };
+}
+
+function sampleOptionsOf(given: Arguments): SampleOptions {
+  return {
+    ...csvOptionsOf(given),
+    ...timeOptionsOf(given),
+    timeColumn: given.text('time-column'),
+    valueColumn: given.text('value-column'),
+    skipsEmpty: given.has('skip-empty'),
+    keepsLast: given.has('keep-last'),
+  };
+}
+
+/** One number cannot show whether its comma is a decimal mark. */
+function sampleValue(text: string): number {
+  const number = text.includes(',') ? undefined : numberText(text, 'point');
+  return Number(number ?? refuse(`VALUE is ${quoted(text)}: write a number such as 21.5`));
+}
+
+function refuse(message: string): never {
+  throw new UsageError(message);
 }
 
 function retentionIn(given: Arguments): AppendOptions {

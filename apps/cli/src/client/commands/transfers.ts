@@ -1,13 +1,14 @@
 /** Export and import of keys, including dumps of other stores. */
-import { UsageError } from '@kvstore/config';
+import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import type { Entry } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
-import { checked } from '../import/checks.ts';
+import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
+import { checked, type Target } from '../import/checks.ts';
 import { type Format, FORMATS, ImportFile } from '../import/formats.ts';
+import { keyedRecords, type RecordOptions } from '../import/keyed-records.ts';
+import { bytesOf, isRegularFile, withSource } from '../import/source.ts';
 import { ImportWriter } from '../import/writer.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
@@ -72,6 +73,13 @@ function lineOf(entry: Entry): Row {
   };
 }
 
+const CSV_RECORD_OPTIONS: Options = {
+  columns: { value: 'A,B', text: 'stores only these columns of CSV' },
+  'text-columns': { value: 'A,B', text: 'stores these columns of CSV as strings' },
+  'number-columns': { value: 'A,B', text: 'stores these columns of CSV as numbers' },
+  ...CSV_OPTIONS,
+};
+
 const importKeys: ClientCommand = {
   name: 'import',
   usage: 'FILE',
@@ -79,6 +87,7 @@ const importKeys: ClientCommand = {
   summary: 'Writes the keys of a file, or of standard input: -',
   details: [
     'It reads what kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json print, a flat JSON object, and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
+    'With --key-column it reads records: CSV with a header, a JSON array of objects, or JSON lines. Each record is stored as JSON. Records are checked before the first write, also those of a pipe.',
     'Up to 4,000 keys are sent at once. If the store refuses some of them, the others are written, and the import stops there and names the refused ones.',
     'When it was interrupted, repeat it: keys are written again with the same values. Keys that had a lease are left out. It prints how many keys were written, existed already with --if-absent, and had a lease.',
   ].join('\n'),
@@ -87,11 +96,17 @@ const importKeys: ClientCommand = {
     prefix: { value: 'TEXT', text: 'is prepended to each key' },
     'if-absent': { text: 'keys that exist stay as they are' },
     format: { value: 'NAME', text: `${FORMATS.join(', ')}; by default the content decides` },
+    'key-column': {
+      value: 'NAME',
+      text: 'the column or member of each record that is its key',
+      excludes: ['format'],
+    },
+    ...CSV_RECORD_OPTIONS,
   },
   async run({ kv, output, namespace }, given) {
     const [path = ''] = given.words;
-    const format = formatOf(given.text('format'));
-    const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
+    const records = recordOptionsOf(given);
+    const format = choiceOf(given, 'format', FORMATS);
     const target = {
       prefix: given.text('prefix') ?? '',
       namespace,
@@ -99,22 +114,9 @@ const importKeys: ClientCommand = {
     };
     const progress = new Progress('keys written', given.has('progress'));
     const writer = new ImportWriter(kv, given.has('if-absent'), progress);
-    const file = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: notice });
-    let count = 0;
     try {
-      if (path !== '-' && (await stat(path).catch(() => undefined))?.isFile() === true) {
-        const dryRun = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
-        for await (const _ of checked(dryRun.records(), target));
-      }
-      try {
-        for await (const record of checked(file.records(), target)) {
-          count++;
-          await writer.add(record);
-        }
-      } catch (error) {
-        if (file.hasLines) await writer.flush();
-        throw error;
-      }
+      if (records === undefined) await addKeys(path, format, target, writer);
+      else await addRecords(path, records, target, writer);
       await writer.flush();
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
@@ -124,25 +126,63 @@ const importKeys: ClientCommand = {
       progress.end();
     }
     const { existed, leased, expired } = writer;
-    if (count === 0) notice(`${path === '-' ? 'standard input' : path} has no keys`);
+    if (progress.count + existed + leased + expired === 0)
+      notice(`${path === '-' ? 'standard input' : path} has no keys`);
     if (expired > 0) notice(`left out ${expired} keys that have expired since the file was made`);
     await output.rows([{ written: progress.count, existed, leased }]);
   },
 };
 
-function formatOf(name: string | undefined): Format | undefined {
-  if (name === undefined) return undefined;
-  const format = FORMATS.find((each) => each === name);
-  if (format !== undefined) return format;
-  throw new UsageError(`--format is one of ${FORMATS.join(', ')}, not ${JSON.stringify(name)}`);
+async function addKeys(
+  path: string,
+  format: Format | undefined,
+  target: Target,
+  writer: ImportWriter,
+): Promise<void> {
+  const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
+  if (await isRegularFile(path)) {
+    const dryRun = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
+    for await (const _ of checked(dryRun.records(), target));
+  }
+  const file = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: notice });
+  try {
+    for await (const record of checked(file.records(), target)) await writer.add(record);
+  } catch (error) {
+    if (file.hasLines) await writer.flush();
+    throw error;
+  }
 }
 
-async function* bytesOf(path: string): AsyncGenerator<Uint8Array> {
-  try {
-    yield* path === '-' ? process.stdin : createReadStream(path);
-  } catch (error) {
-    throw new CommandError(`cannot read ${path} (${(error as NodeJS.ErrnoException).code})`);
+function addRecords(
+  path: string,
+  options: RecordOptions,
+  target: Target,
+  writer: ImportWriter,
+): Promise<void> {
+  return withSource(path, async (source) => {
+    const records = await keyedRecords(source, options);
+    for await (const _ of checked(records(), target));
+    for await (const record of checked(records(), target)) await writer.add(record);
+  });
+}
+
+function recordOptionsOf(given: Arguments): RecordOptions | undefined {
+  const keyColumn = given.text('key-column');
+  const csvOption = Object.keys(CSV_RECORD_OPTIONS).find((option) => given.has(option));
+  if (keyColumn === undefined) {
+    if (csvOption !== undefined) throw new UsageError(`--${csvOption} needs --key-column`);
+    if (given.text('format') === 'csv')
+      throw new UsageError('CSV needs --key-column in place of --format');
+    return undefined;
   }
+  return {
+    ...csvOptionsOf(given),
+    keyColumn,
+    csvOption,
+    columns: given.text('columns')?.split(','),
+    textColumns: given.text('text-columns')?.split(','),
+    numberColumns: given.text('number-columns')?.split(','),
+  };
 }
 
 export const transferCommands: readonly ClientCommand[] = [exportKeys, importKeys];

@@ -33,7 +33,7 @@ export function dotenvRecords(file: string, options: DotenvOptions): Iterable<Im
         const cause = records.size > 0 || options.isDeclared ? 'not' : 'neither JSON nor';
         throw new Unreadable(
           place,
-          `this is ${cause} NAME=VALUE of a .env file; kvstore import --help lists the formats`,
+          `this is ${cause} NAME=VALUE of a .env file; kvstore import --help lists the formats, and CSV needs --key-column`,
         );
       }
       at += assignment.length;

@@ -94,6 +94,7 @@ export class ImportFile {
       const place = `line ${this.#input.line}, item ${item}`;
       const members = await this.#record(place);
       format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
+      if (item === 1) refuseWithoutKey(members, place);
       yield (format === 'consul' ? consulRecord : ownRecord)(members, place);
     }
   }
@@ -214,6 +215,14 @@ export class ImportFile {
     yield* held;
     return count;
   }
+}
+
+function refuseWithoutKey(members: readonly Member[], place: string): void {
+  if (members.some(([name]) => similarName(name.toLowerCase(), ['key']) !== undefined)) return;
+  throw new Unreadable(
+    place,
+    '"key" is missing; to import records, name their key with --key-column',
+  );
 }
 
 /** etcd leaves `kvs` out when there are no keys. */

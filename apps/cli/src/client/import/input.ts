@@ -13,7 +13,7 @@ const CONTENT_CHARS_MAX = 1.5 * Limits.valueBytesMax;
 /** The longest start of a token that is not a token itself: `\u000`. */
 const PARTIAL_TOKEN_MAX = 5;
 
-class NotText extends Error {}
+export class NotText extends Error {}
 
 export class Input {
   readonly #texts: AsyncIterator<string, void>;
@@ -157,8 +157,11 @@ function scanned(text: string): { readonly end: number; readonly error?: JsonErr
 }
 
 /** Yields the text up to the first invalid byte, and then throws `NotText`. */
-async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
-  let decoder: Decoder | undefined;
+export async function* decoded(
+  chunks: AsyncIterable<Uint8Array>,
+  encoding?: string,
+): AsyncGenerator<string, void> {
+  let decoder = encoding === undefined ? undefined : new Decoder(encoding);
   let start = Buffer.alloc(0);
   for await (const chunk of chunks) {
     if (decoder !== undefined) yield* decoder.texts(chunk);

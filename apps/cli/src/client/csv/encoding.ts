@@ -1,0 +1,70 @@
+/** Detects the encoding of CSV: UTF-8, UTF-16, or Windows-1252, in which Excel saves Western languages. */
+import { Unreadable } from '../import/imported.ts';
+import { decoded, NotText } from '../import/input.ts';
+import type { Source } from '../import/source.ts';
+import { quoted } from '../json-scanner.ts';
+import type { CsvOptions } from './options.ts';
+
+const WESTERN = 'windows-1252';
+/** What other alphabets and UTF-8 look like in Windows-1252. */
+const NOT_WESTERN = /\P{ASCII}{4}|[\x80-\x9f]|[ÂÃ][\xa0-\xbf]|â€|ï»¿/u;
+const NON_ASCII_WORD = /\w{0,20}\P{ASCII}[\p{L}\d]{0,20}/u;
+/** By their first bytes, in hexadecimal. */
+const OTHER_FILES = [
+  [/^(504b0304|d0cf11e0)/, 'this is a workbook or an archive: save the sheet as CSV'],
+  [/^(1f8b|28b52ffd)/, 'this is compressed: decompress it first'],
+] as const;
+
+/** Reads the whole file. Throws `Unreadable` unless all of it is valid in the result. */
+export async function encodingOf(source: Source, { encoding, warn }: CsvOptions): Promise<string> {
+  const start = await firstBytes(source);
+  const other = OTHER_FILES.find(([pattern]) => pattern.test(start));
+  if (other !== undefined) throw new Unreadable('line 1', other[1]);
+  const expected = encoding ?? unicodeOf(start);
+  let line = 1;
+  let cause: string;
+  try {
+    for await (const text of decoded(source(), expected)) line += text.split('\n').length - 1;
+    return expected;
+  } catch (error) {
+    if (!(error instanceof NotText)) throw error;
+    cause = error.message;
+  }
+  const word = encoding === undefined && expected === 'utf-8' && (await westernWord(source));
+  if (!word) {
+    throw new Unreadable(
+      `line ${line}`,
+      `${cause}: save the file as UTF-8, or name its encoding with --encoding`,
+    );
+  }
+  warn(
+    `line ${line} is not UTF-8, so the file is read as ${WESTERN}: if ${quoted(word)} is wrong, import it again with --encoding`,
+  );
+  return WESTERN;
+}
+
+async function firstBytes(source: Source): Promise<string> {
+  let start = Buffer.alloc(0);
+  for await (const chunk of source()) {
+    start = Buffer.concat([start, chunk]);
+    if (start.length >= 4) break;
+  }
+  return start.toString('hex', 0, 4);
+}
+
+function unicodeOf(start: string): string {
+  if (/^(fffe|..00..00)/.test(start)) return 'utf-16le';
+  return /^(feff|00..00..)/.test(start) ? 'utf-16be' : 'utf-8';
+}
+
+/** The first word that is not ASCII. Undefined: the file is probably in another encoding. */
+async function westernWord(source: Source): Promise<string | undefined> {
+  const decoder = new TextDecoder(WESTERN);
+  let word: string | undefined;
+  for await (const chunk of source()) {
+    const text = decoder.decode(chunk, { stream: true });
+    if (NOT_WESTERN.test(text) || text.includes('\0')) return undefined;
+    word ??= NON_ASCII_WORD.exec(text)?.[0];
+  }
+  return word;
+}

@@ -1,0 +1,88 @@
+import { forSeeds } from '@kvstore/testing';
+import { saved, sourceOf } from '../csv/saved.test-support.ts';
+import { keyedRecords, type RecordOptions } from './keyed-records.ts';
+import type { Source } from './source.ts';
+
+async function read(source: Source, options: Partial<RecordOptions> = {}) {
+  const records = await keyedRecords(source, {
+    keyColumn: 'id',
+    warn: () => undefined,
+    ...options,
+  });
+  // The command reads them twice, too.
+  await Array.fromAsync(records());
+  return Array.fromAsync(records(), ({ key, value }) => `${key}=${Buffer.from(value).toString()}`);
+}
+
+test('a table reads alike however it was saved', () =>
+  forSeeds(25, async (dice) => {
+    const table = [
+      ['name', 'id', 'zip', 'price', 'sold'],
+      ['Tür, 5"; a|b', 'a', '10115', 1.234, 'TRUE'],
+      [' two\r\nlines', 'b', '01067', -0.5, ''],
+      ['', 'c', '', 3, 'false'],
+    ];
+    expect(await read(saved(dice, table))).toEqual([
+      'a={"name":"Tür, 5\\"; a|b","id":"a","zip":"10115","price":1.234,"sold":true}',
+      'b={"name":" two\\r\\nlines","id":"b","zip":"01067","price":-0.5}',
+      'c={"id":"c","price":3,"sold":false}',
+    ]);
+  }));
+
+test.each(['007', '+4930123', '555 123 456', '12e3', '1234567890123456', '192.168.100.200'])(
+  'the code %s stays text',
+  async (code) => {
+    expect(await read(sourceOf(`id\n${code}`))).toEqual([`${code}={"id":"${code}"}`]);
+  },
+);
+
+test('options choose columns, types and the encoding', async () => {
+  const file = sourceOf(Buffer.from('ID;a;b;c;d\n1;1.10;1 000;\xb3;x', 'latin1'));
+  const options = {
+    columns: ['a', 'b', 'c'],
+    textColumns: ['a'],
+    numberColumns: ['b'],
+    encoding: 'windows-1250',
+  };
+  expect(await read(file, options)).toEqual(['1={"a":"1.10","b":1000,"c":"ł"}']);
+});
+
+test('JSON records keep their numbers, in an array and in lines', async () => {
+  const records = ['{"id": 9007199254740993, "n": [1.0]}', '{"id": "b"}'];
+  const expected = ['9007199254740993={"id":9007199254740993,"n":[1.0]}', 'b={"id":"b"}'];
+  expect(await read(sourceOf(`[${records.join(',')}]`, 3))).toEqual(expected);
+  expect(await read(sourceOf(records.join('\n')))).toEqual(expected);
+});
+
+test.each([
+  ['sku;n\n1;2', 'no column "id" among "sku", "n"'],
+  ['id,n,n\n1,2,3', 'several columns are named "n"'],
+  [',id\n0,a', 'line 2: column 1 has no name'],
+  ['id,n\r\na,"1\r\n2"\r\n\r\nb', 'line 5: the number of cells is 1'],
+  ['id,n\na,"x\nb,"y"', 'line 2: a quote is misplaced'],
+  ['id,n\n,1', 'line 2: the key "id" is empty'],
+  ['id\na\nb\na', 'line 4: the key "a" is also that of line 2'],
+  ['id,n\na,"1,234"', '--decimal'],
+  ['id\n\xcc\xee\xf1\xea\xe2\xe0', 'line 2: it is not utf-8'],
+  ['id\n\xc3\xbc\n\xfc', 'line 3: it is not utf-8'],
+  ['id\ta\tb\nx\t1,5\t1.234', '--decimal'],
+  ['// note\n[{"id":1}]', 'other text before it'],
+  ['PK\x03\x04', 'save the sheet as CSV'],
+  ['[{"id":1},{"id":"1"}]', 'item 2: the key "1" is also that of line 1, item 1'],
+  ['[{"id":1},{"id":null}]', 'item 2: a record needs one member "id"'],
+  ['[{"id":1},', 'ends in the middle'],
+])('%j is refused', async (text, cause) => {
+  await expect(read(sourceOf(Buffer.from(text, 'latin1')))).rejects.toThrow(cause);
+});
+
+test.each([
+  ['id,n\na,1\nb,n/a', 'stored as text, because of "n/a" in line 3'],
+  ['id,n\na,$1.5', 'stored as text'],
+  ['id,n\na,1\nTotal,1', 'line 3 looks like a row of totals'],
+  ['Stock\nid,n\na,1', 'the table begins in line 2'],
+  ['id\nTür', 'if "Tür" is wrong'],
+])('%j gets a warning', async (text, warning) => {
+  const warn = jest.fn();
+  await read(sourceOf(Buffer.from(text, 'latin1')), { warn });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]]);
+});

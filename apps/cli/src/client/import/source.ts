@@ -1,0 +1,76 @@
+/** The bytes of a file or of standard input, which is `-`. */
+import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { type FileHandle, open, stat, unlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CommandError } from '../../command-error.ts';
+
+/** Each call reads from the start. */
+export type Source = () => AsyncIterable<Uint8Array>;
+
+const MEMORY_BYTES_MAX = 16 * 1024 * 1024;
+const CHUNK_BYTES = 65_536;
+
+export async function* bytesOf(path: string): AsyncGenerator<Uint8Array> {
+  try {
+    yield* path === '-' ? process.stdin : createReadStream(path);
+  } catch (error) {
+    throw new CommandError(`cannot read ${path} (${(error as NodeJS.ErrnoException).code})`);
+  }
+}
+
+export async function isRegularFile(path: string): Promise<boolean> {
+  return path !== '-' && (await stat(path).catch(() => undefined))?.isFile() === true;
+}
+
+/** A pipe is read to its end first: its start into memory, and the rest into a temporary file. */
+export async function withSource(
+  path: string,
+  use: (source: Source) => Promise<void>,
+): Promise<void> {
+  if (await isRegularFile(path)) return use(() => bytesOf(path));
+  const start: Uint8Array[] = [];
+  let bytes = 0;
+  let rest: FileHandle | undefined;
+  try {
+    for await (const chunk of bytesOf(path)) {
+      bytes += chunk.length;
+      if (bytes <= MEMORY_BYTES_MAX) start.push(chunk);
+      else {
+        rest ??= await unnamedFile().catch(cannotSpool);
+        await rest.appendFile(chunk).catch(cannotSpool);
+      }
+    }
+    await use(async function* () {
+      yield* start;
+      if (rest !== undefined) yield* chunksOf(rest);
+    });
+  } finally {
+    await rest?.close();
+  }
+}
+
+/** It vanishes with the process, however that ends. */
+async function unnamedFile(): Promise<FileHandle> {
+  const path = join(tmpdir(), `kvstore-import-${randomUUID()}`);
+  const file = await open(path, 'wx+', 0o600);
+  await unlink(path);
+  return file;
+}
+
+/** Why no stream: one that ends early closes the file. */
+async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
+  for (let position = 0; ;) {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), { position });
+    if (bytesRead === 0) return;
+    position += bytesRead;
+    yield buffer.subarray(0, bytesRead);
+  }
+}
+
+function cannotSpool({ code }: NodeJS.ErrnoException): never {
+  throw new CommandError(
+    `cannot copy the input into ${tmpdir()} (${code}): import a file, or set TMPDIR to a folder with room`,
+  );
+}

@@ -1,0 +1,204 @@
+/**
+ * Finds the table in a file of samples, and its columns of times and values.
+ *
+ * Invariant: a row that may be a sample is left out only if it is above a header.
+ */
+import {
+  columnNamed,
+  listOf,
+  type Preview,
+  requireColumn,
+  type Row,
+  warnOfTitle,
+  widthOf,
+} from '../csv/csv-file.ts';
+import { isNumber } from '../csv/numbers.ts';
+import type { CsvOptions } from '../csv/options.ts';
+import { Unreadable } from '../import/imported.ts';
+import { isDate } from './times.ts';
+
+export interface LayoutOptions extends CsvOptions {
+  /** A name, or a position from 1. */
+  readonly timeColumn?: string | undefined;
+  readonly valueColumn?: string | undefined;
+}
+
+export interface Layout {
+  readonly separator: string;
+  /** The header, or else the first sample. */
+  readonly first: Row;
+  readonly hasHeader: boolean;
+  /** One column, or those of the date and of the time of day. */
+  readonly time: readonly number[];
+  readonly value: number;
+}
+
+interface Table {
+  readonly first: Row;
+  readonly hasHeader: boolean;
+  readonly body: readonly Row[];
+}
+
+const TIME_NAME = /^_?(?:time|timestamp|date|datetime|ts|epoch)(?:[ _].*)?$/i;
+const VALUE_NAME = /^_?value$/i;
+const TIME_OF_DAY = /^\d\d?:\d\d/;
+const POSITION = /^\d+$/;
+
+/** Undefined: no row looks like a sample. Throws `Unreadable`. */
+export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layout | undefined {
+  const previews = all.length === 1 ? all : all.filter((each) => !isAlignedByTabs(each));
+  const preview =
+    previews.find(({ rows }) => rows.some(isSample)) ??
+    previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasData(row))) ??
+    previews.at(-1);
+  const table = preview && tableOf(preview.rows.map(splitPair), options);
+  if (preview === undefined || table === undefined) return undefined;
+  const { first, hasHeader } = table;
+  warnOfTitle(preview, first, options);
+  if (first.cells.length < 2) {
+    throw new Unreadable(
+      `line ${first.line}`,
+      `${listOf(first)} is one cell: write TIME,VALUE, or add --separator`,
+    );
+  }
+  const given = givenColumn(table, options.valueColumn);
+  const start = givenColumn(table, options.timeColumn) ?? timeColumn(table, given);
+  const time = hasTimeOfDayAfter(table, start) ? [start, start + 1] : [start];
+  const value = given ?? valueColumn(table, time);
+  if (time.includes(value))
+    throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
+  if (given === undefined && widthOf(first) > time.length + 1) {
+    options.warn(
+      `of ${listOf(first)}, column ${value + 1} is read as the values: --value-column chooses another`,
+    );
+  }
+  return { separator: preview.separator, first, hasHeader, time, value };
+}
+
+/** In a line without the separator, a comma or else the last space ends the time. `series get` prints such lines. */
+export function splitPair(row: Row): Row {
+  if (row.cells.length > 1) return row;
+  const text = (row.cells[0] ?? '').replaceAll('\t', ' ');
+  const at = text.includes(',') ? text.indexOf(',') : text.lastIndexOf(' ');
+  return at < 0
+    ? row
+    : { line: row.line, cells: [text.slice(0, at).trim(), text.slice(at + 1).trim()] };
+}
+
+/** Pairs with a varying number of tabs are for `splitPair`. */
+function isAlignedByTabs({ separator, rows }: Preview): boolean {
+  const isPair = ({ cells }: Row): boolean => cells.filter(Boolean).length === 2;
+  const shapeOf = (row: Row): string => row.cells.slice(0, widthOf(row)).map(Boolean).join();
+  return separator === '\t' && rows.every(isPair) && new Set(rows.map(shapeOf)).size > 1;
+}
+
+/** A cell that ends with a comma is of a line such as `1,<tab>2`. */
+function isData(cell: string): boolean {
+  return (isNumber(cell) || isDate(cell)) && !cell.endsWith(',');
+}
+
+function hasData({ cells }: Row): boolean {
+  return cells.some(isData);
+}
+
+function isSample({ cells }: Row): boolean {
+  return cells.filter(isData).length > 1 && cells.some(isNumber);
+}
+
+function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefined {
+  const names = [options.timeColumn, options.valueColumn].flatMap((name) =>
+    name === undefined || POSITION.test(name) ? [] : name,
+  );
+  const hasNames = (row: Row): boolean =>
+    names.length > 0 && names.every((name) => columnNamed(row, name) >= 0);
+  // The names of sensors may be numbers.
+  const isHeading = (row: Row): boolean =>
+    !hasData(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
+  const followsTimeName = ({ cells }: Row, i: number): boolean =>
+    cells.some((cell, column) => isData(cell) && TIME_NAME.test(rows[i - 1]?.cells[column] ?? ''));
+  const sample =
+    rows.find((row, i) => (isSample(row) || followsTimeName(row, i)) && !isHeading(row)) ??
+    rows.find(hasData);
+  if (sample === undefined) return undefined;
+  const above = rows.slice(0, rows.indexOf(sample));
+  const header = rows.find(hasNames) ?? above.findLast((row) => widthOf(row) > 1 && isHeading(row));
+  if (header !== undefined)
+    return { first: header, hasHeader: true, body: rows.slice(rows.indexOf(header) + 1) };
+  const first = above.find(hasData) ?? sample;
+  return { first, hasHeader: false, body: rows.slice(rows.indexOf(first)) };
+}
+
+function givenColumn({ first, hasHeader }: Table, name: string | undefined): number | undefined {
+  if (name === undefined) return undefined;
+  if (!POSITION.test(name) || (hasHeader && first.cells.includes(name)))
+    return requireColumn(first, name);
+  if (Number(name) >= 1 && Number(name) <= first.cells.length) return Number(name) - 1;
+  throw new Unreadable(
+    `line ${first.line}`,
+    `there is no column ${name}: they are 1 to ${first.cells.length}`,
+  );
+}
+
+function timeColumn(table: Table, value: number | undefined): number {
+  const all = columnsOf(table).filter((column) => column !== value);
+  const withCell = (holds: (cell: string) => boolean) =>
+    all.filter((column) => cellsOf(table, column).some(holds));
+  const named = all.filter(
+    (column) => TIME_NAME.test(nameOf(table, column)) && !hasTimeOfDayAfter(table, column - 1),
+  );
+  const dates = withCell(isDate);
+  const rules = [
+    dates.filter((column) => named.includes(column)),
+    dates,
+    named,
+    table.hasHeader ? withCell((cell) => /^\d{8}/.test(cell)) : all.slice(0, 1),
+    all.filter((column) => !VALUE_NAME.test(nameOf(table, column))),
+  ];
+  return onlyColumn(table, rules, 'time');
+}
+
+function valueColumn(table: Table, time: readonly number[]): number {
+  const all = columnsOf(table).filter((column) => !time.includes(column));
+  const isLabel = (cell: string): boolean => /^(?!nan$|n\/?a$|null$)[\p{L}°%]/iu.test(cell);
+  const rules = [
+    all.filter((column) => VALUE_NAME.test(nameOf(table, column))),
+    all.filter((column) => !cellsOf(table, column).every(isLabel)),
+    all,
+  ];
+  return onlyColumn(table, rules, 'value');
+}
+
+/** The first rule that has found columns must have found one. */
+function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], role: string): number {
+  const [column, other] = rules.find(({ length }) => length > 0) ?? [];
+  if (column !== undefined && other === undefined) return column;
+  throw new Unreadable(
+    `line ${first.line}`,
+    `it is not clear which of ${listOf(first)} is the ${role}: add --${role}-column with a name or a position`,
+  );
+}
+
+function hasTimeOfDayAfter({ body }: Table, column: number): boolean {
+  return body.some(({ cells }) => {
+    const [date = '', next = ''] = [cells[column], cells[column + 1]];
+    return isDate(date) && !date.includes(':') && TIME_OF_DAY.test(next);
+  });
+}
+
+/** Under a header, those with a name or with dates: pandas writes its index without a name. */
+function columnsOf(table: Table): readonly number[] {
+  const all = Array.from({ length: Math.max(widthOf(table.first), 2) }, (_, column) => column);
+  if (all.length === 2) return all;
+  const isUsed = (cell: string): boolean => (table.hasHeader ? isDate(cell) : cell !== '');
+  return all.filter(
+    (column) => nameOf(table, column) !== '' || cellsOf(table, column).some(isUsed),
+  );
+}
+
+function nameOf({ first, hasHeader }: Table, column: number): string {
+  return hasHeader ? (first.cells[column] ?? '') : '';
+}
+
+function cellsOf({ body }: Table, column: number): readonly string[] {
+  return body.map(({ cells }) => cells[column] ?? '');
+}

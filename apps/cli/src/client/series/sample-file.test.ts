@@ -1,0 +1,138 @@
+import { UsageError } from '@kvstore/config';
+import { forSeeds } from '@kvstore/testing';
+import { saved, sourceOf } from '../csv/saved.test-support.ts';
+import type { Source } from '../import/source.ts';
+import { appendsIn, type SampleOptions } from './sample-file.ts';
+import { TimeZone } from './time-zone.ts';
+
+type Options = Partial<SampleOptions>;
+
+const ISO = '2026-12-27T12:00:00Z';
+const NOON = Date.parse(ISO);
+const zone = new TimeZone('Europe/Berlin');
+let warnings: string[];
+
+function appends(file: string | Source, options: Options = {}) {
+  warnings = [];
+  const source = typeof file === 'string' ? sourceOf(file) : file;
+  return appendsIn(source, 'f', { ...options, warn: (text) => warnings.push(text) });
+}
+
+const read = async (file: string | Source, options?: Options) =>
+  (await Array.fromAsync(appends(file, options))).flat();
+
+test('a table reads alike however it was saved', () =>
+  forSeeds(25, async (dice) => {
+    const samples = [20, 1.234, -0.5, 1e21].map((value, i) => ({ time: NOON + i, value }));
+    const order = dice.pick([
+      [0, 1],
+      [1, 0],
+      [2, 0, 1],
+    ]);
+    const isIso = dice.oneIn(2);
+    const rows = samples.map(({ time, value }) => [
+      isIso ? new Date(time).toISOString() : time,
+      value,
+      'Küche; a, b',
+    ]);
+    const table = [[dice.pick(['timestamp', 'Zeit']), 'temp °C', 'room'], ...rows];
+    expect(
+      await read(
+        saved(
+          dice,
+          table.map((row) => order.map((i) => row[i]!)),
+        ),
+      ),
+    ).toEqual(samples);
+  }));
+
+test.each([
+  '\ufefftime,value\r\n2026-01-02 01:00+01:00, -1.5\r\n\r\n7,1e21\r\n',
+  'TIME   VALUE\n2026-01-02T00:00:00.000Z  -1.5\n7\t1e+21',
+  '2026-01-02 00:00Z,\t-1.500\n7,\t+1.e21',
+  '\t2026-01-02 00:00Z\t-1.5\n7\t\t1e21\t',
+])('the pairs %j are read without a warning', async (text) => {
+  expect(await read(text)).toEqual([
+    { time: 7, value: 1e21 },
+    { time: Date.UTC(2026, 0, 2), value: -1.5 },
+  ]);
+  expect(warnings).toEqual([]);
+});
+
+test.each<[string, Options]>([
+  ['2026-12-27 12:00:00+00,5', {}],
+  ['2026-12-27 08:30:00.000999 -0330,5', {}],
+  ['2026-12-27,5', { zone: new TimeZone('-12:00') }],
+  ['Date;Time;kW\n27.12.2026;13:00;5,0', { zone }],
+  ['12/27/2026 1:00 PM,5', { zone, dateOrder: 'mdy' }],
+  ['"Dec 27, 2026 12:00 PM UTC",5', {}],
+  ['1798372800,5', { unit: 's' }],
+  ['1798372800000999999,5', { unit: 'ns' }],
+  ['202612271300,5', { unit: 'date', zone }],
+  ['46383.5,5', { unit: 'excel', zone: new TimeZone('UTC') }],
+  [`value,time\n5,${NOON}`, {}],
+  [`,time,temp\n0,${ISO},5`, {}],
+  [`time,101,102\n${ISO},4,5`, { valueColumn: '102' }],
+  [`4,5,${NOON}`, { timeColumn: '3', valueColumn: '2' }],
+  [`1,\n2,NaN\n${ISO},5`, { skipsEmpty: true }],
+  [`1,2\n${ISO};5,000`, { skipLines: 1, decimal: 'comma' }],
+])('%j is 5 at noon', async (text, options) => {
+  expect(await read(text, options)).toEqual([{ time: NOON, value: 5 }]);
+});
+
+test.each<[string, string | RegExp, Options]>([
+  ['', 'f has no samples', {}],
+  ['1,2\n3', 'f: line 2: the number of cells is 1', {}],
+  ['1,2\n3,4,5', 'line 2: the number of cells is 3', {}],
+  ['1,2,5', '--value-column', {}],
+  [`from,until,n\n${ISO},${ISO},1`, '--time-column', {}],
+  ['1,', /line 1: the value is "".*--skip-empty/, {}],
+  ['1,x\n2,3', 'line 1: the value', {}],
+  ['x,1\n2,3', 'line 1: the time', {}],
+  ['time,value\n1,oops\nno data\n2,3', /line [23]: the/, {}],
+  ['1,1e999', 'the value', {}],
+  ['1;1.234', '--decimal', {}],
+  ['1;1,5\n2;2.5', 'line 2: the value', {}],
+  ['1,2\n3,"4\n5,6', 'line 2: a quote', {}],
+  ['2026-01-02,1', '--time-zone', {}],
+  ['01/02/2026,1', '--date-order', { zone }],
+  ['2026-03-29 02:30,1', 'skip this time', { zone }],
+  ['2026-10-25 02:30,1', 'repeat this time', { zone }],
+  ['2026-02-30T00:00:00Z,1', 'the time', {}],
+  ['1767312000000000,1', '--time-unit', {}],
+  ['1001,1\n1002,2', '--keep-last', { unit: 'us' }],
+  ['time,room,value\n1,a,1\n2,a,1\n1,b,1', 'line 4 has the same millisecond as line 2', {}],
+])('%j is refused before the first append', async (text, cause, options) => {
+  const first = appends(text, options).next();
+  await expect(first).rejects.toThrow(cause);
+  await expect(first).rejects.toBeInstanceOf(UsageError);
+});
+
+test.each([
+  [1798372800, 's'],
+  [20261227, 'date'],
+  [20261227120000, 'date'],
+  [46383, 'excel'],
+])('%d stays milliseconds, with a warning that names the unit %s', async (time, unit) => {
+  expect(await read(`${time},1`)).toEqual([{ time, value: 1 }]);
+  expect(warnings).toEqual([expect.stringContaining(`add --time-unit ${unit},`)]);
+  await read(`${time},1`, { unit: 'ms' });
+  expect(warnings).toEqual([]);
+});
+
+test('local times beside a change of the clocks have the offset of their side', async () => {
+  const samples = await read('2026-03-29 01:59,1\n2026-03-29 03:00,1', { zone });
+  expect(samples.map(({ time }) => time)).toEqual([
+    Date.UTC(2026, 2, 29, 0, 59),
+    Date.UTC(2026, 2, 29, 1),
+  ]);
+});
+
+test('samples are cut at both limits of an append', async () => {
+  const sizes = (count: number, stepMs: number) => {
+    const lines = Array.from({ length: count }, (_, i) => `${(count - i) * stepMs},${i}`);
+    return Array.fromAsync(appends(lines.join('\n')), ({ length }) => length);
+  };
+  expect(await sizes(20_001, 1)).toEqual([10_000, 10_000, 1]);
+  expect(await sizes(1_001, 3_600_000)).toEqual([500, 500, 1]);
+});

@@ -1,0 +1,53 @@
+/** Converts the local times of a zone, by the time zone data of Node.js. */
+import { UsageError } from '@kvstore/config';
+import { quoted } from '../json-scanner.ts';
+
+const DAY_MS = 86_400_000;
+const DAYS_MAX = 50_000;
+
+export class TimeZone {
+  readonly #format: Intl.DateTimeFormat;
+  /** The offsets that are in force around a day. `Intl` is too slow to ask for each sample. */
+  readonly #offsets = new Map<number, readonly number[]>();
+
+  /** Throws `UsageError`. */
+  constructor(timeZone: string) {
+    try {
+      this.#format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+    } catch {
+      throw new UsageError(
+        `--time-zone ${quoted(timeZone)} is unknown: write UTC, a name such as Europe/Berlin, or +01:00`,
+      );
+    }
+  }
+
+  /** `local` is the time on the clock, read as UTC. When clocks are changed, it has no instant or two. */
+  instantsOf(local: number): readonly number[] {
+    const instants = this.#offsetsAround(Math.floor(local / DAY_MS)).map(
+      (offset) => local - offset,
+    );
+    return instants.length === 1
+      ? instants
+      : instants.filter((time) => time + this.#offsetAt(time) === local);
+  }
+
+  #offsetsAround(day: number): readonly number[] {
+    let offsets = this.#offsets.get(day);
+    if (offsets === undefined) {
+      offsets = [...new Set([day - 1, day + 2].map((each) => this.#offsetAt(each * DAY_MS)))];
+      if (this.#offsets.size === DAYS_MAX) this.#offsets.clear();
+      this.#offsets.set(day, offsets);
+    }
+    return offsets;
+  }
+
+  #offsetAt(time: number): number {
+    return offsetMs(this.#format.format(time).split('GMT')[1] ?? '');
+  }
+}
+
+/** Of `+01`, `-0330` or `+05:45`. It is 0 for `Z` and `UTC`. */
+export function offsetMs(text: string): number {
+  const [hours = 0, minutes = 0, seconds = 0] = text.match(/\d\d/g)?.map(Number) ?? [];
+  return (text.includes('-') ? -1_000 : 1_000) * (3_600 * hours + 60 * minutes + seconds);
+}

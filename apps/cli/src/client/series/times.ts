@@ -1,0 +1,175 @@
+/** Times as people and their programs write them. Neither a zone nor the order of day and month is guessed. */
+import { parseTime, UsageError } from '@kvstore/config';
+import { Limits } from '@kvstore/contract';
+import { quoted } from '../json-scanner.ts';
+import { offsetMs, type TimeZone } from './time-zone.ts';
+
+export const TIME_UNITS = ['s', 'ms', 'us', 'ns', 'date', 'excel'] as const;
+export const DATE_ORDERS = ['dmy', 'mdy'] as const;
+
+export interface TimeOptions {
+  readonly unit?: (typeof TIME_UNITS)[number] | undefined;
+  readonly zone?: TimeZone | undefined;
+  readonly dateOrder?: (typeof DATE_ORDERS)[number] | undefined;
+}
+
+/** By how many places the decimal mark moves to the right, to give milliseconds. */
+const SHIFTS = { s: 3, ms: 0, us: -3, ns: -6 };
+/** The serial number of 1970-01-01 in spreadsheets. */
+const EXCEL_EPOCH_DAYS = 25_569;
+const DAY_MS = 86_400_000;
+const MONTHS =
+  'january february march april may june july august september october november december'.split(
+    ' ',
+  );
+
+const NUMBER = /^(\d+)(?:[.,](\d+))?$/;
+const COMPACT_DATE = /^((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)(?:(\d\d)(\d\d)?(\d\d)?)?$/;
+const DATES = [
+  /^(?<year>\d{4})[-/.](?<month>\d\d?)[-/.](?<day>\d\d?)/,
+  /^(?<day>\d\d?)(?<mark>[-/.])(?<month>\d\d?)\k<mark>(?<year>\d{4})/,
+  /^(?<day>\d\d?)[ -](?<month>[a-z]{3,9})[ -](?<year>\d{4})/i,
+  /^(?<month>[a-z]{3,9}) (?<day>\d\d?),? (?<year>\d{4})/i,
+];
+const CLOCK = /^(?:T|,?\s+)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?:\s?([AP])M)?\s?(.*)$/i;
+const OFFSET = /^(?:Z|UTC|GMT|(?:UTC|GMT)?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i;
+const FORM = 'write milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z';
+
+export function isDate(text: string): boolean {
+  return DATES.some((pattern) => pattern.test(text));
+}
+
+/** Its message is the remedy. */
+class BadTime extends Error {}
+
+export class TimeReader {
+  /** About the first number that was read as milliseconds, but looks like something else. */
+  doubt: string | undefined;
+  /** Whether digits below a millisecond were dropped. */
+  hasTruncated = false;
+  readonly #options: TimeOptions;
+  readonly #used = new Set<keyof TimeOptions>();
+
+  constructor(options: TimeOptions) {
+    this.#options = options;
+  }
+
+  /** Milliseconds since 1970. `what` names the text in messages. Throws `UsageError`. */
+  read(text: string, what: string): number {
+    try {
+      const [, whole, fraction = ''] = NUMBER.exec(text) ?? [];
+      const time =
+        whole === undefined ? this.#date(text.trim()) : this.#number(whole, fraction, what);
+      if (time > 0 && time < Limits.seriesTimeEndMs) return time;
+      throw new BadTime(whole === undefined ? FORM : `${FORM}, or name its unit with --time-unit`);
+    } catch (error) {
+      throw error instanceof BadTime
+        ? new UsageError(`${what} is ${quoted(text)}: ${error.message}`)
+        : error;
+    }
+  }
+
+  /** About an option that no time has needed. */
+  get unused(): string | undefined {
+    const isUnused = (name: keyof TimeOptions): boolean =>
+      this.#options[name] !== undefined && !this.#used.has(name);
+    if (isUnused('unit')) return '--time-unit has no effect: no time is a number';
+    if (isUnused('zone')) return '--time-zone has no effect: no time is a local one';
+    return isUnused('dateOrder') ? '--date-order has no effect: no date needs it' : undefined;
+  }
+
+  #option<Name extends keyof TimeOptions>(name: Name): TimeOptions[Name] {
+    this.#used.add(name);
+    return this.#options[name];
+  }
+
+  #number(whole: string, fraction: string, what: string): number {
+    const unit = this.#option('unit');
+    if (unit === undefined) {
+      this.doubt ??= doubtAbout(whole, what);
+      return Number(fraction) === 0 ? Number(whole) : NaN;
+    }
+    if (unit === 'excel') {
+      const days = Number(`${whole}.${fraction}`) - EXCEL_EPOCH_DAYS;
+      return this.#local(Math.round(days * DAY_MS));
+    }
+    if (unit !== 'date') return this.#shifted(whole, fraction, SHIFTS[unit]);
+    const [, year, month, day, hour = '00', minute = '00', second = '00'] =
+      COMPACT_DATE.exec(whole) ?? [];
+    if (year === undefined || fraction !== '')
+      throw new BadTime('write YYYYMMDD or YYYYMMDDhhmmss');
+    return this.#date(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
+  }
+
+  /** Why on the digits: nanoseconds do not fit a float. */
+  #shifted(whole: string, fraction: string, shift: number): number {
+    const digits = whole + fraction.padEnd(shift, '0');
+    const end = Math.max(whole.length + shift, 0);
+    this.hasTruncated ||= Number(digits.slice(end)) > 0;
+    return Number(digits.slice(0, end));
+  }
+
+  #date(text: string): number {
+    const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
+    const clock = date && CLOCK.exec(text.slice(date[0].length) || 'T00:00');
+    if (!clock) return NaN;
+    const [, hour = '', minute, second = '00', fraction = '', half, offset = ''] = clock;
+    const iso = `${this.#day(date.groups ?? {})}T${padded(hourOf(Number(hour), half))}:${minute}:${second}Z`;
+    const local = (parseTime(iso) ?? NaN) + this.#shifted('0', fraction, SHIFTS.s);
+    if (offset === '') return this.#local(local);
+    return OFFSET.test(offset) ? local - offsetMs(offset) : NaN;
+  }
+
+  /** In ISO 8601. */
+  #day({ year = '', month = '', day = '', mark }: Readonly<Record<string, string>>): string {
+    if (mark !== undefined) {
+      const order = this.#option('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
+      if (order === undefined)
+        throw new BadTime(
+          'say whether the day or the month is first, with --date-order dmy or mdy',
+        );
+      if (order === 'mdy') return `${year}-${padded(day)}-${padded(month)}`;
+    }
+    const number =
+      Number(month) || MONTHS.findIndex((name) => name.startsWith(month.toLowerCase())) + 1;
+    return `${year}-${padded(number)}-${padded(day)}`;
+  }
+
+  #local(local: number): number {
+    if (!(local < Limits.seriesTimeEndMs)) return NaN;
+    const zone = this.#option('zone');
+    if (zone === undefined)
+      throw new BadTime('it has no zone, so add --time-zone, such as UTC or Europe/Berlin');
+    const [time, other] = zone.instantsOf(local);
+    if (time !== undefined && other === undefined) return time;
+    const change = time === undefined ? 'skip' : 'repeat';
+    throw new BadTime(
+      `the clocks of that zone ${change} this time, so write it with its offset, or give --time-zone a fixed one such as +01:00`,
+    );
+  }
+}
+
+function doubtAbout(number: string, what: string): string | undefined {
+  const lookalike = lookalikeOf(number);
+  if (lookalike === undefined) return undefined;
+  const read = new Date(Number(number)).toISOString();
+  return `${what} is ${number}, which as milliseconds is ${read}: ${lookalike}, or confirm it with --time-unit ms`;
+}
+
+function lookalikeOf(number: string): string | undefined {
+  if (/^\d{9,10}$/.test(number)) return 'it looks like seconds, so add --time-unit s';
+  if (COMPACT_DATE.test(number)) return 'it looks like a date, so add --time-unit date';
+  return /^4\d{4}$/.test(number)
+    ? 'it looks like the date of a spreadsheet, so add --time-unit excel'
+    : undefined;
+}
+
+/** `half` is the A of AM, or the P of PM. */
+function hourOf(hour: number, half: string | undefined): number {
+  if (half === undefined) return hour;
+  return hour > 12 ? NaN : (hour % 12) + (half.toUpperCase() === 'P' ? 12 : 0);
+}
+
+function padded(number: number | string): string {
+  return String(number).padStart(2, '0');
+}
