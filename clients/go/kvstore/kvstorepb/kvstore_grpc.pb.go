@@ -74,6 +74,10 @@ type KVStoreClient interface {
 	// of the series whose value no append has written.
 	// Example: {"name": "room/1", "from": "2026-12-27T12:00:00Z", "step": "5m", "aggregate": "max"}
 	SeriesGet(ctx context.Context, in *SeriesGetRequest, opts ...grpc.CallOption) (*SeriesGetResponse, error)
+	// Deletes the samples of a time series in a range of time. A large range is deleted in several revisions. After
+	// COMMIT_UNKNOWN, send the request again.
+	// Example: {"name": "room/1", "to": "2026-12-27T12:00:00Z"}
+	SeriesDelete(ctx context.Context, in *SeriesDeleteRequest, opts ...grpc.CallOption) (*SeriesDeleteResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -491,6 +495,15 @@ func (c *kVStoreClient) SeriesAppend(ctx context.Context, in *SeriesAppendReques
 func (c *kVStoreClient) SeriesGet(ctx context.Context, in *SeriesGetRequest, opts ...grpc.CallOption) (*SeriesGetResponse, error) {
 	out := new(SeriesGetResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SeriesGet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) SeriesDelete(ctx context.Context, in *SeriesDeleteRequest, opts ...grpc.CallOption) (*SeriesDeleteResponse, error) {
+	out := new(SeriesDeleteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SeriesDelete", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1238,6 +1251,10 @@ type KVStoreServer interface {
 	// of the series whose value no append has written.
 	// Example: {"name": "room/1", "from": "2026-12-27T12:00:00Z", "step": "5m", "aggregate": "max"}
 	SeriesGet(context.Context, *SeriesGetRequest) (*SeriesGetResponse, error)
+	// Deletes the samples of a time series in a range of time. A large range is deleted in several revisions. After
+	// COMMIT_UNKNOWN, send the request again.
+	// Example: {"name": "room/1", "to": "2026-12-27T12:00:00Z"}
+	SeriesDelete(context.Context, *SeriesDeleteRequest) (*SeriesDeleteResponse, error)
 	// Watches a key, keys with a prefix, or a range. Every change is delivered, in order and once; what one revision changed
 	// comes together. After an interruption, watch from the last revision that came. REVISION_COMPACTED when history does
 	// not reach back so far: list the keys, and watch from the revision of the listing.
@@ -1555,6 +1572,9 @@ func (UnimplementedKVStoreServer) SeriesAppend(context.Context, *SeriesAppendReq
 }
 func (UnimplementedKVStoreServer) SeriesGet(context.Context, *SeriesGetRequest) (*SeriesGetResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SeriesGet not implemented")
+}
+func (UnimplementedKVStoreServer) SeriesDelete(context.Context, *SeriesDeleteRequest) (*SeriesDeleteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SeriesDelete not implemented")
 }
 func (UnimplementedKVStoreServer) Watch(*WatchRequest, KVStore_WatchServer) error {
 	return status.Errorf(codes.Unimplemented, "method Watch not implemented")
@@ -2090,6 +2110,24 @@ func _KVStore_SeriesGet_Handler(srv interface{}, ctx context.Context, dec func(i
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).SeriesGet(ctx, req.(*SeriesGetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_SeriesDelete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SeriesDeleteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SeriesDelete(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SeriesDelete",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SeriesDelete(ctx, req.(*SeriesDeleteRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3482,6 +3520,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SeriesGet",
 			Handler:    _KVStore_SeriesGet_Handler,
+		},
+		{
+			MethodName: "SeriesDelete",
+			Handler:    _KVStore_SeriesDelete_Handler,
 		},
 		{
 			MethodName: "Changes",
