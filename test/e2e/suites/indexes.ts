@@ -33,7 +33,7 @@ export function testIndexes(store: Store): void {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ query: example('API', 'graphql') }),
     });
-    const index = { nodes: [{ key: 'u/2' }], nextCursor: null };
+    const index = { nodes: [{ key: 'u/2' }], nextCursor: null, totalCount: 1 };
     expect(await answer.json()).toMatchObject({ data: { index } });
     await expect(shell('kvstore index add age --prefix u/ --field /age')).rejects.toMatchObject({
       code: 3,
@@ -41,10 +41,15 @@ export function testIndexes(store: Store): void {
     });
   });
 
+  test('an index on an array, without case', async () => {
+    const { stdout } = await shell(example('Arrays and case', 'sh'));
+    expect(stdout.trim()).toBe(example('Arrays and case', 'text').trim());
+  });
+
   test('the program', async () => {
     const source = example('In a program', 'ts').replace("'kvstore/", "'@kvstore/");
     const { code } = transformSync(source, { loader: 'ts' });
     const words = ['--input-type=module', '--eval', code];
-    expect((await run(process.execPath, words, { cwd: root })).stdout).toBe('250\nlamp\ntrue\n');
+    expect((await run(process.execPath, words, { cwd: root })).stdout).toBe('250\nlamp\n2\nsku\n');
   });
 }
