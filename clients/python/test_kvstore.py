@@ -72,6 +72,17 @@ class Client(unittest.TestCase):
                 self.kv.namespace(name).put('k', value)
             self.assertEqual((raised.exception.code, raised.exception.retryable), ('QUOTA_EXCEEDED', False))
 
+    def test_a_unique_violation_names_its_index(self):
+        name = f'python-{uuid.uuid4().hex[:8]}'
+        origin = ADDRESS if '://' in ADDRESS else f'http://{ADDRESS}'
+        index = b'{"fields": ["nocase:/mail"], "unique": true}'
+        urlopen(Request(f'{origin}/api/v1/admin/indexes/mail?namespace={name}', index, method='PUT')).close()
+        kv = self.kv.namespace(name)
+        kv.put('a', {'mail': 'ann'})
+        with self.assertRaises(KvError) as raised:
+            kv.put('b', {'mail': 'Ann'})
+        self.assertEqual((raised.exception.code, raised.exception.index), ('UNIQUE_VIOLATION', 'mail'))
+
     def test_values_come_back(self):
         values = ['é', '', {'a': [1, None]}, 5, True, None, b'\x00\xff', b'text']
         keys = [f'k/{i}' for i in range(len(values))]

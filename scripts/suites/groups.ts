@@ -34,7 +34,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
     data: [
       'libs/sinks/**',
       'apps/gateway/test/{scans,service}/*',
-      'test/{e2e,integration}/indexes',
+      'test/{e2e,integration}/indexes*',
       'test/e2e/{delete-range,large-values-failover,listings,live-views,sink*,spark,watches}',
     ],
     regions: [

@@ -25,11 +25,15 @@ beforeEach(async () => {
   const isReady = async () => (await kv.call('IndexGet', { name: 'n' })).index?.state === 'ready';
   await eventually('the index is built', isReady);
   await Promise.all(Array.from({ length: KEYS }, (_, n) => kv.put(`u/a/${n}`, { n })));
-  const { output } = await kvstore(node.rest, 'backup', 'now', '-o', 'json');
-  backup = (JSON.parse(output) as { id: string }).id;
+  await backUp();
   await kv.delete('u/a/1');
 });
 afterEach(() => node.stop());
+
+async function backUp(): Promise<void> {
+  const { output } = await kvstore(node.rest, 'backup', 'now', '-o', 'json');
+  backup = (JSON.parse(output) as { id: string }).id;
+}
 
 function restore(...range: readonly string[]) {
   return kvstore(node.rest, 'backup', 'restore', '--backup', backup, '--replace', ...range);
@@ -51,6 +55,16 @@ test('a term that has moved out of the range refuses the restore before any chan
   await kv.put('u/b/1', { n: 1 });
   await expectRefusal('a key that stays', '--prefix', 'u/a/');
   expect(await restore('--prefix', 'u/')).toMatchObject({ code: 0 });
+});
+
+test('an element of an array that has moved out of the range, in another case, refuses it too', async () => {
+  await kv.addIndex('mails', { prefix: 'm/', fields: ['each:nocase:/mails'], unique: true });
+  await kv.put('m/a/1', { mails: ['a', 'Moved', 'moved'] });
+  await backUp();
+  await kv.put('m/a/1', { mails: ['a'] });
+  await kv.put('m/b/1', { mails: ['b', 'MOVED'] });
+  await expectRefusal('a key that stays', '--prefix', 'm/a/');
+  expect(await restore('--prefix', 'm/')).toMatchObject({ code: 0 });
 });
 
 test('a key of a lease keeps its term and its share of the quota', async () => {

@@ -88,6 +88,18 @@ func TestWriteThatPromotedRegionRefusesIsNotSentAgain(t *testing.T) {
 	}
 }
 
+func TestUniqueViolationNamesItsIndex(t *testing.T) {
+	client, ctx := connect(t), context.Background()
+	stub := kvstorepb.NewKVStoreClient(client.gateways.connections[0])
+	_, err := stub.IndexAdd(ctx, &kvstorepb.IndexAddRequest{Namespace: client.namespace, Name: "mail", Fields: []string{"nocase:/mail"}, Unique: true})
+	must(t, err)
+	must(t, client.Put(ctx, "a", []byte(`{"mail":"ann"}`)))
+	var refusal *Error
+	if err = client.Put(ctx, "b", []byte(`{"mail":"Ann"}`)); !errors.As(err, &refusal) || refusal.Index != "mail" {
+		t.Error(err)
+	}
+}
+
 func TestQuotaExceeded(t *testing.T) {
 	client, ctx, none := connect(t), context.Background(), uint64(0)
 	stub := kvstorepb.NewKVStoreClient(client.gateways.connections[0])

@@ -3,6 +3,7 @@ import 'reflect-metadata';
 import { KvClient, type Match } from '@kvstore/client';
 import { z } from 'zod';
 import { encodeDocument, type User } from '@kvstore/service';
+import { forSeeds } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -46,8 +47,12 @@ beforeAll(async () => {
   await admin.call('IndexAdd', { name: 'broken', prefix: 'u/', fields: ['/age'] });
 });
 afterAll(() => gateway.close());
+afterEach(() => {
+  gateway.client.isTimeUp = () => false;
+  jest.restoreAllMocks();
+});
 
-test('a query is refused unless all keys of the index may be read, whatever it would find', async () => {
+test('a query without a prefix is refused unless all keys of the index may be read, whatever it would find', async () => {
   for (const kv of [as('part'), as('lister')]) {
     for (const request of [{ eq: ['a'], keys_only: true }, { eq: ['b'] }, { eq: ['a', 'b'] }]) {
       const asking = kv.call('IndexQuery', { name: 'mail', ...request });
@@ -102,4 +107,92 @@ test('findOne never returns the first key for a match without a value', async ()
     await expect(users.findOne('mail', match as Match)).rejects.toThrow('needs a value or a bound');
   }
   expect(await kv.findOne('mail', '')).toBeUndefined();
+});
+
+test('a user with a prefix finds, counts and traverses its part, and no wider one', async () => {
+  const kv = as('part');
+  const own = kv.collection('u/own/', z.unknown());
+  expect(await keysOf(own.find('mail', {}))).toEqual(['1']);
+  expect([await own.countMatches('mail', 'a'), await own.countMatches('mail', 'b')]).toEqual([
+    0, 1,
+  ]);
+  expect(
+    await kv.traverse('mail', ['a', 'b'], { follow: '/mail', prefix: 'u/own/' }),
+  ).toMatchObject({ edges: 1, leftOutKeys: undefined });
+  for (const prefix of ['', 'u', 'u/own', 'u/s', 'v/']) {
+    await expect(kv.countMatches('mail', 'a', { prefix })).rejects.toMatchObject(DENIED);
+    await expect(kv.findOne('mail', 'a', { prefix })).rejects.toThrow('Set prefix');
+    await expect(kv.traverse('mail', 'a', { follow: '/mail', prefix })).rejects.toMatchObject(
+      DENIED,
+    );
+  }
+});
+
+test('during an upgrade, a prefix selects the same keys, and needs the permissions for the whole index', async () => {
+  const { featureLevel } = gateway.client;
+  const request = { name: 'mail', prefix: 'u/own/' };
+  gateway.client.featureLevel = 17;
+  try {
+    expect(await as('admin').call('IndexQuery', request)).toMatchObject({
+      entries: [{ key: 'u/own/1' }],
+    });
+    await expect(as('part').call('IndexQuery', request)).rejects.toMatchObject(DENIED);
+  } finally {
+    gateway.client.featureLevel = featureLevel;
+  }
+});
+
+/** A cursor begins with its digest, the revision and the log time. */
+const CURSOR_HEAD_BYTES = 24;
+
+/** All that the user with a prefix can observe of the index `n`, apart from the revision of the store. */
+async function observedIn(namespace: string): Promise<unknown[]> {
+  const kv = as('part').namespace(namespace);
+  const prefix = 'u/own/';
+  const observed: unknown[] = [await kv.countMatches('n', {}, { prefix })];
+  for (const reverse of [false, true]) {
+    let cursor = '';
+    do {
+      const page = await kv.call('IndexQuery', { name: 'n', prefix, reverse, limit: 2, cursor });
+      cursor = page.next_cursor ?? '';
+      observed.push(
+        page.entries,
+        Buffer.from(cursor, 'base64url').toString('latin1', CURSOR_HEAD_BYTES),
+      );
+    } while (cursor !== '');
+  }
+  return observed;
+}
+
+test('pages, cursors and counts of a part do not depend on other keys, wherever a storage pauses', async () => {
+  gateway.client.isTimeUp = () => true;
+  let round = 0;
+  await forSeeds(3, async (dice) => {
+    const namespace = `round-${round++}`;
+    const admin = as('admin').namespace(namespace);
+    const numbers = (length: number) => Array.from({ length }, () => dice.below(1_000));
+    await admin.addIndex('n', { prefix: 'u/', fields: ['each:number:/n'] });
+    for (let n = 0; n < 6; n++) await admin.put(`u/own/${n}`, { n: numbers(2) });
+    const alone = await observedIn(namespace);
+    expect(alone[0]).toBe(6);
+    for (const key of ['a', 'own', 'own0', 'z']) await admin.put(`u/${key}`, { n: numbers(250) });
+    expect(await observedIn(namespace)).toEqual(alone);
+  });
+});
+
+test('when the time runs out among other keys, only a user who may read them gets a cursor', async () => {
+  const admin = as('admin').namespace('late');
+  await admin.addIndex('n', { prefix: 'u/', fields: ['each:number:/n'] });
+  await admin.put('u/secret', { n: Array.from({ length: 250 }, (_, n) => n) });
+  const now = performance.now.bind(performance);
+  let skippedMs = 0;
+  jest.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
+  gateway.client.isTimeUp = () => {
+    skippedMs += 50_000;
+    return true;
+  };
+  const ask = (kv: KvClient) =>
+    kv.call('IndexQuery', { namespace: 'late', name: 'n', prefix: 'u/own/' }, { retry: false });
+  expect(await ask(as('admin'))).toHaveProperty('next_cursor');
+  await expect(ask(as('part'))).rejects.toThrow('no time to search the index n');
 });
