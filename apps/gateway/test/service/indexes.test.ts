@@ -77,6 +77,8 @@ test('a count is that of all pages, and takes no option of a page', async () => 
   expect(
     await graphql('{ index(name: "mail", first: 1) { totalCount nodes { key } } }'),
   ).toMatchObject({ data: { index: { totalCount: 2, nodes: [{ key: 'u/ann' }] } } });
+  const none = await gateway.request('/api/v1/indexes/mail?eq=eve&count_only=true');
+  expect(none.json()).toMatchObject({ entries: [], count: 0 });
   for (const option of [{ limit: 1 }, { keys_only: true }, { cursor: 'x' }]) {
     await expect(
       kv.call('IndexQuery', { name: 'mail', count_only: true, ...option }),

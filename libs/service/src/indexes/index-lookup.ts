@@ -50,7 +50,7 @@ async function countOf(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'Index
     count += page.count;
     ({ at, resumeAt } = page);
   } while (resumeAt !== undefined);
-  return { count, revision: at.revision };
+  return { entries: [], count, revision: at.revision };
 }
 
 async function pageOf(

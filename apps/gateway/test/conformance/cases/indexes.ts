@@ -47,7 +47,6 @@ export const indexQuery: OperationCases = {
       ...PEOPLE,
       INDEX,
       { ask: { name, eq: ['a&b'], count_only: true }, reply: { count: 2, revision: 5 } },
-      { ask: { name, eq: ['x'], count_only: true }, reply: { count: 0 } },
       { ask: { name, prefix: 'u/a', count_only: true }, reply: { count: 1 } },
       { ask: { name, prefix: 'u/a' }, reply: keys('ann') },
     ],
