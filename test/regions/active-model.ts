@@ -32,6 +32,8 @@ export class ActiveModel implements Model {
   readonly #sites: readonly [Site, Site];
   /** The last write of each key since the regions were joined. */
   readonly #written = new Map<string, Written>();
+  /** Often one region alone: an older disk is harder to notice if it lacks only its own writes. */
+  #writers: readonly Site[];
   #hasLostData = false;
   #isLinked = true;
   #serial = 0;
@@ -40,6 +42,7 @@ export class ActiveModel implements Model {
   private constructor(seed: number, east: Region, west: Region) {
     this.#random = new SeededRandom(seed);
     this.#sites = [new Site('east', east), new Site('west', west)];
+    this.#writers = [this.#sites[0]];
   }
 
   static async start(seed: number): Promise<ActiveModel> {
@@ -50,14 +53,14 @@ export class ActiveModel implements Model {
   }
 
   async step(): Promise<void> {
-    // West writes rarely: an older disk is harder to notice if it lacks only its own writes.
-    for (const site of this.#sites)
-      if (this.#random.below(4) < (site.name === 'east' ? 3 : 1)) await this.#write(site);
+    for (const site of this.#writers) await this.#write(site);
     const site = this.#sites[this.#random.below(2)] as Site;
     const [, name, take] = pickStep(this.#random, [
-      this.#isLinked ? [3, 'cut', () => this.#link(false)] : [5, 'heal', () => this.#link(true)],
-      [2, 'restart', () => site.region.restartFollower()],
-      [5, site.putDiskBack ? 'older disk' : 'copy disk', () => this.#useDiskCopy(site)],
+      this.#isLinked ? [2, 'cut', () => this.#link(false)] : [5, 'heal', () => this.#link(true)],
+      [2, 'writes alone', () => (this.#writers = [site])],
+      [2, 'both write', () => (this.#writers = this.#sites)],
+      [1, 'restart', () => site.region.restartFollower()],
+      [7, site.putDiskBack ? 'older disk' : 'copy disk', () => this.#useDiskCopy(site)],
       [1, 'restore', () => this.#restore(site)],
       [this.#hasLostData ? 8 : 0, 'join again', () => this.#joinAgain(site)],
     ]);
@@ -152,7 +155,20 @@ export class ActiveModel implements Model {
     }
   }
 
+  /** A problem stays in the status until the next exchange. A short cut replaces it, so any other one is new. */
+  async #clearProblems(): Promise<void> {
+    this.#link(false);
+    await until(async () => {
+      const both = await Promise.all(this.#sites.map(statusOf));
+      return both.every(
+        ({ state, detail }) => state !== 'failing' || detail?.includes('cannot be reached'),
+      );
+    });
+    this.#link(true);
+  }
+
   async #check(): Promise<void> {
+    if (this.#hasLostData) await this.#clearProblems();
     const sinceMs = Date.now();
     let isActive = false;
     await until(async () => {

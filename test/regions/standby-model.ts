@@ -155,6 +155,7 @@ export class StandbyModel implements Model {
   async #isolate(site: Site): Promise<void> {
     this.#link(false);
     this.#witness?.cutOff(site.region.harness);
+    await site.region.call('PUT', 'keys/k/0', 'v'.repeat(LARGE_BYTES + ++this.#serial));
     for (let left = this.#random.below(8); left > 0; left--) await this.#write(site);
     await this.#passTime(TAKEOVER_LEAPS);
   }
