@@ -32,7 +32,11 @@ export async function checkHealth({ region }: Site): Promise<void> {
     if (role === 'standby') return (check === 'ok') === (copy === undefined && syncedAt > 0);
     const etcd = await fetch(`http://127.0.0.1:${region.harness.gateway.etcdPort}/health`);
     await etcd.text();
-    return (check === 'ok') === (role === 'primary') && etcd.ok === (await region.isServing());
+    const hasRival = String((await region.mirror())['detail']).includes('primary too');
+    return (
+      (check === 'ok') === (role === 'primary' && !hasRival) &&
+      etcd.ok === (await region.isServing())
+    );
   });
 }
 

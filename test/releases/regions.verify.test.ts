@@ -68,6 +68,7 @@ test('the released region stays the primary when its successor returns after a f
   await kvstore(current, 'mirror promote');
   await kvstore(current, 'put uncopied v');
   await current.kill();
+  await expect(kvstore(old, 'mirror promote --dry-run')).rejects.toThrow('upgrade this region');
   await kvstore(old, 'mirror promote --force');
   await current.start();
   // The released region would yield to any other answer.

@@ -45,5 +45,5 @@ export function openMirror(
 export function addMirrorCheck(health: HealthRegistry, mirror: Mirror): void {
   if (mirror.link.edge !== undefined) health.addReadiness('mirror', () => mirror.follower.notReady);
   // Why no readiness: the regions must reach each other through their load balancers.
-  else health.addNote('mirror', () => mirror.follower.notUsable);
+  else health.addNote('mirror', () => mirror.follower.notUsable ?? mirror.follower.twoPrimaries);
 }

@@ -18,7 +18,7 @@ import { moveEdge } from './move-edge.ts';
 import { PeerMonitor, TWO_PRIMARIES } from './peer-monitor.ts';
 import { control, follow, isIncomplete, mirrorState } from './roles.ts';
 import { heldCursor } from './source/hold.ts';
-import { isFailure, TIMEOUT_MS } from './store.ts';
+import { ask, isFailure, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
 export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
@@ -136,6 +136,18 @@ export class Follower {
     return state.role === 'standby' && isIncomplete(state)
       ? 'this standby has no complete copy yet'
       : undefined;
+  }
+
+  /** Undefined: this store is not one of two primaries. */
+  get twoPrimaries(): string | undefined {
+    return this.#state && this.monitor.hasRival(this.#state) ? TWO_PRIMARIES : undefined;
+  }
+
+  /** Whether it is demoted, and knows how far a successor has copied it. Throws `FailureException`. */
+  async isReplaced(): Promise<boolean> {
+    if (this.#state?.role !== 'demoted') return false;
+    const { role, cursor } = await ask(this.#parts.client, { kind: 'mirror' });
+    return role === 'demoted' && cursor > 0;
   }
 
   /** Of a demoted store: the other region is known to have its revisions up to this one. Throws `FailureException`. */

@@ -32,6 +32,7 @@ test('a primary that was replaced reports no expiry, before or after it has lear
   expect(watched).not.toContain('"expire"');
   await receiver.drain(east);
   expect(receiver.events).toEqual(['put brief']);
+  expect(await east.call('GET', 'changes?sink=out')).toMatchObject({ code: 'NOT_PRIMARY' });
 });
 
 test('a primary whose standby is away reports the expiry', async () => {

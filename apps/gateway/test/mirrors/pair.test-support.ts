@@ -26,6 +26,8 @@ export class Region {
   proxy!: TcpProxy;
   /** Of its peer, as this store reaches it. */
   readonly urls: string[] = [];
+  /** Those that its sinks may name. Nothing is delivered to them. */
+  readonly destinations: string[] = [];
   /** The follower writes through it. */
   write = (request: WriteRequest): Promise<WriteResult> => this.client.write(request, 1_000);
   readonly #link: MirrorLink;
@@ -46,6 +48,8 @@ export class Region {
       leadership: { term: 1, leader: 'node-1' },
       secret: new Uint8Array(32),
     };
+    const delivery = { stop: () => Promise.resolve() };
+    this.harness.sinks = { destinations: this.destinations, start: () => delivery };
     this.harness.mirror = { link: this.#link, follower: this.#follower };
     addMirrorCheck(this.harness.health, this.harness.mirror);
   }

@@ -53,3 +53,13 @@ test('a demoted region delivers its backlog and no expiry, which the new primary
   await receiver.drain(west);
   expect(receiver.events).toEqual(['put brief', 'expire brief']);
 });
+
+test('a dry run names a sink whose destination the standby lacks', async () => {
+  const [east, west] = await pair();
+  east.destinations.push('hook');
+  await east.call('PUT', 'admin/sinks/out', { destination: 'hook' });
+  const plan = async () => JSON.stringify(await west.mirror('promote', { dry_run: true }));
+  expect(await plan()).toContain('lacks its destination hook');
+  west.destinations.push('hook');
+  expect(await plan()).not.toContain('destination');
+});

@@ -54,7 +54,10 @@ test('a restored primary and its promoted standby both raise the alarm', async (
   const [east, west] = await pair();
   await east.restore();
   await west.mirror('promote', FORCE);
-  for (const region of [east, west]) await region.shows('detail', /primary too/);
+  for (const region of [east, west]) {
+    await region.shows('detail', /primary too/);
+    expect(await region.readiness()).toEqual([200, expect.stringContaining('primary too')]);
+  }
 });
 
 longTest()(
@@ -89,6 +92,7 @@ test('a demoted store names the roles and definitions that were not copied', asy
   await east.call('PUT', 'admin/quotas/shop', { keys: 1 });
   await west.catchUp(east);
   await whileCut([east, west], async () => {
+    await east.call('PUT', 'keys/uncopied', 'v');
     await east.call('PUT', 'admin/roles/reader', { permissions: ['kvstore:read'] });
     await east.call('PUT', 'admin/sinks/search', { destination: 'pull' });
     await east.mirror('demote');
@@ -108,6 +112,7 @@ test('a demoted store names the roles and definitions that were not copied', asy
     role: 'demoted',
     plan: {
       would_lose: [
+        expect.stringMatching(/^Writes from revision/),
         'The role "reader" exists only here.',
         'The sink "search" exists only here.',
         'The quota "shop" differs in the other region.',

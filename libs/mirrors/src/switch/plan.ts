@@ -1,5 +1,6 @@
 /** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
 import type { MirrorPlan } from '@kvstore/api';
+import { PULL } from '@kvstore/sinks';
 import { type MirrorState, SINK_KIND } from '@kvstore/state-machine';
 import { ageMsOf, lagOf } from '../document.ts';
 import type { Peer } from '../peer.ts';
@@ -16,11 +17,13 @@ interface ForceOptions {
 const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
 const LEASES = 'Leases, their keys and locks are not copied.';
 
+/** `destinations`: those that this gateway has for sinks. */
 export async function planSwitch(
   client: MirrorClient,
   peer: Peer,
   state: MirrorState,
   { skipsSinks, timeoutMs }: SwitchOptions,
+  destinations: readonly string[],
 ): Promise<MirrorPlan> {
   if (state.role === 'primary') return NO_CHANGE;
   const source = await switchableSource(state, peer, timeoutMs);
@@ -29,9 +32,15 @@ export async function planSwitch(
   const behind = backlogs(sinks, last ?? revisionOf(sinks));
   const waits = await unfinishedIndexes(client, peer);
   if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
+  const stalled = sinks
+    .filter(({ destination }) => destination !== PULL && !destinations.includes(destination))
+    .map(
+      ({ name, destination }) =>
+        `The sink ${name} may stop delivering: this gateway lacks its destination ${destination}.`,
+    );
   return skipsSinks
-    ? { waits_for: waits, would_lose: [...behind, LEASES] }
-    : { waits_for: [...waits, ...behind], would_lose: [LEASES] };
+    ? { waits_for: waits, would_lose: [...behind, ...stalled, LEASES] }
+    : { waits_for: [...waits, ...behind], would_lose: [...stalled, LEASES] };
 }
 
 /** Like a forced promotion, it does not ask the other region. */

@@ -62,7 +62,7 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
           allowsIncomplete: incomplete,
           hasWitness: failover !== undefined,
         })
-      : planSwitch(sinks.client, linkOf(context).peer, state, options);
+      : planSwitch(sinks.client, linkOf(context).peer, state, options, sinks.destinations);
     return answer(state, context, await plan);
   }
   if (force) {
@@ -129,7 +129,12 @@ async function compare(context: OperationContext) {
     accessSettings,
     timeoutMs,
   );
-  return answer(state, context, { waits_for: [], would_lose: differences });
+  const { mirror } = await answer(state, context);
+  const from = mirror.lost_from;
+  const writes = from ? [`Writes from revision ${from} on may exist only here.`] : [];
+  return {
+    mirror: { ...mirror, plan: { waits_for: [], would_lose: [...writes, ...differences] } },
+  };
 }
 
 function accessSettings(document: Uint8Array): Setting[] {

@@ -35,6 +35,8 @@ import { gapText } from './sink-state.ts';
 
 const LIMIT_MAX = 1_000;
 const WAIT_SECONDS_MAX = 60;
+const MOVED =
+  'This store was demoted, and the sink has no more changes here. Read it in the other region, without after.';
 
 export const changes: Handler<'Changes'> = async (request, context) => {
   const { after, sink: name, wait_seconds: seconds, limit } = request;
@@ -73,6 +75,9 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     if (call.hasLeft() || sinks.stopping.aborted) break;
     isLate = steps.leftMs < timeoutMs / 2;
   }
+  const isDrained = sink !== undefined && page.events.length === 0 && !isBehind();
+  if (isDrained && (await context.identity.mirror?.follower.isReplaced()))
+    fail('NOT_PRIMARY', MOVED);
   const next = cursorText(clusterOf(sinks.client), page.next);
   const [first] = page.events;
   const events = request.large_value && first ? [await withValue(first, context)] : page.events;

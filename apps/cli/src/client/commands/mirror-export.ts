@@ -1,7 +1,9 @@
 /** The lines of `mirror export`. It reads only the past, which a fenced region still serves. */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
+import { notice } from '../../terminal.ts';
 import type { Row } from '../output.ts';
+import { lacksField } from './earlier-release.ts';
 
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
@@ -9,7 +11,10 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
   for (let after = String(from - 1), more = true; more;) {
     const page = await kv.call('Changes', { after }).catch(explainCompaction);
     for (const change of page.changes ?? []) {
-      if (!change.lease) yield await withValue(kv, change, after);
+      if (!change.lease)
+        yield await withValue(kv, change, after).catch((error: unknown) =>
+          withoutValue(change, error),
+        );
       after = change.id ?? after;
     }
     [after, more] = [page.next ?? '', page.more === true];
@@ -29,6 +34,15 @@ async function withValue(kv: KvClient, change: Change, after: string): Promise<R
   }
   const { value, encoding, content_encoding } = whole;
   return { ...others, value, encoding, content_encoding };
+}
+
+/** The other lines must not be lost over one that an earlier release cannot complete. */
+function withoutValue(change: Change, error: unknown): Row {
+  if (!lacksField(error, 'large_value')) throw error;
+  notice(
+    `the large value of the change ${change.id} is left out: upgrade this region, or read it at the etcd port`,
+  );
+  return { ...change };
 }
 
 async function fromFeed(kv: KvClient, { id }: Change, after: string) {

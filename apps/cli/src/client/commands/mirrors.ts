@@ -6,6 +6,7 @@ import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Session } from '../session.ts';
+import { lacksField } from './earlier-release.ts';
 import { changesFrom } from './mirror-export.ts';
 
 type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
@@ -43,10 +44,12 @@ const follow: ClientCommand = {
   async run(session, given) {
     const isDryRun = given.has('dry-run');
     if (isDryRun && given.has('wait')) throw new UsageError('--wait has no effect with --dry-run');
-    let reply = await session.kv.call('MirrorFollow', {
-      discard: given.has('discard'),
-      ...(isDryRun && { dry_run: true }),
-    });
+    let reply = await session.kv
+      .call('MirrorFollow', {
+        discard: given.has('discard'),
+        ...(isDryRun && { dry_run: true }),
+      })
+      .catch(explainVersion);
     while (given.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
       const { state, detail } = reply.mirror;
       if (state === 'failing') throw new CommandError(`${detail} It retries by itself`);
@@ -75,7 +78,8 @@ const promote: ClientCommand = {
       ...(given.has('skip-sinks') && { skip_sinks: true }),
       ...(given.has('dry-run') && { dry_run: true }),
     };
-    await show(session, await afterIndexBuilds(() => session.kv.call('MirrorPromote', request)));
+    const call = () => session.kv.call('MirrorPromote', request).catch(explainVersion);
+    await show(session, await afterIndexBuilds(call));
   },
 };
 
@@ -151,8 +155,19 @@ async function nameDifferingSettings({ kv }: Session): Promise<void> {
     for (const difference of mirror?.plan?.would_lose ?? []) notice(difference);
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
-    notice(`users and definitions were not compared with the other region: ${error.message}`);
+    const cause = lacksField(error, 'dry_run')
+      ? 'this region needs an upgrade for that'
+      : error.message;
+    notice(`users and definitions were not compared with the other region: ${cause}`);
   }
+}
+
+function explainVersion(error: unknown): never {
+  const field = ['dry_run', 'skip_sinks'].find((each) => lacksField(error, each));
+  if (field === undefined) throw error;
+  throw new CommandError(
+    `nothing was changed: upgrade this region to use --${field.replace('_', '-')}`,
+  );
 }
 
 function explainLogin(error: unknown): never {

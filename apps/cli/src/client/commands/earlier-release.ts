@@ -1,0 +1,6 @@
+import { KvError } from '@kvstore/client';
+
+/** Whether the gateway has refused a request because it does not know this field. It has no code of its own for that. */
+export function lacksField(error: unknown, field: string): boolean {
+  return KvError.is(error, 'INVALID_ARGUMENT') && error.message.includes(`"${field}"`);
+}
