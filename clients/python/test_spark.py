@@ -128,9 +128,10 @@ class Reads(unittest.TestCase):
         for key in keys:
             text = base64.b64encode(key).decode()
             urlopen(f'{ETCD}/v3/kv/put', json.dumps({'key': text, 'value': text}).encode()).close()
-        self.assertEqual(list(kv.keys('raw/', every=1)), ['raw/a', 'raw/é', 'raw/😀'])
+        etcd = KvClient(REST, namespace='etcd', timeout=120)
+        self.assertEqual(list(etcd.keys('raw/', every=1)), ['raw/a', 'raw/é', 'raw/😀'])
         for size in (1, 2, 3):
-            reader = direct('reader', prefix='raw/', partition_size=size)
+            reader = direct('reader', namespace='etcd', prefix='raw/', partition_size=size)
             self.assertEqual([row['value'] for row in rows_of(reader, reader.partitions())], keys)
 
     def test_a_revision_of_the_past_and_an_empty_range(self):
