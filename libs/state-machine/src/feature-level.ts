@@ -26,8 +26,9 @@
  * 20: JSON merge patches; an addition gives a time to live to the key that it creates.
  * 21: a promoted standby keeps the indexes that it is building unique; active-active notices an older disk.
  * 22: indexes on array elements and without case; a new index counts the keys that it leaves out.
+ * 23: schemas that the gateways of earlier levels cannot enforce.
  */
-export const FEATURE_LEVEL = 22;
+export const FEATURE_LEVEL = 23;
 
 export const ETCD_LEVEL = 17;
 export const PATCH_LEVEL = 20;

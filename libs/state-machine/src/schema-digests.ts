@@ -15,6 +15,7 @@ import { type Rejected, rejected, RejectCode } from './outcome.ts';
 
 export const SCHEMA_KIND = 'value-schema';
 export const SCHEMAS_LEVEL = 12;
+const SCHEMA_DIALECT_LEVEL = 23;
 /** The digest of a namespace without schemas. */
 export const NO_SCHEMAS = 0;
 /** In place of a digest: a write of the cluster's own services, such as a restore, which is not validated. */
@@ -34,6 +35,13 @@ const KEY_WRITES: ReadonlySet<string> = new Set([
   'set-ttl',
 ]);
 const HASHES = 2 ** 52;
+/** The start of a body whose newest version the gateways of earlier levels cannot enforce. */
+const DIALECT_2 = encodeUtf8('[{"dialect":2,');
+
+/** The feature level from which a schema can be stored. */
+export function levelOfSchema(body: Uint8Array | undefined): number {
+  return DIALECT_2.every((byte, at) => body?.[at] === byte) ? SCHEMA_DIALECT_LEVEL : SCHEMAS_LEVEL;
+}
 
 /** Whether a command of this kind has to name the schemas of its namespace. */
 export function namesSchemas(kind: string): boolean {

@@ -35,7 +35,7 @@ import { setIndex } from '../indexes/index-steps.ts';
 import { type Outcome, rejected, RejectCode } from '../outcome.ts';
 import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from '../quota-table.ts';
 import { setQuota } from '../quotas.ts';
-import { SCHEMA_KIND, SCHEMAS_LEVEL } from '../schema-digests.ts';
+import { levelOfSchema, SCHEMA_KIND } from '../schema-digests.ts';
 import { invalidSink, SINK_KIND, SINKS_LEVEL } from '../sink-cursors.ts';
 import { onKeyBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -135,7 +135,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
 
 /** The feature level from which a definition can be stored. Without a body: the lowest of its kind. */
 export function definitionLevel({ kind }: DefinitionId, body?: Uint8Array): number {
-  if (kind === SCHEMA_KIND) return SCHEMAS_LEVEL;
+  if (kind === SCHEMA_KIND) return levelOfSchema(body);
   if (kind === INDEX_KIND) return body === undefined ? INDEXES_LEVEL : levelOfIndex(body);
   return kind === SINK_KIND ? SINKS_LEVEL : DEFINITIONS_LEVEL;
 }
