@@ -26,7 +26,7 @@ const WRITTEN = 'key version createRevision modRevision createdAt updatedAt expi
 const PUT = 'namespace key version revision createRevision createdAt updatedAt expiresAt';
 const LEASED = 'lease ttlSeconds expiresAt';
 const RETENTION = 'ageSeconds revisions oldest oldestAt revision';
-const SCHEMA = 'namespace prefix version oldestVersion compatibility schema';
+const SCHEMA = 'namespace prefix version oldestVersion compatibility warnings schema';
 const VIOLATION = 'key prefix version pointer detail';
 const ERROR = 'error { code detail }';
 /** The error of the other protocols where GraphQL returns null. */
@@ -135,7 +135,7 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
   SchemaCheck: (request) => ({
     document: `query ($prefix: String, $schema: String, $cursor: String) {
       schemaCheck(prefix: $prefix, schema: $schema, cursor: $cursor) {
-        checked violations { ${VIOLATION} } nextCursor revision
+        checked warnings violations { ${VIOLATION} } nextCursor revision
       }
     }`,
     variables: request,

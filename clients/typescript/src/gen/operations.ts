@@ -1257,6 +1257,8 @@ export interface Schema {
   readonly compatibility?: string;
   /** JSON Schema, as JSON text. Unset in a list. */
   readonly schema?: string;
+  /** Only in the answer to SchemaSet: what is not enforced, and what the change puts at risk. */
+  readonly warnings?: readonly string[];
 }
 
 /** The first reason why a value does not match a schema. */
@@ -1282,6 +1284,8 @@ export interface SchemaSetRequest {
   readonly compatibility?: string;
   /** The version that the schema must have now. 0: there must be none. Unset: any. */
   readonly if_version?: number;
+  /** Skips the comparison with the previous version, for this change only. False: the rule applies. */
+  readonly force?: boolean;
 }
 
 export interface SchemaSetResponse {
@@ -1331,6 +1335,8 @@ export interface SchemaCheckResponse {
   readonly next_cursor?: string;
   /** The revision that this page has read. */
   readonly revision?: number;
+  /** What is not enforced of a proposed schema. */
+  readonly warnings?: readonly string[];
 }
 
 export interface SchemaValidateRequest {

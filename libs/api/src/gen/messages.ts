@@ -1281,6 +1281,8 @@ export interface Schema {
   readonly compatibility: string;
   /** JSON Schema, as JSON text. Unset in a list. */
   readonly schema: string | undefined;
+  /** Only in the answer to SchemaSet: what is not enforced, and what the change puts at risk. */
+  readonly warnings: readonly string[];
 }
 
 /** The first reason why a value does not match a schema. */
@@ -1306,6 +1308,8 @@ export interface SchemaSetRequest {
   readonly compatibility: string;
   /** The version that the schema must have now. 0: there must be none. Unset: any. */
   readonly if_version: number | undefined;
+  /** Skips the comparison with the previous version, for this change only. False: the rule applies. */
+  readonly force: boolean;
 }
 
 export interface SchemaSetResponse {
@@ -1355,6 +1359,8 @@ export interface SchemaCheckResponse {
   readonly next_cursor: string | undefined;
   /** The revision that this page has read. */
   readonly revision: number;
+  /** What is not enforced of a proposed schema. */
+  readonly warnings: readonly string[];
 }
 
 export interface SchemaValidateRequest {

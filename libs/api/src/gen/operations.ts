@@ -817,6 +817,7 @@ const Schema = message('Schema', [
   ['oldest_version', 4, 'uint32', 'one'],
   ['compatibility', 5, 'text', 'one'],
   ['schema', 6, 'text', 'optional'],
+  ['warnings', 7, 'text', 'list'],
 ]);
 const SchemaViolation = message('SchemaViolation', [
   ['key', 1, 'text', 'one'],
@@ -831,6 +832,7 @@ const SchemaSetRequest = message('SchemaSetRequest', [
   ['schema', 3, 'text', 'required'],
   ['compatibility', 4, 'text', 'one'],
   ['if_version', 5, 'uint32', 'optional'],
+  ['force', 6, 'bool', 'one'],
 ]);
 const SchemaSetResponse = message('SchemaSetResponse', [
   ['schema', 1, Schema, 'optional'],
@@ -860,6 +862,7 @@ const SchemaCheckResponse = message('SchemaCheckResponse', [
   ['violations', 2, SchemaViolation, 'list'],
   ['next_cursor', 3, 'text', 'optional'],
   ['revision', 4, 'uint64', 'one'],
+  ['warnings', 5, 'text', 'list'],
 ]);
 const SchemaValidateRequest = message('SchemaValidateRequest', [
   ['namespace', 1, 'text', 'one'],

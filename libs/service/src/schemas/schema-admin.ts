@@ -2,6 +2,7 @@
 import type { Draft, Schema } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
+import { heldCursor } from '@kvstore/mirrors';
 import { type DefinitionId, type FoundDefinition, SCHEMA_KIND } from '@kvstore/state-machine';
 import { knownNamespace, refuseField } from '../operations/fields.ts';
 import type { Handler, OperationContext } from '../operations/operation.ts';
@@ -13,7 +14,7 @@ import {
   schemaId,
   type SchemaVersion,
 } from './stored-schema.ts';
-import { COMPATIBILITIES, type VetTask } from './worker/task.ts';
+import { type Accepted, COMPATIBILITIES, type VetTask } from './worker/task.ts';
 
 /** Each write of the namespace is compared with all their prefixes. */
 const SCHEMAS_PER_NAMESPACE_MAX = 100;
@@ -22,6 +23,10 @@ const PREFIX_BYTES_MAX = 255;
 const SOURCE_LENGTH_MAX = 4 * SCHEMA_BYTES_MAX;
 const ATTEMPTS_MAX = 5;
 const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
+const NONE_STAYS =
+  'The compatibility none also applies to later changes. To skip the comparison for one change only, keep the rule and use force.';
+const STOPS_OLD_STANDBYS =
+  'Version 0.2.0 cannot enforce this schema. A standby of that version stops following until it is upgraded, or the schema is replaced.';
 
 export const set: Handler<'SchemaSet'> = async (request, context) => {
   const time = new TimeLeft(context.timeoutMs);
@@ -49,16 +54,20 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       return failure('CONDITION_FAILED', detail, { extra: { version } });
     }
     const compatibility = named ?? newest?.compatibility ?? 'backward';
-    const previous = newest && { schema: newest.schema, compatibility };
-    const schema = await vetted({ schema: request.schema, previous }, context, time);
-    if (schema === newest?.schema && compatibility === newest.compatibility) {
-      return { schema: documentOf(id, newest, versions) };
-    }
+    const rule = request.force ? 'none' : compatibility;
+    const previous = newest && { ...newest, compatibility: rule };
+    const accepted = await vetted({ schema: request.schema, previous }, context, time);
+    const { schema, dialect } = accepted;
     const next = {
       version: schema === newest?.schema ? version : version + 1,
       compatibility,
       schema,
+      dialect,
     };
+    const warnings = [...accepted.warnings, ...(await warningsOfChange(newest, next, context))];
+    if (schema === newest?.schema && compatibility === newest.compatibility) {
+      return { schema: { ...documentOf(id, newest, versions), warnings } };
+    }
     const body = encodeVersions([next, ...versions.filter((each) => each.version < next.version)]);
     const done = await definitionsOf(context).set(
       id,
@@ -66,7 +75,9 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       found?.version ?? 0,
       Math.max(time.ms, 1),
     );
-    if (done.kind !== 'failure') return { schema: documentOf(id, next, decodeVersions({ body })) };
+    if (done.kind !== 'failure') {
+      return { schema: { ...documentOf(id, next, decodeVersions({ body })), warnings } };
+    }
     if (done.code !== 'CONDITION_FAILED') return done;
     if (attempt === ATTEMPTS_MAX) {
       return failure(
@@ -128,16 +139,31 @@ export async function vetted(
   task: Omit<VetTask, 'kind'>,
   { schemas }: OperationContext,
   time: TimeLeft,
-): Promise<string> {
+): Promise<Accepted> {
   if (task.schema.length > SOURCE_LENGTH_MAX) refuse(TOO_LARGE);
   const result = await (await schemas.open()).validator.vet(task, performance.now() + time.ms);
   if (result.kind === 'failure') fail(result);
   if (result.kind === 'accepted') {
-    return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result.schema;
+    return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result;
   }
   if (result.kind === 'invalid') refuse(`The schema cannot be used: ${result.why}.`);
-  const detail = `The schema breaks the compatibility ${task.previous?.compatibility}: ${result.why}. Check the stored values with it, then set it with the compatibility none.`;
+  const detail = `The schema breaks the compatibility ${task.previous?.compatibility}: ${result.why}. Check the stored values with it, then set it with force, which skips the comparison once.`;
   return fail(failure('CONDITION_FAILED', detail));
+}
+
+async function warningsOfChange(
+  before: SchemaVersion | undefined,
+  next: SchemaVersion,
+  { sinks }: OperationContext,
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  const hadRule = before !== undefined && before.compatibility !== 'none';
+  if (hadRule && next.compatibility === 'none') warnings.push(NONE_STAYS);
+  const raisesDialect = next.dialect > (before?.dialect ?? 1);
+  if (raisesDialect && (await heldCursor(sinks.client)) !== undefined) {
+    warnings.push(STOPS_OLD_STANDBYS);
+  }
+  return warnings;
 }
 
 function fail(why: Failure): never {
@@ -150,10 +176,18 @@ function definitionsOf({ client, principal }: OperationContext): Definitions {
 
 function documentOf(
   { namespace, name: prefix }: DefinitionId,
-  shown: SchemaVersion,
+  { version, compatibility, schema }: SchemaVersion,
   kept: readonly SchemaVersion[],
 ): Draft<Schema> {
-  return { namespace, prefix, ...shown, oldest_version: kept.at(-1)?.version };
+  return {
+    namespace,
+    prefix,
+    version,
+    compatibility,
+    schema,
+    oldest_version: kept.at(-1)?.version,
+    warnings: [],
+  };
 }
 
 /** Without its text: a hundred of those would not fit an answer. */

@@ -37,10 +37,13 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     timeoutMs,
   );
   if (denied !== undefined) return denied;
-  const { schema, version } =
-    request.schema === ''
-      ? ((await storedVersions(id, context))[0] as SchemaVersion)
-      : { schema: await vetted({ schema: request.schema }, context, time), version: 0 };
+  const proposed =
+    request.schema === '' ? undefined : await vetted({ schema: request.schema }, context, time);
+  const schema = proposed
+    ? { ...proposed, version: 0 }
+    : ((await storedVersions(id, context))[0] as SchemaVersion);
+  const { version } = schema;
+  const warnings = proposed?.warnings ?? [];
   const { validator } = await context.schemas.open();
   const endMs = performance.now() + time.ms * CHECKING_SHARE;
   const verdictOf = async ({ chunks, contentEncoding, value }: ValueRecord): Promise<Verdict> => {
@@ -60,13 +63,13 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
       const isUnchecked = verdict !== undefined && 'code' in verdict;
       if (isUnchecked && checked === 0) return verdict;
       if (isUnchecked || violations.length === VIOLATIONS_MAX) {
-        return { checked, violations, revision, next_cursor: encodeCursor(listing, key) };
+        return { checked, violations, revision, warnings, next_cursor: encodeCursor(listing, key) };
       }
       checked += 1;
       if (verdict !== undefined) violations.push(violationOf(key, { prefix, version }, verdict));
     }
   }
-  return { checked, violations, revision };
+  return { checked, violations, revision, warnings };
 };
 
 export const validate: Handler<'SchemaValidate'> = async (request, context) => {

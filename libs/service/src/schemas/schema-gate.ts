@@ -5,7 +5,7 @@
  *   validated-writes   which schemas a write needs, its place in the order, and the retry after a change
  *   patch-turns        the queue and the retries of the patches of one key
  *   validator          the two threads that validate, and their queues
- *   worker/            what runs in them
+ *   worker/            what runs in them: a schema is normalized, then compiled by ajv or compared with another
  */
 import type { KvClient, WriteResult } from '@kvstore/cluster-client';
 import type { WriteRequest } from '@kvstore/state-machine';

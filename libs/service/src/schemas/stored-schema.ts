@@ -1,6 +1,9 @@
 /**
  * A schema as a stored definition. Its name is the prefix. Its body is a JSON list of its versions, the newest
  * first: the last ten, as far as they fit.
+ *
+ * A newest version of dialect 2 says so in its first member, where apply looks for it (`levelOfSchema`). Older versions
+ * are only shown, and lose that member: 0.2.0 may get them as a standby, and could not show them with it.
  */
 import {
   DEFINITION_BYTES_MAX,
@@ -9,16 +12,19 @@ import {
   SCHEMA_KIND,
 } from '@kvstore/state-machine';
 import { parseJsonText } from '@kvstore/std';
-import type { Compatibility } from './worker/task.ts';
+import type { Compatibility, SchemaSource } from './worker/task.ts';
 
 export const SCHEMA_BYTES_MAX = 60 * 1024;
 const VERSIONS_MAX = 10;
 
-export interface SchemaVersion {
+export interface SchemaVersion extends SchemaSource {
   readonly version: number;
   readonly compatibility: Compatibility;
-  /** JSON without white space. */
-  readonly schema: string;
+}
+
+interface StoredVersion extends Omit<SchemaVersion, keyof SchemaSource> {
+  readonly dialect?: 2;
+  readonly schema: unknown;
 }
 
 /** The newest version of a schema. */
@@ -34,7 +40,12 @@ export function schemaId(namespace: string, prefix: string): DefinitionId {
 export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
   const stored = versions
     .slice(0, VERSIONS_MAX)
-    .map((each) => ({ ...each, schema: parseJsonText(each.schema) }));
+    .map(({ dialect, version, compatibility, schema }, age) => ({
+      dialect: age === 0 && dialect === 2 ? dialect : undefined,
+      version,
+      compatibility,
+      schema: parseJsonText(schema),
+    }));
   for (; ; stored.pop()) {
     const body = Buffer.from(JSON.stringify(stored));
     if (body.length <= DEFINITION_BYTES_MAX || stored.length === 1) return body;
@@ -42,8 +53,8 @@ export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
 }
 
 export function decodeVersions({ body }: Pick<FoundDefinition, 'body'>): readonly SchemaVersion[] {
-  const stored = parseJsonText(new TextDecoder().decode(body)) as readonly SchemaVersion[];
-  return stored.map((each) => ({ ...each, schema: JSON.stringify(each.schema) }));
+  const stored = parseJsonText(new TextDecoder().decode(body)) as readonly StoredVersion[];
+  return stored.map((each) => ({ dialect: 1, ...each, schema: JSON.stringify(each.schema) }));
 }
 
 export function currentSchema(found: FoundDefinition): CurrentSchema {

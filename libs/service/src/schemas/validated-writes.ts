@@ -215,7 +215,7 @@ export class ValidatedWrites {
       return { ...known, finding };
     };
     const stages = await Promise.all(
-      covered.map(async ([storing, { schema }]): Promise<Stage<Verdict>> => {
+      covered.map(async ([storing, schema]): Promise<Stage<Verdict>> => {
         if (storing.kind !== 'put') return { now: storing.kind === 'add' ? ADDITION : TOO_LARGE };
         if (storing.contentEncoding !== undefined) return { now: COMPRESSED };
         const { value } = storing;

@@ -1,6 +1,6 @@
 import { LATE, Validator } from './validator.ts';
 
-const schema = JSON.stringify({ pattern: '^(a+)+$' });
+const schema = { schema: JSON.stringify({ pattern: '^(a+)+$' }), dialect: 1 } as const;
 const ENDLESS = `${'a'.repeat(60)}!`;
 
 const validator = new Validator();

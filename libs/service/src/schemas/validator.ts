@@ -10,11 +10,12 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { type Failure, failure } from '@kvstore/contract';
-import type { Mismatch, Task, Validated, Vetted, VetTask } from './worker/task.ts';
+import type { Mismatch, SchemaSource, Task, Validated, Vetted, VetTask } from './worker/task.ts';
 import type { Stage } from './write-order.ts';
 
 export interface Job {
-  readonly schema: string;
+  /** Jobs that share this object share one copy of it in a batch. */
+  readonly schema: SchemaSource;
   readonly value: Uint8Array;
   /** The deadline of its request, by `performance.now()`. */
   readonly endMs: number;
@@ -223,5 +224,6 @@ function taskOf(batch: readonly Job[], limitMs: number): Task {
     values.set(value, end);
     return { schema: schemas.indexOf(schema), start: end, end: (end += value.length) };
   });
-  return { kind: 'validate', limitMs, schemas, values, items };
+  const sources = schemas.map(({ schema, dialect }) => ({ schema, dialect }));
+  return { kind: 'validate', limitMs, schemas: sources, values, items };
 }

@@ -24,8 +24,9 @@ const set: ClientCommand = {
   options: {
     compatibility: {
       value: 'RULE',
-      text: 'backward, forward, full or none; the default is the previous rule, at first backward',
+      text: 'backward, forward, full or none, also for later changes; the default is the previous rule, at first backward',
     },
+    force: { text: 'skips the comparison with the previous version, for this change only' },
     'if-version': {
       value: 'NUMBER',
       text: 'only if the schema has this version; 0: if there is none',
@@ -40,8 +41,10 @@ const set: ClientCommand = {
       schema: await readSchema(source),
       ...(compatibility !== undefined && { compatibility }),
       ...(version !== undefined && { if_version: version }),
+      ...(given.has('force') && { force: true }),
     });
     await show(session, [schema]);
+    warn(schema);
   },
 };
 
@@ -88,6 +91,7 @@ const check: ClientCommand = {
         violations.map((each) => ({ ...each })),
         ['key', 'detail'],
       );
+      if (cursor === '') warn(page);
       checked += page.checked ?? 0;
       invalid += violations.length;
       cursor = page.next_cursor ?? '';
@@ -132,6 +136,10 @@ export const schemaCommands: readonly ClientCommand[] = [set, get, list, check, 
 
 async function readSchema(word: string): Promise<string> {
   return jsonIn(await readValue(word, 'the schema'), 'the schema', { refusesLoss: true });
+}
+
+function warn({ warnings = [] }: Pick<Schema, 'warnings'>): void {
+  for (const warning of warnings) notice(`warning: ${warning}`);
 }
 
 function show({ output }: Session, schemas: readonly Schema[]): Promise<void> {

@@ -75,6 +75,8 @@ type ValueSchema {
   compatibility: String!
   "As JSON text; null in a list."
   schema: String
+  "Only from schemaSet: what is not enforced, and what the change puts at risk."
+  warnings: [String!]!
 }
 
 "The first reason why a value does not match a schema."
@@ -101,6 +103,8 @@ type SchemaCheck {
   nextCursor: String
   "The revision that this page has read."
   revision: BigInt!
+  "What is not enforced of a proposed schema."
+  warnings: [String!]!
 }
 
 "What a write of a value would meet."
@@ -127,6 +131,8 @@ input SchemaSetInput {
   compatibility: String
   "The version that the schema must have now. 0: there must be none."
   ifVersion: Int
+  "Skips the comparison with the previous version, for this change only."
+  force: Boolean
   "Its namespace."
   namespace: String = "default"
 }

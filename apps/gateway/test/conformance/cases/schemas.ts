@@ -24,6 +24,24 @@ export const set: OperationCases = {
       { ask: { ...of(STRICTER), compatibility: 'none' }, reply: { schema: { version: 2 } } },
       { ask: of({ type: 'array' }), reply: { schema: { version: 3, compatibility: 'none' } } },
     ],
+    'force skips the comparison once, and none warns that it stays': [
+      { schema: USER, prefix },
+      {
+        ask: { ...of(STRICTER), force: true },
+        reply: { schema: { version: 2, compatibility: 'backward' } },
+      },
+      { ask: of({ type: 'array' }), reply: 'CONDITION_FAILED', says: /set it with force/ },
+      {
+        ask: { ...of(STRICTER), compatibility: 'none' },
+        reply: { schema: { warnings: [expect.stringMatching(/later changes/) as string] } },
+      },
+    ],
+    'what is not enforced is named': [
+      {
+        ask: of({ format: 'ulid' }),
+        reply: { schema: { warnings: ['Not enforced: the format "ulid", at #.'] } },
+      },
+    ],
     'a version can be a condition': [
       { ask: { ...of(USER), if_version: 0 }, reply: { schema: { version: 1 } } },
       {
@@ -102,6 +120,7 @@ export const check: OperationCases = {
           ],
         },
       },
+      { ask: of({ 'x-a': 1 }), reply: { warnings: ['Not enforced: the keyword "x-a", at #.'] } },
       { ask: { prefix, cursor: 'abc' }, reply: 'CURSOR_INVALID' },
     ],
     'a page has a thousand violations': [

@@ -1,5 +1,25 @@
-import { compile, compileNew } from './compile.ts';
+import { forSeeds } from '@kvstore/testing';
+import { z } from 'zod';
+import { compileStored, type Validate } from './compile.ts';
 import type { Json } from './json.ts';
+import { vet } from './vet.ts';
+
+const DRAFT_7 = { $schema: 'http://json-schema.org/draft-07/schema#' };
+const json = (text: string) => JSON.parse(text) as Json;
+const vetted = (schema: unknown) => vet({ schema: JSON.stringify(schema) });
+
+function compiled(schema: unknown): Validate {
+  const result = vetted(schema);
+  if (result.kind !== 'accepted') throw new Error(result.why);
+  return compileStored(result).validate;
+}
+
+/** Each subset of them is a dynamic scope. */
+const anchors = Array.from({ length: 20 }, (_, n) => `a${n}`);
+const toAnchors = anchors.map(($ref) => ({ $ref }));
+const scopes = Object.fromEntries(
+  anchors.map(($id) => [$id, { $id, $dynamicAnchor: $id, prefixItems: toAnchors }]),
+);
 
 const doubling = Object.fromEntries(
   Array.from({ length: 40 }, (_, n) => {
@@ -16,20 +36,41 @@ test.each<[string, Json, RegExp]>([
   ],
   ['a reference to nothing', { $ref: '#/$defs/a' }, /not a pointer to a part/],
   ['a reference to itself', { $ref: '#' }, /cycle/],
-  ['a cycle', { $defs: { a: { not: { $ref: '#/$defs/b' } }, b: { $ref: '#/$defs/a' } } }, /cycle/],
+  [
+    'a cycle',
+    {
+      items: { $ref: '#/$defs/a' },
+      $defs: { a: { not: { $ref: '#/$defs/b' } }, b: { $ref: '#/$defs/a' } },
+    },
+    /cycle/,
+  ],
   ['a cycle in an annotation', { $ref: '#/default', default: { $ref: '#/default' } }, /cycle/],
   ['references that double', { $ref: '#/$defs/d0', $defs: doubling }, /more than 10000/],
-  ['an inner $id', { items: { $id: 'a' } }, /\$id at #\/items/],
+  ['a cycle of dynamic references', { $dynamicAnchor: 'a', $dynamicRef: '#a' }, /cycle/],
+  ['dynamic scopes that multiply', { $ref: 'a0', $defs: scopes }, /more than 50000/],
+  [
+    'an ambiguous $id',
+    { $ref: 'a', $defs: { a: { $id: 'a' }, b: { $id: 'a', type: 'null' } } },
+    /same \$id/,
+  ],
   ['$async', { $async: true, type: 'string' }, /\$async/],
   ['another draft', { $schema: 'http://json-schema.org/draft-04/schema#' }, /\$schema must be/],
-  ['an unknown format', { format: 'mail' }, /unknown format "mail"/],
+  ['a misspelt keyword', { items: { max_length: 1 } }, /"max_length" at #\/items: write maxLength/],
+  ['swapped letters', { tpye: 'null' }, /write type/],
+  ['a keyword of a later draft', { ...DRAFT_7, prefixItems: [{}] }, /draft 7 does not have it/],
+  ['a mistake in a tuple', { items: [{ minContains: -1 }] }, /items\/0\/minContains must be/],
   ['an unknown type', { type: 'text' }, /\/type must be/],
   ['a broken pattern', { pattern: '(' }, /Invalid regular expression/],
-  ['__proto__', JSON.parse('{"properties":{"__proto__":{}}}') as Json, /__proto__ has a name/],
+  ['a POSIX class', { pattern: '[[:alpha:]]' }, /Invalid regular expression/],
+  [
+    'a quantifier that languages read differently',
+    { pattern: 'a{,2}' },
+    /Invalid regular expression/,
+  ],
   ['an enum that is not a list', { enum: 1 }, /enum must be array/],
   ['a list', [], /must be an object/],
 ])('a schema with %s is refused', (_, schema, says) => {
-  expect(compileNew(schema)).toMatch(says);
+  expect(vetted(schema)).toEqual({ kind: 'invalid', why: expect.stringMatching(says) as string });
 });
 
 test.each<[Json, Json, Json, string]>([
@@ -59,7 +100,7 @@ test.each<[Json, Json, Json, string]>([
     { anyOf: [{ properties: { a: {} } }, { properties: { b: {} } }], unevaluatedProperties: false },
     { b: 1 },
     { constructor: 1 },
-    '/constructor has a name that cannot be validated beside unevaluatedProperties',
+    '/constructor is not allowed',
   ],
   [{ multipleOf: 0.01 }, 19.99, 19.991, 'the value must be multiple of 0.01'],
   [{ format: 'email' }, 'a@example.com', 'a', 'the value must match format "email"'],
@@ -75,8 +116,178 @@ test.each<[Json, Json, Json, string]>([
     [1],
     '/0 must be null',
   ],
+  [{ multipleOf: 86_400_000 }, 172_800_000, 1, 'the value must be multiple of 86400000'],
+  [{ multipleOf: 0.01 }, 9_999_999.79, 1e-12, 'the value must be multiple of 0.01'],
+  [{ multipleOf: 1024 }, 2 ** 60, 2 ** 60 + 256, 'the value must be multiple of 1024'],
+  [{ multipleOf: 0.3 }, 3e307, 1e308, 'the value must be multiple of 0.3'],
+  [{ required: [''] }, { '': 1 }, {}, '/ is required'],
+  [{ dependencies: { a: ['b'] } }, { b: 1 }, { a: 1 }, '/b is required'],
+  [{ type: 'string', nullable: true }, null, 1, 'the value must be string,null'],
+  [
+    { items: { contains: { const: 1 } } },
+    [[1]],
+    [[1], []],
+    '/1 must contain at least 1 valid item(s)',
+  ],
+  [
+    json('{"properties":{"__proto__":{"type":"null"}},"additionalProperties":false}'),
+    json('{"__proto__":null}'),
+    json('{"__proto__":1}'),
+    '/__proto__ must be null',
+  ],
+  [{ contains: { const: 1 }, unevaluatedItems: false }, [1, 1], [1, 2], '/1 is not allowed'],
+  [
+    {
+      items: {
+        if: { properties: { a: { const: 1 } } },
+        unevaluatedProperties: { required: ['b'] },
+      },
+    },
+    [{ a: 1 }],
+    [{ a: {} }],
+    '/0/a/b is required',
+  ],
+  [
+    { items: [{ type: 'null' }], additionalItems: false },
+    [null],
+    [null, 1],
+    'the value must NOT have more than 1 items',
+  ],
+  [
+    {
+      items: ['left', 'right'].map((title) => ({
+        title,
+        $id: 'T0',
+        type: 'array',
+        items: { $ref: 'T0' },
+      })),
+    },
+    [[[]], []],
+    [[], [1]],
+    '/1/0 must be array',
+  ],
+  [{ $ref: '#a', $defs: { b: { $anchor: 'a', type: 'null' } } }, null, 1, 'the value must be null'],
+  [
+    {
+      $ref: 'list',
+      $defs: {
+        item: { $dynamicAnchor: 'T', type: 'null' },
+        list: {
+          $id: 'list',
+          items: { $dynamicRef: '#T' },
+          $defs: { any: { $dynamicAnchor: 'T' } },
+        },
+      },
+    },
+    [null],
+    [1],
+    '/0 must be null',
+  ],
+  [{ $ref: DRAFT_7.$schema }, { title: '' }, { title: 1 }, '/title must be string'],
+  [
+    { format: 'uuid4' },
+    '123e4567-e89b-42d3-a456-426614174000',
+    '123e4567-e89b-12d3-a456-426614174000',
+    'the value must match format "uuid4"',
+  ],
 ])('%j accepts %j and refuses %j', (schema, good, bad, detail) => {
-  expect(compileNew(schema)).toBeUndefined();
-  const validate = compile(schema);
+  const validate = compiled(schema);
   expect([validate(good), validate(bad)?.detail]).toEqual([undefined, detail]);
 });
+
+test.each([
+  [String.raw`^\d\-\p{L}$`, '1-é', '1-p{L}'],
+  [String.raw`^[\w-.\@]+$`, 'a-.@', ','],
+  [String.raw`^[a\-c]\_$`, '-_', 'b_'],
+  [String.raw`(?i)\A(?P<name>x)\Z`, 'X', 'AxZ'],
+  [String.raw`^{a{2}}\\-$`, '{aa}\\-', '{a}\\-'],
+])('the pattern %s matches %s and not %s', (pattern, good, bad) => {
+  const validate = compiled({ pattern });
+  expect([validate(good), validate(bad)?.pointer]).toEqual([undefined, '']);
+});
+
+test('multipleOf agrees with integer arithmetic at every scale', () =>
+  forSeeds(50, (random) => {
+    const [unit, exponent] = [2 + random.below(9_999), random.below(30) - 29];
+    const scaled = (units: number): number => Number(`${units}e${exponent}`);
+    const { validate } = compileStored({ schema: `{"multipleOf":${scaled(unit)}}`, dialect: 1 });
+    const multiple = unit * random.below(1e9);
+    const passing = [-1, 0, 1].filter((off) => validate(scaled(multiple + off)) === undefined);
+    expect(passing).toEqual([0]);
+  }));
+
+test('unevaluatedProperties does not double the work with each level of a value', () => {
+  const validate = compiled({
+    anyOf: [{ properties: { a: { $ref: '#' } } }],
+    unevaluatedProperties: false,
+  });
+  let reads = 0;
+  let value: Json = {
+    get a() {
+      return ++reads;
+    },
+  };
+  for (let level = 0; level < 16; level++) value = { a: value };
+  expect(validate(value)).toBeUndefined();
+  expect(reads).toBeLessThan(200);
+});
+
+test.each<[Json, number, ...string[]]>([
+  [{ title: 'a', format: 'email', multipleOf: 2, items: { $ref: '#' } }, 1],
+  [{ contentEncoding: 'base64' }, 1, 'the keyword "contentEncoding", at #'],
+  [{ 'x-unit': 's', items: { 'x-unit': 's' } }, 2, 'the keyword "x-unit", at #, #/items'],
+  [
+    { discriminator: {}, format: 'ulid' },
+    2,
+    'the keyword "discriminator", at #',
+    'the format "ulid", at #',
+  ],
+  [{ if: { type: 'null' } }, 2, 'if without then or else, at #'],
+  [{ else: false }, 2, 'else without if, at #'],
+  [{ format: 'uuid4' }, 2],
+  [{ pattern: '\\-' }, 2],
+  [{ items: [] }, 2],
+  [{ items: { $id: 'a', items: { $ref: '#' } } }, 2],
+])('%j has dialect %d, and what is not enforced is named', (schema, dialect, ...ignored) => {
+  const warnings = ignored.map((what) => `Not enforced: ${what}.`);
+  expect(vetted(schema)).toMatchObject({ dialect, warnings });
+});
+
+test('keywords beside a $ref of draft 7 are ignored, except in a schema that 0.2.0 has stored', () => {
+  const schema = { ...DRAFT_7, $ref: '#/definitions/a', maximum: 1, definitions: { a: {} } };
+  expect(vetted(schema)).toMatchObject({
+    warnings: ['Not enforced: maximum beside $ref in draft 7, at #.'],
+  });
+  expect(compiled(schema)(2)).toBeUndefined();
+  const previous = { schema: JSON.stringify(schema), dialect: 1, compatibility: 'full' } as const;
+  expect(compileStored(previous).validate(2)?.detail).toBe('the value must be <= 1');
+  expect(vet({ schema: previous.schema, previous })).toMatchObject({ dialect: 1, warnings: [] });
+});
+
+test.each(['draft-2020-12', 'draft-7'] as const)(
+  'what zod writes as %s accepts what zod does',
+  (target) => {
+    const tree: z.ZodType = z.lazy(() => z.array(tree));
+    const values: Json[] = [
+      'a-b',
+      'A',
+      '01ARZ3NDEKTSV4RRFFQ69G5FAV',
+      '10.0.0.0/8',
+      ['a', 1],
+      [[]],
+      null,
+    ];
+    for (const type of [
+      z.string().startsWith('a-'),
+      z.ulid(),
+      z.cidrv4(),
+      z.tuple([z.string(), z.int()]),
+      tree,
+    ]) {
+      const validate = compiled(z.toJSONSchema(type, { target }));
+      expect(values.filter((each) => validate(each) === undefined)).toEqual(
+        values.filter((each) => type.safeParse(each).success),
+      );
+    }
+  },
+);

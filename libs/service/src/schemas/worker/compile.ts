@@ -1,101 +1,128 @@
-/** Compiles JSON Schema 2020-12 and draft 7 with ajv. A keyword or format that it does not know is refused, never ignored. */
-import { Ajv, type AnySchema, type ErrorObject, type Options } from 'ajv';
+/** Compiles the normal form of a schema with ajv. `keywords/` has the keywords that ajv gets wrong. */
+import { parseJsonText } from '@kvstore/std';
+import type { Options, ValidateFunction } from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import formats from 'ajv-formats';
-import { findMember, withOwnEquality } from './inherited-names.ts';
-import { below, isObject, type Json, shortName } from './json.ts';
-import { unsafeReference } from './references.ts';
-import type { Mismatch } from './task.ts';
+import { below, type Json, type JsonObject, shortName, shortPointer } from './json.ts';
+import { duplicateIn, enumCheck } from './keywords/equality.ts';
+import { FORMATS } from './keywords/formats.ts';
+import { isMultiple } from './keywords/multiple-of.ts';
+import { compilePattern } from './keywords/pattern.ts';
+import { type Fault, replaceKeyword } from './keywords/replace-keyword.ts';
+import { Unevaluated } from './keywords/unevaluated.ts';
+import type { NormalForm } from './normalize/normal-form.ts';
+import { normalize } from './normalize/normalize.ts';
+import type { Mismatch, SchemaSource } from './task.ts';
 
 /** Undefined: the value matches. */
 export type Validate = (value: Json) => Mismatch | undefined;
 
-const DRAFT_7 = /^http:\/\/json-schema\.org\/draft-07\/schema#?$/;
-const DRAFT_2020 = /^https:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/;
+export interface Compiled {
+  readonly validate: Validate;
+  /** The length of the schema or of its normal form, whichever is longer. */
+  readonly characters: number;
+}
+
 const TEXT_SHOWN_MAX = 256;
+const ERROR_SHOWN_MAX = 640;
 
 const OPTIONS: Options = {
-  ...{ strictTypes: false, strictTuples: false, allowMatchingProperties: true, logger: false },
+  meta: false,
+  validateSchema: false,
+  strict: false,
+  logger: false,
+  formats: FORMATS,
+  code: {
+    // ajv's optimizer takes most of the time to compile a large schema.
+    optimize: false,
+    regExp: Object.assign((source: string) => compilePattern(source), { code: 'compilePattern' }),
+  },
   // Otherwise every object has `constructor`.
   ownProperties: true,
-  // Otherwise 19.99 is not a multiple of 0.01.
-  multipleOfPrecision: 7,
+  // Otherwise a required member with an empty name may be missing.
+  loopRequired: 1,
   // The code of a schema then grows no faster than its text.
   inlineRefs: false,
 };
 
-/** Of a schema that `compileNew` has accepted. If another version did, and this one cannot, no value matches. */
-export function compile(schema: Json): Validate {
+/** If another version has accepted the schema, and this one cannot compile it, no value matches. */
+export function compileStored({ schema, dialect }: SchemaSource): Compiled {
   try {
-    const validate = ajvFor(schema, { meta: false, validateSchema: false }).compile(
-      schema as AnySchema,
-    );
-    const tracksNames =
-      findMember(schema, (name) => name === 'unevaluatedProperties') !== undefined;
-    return (value) => {
-      if (validate(value) !== true) return mismatchOf(validate.errors ?? []);
-      const path = tracksNames ? findMember(value, (name) => name in Object.prototype) : undefined;
-      if (path === undefined) return undefined;
-      return mismatchAt(path, 'has a name that cannot be validated beside unevaluatedProperties');
-    };
+    const form = normalize(parseJsonText(schema) as Json, dialect);
+    const characters = Math.max(schema.length, JSON.stringify([...form.definitions]).length);
+    return { validate: compile(form), characters };
   } catch (error) {
     const detail = `the schema cannot be compiled, and has to be set again: ${messageOf(error)}`;
-    return () => ({ pointer: '', detail });
+    return { validate: () => ({ pointer: '', detail }), characters: schema.length };
   }
 }
 
-/** Returns why the schema cannot be used. */
-export function compileNew(schema: Json): string | undefined {
-  if (typeof schema !== 'boolean' && !isObject(schema))
-    return 'it must be an object, true or false';
-  const draft = draftOf(schema);
-  if (draft !== undefined && !DRAFT_7.test(draft) && !DRAFT_2020.test(draft)) {
-    return '$schema must be https://json-schema.org/draft/2020-12/schema or http://json-schema.org/draft-07/schema#';
-  }
-  const prototype = findMember(schema, (name) => name === '__proto__');
-  if (prototype !== undefined) return `#${shortName(prototype)} has a name that is not supported`;
-  try {
-    const unsafe = unsafeReference(schema);
-    if (unsafe === undefined) ajvFor(schema, {}).compile(schema);
-    return unsafe;
-  } catch (error) {
-    return messageOf(error);
-  }
+/** Throws if the schema is malformed. */
+export function compile({ root, definitions }: NormalForm): Validate {
+  const compiled = new Map<string, ValidateFunction>();
+  const ajv = ajvWith(
+    new Unevaluated(definitions, (name, value) =>
+      faultOf(compiled.get(name) as ValidateFunction, value),
+    ),
+  );
+  for (const [name, schema] of definitions) ajv.addSchema(schema, name);
+  // Why all at once: the time limit of a value must not end within a compilation.
+  for (const [name, schema] of definitions) compiled.set(name, ajv.compile(schema));
+  const validate = ajv.compile(root);
+  return (value) => {
+    const fault = faultOf(validate, value);
+    return fault && mismatchOf(fault);
+  };
 }
 
-/** Why one for each schema: an instance keeps all that it has compiled, and refuses an `$id` that comes twice. */
-function ajvFor(schema: Json, more: Options): Ajv {
-  const ajv = new (DRAFT_7.test(draftOf(schema) ?? '') ? Ajv : Ajv2020)({ ...OPTIONS, ...more });
-  return formats.default(withOwnEquality(ajv), { keywords: false });
+export function messageOf(error: unknown): string {
+  return shortName((error as Error).message, ERROR_SHOWN_MAX);
 }
 
-function draftOf(schema: Json): string | undefined {
-  const draft = isObject(schema) ? schema['$schema'] : undefined;
-  return draft === undefined || typeof draft === 'string' ? draft : '';
-}
-
-function messageOf(error: unknown): string {
-  const message = (error as Error).message
-    .replace(/^(strict mode|schema is invalid): /, '')
-    .replace(' ignored in schema', '')
-    .replaceAll(/\bdata\//g, '/');
-  return shortName(message, TEXT_SHOWN_MAX);
+/** Why one for each schema: an instance keeps all that it has compiled. */
+function ajvWith(unevaluated: Unevaluated): Ajv2020 {
+  const ajv = new Ajv2020(OPTIONS);
+  // The constructor turns ajv's own tracking on, whatever the options say.
+  ajv.opts.unevaluated = false;
+  replaceKeyword(ajv, { keyword: 'enum', schemaType: 'array' }, (schema) =>
+    enumCheck(schema.enum ?? []),
+  );
+  replaceKeyword(ajv, { keyword: 'uniqueItems', schemaType: 'boolean' }, ({ uniqueItems }) =>
+    uniqueItems === true ? duplicateIn : () => undefined,
+  );
+  replaceKeyword(
+    ajv,
+    { keyword: 'multipleOf', type: 'number', schemaType: 'number' },
+    ({ multipleOf = 1 }) => {
+      const fault = { message: `must be multiple of ${multipleOf}` };
+      return (value) => (isMultiple(value as number, multipleOf) ? undefined : fault);
+    },
+  );
+  replaceKeyword(
+    ajv,
+    { keyword: 'unevaluatedProperties', type: 'object' },
+    (schema) => (value) => unevaluated.checkProperties(schema, value as JsonObject),
+  );
+  replaceKeyword(
+    ajv,
+    { keyword: 'unevaluatedItems', type: 'array' },
+    (schema) => (value) => unevaluated.checkItems(schema, value as readonly Json[]),
+  );
+  return ajv;
 }
 
 /** The last error is the one that decides. Those before it belong to alternatives. */
-function mismatchOf(errors: readonly ErrorObject[]): Mismatch {
-  const { instancePath = '', params = {}, message = 'is not valid' } = errors.at(-1) ?? {};
+function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
+  return validate(value) ? undefined : (validate.errors?.at(-1) ?? {});
+}
+
+function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }: Fault): Mismatch {
   const given = params as Readonly<Record<string, unknown>>;
   const missing = given['missingProperty'];
-  const unknown = given['additionalProperty'] ?? given['unevaluatedProperty'];
+  const unknown = given['additionalProperty'];
   let [path, why] = [instancePath, message];
   if (typeof missing === 'string') [path, why] = [below(path, missing), 'is required'];
   else if (typeof unknown === 'string') [path, why] = [below(path, unknown), 'is not allowed'];
   else if (message === 'boolean schema is false') why = 'is not allowed';
-  return mismatchAt(path, why);
-}
-
-function mismatchAt(path: string, why: string): Mismatch {
-  const pointer = shortName(path, TEXT_SHOWN_MAX);
+  const pointer = shortPointer(path);
   return { pointer, detail: `${pointer || 'the value'} ${shortName(why, TEXT_SHOWN_MAX)}` };
 }

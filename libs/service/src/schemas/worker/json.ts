@@ -8,6 +8,7 @@ export type JsonObject = { readonly [name: string]: Json | undefined };
 
 const DEPTH_MAX = 64;
 const NAME_SHOWN_MAX = 64;
+const POINTER_SHOWN_MAX = 256;
 /** It skips a byte-order mark. */
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
@@ -28,7 +29,7 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
   if (excess !== undefined) return refusal(excess);
   const repeated = repeatedName(text);
   if (repeated === undefined) return { json };
-  return refusal(`has ${JSON.stringify(shortName(repeated))} twice in one object`);
+  return refusal(`has ${quoted(repeated)} twice in one object`);
 }
 
 export function isObject(json: Json | undefined): json is JsonObject {
@@ -45,6 +46,20 @@ export function shortName(name: string, lengthMax = NAME_SHOWN_MAX): string {
   const short = name.length > lengthMax ? `${name.slice(0, lengthMax)}…` : name;
   // Why converted: half of a surrogate pair has no UTF-8 form.
   return Buffer.from(short).toString();
+}
+
+export function quoted(name: string): string {
+  return JSON.stringify(shortName(name));
+}
+
+export function shortPointer(pointer: string): string {
+  return shortName(pointer, POINTER_SHOWN_MAX);
+}
+
+/** Whether an object at any depth has a member whose name passes the test. */
+export function hasMember(json: Json | undefined, test: (name: string) => boolean): boolean {
+  if (typeof json !== 'object' || json === null) return false;
+  return Object.entries(json).some(([name, each]) => test(name) || hasMember(each, test));
 }
 
 function excessOf(json: Json | undefined, levels: number): string | undefined {

@@ -6,11 +6,10 @@
 import { performance } from 'node:perf_hooks';
 import { createContext, Script } from 'node:vm';
 import { parentPort } from 'node:worker_threads';
-import { parseJsonText } from '@kvstore/std';
-import { incompatibility } from './compatibility.ts';
-import { compile, compileNew, type Validate } from './compile.ts';
-import { type Json, readJson } from './json.ts';
-import type { Task, Validated, ValidateTask, Vetted, VetTask } from './task.ts';
+import { type Compiled, compileStored, type Validate } from './compile.ts';
+import { readJson } from './json.ts';
+import type { SchemaSource, Task, Validated, ValidateTask, Vetted, VetTask } from './task.ts';
+import { vet } from './vet.ts';
 
 /** Values share one timer if they begin within this time. Why: a timer starts a thread. */
 const SLICE_MS = 5;
@@ -23,11 +22,11 @@ const COMPILED_CHARACTERS_MAX = 1024 * 1024;
 const sandbox = createContext({ work: (): void => undefined });
 const callWork = new Script('work()');
 /** The one that was used longest ago comes first. */
-const compiled = new Map<string, Validate>();
+const compiled = new Map<string, Compiled>();
 let compiledCharacters = 0;
 
 parentPort?.on('message', (task: Task) => {
-  parentPort?.postMessage(task.kind === 'vet' ? vet(task) : validate(task), []);
+  parentPort?.postMessage(task.kind === 'vet' ? vetInTime(task) : validate(task), []);
 });
 
 function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
@@ -56,37 +55,28 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
   return verdicts;
 }
 
-function vet({ schema, previous }: VetTask): Vetted {
-  let vetted: Vetted = { kind: 'invalid', why: `it takes more than ${VET_MS} ms to compile` };
+function vetInTime(task: VetTask): Vetted {
+  let vetted: Vetted = {
+    kind: 'invalid',
+    why: `it takes more than ${VET_MS} ms to compile and to compare`,
+  };
   within(VET_MS, () => {
-    vetted = vetNow(schema, previous);
+    vetted = vet(task);
   });
   return vetted;
 }
 
-function vetNow(text: string, previous: VetTask['previous']): Vetted {
-  const read = readJson(Buffer.from(text), 'it');
-  if (!('json' in read)) return { kind: 'invalid', why: read.detail };
-  const invalid = compileNew(read.json);
-  if (invalid !== undefined) return { kind: 'invalid', why: invalid };
-  const why =
-    previous &&
-    incompatibility(parseJsonText(previous.schema) as Json, read.json, previous.compatibility);
-  return why === undefined
-    ? { kind: 'accepted', schema: JSON.stringify(read.json) }
-    : { kind: 'incompatible', why };
-}
-
-function compiledFor(schema: string): Validate {
-  const found = compiled.get(schema) ?? compile(parseJsonText(schema) as Json);
-  if (!compiled.delete(schema)) compiledCharacters += schema.length;
-  for (const oldest of compiled.keys()) {
+function compiledFor(source: SchemaSource): Validate {
+  const key = `${source.dialect} ${source.schema}`;
+  const found = compiled.get(key) ?? compileStored(source);
+  if (!compiled.delete(key)) compiledCharacters += found.characters;
+  for (const [oldest, { characters }] of compiled) {
     if (compiledCharacters <= COMPILED_CHARACTERS_MAX) break;
     compiled.delete(oldest);
-    compiledCharacters -= oldest.length;
+    compiledCharacters -= characters;
   }
-  compiled.set(schema, found);
-  return found;
+  compiled.set(key, found);
+  return found.validate;
 }
 
 /** Whether the work has ended by itself. One that overflows the stack has not. */

@@ -3,6 +3,18 @@
 export const COMPATIBILITIES = ['backward', 'forward', 'full', 'none'] as const;
 export type Compatibility = (typeof COMPATIBILITIES)[number];
 
+/**
+ * 1: version 0.2.0 can enforce the schema, and keywords beside a `$ref` of draft 7 apply, as they did there.
+ * 2: only later versions can, and those keywords are ignored, as draft 7 demands.
+ */
+export type Dialect = 1 | 2;
+
+export interface SchemaSource {
+  /** JSON without white space. */
+  readonly schema: string;
+  readonly dialect: Dialect;
+}
+
 export interface Mismatch {
   /** JSON pointer into the value. Empty: the whole value. */
   readonly pointer: string;
@@ -14,7 +26,7 @@ export interface ValidateTask {
   readonly kind: 'validate';
   /** For each value. */
   readonly limitMs: number;
-  readonly schemas: readonly string[];
+  readonly schemas: readonly SchemaSource[];
   readonly values: Uint8Array<ArrayBuffer>;
   /** Each is a position in `schemas` and a part of `values`. */
   readonly items: readonly {
@@ -31,13 +43,14 @@ export interface VetTask {
   readonly kind: 'vet';
   /** As the user has written it. */
   readonly schema: string;
-  readonly previous?:
-    { readonly schema: string; readonly compatibility: Compatibility } | undefined;
+  readonly previous?: (SchemaSource & { readonly compatibility: Compatibility }) | undefined;
 }
 
-export type Vetted =
-  /** `schema` has no white space. */
-  | { readonly kind: 'accepted'; readonly schema: string }
-  | { readonly kind: 'invalid' | 'incompatible'; readonly why: string };
+export interface Accepted extends SchemaSource {
+  readonly kind: 'accepted';
+  readonly warnings: readonly string[];
+}
+
+export type Vetted = Accepted | { readonly kind: 'invalid' | 'incompatible'; readonly why: string };
 
 export type Task = ValidateTask | VetTask;

@@ -1,0 +1,297 @@
+/**
+ * Whether one schema accepts all values of another. A value is written under one schema, the writer, and read under
+ * the other. Each constraint of the reader has to follow from those of the writer, for each branch of the writer's
+ * unions. What cannot be shown counts as a loss.
+ *
+ * Invariant: a change that passes loses no value, with one exception, which is reported. An optional property may be
+ * added to an object that allowed any: values are assumed not to have used its name.
+ */
+import { below, shortPointer } from '../json.ts';
+import type { Definitions, Keywords, NormalForm, Subschema } from '../normalize/normal-form.ts';
+import type { Compatibility } from '../task.ts';
+import {
+  branchesOf,
+  casesOf,
+  type Constraint,
+  type Constraints,
+  constraintsOf,
+  ofKind,
+  requiredOf,
+  typesOf,
+} from './constraints.ts';
+import { ASSERTIONS, concerns, narrowing, numbersOf } from './narrowing.ts';
+import { isSame } from './sameness.ts';
+
+/** Why the reader may refuse a value of the writer. Undefined: it refuses none. */
+type Loss = string | undefined;
+
+/** Unions within unions multiply the comparisons. */
+const STEPS_MAX = 100_000;
+/** How deep in an object the member may be that tells two branches apart. */
+const DISCRIMINATOR_DEPTH_MAX = 2;
+
+const DIRECTIONS = {
+  backward: {
+    reader: 'the new schema',
+    risk: 'the previous schema allowed any value, so stored values may not match: check them',
+  },
+  forward: {
+    reader: 'the previous schema',
+    risk: 'the new schema allows any value, which readers of the previous one may refuse',
+  },
+} as const;
+
+/** `loss` says why `next` may not follow `previous`. `assumed` has a warning for each use of the exception. */
+export function compare(
+  previous: NormalForm,
+  next: NormalForm,
+  rule: Compatibility,
+): { readonly loss?: string; readonly assumed: readonly string[] } {
+  const assumed = new Set<string>();
+  for (const direction of ['backward', 'forward'] as const) {
+    if (rule !== direction && rule !== 'full') continue;
+    const [writer, reader] = direction === 'backward' ? [previous, next] : [next, previous];
+    const words = DIRECTIONS[direction];
+    const comparison = new Comparison(writer.definitions, reader.definitions, words.reader);
+    const loss = comparison.loss([writer.root], reader.root, '#');
+    if (loss !== undefined) return { loss, assumed: [] };
+    for (const at of comparison.assumed) assumed.add(`At ${shortPointer(at)}, ${words.risk}.`);
+  }
+  return { assumed: [...assumed] };
+}
+
+class Comparison {
+  /** The optional properties that values are assumed not to have. */
+  readonly assumed: string[] = [];
+  readonly #ofWriter: Definitions;
+  readonly #ofReader: Definitions;
+  readonly #readerName: string;
+  /** Pairs that have passed or are being compared. A recursive schema meets them again. */
+  readonly #pairs = new Set<string>();
+  /** The same, in the order in which they began. */
+  readonly #trail: string[] = [];
+  #steps = 0;
+
+  constructor(ofWriter: Definitions, ofReader: Definitions, readerName: string) {
+    this.#ofWriter = ofWriter;
+    this.#ofReader = ofReader;
+    this.#readerName = readerName;
+  }
+
+  /** For the values that match all of `writers`. */
+  loss(writers: readonly Subschema[], reader: Subschema, at: string): Loss {
+    const allOf = [...new Set(writers)];
+    const pair = JSON.stringify([allOf, reader]);
+    if (this.#pairs.has(pair)) return undefined;
+    this.#pairs.add(pair);
+    this.#trail.push(pair);
+    return this.#ofConstraints(this.#written({ allOf }), this.#read(reader), at);
+  }
+
+  #ofConstraints(writer: Constraints, reader: Constraints, at: string): Loss {
+    if (++this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
+    const changed = reader.filter((read) => !writer.some((written) => this.#isSame(written, read)));
+    if (changed.length === 0) return undefined;
+    const union = writer.find(
+      (written) => branchesOf(written) && !reader.some((read) => this.#isSame(written, read)),
+    );
+    if (union === undefined)
+      return firstLoss(changed, (each) => this.#ofConstraint(writer, each, at));
+    const others = writer.filter((each) => each !== union);
+    return firstLoss(branchesOf(union) ?? [], (branch) =>
+      this.#ofConstraints([...others, ...this.#written(branch)], changed, at),
+    );
+  }
+
+  #ofConstraint(writer: Constraints, reader: Constraint, at: string): Loss {
+    const { kind, keywords } = reader;
+    if (!concerns(kind, writer)) return undefined;
+    if (ASSERTIONS.has(kind)) {
+      const how = narrowing(writer, reader);
+      return how && this.#refuses(at, how);
+    }
+    switch (kind) {
+      case 'anyOf':
+      case 'oneOf':
+        return this.#ofUnion(writer, reader, at);
+      case 'properties':
+        return this.#ofProperties(writer, keywords, at);
+      case 'items':
+        return this.#ofItems(writer, keywords, at);
+      case 'propertyNames': {
+        const names = ofKind(writer, kind).map((each) => each[kind] ?? true);
+        return this.loss([{ type: ['string'] }, ...names], keywords[kind] ?? true, below(at, kind));
+      }
+      default:
+        return undecidable(at, kind.startsWith('unevaluated') ? `a keyword beside ${kind}` : kind);
+    }
+  }
+
+  /** One branch has to take all values, or all those of each type or choice. For `oneOf` no other branch may take any. */
+  #ofUnion(writer: Constraints, union: Constraint, at: string): Loss {
+    const candidates = (branchesOf(union) ?? [])
+      .map((branch, index) => ({
+        reader: this.#read(branch),
+        place: below(below(at, union.kind), index),
+      }))
+      .filter(({ reader }) => !this.#areDisjoint(writer, reader, DISCRIMINATOR_DEPTH_MAX));
+    let loss: Loss;
+    if (union.kind === 'oneOf' && candidates.length > 1) {
+      loss = this.#refuses(at, 'has several branches of oneOf that one value may match');
+    } else {
+      for (const { reader, place } of candidates) {
+        const ofBranch = this.#attempt(() => this.#ofConstraints(writer, reader, place));
+        if (ofBranch === undefined) return undefined;
+        loss ??= ofBranch;
+      }
+    }
+    const cases = casesOf(writer);
+    if (cases.length > 1) return firstLoss(cases, (each) => this.#ofConstraints(each, [union], at));
+    return (
+      loss ??
+      this.#refuses(
+        at,
+        `has no branch of ${union.kind} for some values of the type "${typesOf(writer)[0]}"`,
+      )
+    );
+  }
+
+  #ofProperties(writer: Constraints, reader: Keywords, at: string): Loss {
+    const groups = ofKind(writer, 'properties');
+    const required = requiredOf(writer);
+    const patterns = patternsOf(reader);
+    if ((groups.length > 0 ? groups : [{}]).every((each) => !hasPatterns(each, patterns))) {
+      return undecidable(at, 'patternProperties');
+    }
+    const alike = groups.filter((each) => hasPatterns(each, patterns));
+    const names = new Set([reader, ...alike].flatMap((each) => Object.keys(each.properties ?? {})));
+    const ofName = (name: string): Loss => {
+      const place = below(below(at, 'properties'), name);
+      const read = declared(reader, name) ?? reader.additionalProperties ?? true;
+      const written = memberSchemas(writer, name);
+      const isUnknown = !required.includes(name) && groups.every((each) => leavesOpen(each, name));
+      const loss = this.#attempt(() => this.loss(written, read, place));
+      if (loss === undefined || !isUnknown) return loss;
+      this.assumed.push(place);
+      return undefined;
+    };
+    const ofPart = (partOf: (group: Keywords) => Subschema | undefined, place: string): Loss =>
+      this.loss(
+        alike.map((each) => partOf(each) ?? true),
+        partOf(reader) ?? true,
+        place,
+      );
+    return (
+      firstLoss(names, ofName) ??
+      firstLoss(patterns, (pattern) =>
+        ofPart(
+          (each) => each.patternProperties?.[pattern],
+          below(below(at, 'patternProperties'), pattern),
+        ),
+      ) ??
+      ofPart((each) => each.additionalProperties, below(at, 'additionalProperties'))
+    );
+  }
+
+  #ofItems(writer: Constraints, reader: Keywords, at: string): Loss {
+    const groups = ofKind(writer, 'items');
+    const tupleLength = Math.max(
+      ...[reader, ...groups].map((each) => each.prefixItems?.length ?? 0),
+    );
+    // The position after the longest tuple stands for all later ones.
+    const positions = Math.min(tupleLength + 1, ...numbersOf(writer, 'maxItems'));
+    return firstLoss(Array.from({ length: positions }).keys(), (index) => {
+      const itemOf = (each: Keywords): Subschema => each.prefixItems?.[index] ?? each.items ?? true;
+      const place =
+        index < tupleLength ? below(below(at, 'prefixItems'), index) : below(at, 'items');
+      return this.loss(groups.map(itemOf), itemOf(reader), place);
+    });
+  }
+
+  /** True only if no value matches both. */
+  #areDisjoint(writer: Constraints, reader: Constraints, depth: number): boolean {
+    const both = [...writer, ...reader];
+    const types = typesOf(both);
+    if (types.length === 0) return true;
+    const isExcluded = (branch: Subschema): boolean =>
+      this.#areDisjoint(writer, this.#read(branch), depth);
+    if (reader.some((each) => branchesOf(each)?.every(isExcluded))) return true;
+    if (depth === 0 || types.join() !== 'object') return false;
+    return [...new Set(requiredOf(both))].some((name) =>
+      this.#areDisjoint(
+        this.#written({ allOf: memberSchemas(writer, name) }),
+        this.#read({ allOf: memberSchemas(reader, name) }),
+        depth - 1,
+      ),
+    );
+  }
+
+  /** Runs a comparison whose loss is not final. After a loss, what it took for granted is forgotten. */
+  #attempt(comparison: () => Loss): Loss {
+    const [pairs, assumed] = [this.#trail.length, this.assumed.length];
+    const loss = comparison();
+    if (loss === undefined) return undefined;
+    for (const pair of this.#trail.splice(pairs)) this.#pairs.delete(pair);
+    this.assumed.length = assumed;
+    return loss;
+  }
+
+  #isSame(written: Constraint, read: Constraint): boolean {
+    return (
+      written.kind === read.kind &&
+      isSame([written.keywords, read.keywords], [this.#ofWriter, this.#ofReader])
+    );
+  }
+
+  #written(schema: Subschema): Constraints {
+    return constraintsOf(schema, this.#ofWriter);
+  }
+
+  #read(schema: Subschema): Constraints {
+    return constraintsOf(schema, this.#ofReader);
+  }
+
+  #refuses(at: string, what: string): string {
+    return `at ${shortPointer(at)}, ${this.#readerName} ${what}`;
+  }
+}
+
+function firstLoss<Item>(items: Iterable<Item>, lossOf: (item: Item) => Loss): Loss {
+  for (const item of items) {
+    const loss = lossOf(item);
+    if (loss !== undefined) return loss;
+  }
+  return undefined;
+}
+
+/** Schemas that a member of this name is certain to match. Patterns are not evaluated. */
+function memberSchemas(constraints: Constraints, name: string): readonly Subschema[] {
+  return ofKind(constraints, 'properties').map((group) => {
+    const additional = hasPatterns(group, []) ? group.additionalProperties : undefined;
+    return declared(group, name) ?? additional ?? true;
+  });
+}
+
+function leavesOpen(group: Keywords, name: string): boolean {
+  const { additionalProperties = true } = group;
+  return (
+    declared(group, name) === undefined && hasPatterns(group, []) && additionalProperties === true
+  );
+}
+
+function declared({ properties = {} }: Keywords, name: string): Subschema | undefined {
+  return Object.hasOwn(properties, name) ? properties[name] : undefined;
+}
+
+function patternsOf({ patternProperties = {} }: Keywords): readonly string[] {
+  return Object.keys(patternProperties).sort();
+}
+
+/** Whether it has exactly these. */
+function hasPatterns(group: Keywords, patterns: readonly string[]): boolean {
+  return JSON.stringify(patternsOf(group)) === JSON.stringify(patterns);
+}
+
+function undecidable(at: string, what: string): string {
+  return `at ${shortPointer(at)}, ${what} has changed, and the effect of that cannot be decided`;
+}

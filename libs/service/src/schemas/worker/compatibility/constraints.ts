@@ -1,0 +1,123 @@
+/**
+ * A schema as a list of constraints that must all hold, with `$ref` and `allOf` resolved. A constraint is one keyword,
+ * or a group of keywords that depend on each other.
+ */
+import type { Json } from '../json.ts';
+import { canonical } from '../keywords/equality.ts';
+import {
+  type Definitions,
+  type Keywords,
+  referredBy,
+  type Subschema,
+} from '../normalize/normal-form.ts';
+
+export interface Constraint {
+  /** The keyword, or the first one of its group. */
+  readonly kind: string;
+  readonly keywords: Keywords;
+}
+
+export type Constraints = readonly Constraint[];
+
+const GROUPS = new Map([
+  ['patternProperties', 'properties'],
+  ['additionalProperties', 'properties'],
+  ['prefixItems', 'items'],
+  ['then', 'if'],
+  ['else', 'if'],
+  ['minContains', 'contains'],
+  ['maxContains', 'contains'],
+]);
+/** They do not overlap: `number` stands for those that are not integers. */
+const TYPES = ['null', 'boolean', 'number', 'integer', 'string', 'array', 'object'];
+
+export function constraintsOf(schema: Subschema, definitions: Definitions): Constraints {
+  if (typeof schema === 'boolean') return schema ? [] : [{ kind: 'type', keywords: { type: [] } }];
+  const groups = new Map<string, Keywords>();
+  for (const [keyword, value] of Object.entries(schema)) {
+    if (keyword === '$ref' || keyword === 'allOf') continue;
+    const kind = GROUPS.get(keyword) ?? keyword;
+    // What is unevaluated depends on all keywords beside it.
+    groups.set(
+      kind,
+      kind.startsWith('unevaluated') ? schema : { ...groups.get(kind), [keyword]: value },
+    );
+  }
+  const inner = [referredBy(schema, definitions), ...(schema.allOf ?? [])];
+  return [
+    ...Array.from(groups, ([kind, keywords]) => foldLiterals({ kind, keywords }, definitions)),
+    ...inner.flatMap((each) => constraintsOf(each, definitions)),
+  ];
+}
+
+export function ofKind(constraints: Constraints, kind: string): readonly Keywords[] {
+  return constraints.filter((each) => each.kind === kind).map(({ keywords }) => keywords);
+}
+
+/** The branches of `anyOf` or `oneOf`. Undefined for another constraint. */
+export function branchesOf({ kind, keywords }: Constraint): readonly Subschema[] | undefined {
+  return kind === 'anyOf' || kind === 'oneOf' ? keywords[kind] : undefined;
+}
+
+/** The types that a value may have. */
+export function typesOf(constraints: Constraints): readonly string[] {
+  const choices = choicesOf(constraints);
+  return choices === undefined ? declaredTypes(constraints) : [...new Set(choices.map(typeOf))];
+}
+
+/** The only values that may match. Undefined if they cannot be listed. */
+export function choicesOf(constraints: Constraints): readonly Json[] | undefined {
+  const types = declaredTypes(constraints);
+  const lists = ofKind(constraints, 'enum').map((each) => each.enum ?? []);
+  if (types.every((type) => type === 'null' || type === 'boolean')) lists.push([null, true, false]);
+  const [first, ...others] = lists;
+  const allowed = others.map((list) => new Set(list.map(canonical)));
+  return first?.filter(
+    (value) => types.includes(typeOf(value)) && allowed.every((each) => each.has(canonical(value))),
+  );
+}
+
+export function requiredOf(constraints: Constraints): readonly string[] {
+  return ofKind(constraints, 'required').flatMap(({ required = [] }) => required);
+}
+
+/** Divides the values that match by their choices, or else by their types. */
+export function casesOf(constraints: Constraints): readonly Constraints[] {
+  const replacing = (kind: string, only: Json): Constraints => [
+    ...constraints.filter((each) => each.kind !== kind),
+    { kind, keywords: { [kind]: [only] } },
+  ];
+  const types = typesOf(constraints);
+  const widest = types.filter((type) => type !== 'integer' || !types.includes('number'));
+  return (
+    choicesOf(constraints)?.map((each) => replacing('enum', each)) ??
+    widest.map((each) => replacing('type', each))
+  );
+}
+
+/** Makes an `enum` of an `anyOf` of literals. Why: two enums are compared in linear time, and two unions in quadratic. */
+function foldLiterals(constraint: Constraint, definitions: Definitions): Constraint {
+  if (constraint.kind !== 'anyOf') return constraint;
+  const literals: Json[] = [];
+  for (const branch of branchesOf(constraint) ?? []) {
+    const inner = constraintsOf(branch, definitions);
+    const choices = choicesOf(inner);
+    if (choices === undefined || inner.some(({ kind }) => kind !== 'type' && kind !== 'enum'))
+      return constraint;
+    literals.push(...choices);
+  }
+  return { kind: 'enum', keywords: { enum: literals } };
+}
+
+function declaredTypes(constraints: Constraints): readonly string[] {
+  const lists = ofKind(constraints, 'type').map(({ type = [] }) => type);
+  return TYPES.filter((type) =>
+    lists.every((list) => list.includes(type) || (type === 'integer' && list.includes('number'))),
+  );
+}
+
+function typeOf(json: Json): string {
+  if (json === null) return 'null';
+  if (Array.isArray(json)) return 'array';
+  return Number.isInteger(json) ? 'integer' : typeof json;
+}

@@ -1,0 +1,124 @@
+/** Compares the constraints that have no subschemas. */
+import { type Json, quoted, shortName } from '../json.ts';
+import { canonical } from '../keywords/equality.ts';
+import { isMultiple } from '../keywords/multiple-of.ts';
+import { LOWER_BOUNDS, UPPER_BOUNDS } from '../normalize/normal-form.ts';
+import {
+  choicesOf,
+  type Constraint,
+  type Constraints,
+  ofKind,
+  requiredOf,
+  typesOf,
+} from './constraints.ts';
+
+/** The kinds that `narrowing` decides. */
+export const ASSERTIONS = new Set([
+  ...LOWER_BOUNDS,
+  ...UPPER_BOUNDS,
+  'type',
+  'enum',
+  'required',
+  'multipleOf',
+  'uniqueItems',
+]);
+
+const OF_NUMBERS = [
+  'minimum',
+  'exclusiveMinimum',
+  'maximum',
+  'exclusiveMaximum',
+  'multipleOf',
+  'format',
+];
+/** The kinds of constraints that let all values of other types pass. */
+const KINDS_BY_TYPE = new Map([
+  ['number', OF_NUMBERS],
+  ['integer', OF_NUMBERS],
+  ['string', ['minLength', 'maxLength', 'pattern', 'format']],
+  ['array', ['minItems', 'maxItems', 'uniqueItems', 'items', 'contains', 'unevaluatedItems']],
+  [
+    'object',
+    [
+      'minProperties',
+      'maxProperties',
+      'required',
+      'properties',
+      'propertyNames',
+      'dependentSchemas',
+      'unevaluatedProperties',
+    ],
+  ],
+]);
+const TYPED_KINDS = new Set([...KINDS_BY_TYPE.values()].flat());
+
+/** Whether a constraint of this kind can refuse a value of any type that `writer` allows. */
+export function concerns(kind: string, writer: Constraints): boolean {
+  return typesOf(writer).some(
+    (type) => !TYPED_KINDS.has(kind) || KINDS_BY_TYPE.get(type)?.includes(kind),
+  );
+}
+
+/** Says how `reader` is narrower than `writer`, as a sentence without its subject. */
+export function narrowing(writer: Constraints, reader: Constraint): string | undefined {
+  const { kind, keywords } = reader;
+  switch (kind) {
+    case 'type': {
+      const allowed = typesOf([reader]);
+      if (allowed.length === 0) return 'allows no value';
+      const lost = typesOf(writer).find((type) => !allowed.includes(type));
+      return lost && `does not allow the type "${lost}"`;
+    }
+    case 'enum': {
+      const written = choicesOf(writer)?.map(canonical);
+      if (written === undefined) return 'allows only certain values';
+      const allowed = new Set(keywords.enum?.map(canonical));
+      const lost = written.find((each) => !allowed.has(each));
+      return lost && `does not allow ${shortName(lost)}`;
+    }
+    case 'required': {
+      const required = new Set(requiredOf(writer));
+      const added = keywords.required?.find((name) => !required.has(name));
+      return added === undefined ? undefined : `requires ${quoted(added)}`;
+    }
+    case 'uniqueItems':
+      return keywords[kind] === true ? 'requires unique items' : undefined;
+    case 'multipleOf':
+      return keepsMultiple(writer, Number(keywords[kind]))
+        ? undefined
+        : 'has a stricter multipleOf';
+    default:
+      return keepsBound(writer, kind, Number(keywords[kind]))
+        ? undefined
+        : `has a stricter ${kind}`;
+  }
+}
+
+export function numbersOf(constraints: Constraints, kind: string): readonly number[] {
+  return ofKind(constraints, kind).map((each) => Number(each[kind]));
+}
+
+function keepsMultiple(writer: Constraints, divisor: number): boolean {
+  if (!typesOf(writer).includes('number') && isMultiple(1, divisor)) return true;
+  return numbersOf(writer, 'multipleOf').some((each) => isMultiple(each, divisor));
+}
+
+function keepsBound(writer: Constraints, kind: string, bound: number): boolean {
+  const isLower = LOWER_BOUNDS.includes(kind);
+  const isUpTo = (size: number): boolean => (isLower ? size >= bound : size <= bound);
+  const passes = (size: number): boolean =>
+    isUpTo(size) && !(kind.startsWith('exclusive') && size === bound);
+  if (choicesOf(writer)?.every((each) => passes(sizeOf(each)))) return true;
+  if (!OF_NUMBERS.includes(kind))
+    return (isLower && bound === 0) || numbersOf(writer, kind).some(passes);
+  return (
+    numbersOf(writer, isLower ? 'minimum' : 'maximum').some(passes) ||
+    numbersOf(writer, isLower ? 'exclusiveMinimum' : 'exclusiveMaximum').some(isUpTo)
+  );
+}
+
+/** What the bounds of its type measure. */
+function sizeOf(value: Json): number {
+  if (typeof value === 'number') return value;
+  return typeof value === 'string' ? Array.from(value).length : Object.keys(value ?? {}).length;
+}

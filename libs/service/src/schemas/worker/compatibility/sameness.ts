@@ -1,0 +1,55 @@
+/** Whether two subschemas have the same keywords, whatever their definitions are named and wherever they are inlined. */
+import type { Json, JsonObject } from '../json.ts';
+import { canonical } from '../keywords/equality.ts';
+import {
+  APPLICATORS,
+  type Definitions,
+  isCollection,
+  referredBy,
+  type Subschema,
+} from '../normalize/normal-form.ts';
+
+type Pair = readonly [Subschema, Subschema];
+
+export function isSame(
+  first: Pair,
+  [ofLeft, ofRight]: readonly [Definitions, Definitions],
+): boolean {
+  const pending = [first];
+  const seen = new Map<Subschema, Set<Subschema>>();
+  for (const pair of pending) {
+    const [left, right] = [resolved(pair[0], ofLeft), resolved(pair[1], ofRight)];
+    if (left === right || seen.get(left)?.has(right)) continue;
+    if (typeof left === 'boolean' || typeof right === 'boolean' || !haveSameNames(left, right))
+      return false;
+    seen.set(left, (seen.get(left) ?? new Set<Subschema>()).add(right));
+    pending.push([referredBy(left, ofLeft), referredBy(right, ofRight)]);
+    for (const keyword of Object.keys(left).filter((each) => each !== '$ref')) {
+      const inner = pairsOf(keyword, left[keyword] as Json, right[keyword] as Json);
+      if (inner === undefined) return false;
+      pending.push(...inner);
+    }
+  }
+  return true;
+}
+
+/** The subschemas in two values of a keyword. Undefined if the values differ apart from those. */
+function pairsOf(keyword: string, left: Json, right: Json): readonly Pair[] | undefined {
+  if (!APPLICATORS.includes(keyword)) return canonical(left) === canonical(right) ? [] : undefined;
+  if (!isCollection(keyword, left)) return [[left, right] as Pair];
+  const other = right as JsonObject;
+  if (!haveSameNames(left, other)) return undefined;
+  return Object.entries(left).map(([name, each]) => [each, other[name]] as Pair);
+}
+
+function resolved(schema: Subschema, definitions: Definitions): Subschema {
+  const isReference = typeof schema === 'object' && Object.keys(schema).join() === '$ref';
+  return isReference ? resolved(referredBy(schema, definitions), definitions) : schema;
+}
+
+function haveSameNames(left: object, right: object): boolean {
+  const names = Object.keys(left);
+  return (
+    names.length === Object.keys(right).length && names.every((name) => Object.hasOwn(right, name))
+  );
+}

@@ -1,0 +1,38 @@
+/**
+ * Finds the lowest dialect of a new schema. Version 0.2.0 gives a stored schema to ajv as it is, in strict mode. If
+ * that fails, it refuses every value. So such a schema must not reach its gateways, or its standbys.
+ */
+import type { AnySchema, Options } from 'ajv';
+import { fullFormats } from 'ajv-formats/dist/formats.js';
+import { hasMember, type Json } from './json.ts';
+import { AJV_OF_DRAFT, draftOf } from './normalize/drafts.ts';
+import type { Normalized } from './normalize/normalize.ts';
+import type { Dialect } from './task.ts';
+
+const OPTIONS_OF_DIALECT_1: Options = {
+  meta: false,
+  validateSchema: false,
+  strictTypes: false,
+  strictTuples: false,
+  allowMatchingProperties: true,
+  logger: false,
+  inlineRefs: false,
+  formats: fullFormats,
+  // The code is never run.
+  code: { optimize: false },
+};
+
+export function lowestDialect(schema: Json, { hasNewReferences }: Normalized): Dialect {
+  if (hasNewReferences || hasMember(schema, (name) => name === '__proto__')) return 2;
+  try {
+    const ajv = new AJV_OF_DRAFT[draftOf(schema)](OPTIONS_OF_DIALECT_1);
+    // That version has its own `enum`, which may be empty.
+    ajv
+      .removeKeyword('enum')
+      .addKeyword('enum')
+      .compile(schema as AnySchema);
+    return 1;
+  } catch {
+    return 2;
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * `enum` and `uniqueItems`. When ajv compares values, it mistakes members such as `constructor` and `valueOf` for
+ * those that every JavaScript object inherits. It then throws, or accepts a value that does not match.
+ */
+import { isObject, type Json } from '../json.ts';
+import type { Check, Fault } from './replace-keyword.ts';
+
+export function enumCheck(allowed: readonly Json[]): Check {
+  const texts = new Set(allowed.map(canonical));
+  const fault = { message: `must be one of ${JSON.stringify(allowed)}` };
+  return (value) => (texts.has(canonical(value)) ? undefined : fault);
+}
+
+export function duplicateIn(value: Json): Fault | undefined {
+  const places = new Map<string, number>();
+  for (const [place, item] of (Array.isArray(value) ? (value as readonly Json[]) : []).entries()) {
+    const text = canonical(item);
+    const first = places.get(text);
+    if (first !== undefined) {
+      return { message: `must have unique items, but ${first} and ${place} are equal` };
+    }
+    places.set(text, place);
+  }
+  return undefined;
+}
+
+/** Equal for equal values, whatever the order of their members. */
+export function canonical(json: Json | undefined): string {
+  if (typeof json !== 'object' || json === null) return JSON.stringify(json);
+  if (!isObject(json)) return `[${json.map(canonical).join()}]`;
+  const members = Object.keys(json).map(
+    (name) => `${JSON.stringify(name)}:${canonical(json[name])}`,
+  );
+  return `{${members.sort().join()}}`;
+}

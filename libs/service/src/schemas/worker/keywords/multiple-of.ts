@@ -1,0 +1,26 @@
+/** `multipleOf` in decimal arithmetic, without a tolerance. A number counts as the shortest decimal that denotes its double. */
+
+export function isMultiple(value: number, divisor: number): boolean {
+  if (Number.isInteger(value) && Number.isSafeInteger(divisor)) {
+    // Beyond 2^53 a double has two readings, and either may have been written: 2^60 prints as 1152921504606847000.
+    if (value % divisor === 0) return true;
+    if (Number.isSafeInteger(value)) return false;
+  }
+  const [dividend, unit] = [decimalOf(value), decimalOf(divisor)];
+  const least = Math.min(dividend.exponent, unit.exponent);
+  const scaled = ({ digits, exponent }: Decimal): bigint =>
+    digits * 10n ** BigInt(exponent - least);
+  return divisor !== 0 && scaled(dividend) % scaled(unit) === 0n;
+}
+
+/** digits × 10^exponent */
+interface Decimal {
+  readonly digits: bigint;
+  readonly exponent: number;
+}
+
+function decimalOf(value: number): Decimal {
+  const [mantissa = '', exponent] = value.toExponential().split('e');
+  const [whole = '', fraction = ''] = mantissa.split('.');
+  return { digits: BigInt(whole + fraction), exponent: Number(exponent) - fraction.length };
+}

@@ -1,0 +1,40 @@
+/**
+ * Patterns are regular expressions of JavaScript in Unicode mode. That mode refuses some spellings that are common
+ * elsewhere. Those with one clear meaning are translated.
+ *
+ * Why not drop the mode for them: `\p{L}` and `\A` would then match the letters p and A.
+ */
+
+const LEADING_FLAGS = /^\(\?([ims]+)\)/;
+/** An escape, a character class, a quantifier, the start of Python's named group, or a brace. */
+const TOKENS = /\\[pPu]\{[^}]*\}|\\.|\[(?:\\.|[^\\\]])*\]|\{[\d,]+\}|\(\?P<|[{}]/gsu;
+/** A shorthand such as `\w` with the hyphens beside it, which cannot form a range, or another escape. */
+const CLASS_TOKENS = /-?\\[dsw]-?|\\./gisu;
+const SPELLINGS = new Map([
+  ['\\A', '(?<![^])'],
+  ['\\Z', '(?![^])'],
+  ['\\z', '(?![^])'],
+  ['(?P<', '(?<'],
+  ['{', '\\{'],
+  ['}', '\\}'],
+]);
+
+/** Throws `SyntaxError`. */
+export function compilePattern(source: string): RegExp {
+  try {
+    return new RegExp(source, 'u');
+  } catch {
+    const flags = LEADING_FLAGS.exec(source)?.[1] ?? '';
+    return new RegExp(source.replace(LEADING_FLAGS, '').replaceAll(TOKENS, translate), `${flags}u`);
+  }
+}
+
+function translate(token: string): string {
+  if (!token.startsWith('[')) return SPELLINGS.get(token) ?? translateEscape(token);
+  return token.replaceAll(CLASS_TOKENS, (inner) => translateEscape(inner).replaceAll('-', '\\-'));
+}
+
+/** Escaped punctuation stands for itself. */
+function translateEscape(token: string): string {
+  return /^\\[^a-zA-Z0-9]$/u.test(token) ? `\\u{${token.codePointAt(1)?.toString(16)}}` : token;
+}

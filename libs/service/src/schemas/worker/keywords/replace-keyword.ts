@@ -1,0 +1,30 @@
+/** Puts a function of ours in the place of one of ajv's keywords. */
+import type { Ajv, ErrorObject, FuncKeywordDefinition } from 'ajv';
+import type { Json } from '../json.ts';
+import type { Keywords } from '../normalize/normal-form.ts';
+
+/** Its `instancePath` is relative to the value that was checked. */
+export type Fault = Partial<ErrorObject>;
+/** Undefined: the value matches. */
+export type Check = (value: Json) => Fault | undefined;
+
+export function replaceKeyword(
+  ajv: Ajv,
+  definition: Pick<FuncKeywordDefinition, 'type' | 'schemaType'> & { readonly keyword: string },
+  checkFor: (schema: Keywords) => Check,
+): void {
+  ajv.removeKeyword(definition.keyword).addKeyword({
+    ...definition,
+    compile(_: unknown, schema: Keywords) {
+      const check = checkFor(schema);
+      const validate = (value: Json, context?: { readonly instancePath: string }): boolean => {
+        const fault = check(value);
+        if (fault === undefined) return true;
+        const instancePath = (context?.instancePath ?? '') + (fault.instancePath ?? '');
+        Object.assign(validate, { errors: [{ ...fault, instancePath }] });
+        return false;
+      };
+      return validate;
+    },
+  });
+}

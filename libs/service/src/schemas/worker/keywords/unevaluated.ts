@@ -1,0 +1,100 @@
+/**
+ * `unevaluatedProperties` and `unevaluatedItems` (JSON Schema Core 2020-12, section 11). ajv loses track of what `if`,
+ * `contains` and nested `items` have evaluated. This finds it out afterwards, by visiting the subschemas that match.
+ *
+ * Invariant: it evaluates a definition at most once for each object or array, so nested values do not double the work.
+ */
+import { below, isObject, type Json, type JsonObject } from '../json.ts';
+import {
+  type Definitions,
+  type Keywords,
+  referredBy,
+  type Subschema,
+  subschemasOf,
+} from '../normalize/normal-form.ts';
+import { compilePattern } from './pattern.ts';
+import type { Fault } from './replace-keyword.ts';
+
+type CheckDefinition = (name: string, value: Json) => Fault | undefined;
+
+export class Unevaluated {
+  readonly #definitions: Definitions;
+  readonly #checkDefinition: CheckDefinition;
+  readonly #patterns = new Map<string, RegExp>();
+  /** By a part of the value, then by definition. */
+  readonly #results = new WeakMap<object, Map<string, Fault | undefined>>();
+
+  constructor(definitions: Definitions, checkDefinition: CheckDefinition) {
+    this.#definitions = definitions;
+    this.#checkDefinition = checkDefinition;
+  }
+
+  checkProperties(schema: Keywords, value: JsonObject): Fault | undefined {
+    const { unevaluatedProperties = true, ...siblings } = schema;
+    const applied = this.#applied(siblings, value);
+    for (const [name, member] of Object.entries(value)) {
+      if (applied.some((each) => this.#evaluatesProperty(each, name))) continue;
+      const fault = this.#check(unevaluatedProperties, member as Json);
+      if (fault !== undefined) return within(name, fault);
+    }
+    return undefined;
+  }
+
+  checkItems(schema: Keywords, value: readonly Json[]): Fault | undefined {
+    const { unevaluatedItems = true, ...siblings } = schema;
+    const applied = this.#applied(siblings, value);
+    for (const [index, item] of value.entries()) {
+      if (applied.some((each) => this.#evaluatesItem(each, index, item))) continue;
+      const fault = this.#check(unevaluatedItems, item);
+      if (fault !== undefined) return within(index, fault);
+    }
+    return undefined;
+  }
+
+  #evaluatesProperty(schema: Keywords, name: string): boolean {
+    if ('additionalProperties' in schema || 'unevaluatedProperties' in schema) return true;
+    if (Object.hasOwn(schema.properties ?? {}, name)) return true;
+    return Object.keys(schema.patternProperties ?? {}).some((source) => {
+      const pattern = this.#patterns.get(source) ?? compilePattern(source);
+      this.#patterns.set(source, pattern);
+      return pattern.test(name);
+    });
+  }
+
+  #evaluatesItem(schema: Keywords, index: number, item: Json): boolean {
+    if ('items' in schema || 'unevaluatedItems' in schema) return true;
+    if (index < (schema.prefixItems?.length ?? 0)) return true;
+    return schema.contains !== undefined && this.#check(schema.contains, item) === undefined;
+  }
+
+  /** A schema that the value matches, and all its subschemas that the same value matches. */
+  #applied(schema: Subschema, value: Json): readonly Keywords[] {
+    if (typeof schema === 'boolean') return [];
+    const matches = (each: Subschema): boolean => this.#check(each, value) === undefined;
+    const inner = [
+      referredBy(schema, this.#definitions),
+      ...(schema.allOf ?? []),
+      ...subschemasOf(schema, ['anyOf', 'oneOf']).filter(matches),
+    ];
+    if (schema.if !== undefined)
+      inner.push(...subschemasOf(schema, matches(schema.if) ? ['if', 'then'] : ['else']));
+    for (const [name, dependent] of Object.entries(schema.dependentSchemas ?? {})) {
+      if (isObject(value) && Object.hasOwn(value, name)) inner.push(dependent);
+    }
+    return [schema, ...inner.flatMap((each) => this.#applied(each, value))];
+  }
+
+  /** `normalize` has made a reference of each subschema that is checked here. */
+  #check(reference: Subschema, value: Json): Fault | undefined {
+    const name = (reference as Keywords).$ref as string;
+    if (typeof value !== 'object' || value === null) return this.#checkDefinition(name, value);
+    const results = this.#results.get(value) ?? new Map<string, Fault | undefined>();
+    this.#results.set(value, results);
+    if (!results.has(name)) results.set(name, this.#checkDefinition(name, value));
+    return results.get(name);
+  }
+}
+
+function within(name: string | number, fault: Fault): Fault {
+  return { ...fault, instancePath: below('', name) + (fault.instancePath ?? '') };
+}

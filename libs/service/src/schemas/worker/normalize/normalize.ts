@@ -1,0 +1,166 @@
+/**
+ * Translates a schema into the normal form, which accepts the same values. All references are resolved here, so ajv
+ * sees none but plain ones: a subschema that is reached in several dynamic scopes becomes a definition for each.
+ * Definitions that nothing refers to are left out.
+ */
+import { hasMember, isObject, type Json, type JsonObject, shortPointer } from '../json.ts';
+import type { Dialect } from '../task.ts';
+import { checkExpansion } from './expansion.ts';
+import {
+  APPLICATORS,
+  isCollection,
+  type Keywords,
+  type NormalForm,
+  type Subschema,
+  UnusableSchema,
+} from './normal-form.ts';
+import { type DynamicScope, type Located, References } from './references.ts';
+import { respell } from './respell.ts';
+import { treatmentOf } from './vocabulary.ts';
+
+export interface Normalized extends NormalForm {
+  /** What is not enforced, and the pointers to where it is. */
+  readonly ignored: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Why a new schema like this one is refused. A stored one is enforced without that keyword. */
+  readonly refusal: string | undefined;
+  /** Whether it has references that dialect 1 lacks, or reads differently. */
+  readonly hasNewReferences: boolean;
+}
+
+/** More than a schema can spell out. Only dynamic scopes and overlapping references multiply them. */
+const SUBSCHEMAS_MAX = 50_000;
+const WITH_SUBSCHEMAS = new Set([
+  ...APPLICATORS,
+  'additionalItems',
+  'dependencies',
+  'dependentRequired',
+]);
+/** `keywords/unevaluated.ts` evaluates the subschemas of these by themselves, so they have to be definitions. */
+const EVALUATED_ALONE = new Set([
+  'anyOf',
+  'oneOf',
+  'if',
+  'contains',
+  'unevaluatedItems',
+  'unevaluatedProperties',
+]);
+
+/** Throws `UnusableSchema`. */
+export function normalize(schema: Json, dialect: Dialect): Normalized {
+  return new Normalizer(schema, dialect);
+}
+
+class Normalizer implements Normalized {
+  readonly root: Subschema;
+  readonly definitions = new Map<string, Subschema>();
+  readonly ignored = new Map<string, Set<string>>();
+  refusal: string | undefined;
+  hasNewReferences = false;
+  readonly #dialect: Dialect;
+  readonly #references: References;
+  readonly #hasUnevaluated: boolean;
+  /** What is referred to, by its pointer and its scope. */
+  readonly #targets = new Map<string, { name: string; at: Located; scope: DynamicScope }>();
+  #subschemas = 0;
+
+  constructor(schema: Json, dialect: Dialect) {
+    this.#dialect = dialect;
+    this.#references = new References(schema);
+    this.#hasUnevaluated = hasMember(schema, (name) => name.startsWith('unevaluated'));
+    this.root = this.#refer(this.#references.root, new Map());
+    const pointers = new Map<string, string>();
+    // The loop also visits the targets that it adds.
+    for (const { name, at, scope } of this.#targets.values()) {
+      this.definitions.set(name, this.#translate(at, scope));
+      pointers.set(name, at.pointer);
+    }
+    checkExpansion(this.definitions, pointers);
+  }
+
+  #refer(at: Located, scope: DynamicScope): Keywords {
+    const anchors = Array.from(scope.values(), ({ pointer }) => pointer).sort();
+    const key = JSON.stringify([at.pointer, anchors]);
+    const target = this.#targets.get(key) ?? { name: `target${this.#targets.size}`, at, scope };
+    this.#targets.set(key, target);
+    return { $ref: target.name };
+  }
+
+  #define(schema: Subschema): Keywords {
+    const name = `part${this.definitions.size}`;
+    this.definitions.set(name, schema);
+    return { $ref: name };
+  }
+
+  #translate(at: Located, outer: DynamicScope): Subschema {
+    const { schema, resource } = at;
+    if (++this.#subschemas > SUBSCHEMAS_MAX) {
+      throw new UnusableSchema(`its references expand to more than ${SUBSCHEMAS_MAX} subschemas`);
+    }
+    if (typeof schema === 'boolean') return schema;
+    if (!isObject(schema)) {
+      this.refusal ??= `${shortPointer(at.pointer)} must be an object, true or false`;
+      return true;
+    }
+    const scope = new Map([...resource.dynamicAnchors, ...outer]);
+    const entries = this.#enforcedKeywords(at, schema).map(
+      (keyword) => [keyword, this.#translateKeyword(keyword, at, scope)] as const,
+    );
+    return respell(Object.fromEntries(entries), (part) => this.#define(part));
+  }
+
+  #translateKeyword(keyword: string, parent: Located, scope: DynamicScope): Json {
+    const at = this.#references.child(parent, keyword);
+    const value = at.schema;
+    if (keyword === '$ref' || keyword === '$dynamicRef') {
+      if (typeof value !== 'string')
+        throw new UnusableSchema(`${shortPointer(at.pointer)} must be string`);
+      const isDynamic = keyword === '$dynamicRef';
+      const isInRoot = parent.resource === this.#references.root.resource;
+      this.hasNewReferences ||= isDynamic || !isInRoot || !/^#(\/|$)/.test(value);
+      return this.#refer(
+        this.#references.resolve(value, parent, isDynamic ? scope : undefined),
+        scope,
+      );
+    }
+    if (!WITH_SUBSCHEMAS.has(keyword)) return value;
+    const translate = (inner: Located): Json => {
+      if (keyword.startsWith('dependen') && Array.isArray(inner.schema))
+        return { required: inner.schema };
+      const schema = this.#translate(inner, scope);
+      return this.#hasUnevaluated && EVALUATED_ALONE.has(keyword) ? this.#define(schema) : schema;
+    };
+    if (!isCollection(keyword, value)) return translate(at);
+    const entries = Object.keys(value).map(
+      (name) => [name, translate(this.#references.child(at, name))] as const,
+    );
+    return isObject(value) ? Object.fromEntries(entries) : entries.map(([, each]) => each);
+  }
+
+  /** Takes note of the other keywords. */
+  #enforcedKeywords(
+    { pointer, resource: { draft } }: Located,
+    schema: JsonObject,
+  ): readonly string[] {
+    const enforced: string[] = [];
+    const isOnlyReference = draft === '7' && '$ref' in schema && this.#dialect !== 1;
+    for (const keyword of Object.keys(schema)) {
+      const treatment = treatmentOf(keyword, schema, draft);
+      if (treatment.kind === 'ignored') this.#ignore(treatment.what, pointer);
+      if (treatment.kind === 'refused') {
+        this.refusal ??= `${treatment.what} at ${shortPointer(pointer)}: ${treatment.remedy}`;
+      }
+      if (treatment.kind !== 'enforced') continue;
+      if (isOnlyReference && keyword !== '$ref') {
+        this.#ignore(`${keyword} beside $ref in draft 7`, pointer);
+        this.hasNewReferences = true;
+      } else enforced.push(keyword);
+    }
+    const isLoneIf = 'if' in schema && !('then' in schema) && !('else' in schema);
+    if (isLoneIf) this.#ignore('if without then or else', pointer);
+    return enforced;
+  }
+
+  #ignore(what: string, pointer: string): void {
+    this.ignored.set(what, (this.ignored.get(what) ?? new Set<string>()).add(pointer));
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Finds what a reference points to: by JSON pointer, `$id`, `$anchor` or `$dynamicAnchor` (JSON Schema Core 2020-12,
+ * section 8.2). It knows the schema itself and the standard meta-schemas. Nothing is ever fetched.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { below, isObject, type Json, type JsonObject, quoted, shortPointer } from '../json.ts';
+import { type Draft, draftOf, metaSchema } from './drafts.ts';
+import { APPLICATORS, isCollection, UnusableSchema } from './normal-form.ts';
+
+/** A subschema as the user wrote it, and where it is. */
+export interface Located {
+  readonly schema: Json;
+  readonly pointer: string;
+  readonly resource: Resource;
+}
+
+/** The root of a schema, or a subschema with an `$id`. */
+interface Resource {
+  readonly uri: string;
+  readonly draft: Draft;
+  readonly dynamicAnchors: Map<string, Located>;
+}
+
+/** For each dynamic anchor, the outermost one on the path of evaluation. */
+export type DynamicScope = ReadonlyMap<string, Located>;
+
+const DEFAULT_BASE = 'kvstore://schema/';
+const WITH_SUBSCHEMAS = [...APPLICATORS, 'additionalItems', 'dependencies', '$defs', 'definitions'];
+
+export class References {
+  readonly root: Located;
+  readonly #located = new Map<JsonObject, Located>();
+  /** Why a list: TypeBox repeats a type with its `$id` wherever it is used. */
+  readonly #byUri = new Map<string, Located[]>();
+
+  constructor(schema: Json) {
+    this.root = this.#addDocument(schema, DEFAULT_BASE, '#');
+  }
+
+  /** A member or an element of `parent`, which must exist. */
+  child(parent: Located, name: string | number): Located {
+    const schema = (parent.schema as JsonObject)[name] as Json;
+    const known = isObject(schema) ? this.#located.get(schema) : undefined;
+    return known ?? { schema, pointer: below(parent.pointer, name), resource: parent.resource };
+  }
+
+  /** `scope` is given for a `$dynamicRef`. Throws `UnusableSchema`. */
+  resolve(reference: string, from: Located, scope?: DynamicScope): Located {
+    const [uri, fragment] = splitUri(reference, from.resource.uri);
+    const isPointer = fragment === '' || fragment.startsWith('/');
+    const target = isPointer
+      ? this.#follow(uri, fragment, from)
+      : this.#find(`${uri}#${fragment}`, from);
+    if (target === undefined) {
+      throw new UnusableSchema(
+        `$ref ${quoted(reference)} at ${shortPointer(from.pointer)} is not a pointer to a part of this schema, such as #/$defs/name, nor one of its $id or $anchor: remote references are not fetched`,
+      );
+    }
+    return target.resource.dynamicAnchors.has(fragment) ? (scope?.get(fragment) ?? target) : target;
+  }
+
+  #follow(uri: string, pointer: string, from: Located): Located | undefined {
+    let found = this.#find(uri, from) ?? this.#addMetaSchema(uri);
+    for (const part of pointer.split('/').slice(1)) {
+      const name = decodeURIComponent(part).replaceAll('~1', '/').replaceAll('~0', '~');
+      if (typeof found?.schema !== 'object' || found.schema === null) return undefined;
+      found = Object.hasOwn(found.schema, name) ? this.child(found, name) : undefined;
+    }
+    return found;
+  }
+
+  /** Of several with one URI, the resource that contains the reference counts. Otherwise they must be equal. */
+  #find(uri: string, from: Located): Located | undefined {
+    const all = this.#byUri.get(uri) ?? [];
+    const own = all.filter(({ resource }) => resource === from.resource);
+    const [first, ...others] = own.length > 0 ? own : all;
+    if (first === undefined) return undefined;
+    const other = others.find(({ schema }) => !isDeepStrictEqual(schema, first.schema));
+    if (other === undefined) return first;
+    throw new UnusableSchema(
+      `${shortPointer(first.pointer)} and ${shortPointer(other.pointer)} differ, but have the same $id or anchor: rename one`,
+    );
+  }
+
+  #addMetaSchema(uri: string): Located | undefined {
+    const schema = metaSchema(uri);
+    return schema === undefined ? undefined : this.#addDocument(schema, uri, `${uri}#`);
+  }
+
+  #addDocument(schema: Json, uri: string, pointer: string): Located {
+    const resource = { uri, draft: draftOf(schema), dynamicAnchors: new Map() };
+    const root = this.#index({ schema, pointer, resource });
+    this.#register(uri, root);
+    return root;
+  }
+
+  #index(given: Located): Located {
+    const { schema } = given;
+    if (!isObject(schema)) return given;
+    const located = this.#identify(given, schema);
+    this.#located.set(schema, located);
+    for (const keyword of WITH_SUBSCHEMAS.filter((each) => each in schema)) {
+      const inner = this.child(located, keyword);
+      if (!isCollection(keyword, inner.schema)) this.#index(inner);
+      else for (const name of Object.keys(inner.schema)) this.#index(this.child(inner, name));
+    }
+    return located;
+  }
+
+  /** Registers the names of a subschema, and returns it with the resource that it belongs to. */
+  #identify(given: Located, schema: JsonObject): Located {
+    const { $id, $anchor, $dynamicAnchor } = schema;
+    const outer = given.resource;
+    const hasId = typeof $id === 'string' && !(outer.draft === '7' && '$ref' in schema);
+    const [uri, fragment] = splitUri(hasId ? $id : '', outer.uri);
+    let located = given;
+    if (hasId && /^[^#]/.test($id)) {
+      const resource = { uri, draft: draftOf(schema, outer.draft), dynamicAnchors: new Map() };
+      located = { ...given, resource };
+      this.#register(uri, located);
+    }
+    for (const anchor of [fragment, $anchor, $dynamicAnchor]) {
+      if (typeof anchor === 'string' && anchor !== '') this.#register(`${uri}#${anchor}`, located);
+    }
+    if (typeof $dynamicAnchor === 'string')
+      located.resource.dynamicAnchors.set($dynamicAnchor, located);
+    return located;
+  }
+
+  #register(uri: string, located: Located): void {
+    this.#byUri.set(uri, [...(this.#byUri.get(uri) ?? []), located]);
+  }
+}
+
+/** Returns the absolute URI and the fragment. An address that is not a URL is compared as it is. */
+function splitUri(reference: string, base: string): readonly [uri: string, fragment: string] {
+  const [address = '', ...rest] = reference.split('#');
+  const uri = address === '' ? base : (URL.parse(address, base)?.href ?? address);
+  return [uri, rest.join('#')];
+}

@@ -1,0 +1,63 @@
+/** Gives each constraint one spelling: that of 2020-12, or an equivalent one where ajv gets that wrong. */
+import { isObject, type Json, type JsonObject } from '../json.ts';
+import type { Keywords, Subschema } from './normal-form.ts';
+
+/**
+ * The subschemas of `given` are in the normal form already. Its references are subschemas with only a `$ref`, and its
+ * dependencies are all subschemas. `define` makes a definition, and returns the reference to it.
+ */
+export function respell(given: JsonObject, define: (schema: Subschema) => Keywords): Subschema {
+  const {
+    $ref,
+    $dynamicRef,
+    type,
+    nullable,
+    const: only,
+    dependencies,
+    dependentRequired,
+    additionalItems,
+    contains,
+    minContains,
+    maxContains,
+    ...rest
+  } = given;
+  const schema: Record<string, Json | undefined> = rest;
+  const addToAllOf = (part: Json): void => {
+    schema['allOf'] = [schema['allOf'] ?? [], part].flat();
+  };
+  const add = (part: JsonObject): void => {
+    if (Object.keys(part).some((keyword) => keyword in schema)) addToAllOf(part);
+    else Object.assign(schema, part);
+  };
+
+  for (const reference of [$ref, $dynamicRef]) if (isObject(reference)) add(reference);
+  if (type !== undefined)
+    add({ type: [...new Set([type, nullable === true ? 'null' : []].flat())] });
+  if (only !== undefined) add({ enum: [only] });
+  for (const dependentSchemas of [dependencies, dependentRequired]) {
+    if (dependentSchemas !== undefined) add({ dependentSchemas });
+  }
+  const { items, properties, patternProperties } = schema;
+  if (Array.isArray(items)) {
+    delete schema['items'];
+    add(withoutUndefined({ prefixItems: items, items: additionalItems }));
+  }
+  // Why a definition: beside `prefixItems` or within a loop, ajv lets an empty array pass `contains`.
+  if (contains !== undefined)
+    addToAllOf(define(withoutUndefined({ contains, minContains, maxContains })));
+  // Why a pattern: ajv skips this name.
+  for (const [byName, pattern] of [
+    [properties, '^(?:__proto__)$'],
+    [patternProperties, '(?:__proto__)'],
+  ] as const) {
+    if (!isObject(byName) || !Object.hasOwn(byName, '__proto__')) continue;
+    const patterns = (schema['patternProperties'] ?? {}) as JsonObject;
+    const allOf = [define(byName['__proto__'] as Subschema), patterns[pattern] ?? true];
+    schema['patternProperties'] = { ...patterns, [pattern]: { allOf } };
+  }
+  return Object.keys(schema).length === 0 ? true : schema;
+}
+
+function withoutUndefined(schema: JsonObject): JsonObject {
+  return Object.fromEntries(Object.entries(schema).filter(([, value]) => value !== undefined));
+}

@@ -1,0 +1,59 @@
+/** Decides whether a schema may be used and may replace the previous one, and what its author should know. */
+import { parseJsonText } from '@kvstore/std';
+import { compare } from './compatibility/compatibility.ts';
+import { compile, messageOf } from './compile.ts';
+import { lowestDialect } from './dialect.ts';
+import { type Json, readJson, shortPointer } from './json.ts';
+import { checkSyntax } from './normalize/drafts.ts';
+import { normalize, type Normalized } from './normalize/normalize.ts';
+import type { Vetted, VetTask } from './task.ts';
+
+const WARNINGS_MAX = 50;
+const PLACES_SHOWN_MAX = 3;
+
+export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
+  const read = readJson(Buffer.from(text), 'it');
+  if (!('json' in read)) return { kind: 'invalid', why: read.detail };
+  const schema = JSON.stringify(read.json);
+  try {
+    if (schema === previous?.schema) {
+      const { dialect } = previous;
+      return {
+        kind: 'accepted',
+        schema,
+        dialect,
+        warnings: warningsOf(normalize(read.json, dialect), []),
+      };
+    }
+    checkSyntax(read.json);
+    const next = normalize(read.json, 2);
+    if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
+    compile(next);
+    const { loss, assumed } = compareWith(previous, next);
+    if (loss !== undefined) return { kind: 'incompatible', why: loss };
+    const dialect = lowestDialect(read.json, next);
+    return { kind: 'accepted', schema, dialect, warnings: warningsOf(next, assumed) };
+  } catch (error) {
+    return { kind: 'invalid', why: messageOf(error) };
+  }
+}
+
+function compareWith(previous: VetTask['previous'], next: Normalized): ReturnType<typeof compare> {
+  if (previous === undefined || previous.compatibility === 'none') return { assumed: [] };
+  const before = normalize(parseJsonText(previous.schema) as Json, previous.dialect);
+  return compare(before, next, previous.compatibility);
+}
+
+function warningsOf({ ignored }: Normalized, assumed: readonly string[]): readonly string[] {
+  const unenforced = Array.from(ignored, ([what, pointers]) => {
+    const shown = [...pointers].slice(0, PLACES_SHOWN_MAX).map(shortPointer);
+    const more = pointers.size > shown.length ? ` and ${pointers.size - shown.length} more` : '';
+    return `Not enforced: ${what}, at ${shown.join(', ')}${more}.`;
+  });
+  const all = [...unenforced, ...assumed];
+  if (all.length <= WARNINGS_MAX) return all;
+  return [
+    ...all.slice(0, WARNINGS_MAX),
+    `Warnings that are not shown: ${all.length - WARNINGS_MAX}.`,
+  ];
+}
