@@ -327,6 +327,11 @@ test.each<[string, Inputs, RegExp]>([
   ['the end of a flag', { argv: ['--port', '1'] }, /--port; the nearest is --http-port/],
   ['the end of a variable', { env: { KVSTORE_PORT: '1' } }, /nearest is KVSTORE_HTTP_PORT/],
   ['the end of a key', { files: { 'kvstore.yaml': 'port: 1' } }, /nearest is http_port/],
+  [
+    'the flat name of a key',
+    { files: { 'kvstore.yaml': 'backup_folder: a' } },
+    /nearest is backup.storage.folder/,
+  ],
   ['the end of two flags', { argv: ['--cert-file', 'a'] }, /nearest is --tls-cert-file/],
   [
     'a mistyped key',

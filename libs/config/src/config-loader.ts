@@ -224,7 +224,7 @@ async function settingsIn(
   const sections = new Set(fields.map((field) => configTable[field].section));
   for (const [key, value] of await yamlLeaves(content, path, sections)) {
     const field = byPath.get(key);
-    if (field === undefined) throw unknownName(`key of ${path}`, key, byPath.keys());
+    if (field === undefined) throw unknownKey(path, key);
     settings.set(field, settingOf(sources, field, value, `${key} in ${path}`));
   }
   return settings;
@@ -293,6 +293,16 @@ function readIfPresent(path: string): Uint8Array | undefined {
     if (errorCode(error) === 'ENOENT') return undefined;
     throw error;
   }
+}
+
+/** Messages and the manual call an option by its flat name, such as `backup_folder`. A file has it in its section. */
+function unknownKey(path: string, key: string): StartError {
+  const options = fields.map((field) => configTable[field]);
+  const meant = options.find(
+    (option) => option.key === (option.secret ? key.replace(/_file$/, '') : key),
+  );
+  if (meant === undefined) return unknownName(`key of ${path}`, key, options.map(yamlPath));
+  return configurationError(`unknown key of ${path} "${key}"; the nearest is ${yamlPath(meant)}`);
 }
 
 function unknownName(what: string, given: string, known: Iterable<string>): StartError {
