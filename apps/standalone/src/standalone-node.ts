@@ -69,6 +69,12 @@ const RETRY_AFTER_MS = 2_000;
  */
 export async function startStandalone(start: ServiceStart, alone: Alone): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
+  if (start.set?.has('gatewayName') && config.gatewayName !== GATEWAY) {
+    log.event(
+      'warn',
+      `gateway_name has no effect on a single node: its gateway is ${GATEWAY}, also in audit records`,
+    );
+  }
   const guard = alone.calls && new NewStoreGuard(start, alone.calls);
   const context = await openNode(start);
   const metrics = new MetricRegistry();
