@@ -44,6 +44,18 @@ test('records that a server got again after it rotated its file are not out of o
   ]);
 });
 
+test('a chain does not end before it begins', async () => {
+  const name = { gateway: 'gateway-1', destination: 'file', chain: KEY.newChainId() };
+  const entries = [
+    encodeEntry({ event: 'audit', operation: 'open', offset: 0 }, 2_000),
+    encodeEntry(put('a'), 1_000),
+  ];
+  const { lines } = chainRecords(KEY, name, NO_RECORD, entries);
+  const { chains } = await verify([Buffer.from(lines).toString().split('\n')]);
+  const opened = new Date(2_000).toISOString();
+  expect(chains).toMatchObject([{ from: opened, to: opened, last: 2 }]);
+});
+
 test('unmodified files are intact, in any order and with Windows line ends', async () => {
   expect(files.length).toBeGreaterThan(3);
   const windows = files.map((lines) => lines.map((line) => `${line}\r`));

@@ -238,7 +238,8 @@ class Verifier {
       destination,
       chain,
       from,
-      to: end.time,
+      // An `open` record is younger than the records that waited for its file.
+      to: end.time < from ? from : end.time,
       first,
       last: end.seq,
       anchored,
