@@ -13,6 +13,7 @@ import {
   type DefinitionId,
   type FoundDefinition,
   INDEX_KIND,
+  isHoldName,
   QUOTA_KIND,
   restoredSink,
   SCHEMA_KIND,
@@ -125,10 +126,11 @@ function listOf(all: readonly { readonly id: DefinitionId }[]): string {
 }
 
 export function pausedSinkWarnings(sinks: readonly { readonly name: string }[]): readonly string[] {
-  if (sinks.length === 0) return [];
-  const names = sinks.map(({ name }) => name).join(', ');
+  // The hold of a standby has no receiver.
+  const names = sinks.map(({ name }) => name).filter((name) => !isHoldName(name));
+  if (names.length === 0) return [];
   return [
-    `These sinks are paused: ${names}. To make a receiver follow the restored keys, run \`kvstore sink resume NAME --resync\`.`,
+    `These sinks are paused: ${names.join(', ')}. To make a receiver follow the restored keys, run \`kvstore sink resume NAME --resync\`.`,
   ];
 }
 

@@ -44,7 +44,7 @@ function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | u
     return { state: 'paused', detail };
   }
   if (mode === 'restored') {
-    const detail = `The store was restored or recovered, or has copied it as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`.`;
+    const detail = `The store was restored or recovered, or has copied it as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`. A standby has to be promoted first, and a planned switch resumes the sink by itself.`;
     return { state: 'paused', detail };
   }
   if (hasGap(sink, oldest)) {
