@@ -12,6 +12,8 @@ import { revision, type Revision } from '@kvstore/std';
 export type WatchExpiryLimit = () => number | undefined;
 
 const RETRY_MS = 100;
+/** A client that knows no other region reconnects at once, and meets the same expiry again. */
+const END_AFTER_MS = 1_000;
 const DEMOTED = failure(
   'NOT_PRIMARY',
   'This store was demoted, and a key that has expired here may live on in the other region. Watch the primary.',
@@ -22,7 +24,7 @@ export class RegionWatch implements Watch, WatchSink {
   readonly #sink: WatchSink;
   readonly #limit: WatchExpiryLimit;
   #held: WatchedRevision | undefined;
-  #retry: NodeJS.Timeout | undefined;
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(open: (sink: WatchSink) => Watch, sink: WatchSink, limit: WatchExpiryLimit) {
     this.#sink = sink;
@@ -39,7 +41,7 @@ export class RegionWatch implements Watch, WatchSink {
   }
 
   close(): void {
-    clearTimeout(this.#retry);
+    clearTimeout(this.#timer);
     this.#watch.close();
   }
 
@@ -55,18 +57,18 @@ export class RegionWatch implements Watch, WatchSink {
     }
     this.#held = watched;
     if (limit === undefined) {
-      this.#retry = setTimeout(() => {
+      this.#timer = setTimeout(() => {
         if (this.deliver(watched)) this.#watch.resume();
       }, RETRY_MS);
     } else {
-      this.close();
-      this.#sink.end(DEMOTED, this.delivered);
+      this.#watch.close();
+      this.#timer = setTimeout(() => this.#sink.end(DEMOTED, this.delivered), END_AFTER_MS);
     }
     return false;
   }
 
   end(why: Failure, delivered: Revision | undefined): void {
-    clearTimeout(this.#retry);
+    clearTimeout(this.#timer);
     this.#sink.end(why, this.#held === undefined ? delivered : this.delivered);
   }
 }
