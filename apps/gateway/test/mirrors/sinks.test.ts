@@ -63,3 +63,19 @@ test('a dry run names a sink whose destination the standby lacks', async () => {
   west.destinations.push('hook');
   expect(await plan()).not.toContain('destination');
 });
+
+test('the new primary reports the expiry of a key that was gone before it began to copy', async () => {
+  const east = await Region.start();
+  const west = await Region.start(east);
+  const receiver = new Receiver();
+  await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
+  await east.call('PUT', 'keys/brief?ttl=1m', 'v');
+  await receiver.drain(east);
+  await east.mirror('demote');
+  for (const { client } of [east, west]) client.nowMs += 61_000;
+  await west.mirror('follow');
+  await west.catchUp(east);
+  await west.mirror('promote');
+  await receiver.drain(west);
+  expect(receiver.events).toEqual(['put brief', 'expire brief']);
+});

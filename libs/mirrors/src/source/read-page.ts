@@ -73,7 +73,9 @@ export async function readPage(
   }
   const reader = new PageReader(client, range);
   const isNew = request.position === START;
-  const from = isNew ? reader.begin(present) : parsePosition(request.position);
+  const from = isNew
+    ? reader.begin(await startOfCopy(client, state, present))
+    : parsePosition(request.position);
   if (from.revision > present) {
     refuse(
       `The source is at revision ${present}, and the mirror has ${from.revision}: the source has lost writes. ${START_OVER}`,
@@ -87,7 +89,7 @@ export async function readPage(
   const isDemoted = state.role === 'demoted';
   const isStale = isDemoted && !isStandby;
   if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
-  const held = isNew ? present : (request.acknowledged ?? undefined);
+  const held = isNew ? from.revision : (request.acknowledged ?? undefined);
   if (isStandby && held !== undefined) {
     await hold(client, request.mirror, Math.min(held, present) as Revision, owner);
   }
@@ -117,6 +119,17 @@ export async function readPage(
     parts: reader.parts.finish().map(base64),
     drained: isDemoted && hasSettings && !isBuilding ? state.turn : 0,
   };
+}
+
+/** A demoted store is copied as of its demotion, so that its successor has the later expiries for its sinks. */
+async function startOfCopy(
+  client: MirrorClient,
+  state: MirrorState,
+  present: Revision,
+): Promise<Revision> {
+  if (state.role !== 'demoted') return present;
+  const { oldest } = await ask(client, { kind: 'retention' });
+  return state.changedRevision >= oldest ? state.changedRevision : present;
 }
 
 async function predecessorOf(

@@ -4,6 +4,7 @@
  */
 import { compareBytes } from '@kvstore/std';
 import { invalidContent, isNamespace } from '../command-validity.ts';
+import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
 import type { KeyAtHand, Keyspace, NewValue } from '../keyspace.ts';
 import { CHUNK_BYTES_MAX, type Upload, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import { decodeMirrorItems, type MirroredChange, type MirroredContent } from './items.ts';
@@ -93,8 +94,8 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: 
     return void keyspace.delete(at, change.hasExpired ? 'expire' : 'delete');
   }
   const { expiresAt } = change.content;
-  const ttlMs = expiresAt === undefined ? undefined : expiresAt - keyspace.logTime;
-  if (ttlMs !== undefined && ttlMs <= 0) {
+  const ttlMs = expiresAt === undefined ? undefined : Math.max(expiresAt - keyspace.logTime, 0);
+  if (ttlMs === 0 && !recordsExpiry(keyspace, at)) {
     keyspace.delete(at, 'expire');
     if (change.kind === 'put-upload')
       keyspace.uploads.discard(chunksOf(keyspace, change, slot) as Upload);
@@ -105,6 +106,16 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: 
     keyspace.put(at, { ...valueOf(change.content, ttlMs), chunks, checksum: change.checksum });
   }
   if (change.kind === 'put-chunks') discardUpload(keyspace, slot);
+}
+
+/**
+ * Whether a new key that has expired on its way is written all the same. No read of the present sees it, and it expires with an event.
+ * A demoted source reports no expiry, so the sinks that continue at its standby need this one.
+ */
+function recordsExpiry({ mirror, featureLevel }: Keyspace, { live }: KeyAtHand): boolean {
+  return (
+    live === undefined && mirror.state.role === 'standby' && featureLevel >= REGION_CHECKS_LEVEL
+  );
 }
 
 function valueOf(content: MirroredContent, ttlMs: number | undefined): NewValue {
