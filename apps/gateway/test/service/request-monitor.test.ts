@@ -114,6 +114,25 @@ test('the last minute leaves administrative and waiting requests out of its sums
   });
 });
 
+test('the last minute hides the requests of consoles from a console, and from nobody else', async () => {
+  const own = await new GatewayHarness().start();
+  const headers = { 'x-request-id': 'kvstore-console-1' };
+  await own.put('/api/v1/keys/a');
+  await own.put('/api/v1/keys/a', 'edited', headers);
+  await own.request('/api/v1/admin/backups', { headers });
+  const forConsole = await own.request('/api/v1/admin/metrics', { headers });
+  const forOthers = await own.request('/api/v1/admin/metrics');
+  await own.close();
+  expect(forConsole.json()).toMatchObject({
+    requests: { count: 1 },
+    operations: [{ op: 'put', count: 1 }],
+  });
+  expect(forOthers.json()).toMatchObject({
+    requests: { count: 2 },
+    operations: [{ op: 'backuplist' }, { op: 'metrics' }, { op: 'put', count: 2 }],
+  });
+});
+
 test('of slow and failed requests, a hundred a second are logged and the rest is counted', () => {
   jest.useFakeTimers();
   const requestLog = new RequestLog({ which: 'slow_and_failed', slowMs: 100 }, log);

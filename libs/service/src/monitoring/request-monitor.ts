@@ -28,11 +28,22 @@ export interface OperationMonitor {
   record(code: RequestCode, startedMs: number, facts: RequestFacts, trace?: Trace): void;
 }
 
+/** The last minute of one operation. Each request is in one of the histograms, which are made on first use. */
+export interface RecentRequests {
+  ofConsoles?: MinuteHistogram;
+  ofOthers?: MinuteHistogram;
+}
+
+/** The console marks its requests by their ids. */
+export function isFromConsole({ requestId }: RequestFacts): boolean {
+  return requestId.startsWith('kvstore-console-');
+}
+
 export class RequestMonitor {
   readonly tracer: Tracer | undefined;
   readonly #metrics: MetricRegistry;
   readonly #log: RequestLog | undefined;
-  readonly #recent = new Map<string, MinuteHistogram>();
+  readonly #recent = new Map<string, RecentRequests>();
 
   constructor(metrics: MetricRegistry, { tracer, requestLog }: RequestMonitorOptions = {}) {
     this.#metrics = metrics;
@@ -41,20 +52,26 @@ export class RequestMonitor {
   }
 
   /** By operation, of those that were asked for. */
-  get recent(): ReadonlyMap<string, MinuteHistogram> {
+  get recent(): ReadonlyMap<string, RecentRequests> {
     return this.#recent;
   }
 
   operation(protocol: Protocol, op: string): OperationMonitor {
     const metrics = new OperationMetrics(this.#metrics, protocol, op);
-    let recent: MinuteHistogram | undefined;
+    // Why: gRPC makes the id of a request only when it is asked for.
+    const servesConsole = protocol === 'rest' || protocol === 'graphql';
+    let recent: RecentRequests | undefined;
     return {
       record: (code, startedMs, facts, trace) => {
         const nowMs = performance.now();
         const durationMs = nowMs - startedMs;
         metrics.record(code, startedMs, nowMs);
         recent ??= this.#recentOf(op);
-        recent.record(durationMs, nowMs, isFault(code));
+        const histogram =
+          servesConsole && isFromConsole(facts)
+            ? (recent.ofConsoles ??= new MinuteHistogram())
+            : (recent.ofOthers ??= new MinuteHistogram());
+        histogram.record(durationMs, nowMs, isFault(code));
         if (this.#log?.wants(op, code, durationMs) === true) {
           const traceId = (trace ?? this.tracer?.current)?.traceId;
           this.#log.write({ protocol, op, code, durationMs, facts, traceId });
@@ -64,8 +81,8 @@ export class RequestMonitor {
     };
   }
 
-  #recentOf(op: string): MinuteHistogram {
-    const recent = this.#recent.get(op) ?? new MinuteHistogram();
+  #recentOf(op: string): RecentRequests {
+    const recent = this.#recent.get(op) ?? {};
     this.#recent.set(op, recent);
     return recent;
   }

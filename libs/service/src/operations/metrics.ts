@@ -3,8 +3,9 @@ import type { ReplyOf } from '@kvstore/api';
 import type { NodeStatus } from '@kvstore/cluster-client';
 import { Durations, MINUTE_SECONDS, type MinuteHistogram, secondOf } from '@kvstore/metrics';
 import { ADMINISTRATIVE, WAITING } from '../monitoring/operation-kinds.ts';
+import { isFromConsole } from '../monitoring/request-monitor.ts';
 import { minuteFigures } from './minute-figures.ts';
-import type { Handler } from './operation.ts';
+import type { Handler, OperationContext } from './operation.ts';
 
 type Reply = ReplyOf<'Metrics'>;
 
@@ -13,7 +14,7 @@ export const metrics: Handler<'Metrics'> = async (_request, context) => {
   if ('code' in nodes) return nodes;
   return {
     gateway: context.identity.gateway,
-    ...requestFigures(context.recent, performance.now(), Date.now()),
+    ...requestFigures(histogramsFor(context), performance.now(), Date.now()),
     nodes: nodes.map((node) => nodeFigures(node, nodes)),
     minutes: minuteFigures(
       nodes.map(({ consensus, storage }) => ({
@@ -25,8 +26,21 @@ export const metrics: Handler<'Metrics'> = async (_request, context) => {
   };
 };
 
-export function requestFigures(
-  recent: ReadonlyMap<string, MinuteHistogram>,
+/** A console is not shown the requests of consoles. Every other caller is shown all requests. */
+function histogramsFor({ recent, call }: OperationContext): Map<string, MinuteHistogram[]> {
+  const histograms = new Map<string, MinuteHistogram[]>();
+  for (const [op, { ofConsoles, ofOthers }] of recent) {
+    const shown = isFromConsole(call) ? [ofOthers] : [ofOthers, ofConsoles];
+    histograms.set(
+      op,
+      shown.filter((each) => each !== undefined),
+    );
+  }
+  return histograms;
+}
+
+function requestFigures(
+  recent: ReadonlyMap<string, readonly MinuteHistogram[]>,
   nowMs: number,
   wallMs: number,
 ): Pick<Reply, 'at' | 'requests' | 'operations' | 'seconds'> {
@@ -40,13 +54,13 @@ export function requestFigures(
     const sum = counted.reduce((sum, each) => each.addTo(sum, second, second), new Durations());
     return { at: (secondOf(wallMs) - ago) * 1_000, ...figuresOf(sum) };
   });
+  const lastMinuteOf = (histograms: readonly MinuteHistogram[]) =>
+    figuresOf(histograms.reduce((sum, each) => each.lastMinute(nowMs, sum), new Durations()));
   return {
     at: wallMs,
-    requests: figuresOf(
-      counted.reduce((sum, each) => each.lastMinute(nowMs, sum), new Durations()),
-    ),
+    requests: lastMinuteOf(counted),
     operations: all
-      .map(([op, each]) => ({ op, ...figuresOf(each.lastMinute(nowMs)) }))
+      .map(([op, each]) => ({ op, ...lastMinuteOf(each) }))
       .filter(({ count }) => count > 0),
     seconds,
   };
