@@ -31,6 +31,8 @@ export interface Sink {
   readonly problem?: Problem | undefined;
   /** Unix time in milliseconds. */
   readonly resyncedAt?: number | undefined;
+  /** When a pull sink was last read, as Unix time in milliseconds. It is exact to a minute. */
+  readonly readAt?: number | undefined;
 }
 
 /** What it was added with. They never change. */

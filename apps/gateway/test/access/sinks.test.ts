@@ -239,6 +239,29 @@ test('it carries nothing while its owner may not read it, also of what was read 
   await admin.call('SinkRemove', { name: 'out' });
 }, 60_000);
 
+test('a pull sink says that it has no reader, before the first read and minutes after the last', async () => {
+  const name = 'unread';
+  const shown = async () => (await admin.call('SinkGet', { name })).sink;
+  const unread = { state: 'running', detail: expect.stringContaining('No reader') };
+  await admin.call('SinkAdd', { name, destination: 'pull' });
+  expect(await shown()).toMatchObject(unread);
+  await admin.call('Changes', { sink: name });
+  const read = await shown();
+  expect([read?.detail, read?.read_at]).toEqual([undefined, expect.any(String)]);
+  await admin.call('Changes', { sink: name });
+  expect((await shown())?.read_at).toBe(read?.read_at);
+
+  const clock = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 4 * 60_000);
+  try {
+    expect(await shown()).toMatchObject(unread);
+    await admin.call('Changes', { sink: name });
+    expect((await shown())?.detail).toBeUndefined();
+  } finally {
+    clock.mockRestore();
+  }
+  await admin.call('SinkRemove', { name });
+});
+
 test('only its reader pulls a sink: the present keys, changes as they come, and the keys again after a gap', async () => {
   for (const name of ['a', 'b']) await admin.put(`pull/${name}`, '');
   const settings = { prefix: 'pull/', snapshot: true, on_gap: 'resync', reader: 'reader' };

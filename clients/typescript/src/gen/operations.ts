@@ -1596,6 +1596,8 @@ export interface Sink {
   readonly resynced_at?: string;
   /** It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise. */
   readonly in_snapshot?: boolean;
+  /** When a reader last asked a pull sink for changes, exact to a minute. Unset if none has. */
+  readonly read_at?: string;
 }
 
 export interface SinkAddRequest {

@@ -488,6 +488,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Sink.gateway": "The gateway that delivers it.",
     "Sink.resynced_at": "When it last sent the present keys in place of changes that it had not delivered.",
     "Sink.in_snapshot": "It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise.",
+    "Sink.read_at": "When a reader last asked a pull sink for changes, exact to a minute. Unset if none has.",
     "SinkAddRequest.destination": "The name of an entry of `sinks.destinations` in the configuration of the gateways, or \"pull\".",
     "SinkAddRequest.only_namespace": "Empty: all namespaces. With a prefix: \"default\".",
     "SinkAddRequest.prefix": "Only keys that begin with it. Empty: all.",

@@ -1618,6 +1618,8 @@ export interface Sink {
   readonly resynced_at: number | undefined;
   /** It has not sent all keys of a snapshot yet, whatever its state is. Absent otherwise. */
   readonly in_snapshot: boolean | undefined;
+  /** When a reader last asked a pull sink for changes, exact to a minute. Unset if none has. */
+  readonly read_at: number | undefined;
 }
 
 export interface SinkAddRequest {

@@ -1022,6 +1022,7 @@ const Sink = message('Sink', [
   ['gateway', 12, 'text', 'optional'],
   ['resynced_at', 13, 'time', 'optional'],
   ['in_snapshot', 14, 'bool', 'optional'],
+  ['read_at', 15, 'time', 'optional'],
 ]);
 const SinkAddRequest = message('SinkAddRequest', [
   ['name', 1, 'text', 'required'],

@@ -30,6 +30,7 @@ import type { Handler, OperationContext } from '../operations/operation.ts';
 import { TimeLeft } from '../operations/time-left.ts';
 import { eventOf } from '../watch/shown-revision.ts';
 import { presentQuery, refusalOfOwner } from './feed-access.ts';
+import { recordRead } from './last-read.ts';
 import { compacted, fail, must, noSink, rangeOf, SinkRequest } from './sink-request.ts';
 import { gapText } from './sink-state.ts';
 
@@ -135,6 +136,7 @@ async function acknowledge(name: string, after: Cursor | undefined, steps: SinkR
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
     return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
   });
+  await recordRead(found, steps);
   const { cursor, run } = decodeSink(found);
   const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
   return { from: isNewSnapshot ? cursor : (after ?? cursor), run };

@@ -4,6 +4,7 @@ import { decodeSink, hasGap, isInSnapshot, PULL, type Sink } from '@kvstore/sink
 import { type FoundDefinition, isHoldName, type Retained } from '@kvstore/state-machine';
 import type { Stores } from '../access/stores.ts';
 import { refusalOfOwner } from './feed-access.ts';
+import { unreadText } from './last-read.ts';
 
 type State = Pick<Draft<Shown>, 'state' | 'detail'>;
 
@@ -23,8 +24,9 @@ export async function sinkDocument(
     ...{ only_namespace: settings.namespace, prefix: settings.prefix, on_gap: settings.onGap },
     ...{ owner: sink.owner.principal, reader: settings.reader || undefined },
     ...(stopped ??
-      (denied ? { state: 'denied', detail: denied.detail } : activeState(sink, gateway))),
+      (denied ? { state: 'denied', detail: denied.detail } : activeState(id.name, sink, gateway))),
     cursor: cursor.revision,
+    read_at: sink.readAt,
     in_snapshot: isInSnapshot(cursor) || undefined,
     // Its cursor is of another history.
     lag: sink.mode === 'restored' ? 0 : Math.max(history.revision - cursor.revision, 0),
@@ -57,11 +59,13 @@ function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | u
   return mode === 'paused' ? { state: 'paused' } : undefined;
 }
 
-function activeState({ settings, problem, cursor }: Sink, gateway: string | undefined): State {
+function activeState(name: string, sink: Sink, gateway: string | undefined): State {
+  const { settings, problem, cursor } = sink;
   const { destination } = settings;
   if (gateway === undefined && destination !== PULL) {
     const detail = `No gateway has it now. One with the destination ${destination} claims it within seconds. If this lasts, add ${destination} to sinks.destinations.`;
     return { state: 'waiting', detail };
   }
-  return problem ?? { state: isInSnapshot(cursor) ? 'snapshot' : 'running' };
+  const state = isInSnapshot(cursor) ? 'snapshot' : 'running';
+  return problem ?? { state, detail: unreadText(name, sink) };
 }
