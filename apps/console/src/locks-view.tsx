@@ -1,8 +1,8 @@
 /** Locks and leases. The API has no list of them, so the view searches for keys that have a lease: a lock is such a key. */
 import { Entry, type KvClient, type ReplyOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { linkTo } from './keys/address.ts';
 import { previewOf } from './keys/editable.ts';
+import { KeyLink } from './keys/key-link.tsx';
 import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
 import { count, plural, time, timeLeft } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
@@ -65,14 +65,7 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
           </>
         }
         columns={[
-          [
-            'Key',
-            ({ key }) => (
-              <a class="key" href={linkTo({ namespace, key })}>
-                {key}
-              </a>
-            ),
-          ],
+          ['Key', ({ key }) => <KeyLink namespace={namespace} name={key} />],
           ['Holder', (entry) => <span class="key">{previewOf(entry)}</span>],
           ['Since', ({ createdAt }) => time(createdAt)],
           ['#Fencing revision', ({ createRevision }) => createRevision],

@@ -25,11 +25,18 @@ export const STORE = new URL('.', document.baseURI).href;
 export async function openSession(credentials?: Credentials): Promise<Session> {
   const { username = '', secret = '' } = credentials ?? {};
   const kv = new KvClient(STORE, {
+    fetch: (url, request) =>
+      fetch(url, { ...request, headers: { ...request.headers, ...newRequestId() } }),
     ...(username !== '' && { user: { username, password: secret } }),
     ...(username === '' && secret !== '' && { token: secret.trim() }),
   });
   // Once: the store counts wrong passwords.
   return { kv, credentials, standing: await kv.call('WhoAmI', {}, { retry: false }) };
+}
+
+/** By this prefix, a gateway leaves the console's requests out of the figures that it shows the console. */
+export function newRequestId(): Readonly<Record<string, string>> {
+  return { 'x-request-id': `kvstore-console-${Math.random().toString(36).slice(2)}` };
 }
 
 export function authorizationOf({ credentials }: Session): Readonly<Record<string, string>> {

@@ -13,11 +13,16 @@ const EVERY_MS = 2_000;
 
 export function BackupsView({ session }: { session: Session }) {
   const { kv, standing } = session;
-  const list = useLoaded(() => kv.call('BackupList', {}, { retry: false }), [kv], EVERY_MS);
+  // Why it stops asking: each request without a backup service is an error in the gateway's log and metrics.
+  const list = useLoaded(
+    () => kv.call('BackupList', {}, { retry: false }),
+    [kv],
+    EVERY_MS,
+    isNotSetUp,
+  );
   const action = useAction(list.again);
-  if (list.value?.backups === undefined) {
-    return isNotSetUp(list.error) ? <SetUp /> : <Problem of={list.error} />;
-  }
+  if (isNotSetUp(list.error)) return <SetUp onCheck={list.again} />;
+  if (list.value?.backups === undefined) return <Problem of={list.error} />;
   const {
     target,
     backups,
@@ -130,7 +135,7 @@ function isNotSetUp(error: unknown): boolean {
   return KvError.is(error, 'UNAVAILABLE') && error.message.includes('backup_folder');
 }
 
-function SetUp() {
+function SetUp({ onCheck }: { onCheck: () => void }) {
   return (
     <section class="notice hint">
       <h2>No backup service is running</h2>
@@ -142,6 +147,7 @@ function SetUp() {
         The first backup is made at once, then one every day. If a destination is set already, check
         the log of the backup service.
       </p>
+      <button onClick={onCheck}>Check again</button>
     </section>
   );
 }

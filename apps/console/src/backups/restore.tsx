@@ -57,7 +57,7 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
             ['replace', 'replace them'],
           ]}
         />
-        <button>Restore</button>
+        <button class="destructive">Restore</button>
       </Form>
       {request && (
         <Question

@@ -1,8 +1,9 @@
 /** The script that is loaded when the first value is opened. */
+import { diffLines } from 'diff';
 import { createEditor } from './code-mirror.ts';
 import { formatYaml, yamlError } from './yaml.ts';
 
-const editorModule = { createEditor, formatYaml, yamlError };
+const editorModule = { createEditor, diffLines, formatYaml, yamlError };
 
 export type EditorModule = typeof editorModule;
 

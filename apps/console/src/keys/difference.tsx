@@ -1,6 +1,7 @@
 /** Two texts, line by line. */
-import { diffLines } from 'diff';
 import { useMemo } from 'preact/hooks';
+import { useLoaded } from '../parts/hooks.ts';
+import { loadEditor } from './value-editor.tsx';
 
 const DIFF_MS_MAX = 500;
 /** Unchanged lines that are shown beside a change. */
@@ -8,13 +9,15 @@ const CONTEXT = 3;
 
 /** A text is undefined if the value is none. */
 export function Difference({ from, to }: { from: string | undefined; to: string | undefined }) {
+  const { value: editor } = useLoaded(loadEditor, []);
   const changes = useMemo(
     () =>
       from === undefined || to === undefined
         ? undefined
-        : diffLines(...terminated(from, to), { timeout: DIFF_MS_MAX }),
-    [from, to],
+        : editor?.diffLines(...terminated(from, to), { timeout: DIFF_MS_MAX }),
+    [editor, from, to],
   );
+  if (editor === undefined) return null;
   if (changes === undefined) return <p class="faint">They cannot be compared as text.</p>;
   if (from === to) return <p class="faint">No line differs.</p>;
   return (

@@ -60,6 +60,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         )}
         {mayWrite && prefix !== '' && prefix === parent && (
           <button
+            class="destructive apart"
             onClick={() =>
               action.run(async () => setDoomed(await kv.count(prefix, { timeout: '60s' })))
             }

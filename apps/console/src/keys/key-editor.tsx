@@ -13,6 +13,7 @@ import {
 } from '../parts/controls.tsx';
 import { bytes, time } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
+import { saveFile } from '../parts/save-file.ts';
 import { may } from '../permissions.ts';
 import { Difference } from './difference.tsx';
 import { useDrafts } from './drafts.ts';
@@ -143,6 +144,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
           {mayWrite && base && (
             <button
               type="button"
+              class="destructive apart"
               onClick={() => askTo('delete', `Delete the key ${place.key}?`, editing.remove)}
             >
               Delete
@@ -199,7 +201,5 @@ function factsOf(entry: Entry, hasFields: boolean): string {
 }
 
 async function download(entry: Entry): Promise<void> {
-  const href = URL.createObjectURL(await blobOf(entry));
-  Object.assign(document.createElement('a'), { href, download: entry.key }).click();
-  URL.revokeObjectURL(href);
+  saveFile(entry.key, await blobOf(entry));
 }

@@ -4,11 +4,13 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { Problem } from '../parts/controls.tsx';
 import { bytes, count, plural, timeLeft } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
+import type { Session } from '../session.ts';
 import { type Address, folderOf, linkTo } from './address.ts';
 import { pageOf } from './listing.ts';
+import { SelectionActions, useSelection } from './selection.tsx';
 
 interface KeyListProps {
-  readonly kv: KvClient;
+  readonly session: Session;
   readonly address: Address;
   /** If there are any, the user may list only these prefixes here. They are shown as folders. */
   readonly parts: readonly string[];
@@ -21,7 +23,8 @@ const ICONS = {
   file: 'M3.5 1.5h6l3 3v10h-9zM9.5 1.5v3h3',
 };
 
-export function KeyList({ kv, address, parts, changes }: KeyListProps) {
+export function KeyList({ session, address, parts, changes }: KeyListProps) {
+  const { kv } = session;
   /** The first name of each page after the first. */
   const [starts, setStarts] = useState<readonly string[]>([]);
   const listing = useLoaded(
@@ -32,14 +35,23 @@ export function KeyList({ kv, address, parts, changes }: KeyListProps) {
     [kv, starts, changes, JSON.stringify(parts)],
   );
   const counts = useCounts(kv.namespace(address.namespace), listing.value?.folders);
+  const { selected, select, toggle } = useSelection(listing.value?.entries ?? []);
+  useEffect(() => select([]), [starts]);
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => scrollToOpenKey(list.current), [address.key, listing.value === undefined]);
   if (listing.error !== undefined) return <Problem of={listing.error} />;
   if (listing.value === undefined) return <p class="faint">Loading.</p>;
   const { folders, entries, hasDetails, next } = listing.value;
   const parent = folderOf(address.prefix, address.separator);
+  const isAllSelected = selected.length === entries.length;
+  const onDeleted = (): void => {
+    const isOpenKeyDeleted = selected.some(({ key }) => key === address.key);
+    if (isOpenKeyDeleted) location.hash = linkTo({ ...address, key: undefined });
+    select([]);
+    listing.again();
+  };
   const name = (icon: keyof typeof ICONS, whole: string, to: Partial<Address>) => (
-    <td>
+    <td class="name">
       <a
         class="key"
         href={linkTo({ ...address, ...to })}
@@ -61,6 +73,17 @@ export function KeyList({ kv, address, parts, changes }: KeyListProps) {
           <table>
             <thead>
               <tr>
+                <th>
+                  {entries.length > 0 && (
+                    <input
+                      type="checkbox"
+                      aria-label="Select all keys of this page"
+                      checked={isAllSelected}
+                      indeterminate={selected.length > 0 && !isAllSelected}
+                      onChange={() => select(isAllSelected ? [] : entries)}
+                    />
+                  )}
+                </th>
                 <th>Name</th>
                 <th class="number">Size</th>
                 <th>Type</th>
@@ -70,6 +93,7 @@ export function KeyList({ kv, address, parts, changes }: KeyListProps) {
             <tbody>
               {folders.map((folder) => (
                 <tr key={`folder ${folder}`}>
+                  <td />
                   {name('folder', folder, { prefix: folder, key: undefined })}
                   <td class="number">{counts.get(folder) ?? '…'}</td>
                   <td>folder</td>
@@ -78,6 +102,14 @@ export function KeyList({ kv, address, parts, changes }: KeyListProps) {
               ))}
               {entries.map((entry) => (
                 <tr key={`key ${entry.key}`}>
+                  <td>
+                    <input
+                      type="checkbox"
+                      aria-label={`Select ${entry.key}`}
+                      checked={selected.includes(entry)}
+                      onClick={({ shiftKey }) => toggle(entry, shiftKey)}
+                    />
+                  </td>
                   {name('file', entry.key, { key: entry.key })}
                   {hasDetails ? <Details of={entry} /> : <td colSpan={3} />}
                 </tr>
@@ -86,6 +118,13 @@ export function KeyList({ kv, address, parts, changes }: KeyListProps) {
           </table>
         </div>
       )}
+      <SelectionActions
+        session={session}
+        namespace={address.namespace}
+        selected={selected}
+        onDeleted={onDeleted}
+        onConflict={listing.again}
+      />
       <p class="row">
         {starts.length > 0 && (
           <button onClick={() => setStarts(starts.slice(0, -1))}>Previous page</button>

@@ -50,7 +50,7 @@ export function KeysView({ session, query }: { session: Session; query: string }
         </Form>
         <FolderActions session={session} address={address} onChanged={onChanged} />
         {may(standing, 'kvstore:list') && (
-          <KeyList kv={kv} address={address} parts={partsOf(prefix)} changes={changes} />
+          <KeyList session={session} address={address} parts={partsOf(prefix)} changes={changes} />
         )}
       </section>
       {key !== undefined && (

@@ -1,6 +1,6 @@
 /** The history of a key, a page at a time. */
 import { Entry, KvError, type KvErrorCode } from '@kvstore/client';
-import { authorizationOf, type Session, STORE } from '../session.ts';
+import { authorizationOf, newRequestId, type Session, STORE } from '../session.ts';
 import { isInUrl } from './editable.ts';
 
 export interface Place {
@@ -51,7 +51,7 @@ export async function versionsOf(
 async function byGraphql(session: Session, place: Place, cursor?: string): Promise<Versions> {
   const answer = await fetch(`${STORE}graphql`, {
     method: 'POST',
-    headers: { 'content-type': 'application/json', ...authorizationOf(session) },
+    headers: { 'content-type': 'application/json', ...authorizationOf(session), ...newRequestId() },
     body: JSON.stringify({ query: QUERY, variables: { ...place, cursor } }),
   });
   if (!answer.ok) throw new Error(`The history cannot be read: status ${answer.status}.`);

@@ -84,6 +84,23 @@ export function Field({ label, choices, onText, ...input }: FieldProps) {
   );
 }
 
+export function Checkbox({
+  label,
+  name,
+  isChecked = false,
+}: {
+  label: string;
+  name: string;
+  isChecked?: boolean;
+}) {
+  return (
+    <label class="check">
+      {label}
+      <input type="checkbox" name={name} defaultChecked={isChecked} />
+    </label>
+  );
+}
+
 interface SelectProps {
   readonly label: string;
   readonly name: string;
@@ -211,7 +228,12 @@ export function Confirm({ label, of, question, onConfirm }: ConfirmProps) {
   const [isAsking, setAsking] = useState(false);
   return (
     <>
-      <button type="button" aria-label={of && `${label} ${of}`} onClick={() => setAsking(true)}>
+      <button
+        type="button"
+        class="destructive"
+        aria-label={of && `${label} ${of}`}
+        onClick={() => setAsking(true)}
+      >
         {label}
       </button>
       {isAsking && (
@@ -235,19 +257,23 @@ interface TableProps<Row> {
   /** A title that begins with `#` is that of numbers. The column `Actions` stays in view on a phone. */
   readonly columns: readonly (Column<Row> | false)[];
   readonly empty?: ComponentChildren;
+  /** The rows could not be refreshed. They lose their colours, so that nothing looks healthy that may not be. */
+  readonly isStale?: boolean;
+  /** On a phone, a row takes several lines and does not scroll sideways. */
+  readonly wraps?: boolean;
 }
 
-export function Table<Row>({ title, rows, idOf, columns, empty }: TableProps<Row>) {
+export function Table<Row>({ title, rows, idOf, columns, empty, isStale, wraps }: TableProps<Row>) {
   const shown = columns.filter((each) => each !== false);
   const classOf = (name: string) =>
     name === 'Actions' ? 'actions' : name.startsWith('#') ? 'number' : undefined;
   return (
-    <section aria-label={title}>
+    <section aria-label={title} class={isStale ? 'stale' : undefined}>
       <h2>{title}</h2>
       {rows?.length === 0 && <p class="faint">{empty}</p>}
       {rows !== undefined && rows.length > 0 && (
         <div class="scrolls">
-          <table>
+          <table class={wraps ? 'wraps' : undefined}>
             <thead>
               <tr>
                 {shown.map(([name]) => (
@@ -259,7 +285,9 @@ export function Table<Row>({ title, rows, idOf, columns, empty }: TableProps<Row
               {rows.map((row) => (
                 <tr key={idOf(row)}>
                   {shown.map(([name, cell]) => (
-                    <td class={classOf(name)}>{cell(row) ?? '–'}</td>
+                    <td class={classOf(name)} data-title={name.replace('#', '')}>
+                      {cell(row) ?? '–'}
+                    </td>
                   ))}
                 </tr>
               ))}

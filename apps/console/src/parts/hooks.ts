@@ -8,11 +8,15 @@ export interface Loaded<Value> {
   readonly again: () => void;
 }
 
-/** Asks whenever `inputs` change. With `everyMs` it asks again so long after each answer, while the page is visible. */
+/**
+ * Asks whenever `inputs` change. With `everyMs` it asks again so long after each answer, while the page is visible,
+ * unless `isFinal` says that an error will not pass.
+ */
 export function useLoaded<Value>(
   load: () => Promise<Value>,
   inputs: readonly unknown[],
   everyMs?: number,
+  isFinal?: (error: unknown) => boolean,
 ): Loaded<Value> {
   const [state, setState] = useState<{ value?: Value | undefined; error?: unknown }>({});
   const [round, setRound] = useState(0);
@@ -26,7 +30,7 @@ export function useLoaded<Value>(
       );
       if (!isCurrent) return;
       setState((before) => ({ ...before, ...next }));
-      askLater();
+      if (isFinal?.(next.error) !== true) askLater();
     };
     const askLater = (): void => {
       if (everyMs === undefined) return;

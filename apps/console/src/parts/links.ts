@@ -1,0 +1,18 @@
+/** The settings of a view as a part of the page's address, so that they can be shared and the Back button works. */
+
+export type Fields = Readonly<Record<string, string>>;
+
+/** Empty fields are left out. */
+export function viewLink(hash: string, fields: Fields): string {
+  const given = Object.entries(fields).filter(([, value]) => value !== '');
+  return `${hash}?${new URLSearchParams(given).toString()}`;
+}
+
+/** A field that is missing or empty has its default. */
+export function fieldsOf<Name extends string>(
+  query: string,
+  defaults: Readonly<Record<Name, string>>,
+): Readonly<Record<Name, string>> {
+  const given = [...new URLSearchParams(query)].filter(([, value]) => value !== '');
+  return { ...defaults, ...Object.fromEntries(given) };
+}
