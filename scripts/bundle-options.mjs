@@ -77,7 +77,7 @@ export const bundleOptions = (root) => [
     entryPoints: {
       'dist/console/console': 'apps/console/src/main.tsx',
       'dist/console/editor': 'apps/console/src/editor/main.ts',
-      'dist/console/plot': 'apps/console/src/cluster/plot-main.ts',
+      'dist/console/plot': 'apps/console/src/plots/plot-main.ts',
     },
     target: 'es2023',
     minify: true,

@@ -1,5 +1,6 @@
 /** The members as the leader knows them, and changes of them. */
-import { Badge, Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
+import { Health } from './cluster/health.tsx';
+import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
 import { byNode, count } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { may } from './permissions.ts';
@@ -11,6 +12,9 @@ const CHANGE = { timeout: '60s' } as const;
 
 export function MembersView({ session: { kv, standing } }: { session: Session }) {
   const list = useLoaded(() => kv.call('MemberList', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  // Why: `healthy` in the list of members is only about their logs, and says nothing of their storages.
+  const status = useLoaded(() => kv.call('Status', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const states = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
   const action = useAction(list.again);
   const { leader, members } = list.value?.members ?? {};
   const mayChange = may(standing, 'cluster:write');
@@ -18,7 +22,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
     action.run(() => call().then(() => notice));
   return (
     <>
-      <Problem of={list.error} />
+      <Problem of={list.error ?? status.error} />
       {members?.length === 1 && (
         <section class="notice hint">
           <h2>This store has one node</h2>
@@ -32,6 +36,8 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
         title="Voters and learners"
         rows={byNode(members)}
         idOf={({ node }) => node}
+        isStale={list.error !== undefined}
+        wraps
         columns={[
           ['Node', ({ node }) => node],
           ['Role', ({ role, change }) => (change ? `${role}, ${change}` : role)],
@@ -42,14 +48,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
               return typeof seconds === 'number' ? `in ${seconds} s` : why && `not yet: ${why}`;
             },
           ],
-          [
-            'State',
-            ({ healthy }) => (
-              <Badge level={healthy ? 'ok' : 'critical'}>
-                {healthy ? 'healthy' : 'lagging or down'}
-              </Badge>
-            ),
-          ],
+          ['State', ({ node }) => <Health of={states?.find((each) => each.node === node)} />],
           ['#Priority', ({ priority }) => priority],
           ['#Log', (member) => count(member.match_index)],
           mayChange &&

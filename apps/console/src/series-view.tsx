@@ -1,25 +1,20 @@
 /** A plot of one time series. The address names it, and the time that is shown. */
 import type { KvClient, SeriesReadOptions } from '@kvstore/client';
-import { Plot } from './cluster/plot.tsx';
 import { Field, Form, Problem, Select } from './parts/controls.tsx';
+import { time } from './parts/format.ts';
 import { useLoaded } from './parts/hooks.ts';
+import { type Fields, fieldsOf, viewLink } from './parts/links.ts';
 import { firstRange } from './permissions.ts';
+import { Plot } from './plots/plot.tsx';
+import { RangePicker } from './plots/range-picker.tsx';
+import { LAST_HOUR, rangeOf, spanOf, stepOf, type TimeRange } from './plots/time-range.ts';
 import type { Session } from './session.ts';
 
 const EVERY_MS = 5_000;
-/** Each with its length and its step, in seconds. */
-const PERIODS: Readonly<Record<string, readonly [number, number]>> = {
-  '5 minutes': [300, 1],
-  hour: [3_600, 10],
-  day: [86_400, 300],
-  week: [7 * 86_400, 1_800],
-  month: [30 * 86_400, 7_200],
-  year: [365 * 86_400, 86_400],
-};
 const AGGREGATES = ['avg', 'min', 'max', 'sum', 'count', 'first', 'last'];
 const MARK = '/@samples/';
 
-type Shown = Readonly<Record<'namespace' | 'name' | 'period' | 'until' | 'aggregate', string>>;
+type Shown = TimeRange & Readonly<Record<'namespace' | 'name' | 'aggregate', string>>;
 
 export function SeriesView({
   session: { kv, standing },
@@ -29,10 +24,12 @@ export function SeriesView({
   query: string;
 }) {
   const home = firstRange(standing);
-  const shown: Shown = {
-    ...{ namespace: home.namespace, name: '', period: 'hour', until: '', aggregate: 'avg' },
-    ...Object.fromEntries([...new URLSearchParams(query)].filter(([, value]) => value !== '')),
-  };
+  const shown: Shown = fieldsOf(query, {
+    namespace: home.namespace,
+    name: '',
+    aggregate: 'avg',
+    ...LAST_HOUR,
+  });
   const { namespace, name } = shown;
   // Only one page: a namespace may have millions of other keys.
   const request = {
@@ -44,30 +41,35 @@ export function SeriesView({
   };
   const listed = useLoaded(() => kv.call('List', request), [kv, namespace]);
   const names = listed.value?.prefixes?.map((each) => each.slice(0, -MARK.length)) ?? [];
-  const link = (fields: object): string =>
-    `#series?${new URLSearchParams({ ...shown, ...fields }).toString()}`;
-  const choices = (all: readonly string[]) => all.map((each) => [each, each] as const);
+  const link = (fields: Fields): string => viewLink('#series', { ...shown, ...fields });
+  const show = (fields: Fields): void => {
+    location.hash = link(fields);
+  };
   return (
-    <section key={query}>
-      <Form onSubmit={(fields) => (location.hash = link(fields))}>
+    <section>
+      <Form key={`form ${query}`} onSubmit={show}>
         <Field label="Namespace" name="namespace" defaultValue={namespace} />
-        <Field label="Name" name="name" defaultValue={name} choices={names} />
-        <Select
-          label="Period"
-          name="period"
-          chosen={shown.period}
-          choices={choices(Object.keys(PERIODS))}
+        <Field
+          label="Name"
+          name="name"
+          defaultValue={name}
+          choices={names}
+          placeholder="of a series"
         />
-        <Field label="Until" name="until" type="datetime-local" defaultValue={shown.until} />
         <Select
           label="Aggregate"
           name="aggregate"
           chosen={shown.aggregate}
-          choices={choices(AGGREGATES)}
+          choices={AGGREGATES.map((each) => [each, each])}
         />
-        <button>Plot</button>
+        <button class="primary">Plot</button>
       </Form>
-      {name !== '' && <SeriesPlot kv={kv} shown={shown} />}
+      {name !== '' && (
+        <>
+          <RangePicker range={shown} onRange={show} />
+          <SeriesPlot key={query} kv={kv} shown={shown} onRange={show} />
+        </>
+      )}
       <h2>Series in {namespace}</h2>
       <p class="row">
         {names.map((each) => (
@@ -87,41 +89,65 @@ export function SeriesView({
   );
 }
 
-function SeriesPlot({ kv, shown }: { kv: KvClient; shown: Shown }) {
-  const { value: data, error } = useLoaded(
-    () => load(kv, shown),
-    [kv],
-    shown.until === '' ? EVERY_MS : undefined,
-  );
-  const label = `${shown.aggregate} of ${PERIODS[shown.period]?.[1]} s`;
+interface SeriesPlotProps {
+  readonly kv: KvClient;
+  readonly shown: Shown;
+  readonly onRange: (range: TimeRange) => void;
+}
+
+function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
+  const everyMs = shown.until === '' ? EVERY_MS : undefined;
+  const { value, error } = useLoaded(() => load(kv, shown), [kv], everyMs);
+  if (value === undefined) return <Problem of={error} />;
+  const { data, span, step, latest } = value;
+  const showUntil = (lastMs: number): void =>
+    onRange({ period: shown.period, from: '', until: new Date(lastMs + 1_000).toISOString() });
   return (
     <>
       <Problem of={error} />
-      {data && (
-        <Plot title={shown.name} lines={[{ label, colour: '#2f81f7' }]} data={data} isOfUser />
+      {data[0].length === 0 ? (
+        <p>It has no sample in this time.</p>
+      ) : (
+        <Plot
+          key={step}
+          title={shown.name}
+          lines={[{ label: `${shown.aggregate} of ${step} s`, colour: '#2f81f7' }]}
+          data={data}
+          span={span}
+          onZoom={(chosen) => onRange(rangeOf(chosen))}
+          isOfUser
+        />
       )}
-      {data?.[0].length === 2 && <p class="faint">It has no sample in this time.</p>}
+      {latest && (
+        <p>
+          The latest sample is <b>{latest.value}</b>, at {time(new Date(latest.time))}.{' '}
+          {data[0].length === 0 && <button onClick={() => showUntil(latest.time)}>Go there</button>}
+        </p>
+      )}
     </>
   );
 }
 
-/** With a point without a value at each end, so that the whole period is shown. */
-async function load(kv: KvClient, { namespace, name, period, until, aggregate }: Shown) {
-  const [length, step] = Object.hasOwn(PERIODS, period) ? (PERIODS[period] ?? []) : [];
-  if (length === undefined || step === undefined)
-    throw new Error(`There is no period "${period}".`);
-  const to = Math.ceil((until === '' ? Date.now() : Date.parse(until)) / 1_000 / step) * step;
-  const options = { from: (to - length) * 1_000, to: to * 1_000, step, aggregate };
-  const [times, values] = [[to - length - step], [null] as (number | null)[]];
-  for await (const { time, value } of kv
-    .namespace(namespace)
-    .series(name)
-    .read(options as SeriesReadOptions)) {
-    times.push(time / 1_000);
-    values.push(value);
+/** Reads the whole buckets that cover the range. An invalid range gives undefined, and its picker says why. */
+async function load(kv: KvClient, shown: Shown) {
+  const asked = spanOf(shown);
+  if (asked instanceof Error) return undefined;
+  const step = stepOf(asked);
+  const from = Math.floor(asked[0] / step) * step;
+  const until = Math.ceil(asked[1] / step) * step;
+  const series = kv.namespace(shown.namespace).series(shown.name);
+  const options = {
+    from: from * 1_000,
+    to: until * 1_000,
+    step: `${step}s`,
+    aggregate: shown.aggregate,
+  };
+  const times: number[] = [];
+  const values: number[] = [];
+  for await (const bucket of series.read(options as SeriesReadOptions)) {
+    times.push(bucket.time / 1_000);
+    values.push(bucket.value);
   }
-  return [
-    [...times, to],
-    [...values, null],
-  ] as const;
+  const latest = await series.latest();
+  return { data: [times, values], span: [from, until], step, latest } as const;
 }

@@ -1,12 +1,16 @@
 /** The cluster as it is now: what it needs, its nodes, its last hour, the requests of this gateway, its capacity and its quotas. */
 import type { ReplyOf } from '@kvstore/client';
-import { Badge, Problem, Table } from '../parts/controls.tsx';
+import { Problem, Table } from '../parts/controls.tsx';
 import { byNode, bytes, count, micros, percent } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
+import { fieldsOf, viewLink } from '../parts/links.ts';
+import { Plot } from '../plots/plot.tsx';
+import { RangePicker } from '../plots/range-picker.tsx';
+import { LAST_HOUR, rangeOf, type Span, spanOf, type TimeRange } from '../plots/time-range.ts';
 import type { Session } from '../session.ts';
 import { ActiveNamespaces } from './active-namespaces.tsx';
+import { Health } from './health.tsx';
 import { faultOf, needsOf } from './needs.ts';
-import { Plot } from './plot.tsx';
 
 type Status = ReplyOf<'Status'>;
 type Metrics = ReplyOf<'Metrics'>;
@@ -14,6 +18,7 @@ type Encryption = ReplyOf<'EncryptionStatus'>['encryption'];
 type Capacity = NonNullable<Status['capacity']>[number];
 
 const EVERY_MS = 1_000;
+const HISTORY_SECONDS = 3_600;
 const ENCRYPTION_EVERY_MS = 10_000;
 /** A member that does not answer is waited for as long. */
 const CALL = { timeout: '2s', retry: false } as const;
@@ -35,7 +40,7 @@ const WRITE_LATENCIES = [
   { label: 'slowest fsync', colour: ORANGE },
 ];
 
-export function ClusterView({ session: { kv } }: { session: Session }) {
+export function ClusterView({ session: { kv }, query }: { session: Session; query: string }) {
   const { value, error } = useLoaded(
     () => Promise.all([kv.call('Status', {}, CALL), kv.call('Metrics', {}, CALL)]),
     [kv],
@@ -59,7 +64,7 @@ export function ClusterView({ session: { kv } }: { session: Session }) {
         </div>
         <Summary status={status} metrics={metrics} encryption={atRest?.encryption} />
         <Nodes status={status} metrics={metrics} />
-        <Hour metrics={metrics} />
+        <History metrics={metrics} range={fieldsOf(query, LAST_HOUR)} />
         <Requests metrics={metrics} />
         <Capacities rows={byNode(status.capacity)} />
         {status.active?.length ? <ActiveNamespaces rows={status.active} /> : null}
@@ -121,14 +126,7 @@ function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {
       columns={[
         ['Node', ({ member }) => member.node],
         ['Role', ({ member }) => (member.role === 'learner' ? member.role : member.raft_state)],
-        [
-          'State',
-          ({ member }) => (
-            <Badge level={faultOf(member) ? 'critical' : 'ok'}>
-              {faultOf(member) ?? 'healthy'}
-            </Badge>
-          ),
-        ],
+        ['State', ({ member }) => <Health of={member} />],
         ['#Log lag', (row) => count(row.log_lag)],
         ['#Apply lag', (row) => count(row.apply_lag)],
         ['#Fsync p99', (row) => micros(row.fsync_p99_us)],
@@ -141,20 +139,50 @@ function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {
   );
 }
 
-function Hour({ metrics: { minutes = [] } }: { metrics: Metrics }) {
-  const times = minutes.map(({ at = '' }) => Date.parse(at) / 1_000);
+function showRange(range: TimeRange): void {
+  location.hash = viewLink('#cluster', range);
+}
+
+function History({ metrics, range }: { metrics: Metrics; range: TimeRange }) {
+  // Why not the browser's clock: it may differ from the one that the minutes are named by.
+  const span = spanOf(range, Date.parse(metrics.at ?? ''));
+  return (
+    <section>
+      <h2>History</h2>
+      <RangePicker range={range} secondsMax={HISTORY_SECONDS} onRange={showRange} />
+      <p class="faint">
+        Drag over a plot of the cluster to zoom in. Nodes keep the last hour: use Prometheus for
+        more.
+      </p>
+      {!(span instanceof Error) && <Minutes metrics={metrics} span={span} />}
+    </section>
+  );
+}
+
+function Minutes({ metrics, span }: { metrics: Metrics; span: Span }) {
+  const [from, until] = span;
+  const minutes = (metrics.minutes ?? [])
+    .map((minute) => ({ ...minute, second: Date.parse(minute.at ?? '') / 1_000 }))
+    .filter(({ second }) => second + 60 > from && second <= until);
+  if (minutes.length === 0) return <p>The nodes have no figures of this time.</p>;
+  const times = minutes.map(({ second }) => Math.max(second, from));
+  const zoom = (chosen: Span): void => showRange(rangeOf(chosen));
   const line = (name: 'writes' | 'reads' | 'commit_p99_us' | 'fsync_p99_us', scale: number) =>
     minutes.map(({ [name]: value }) => (typeof value === 'number' ? value * scale : null));
   return (
     <div class="halves">
       <Plot
-        title="Cluster, last hour: operations a second"
+        title="Cluster: operations a second"
         lines={TRAFFIC}
+        span={span}
+        onZoom={zoom}
         data={[times, line('writes', 1 / 60), line('reads', 1 / 60)]}
       />
       <Plot
-        title="Cluster, last hour: p99 of writes in ms"
+        title="Cluster: p99 of writes in ms"
         lines={WRITE_LATENCIES}
+        span={span}
+        onZoom={zoom}
         data={[times, line('commit_p99_us', 1e-3), line('fsync_p99_us', 1e-3)]}
       />
     </div>
@@ -183,7 +211,7 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
         title="Operations of the last minute"
         rows={operations}
         idOf={({ op }) => op}
-        empty="None."
+        empty="None. The requests of consoles are left out."
         columns={[
           ['Operation', ({ op }) => op],
           ['#Requests', (row) => count(row.count)],

@@ -5,6 +5,7 @@ import { Problem } from '../parts/controls.tsx';
 import { rounded, time } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { loadScript } from '../parts/load-script.ts';
+import type { Span } from './time-range.ts';
 
 interface PlotProps {
   readonly title: string;
@@ -13,9 +14,15 @@ interface PlotProps {
   readonly data: readonly (readonly (number | null)[])[];
   /** Of a user's series: any period, and values of any size and sign. */
   readonly isOfUser?: boolean;
+  /** The time that is shown. By default it is that of the data. */
+  readonly span?: Span;
+  /** Called when the user has dragged over a part of the plot. */
+  readonly onZoom?: (span: Span) => void;
 }
 
 const HEIGHT = 160;
+const HALF_DATE_PIXELS = 36;
+const DRAG_PIXELS_MIN = 5;
 const AXIS = { stroke: '#7d8590', grid: { stroke: '#7d859030' }, ticks: { show: false } };
 
 const clockOf = (second: number): string => new Date(second * 1_000).toLocaleTimeString('en-GB');
@@ -33,27 +40,43 @@ const USER_AXES: UPlot.Axis[] = [
   { ...AXIS, size: 64, values: (_, ticks) => ticks.map(short) },
 ];
 
-export function Plot({ title, lines, data, isOfUser = false }: PlotProps) {
+export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: PlotProps) {
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>(null);
+  // The chart is made once, and its callbacks need the present props.
+  const latest = useRef({ span, onZoom });
+  latest.current = { span, onZoom };
   const { value: Chart, error } = useLoaded(() => loadScript<typeof UPlot>('plot'), []);
   useEffect(() => {
     if (Chart === undefined) return undefined;
     const element = place.current as HTMLDivElement;
     const size = () => ({ width: element.clientWidth, height: isOfUser ? 2 * HEIGHT : HEIGHT });
+    const zoom = (chart: UPlot): void => {
+      const { left, width } = chart.select;
+      chart.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
+      if (width < DRAG_PIXELS_MIN) return;
+      latest.current.onZoom?.([chart.posToVal(left, 'x'), chart.posToVal(left + width, 'x')]);
+    };
     const options: UPlot.Options = {
       ...size(),
       series: [
         { label: 'at', value: legend(isOfUser ? dateOf : clockOf) },
         ...lines.map(({ label, colour }): UPlot.Series => ({
-          ...{ label, stroke: colour, width: 2, points: { show: true, size: 3, fill: colour } },
+          label,
+          stroke: colour,
+          width: 2,
+          points: { show: true, size: 3, fill: colour },
           value: legend(isOfUser ? precise : rounded),
         })),
       ],
-      scales: { y: { range: (_, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] } },
+      scales: {
+        x: { range: (_, min, max) => [...(latest.current.span ?? ([min, max] as const))] },
+        y: isOfUser ? {} : { range: (_, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] },
+      },
       axes: [{ ...AXIS, space: 90, size: 30, values: (_, ticks) => ticks.map(clockOf) }, AXIS],
-      ...(isOfUser && { scales: {}, axes: USER_AXES }),
-      cursor: { drag: { x: false }, y: false },
+      ...(isOfUser && { axes: USER_AXES, padding: [null, HALF_DATE_PIXELS, null, null] }),
+      cursor: { drag: { x: onZoom !== undefined, setScale: false }, y: false },
+      hooks: { setSelect: [zoom] },
     };
     const made = new Chart(options, data as UPlot.AlignedData, element);
     plot.current = made;

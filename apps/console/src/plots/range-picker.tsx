@@ -1,0 +1,71 @@
+/** Chooses the time that plots show: a period that follows the present, or fixed times. */
+import { Field, Form, Problem, Select } from '../parts/controls.tsx';
+import { time } from '../parts/format.ts';
+import { PERIODS, rangeOf, spanOf, type TimeRange } from './time-range.ts';
+
+interface RangePickerProps {
+  readonly range: TimeRange;
+  /** No longer period is offered. */
+  readonly secondsMax?: number;
+  readonly onRange: (range: TimeRange) => void;
+}
+
+const toLocal = (text: string): string => time(text)?.replace(' ', 'T') ?? '';
+const toUtc = (text = ''): string => new Date(text).toJSON() ?? text;
+
+export function RangePicker({ range, secondsMax = Infinity, onRange }: RangePickerProps) {
+  const span = spanOf(range);
+  const isFixed = range.from !== '' || range.until !== '';
+  const periods = [...PERIODS]
+    .filter(([, seconds]) => seconds <= secondsMax)
+    .map(([name]) => [name, `last ${name}`] as const);
+  /** Fixes the range at its present times, or one length before or after them. */
+  const move = (direction: -1 | 0 | 1): void => {
+    const present = spanOf(range);
+    if (present instanceof Error) return;
+    const [from, until] = present;
+    const by = direction * (until - from);
+    onRange(rangeOf([from + by, until + by]));
+  };
+  const timeField = (label: string, name: 'from' | 'until') => (
+    <Field
+      key={name + range[name]}
+      label={label}
+      name={name}
+      type="datetime-local"
+      step={1}
+      defaultValue={toLocal(range[name])}
+    />
+  );
+  return (
+    <>
+      <Form
+        onSubmit={({ from, until }) =>
+          onRange({ period: range.period, from: toUtc(from), until: toUtc(until) })
+        }
+      >
+        <Select
+          label="Period"
+          name="period"
+          chosen={isFixed ? 'custom' : range.period}
+          choices={[...periods, ['custom', 'custom']]}
+          onChoice={(period) =>
+            period === 'custom' ? move(0) : onRange({ period, from: '', until: '' })
+          }
+        />
+        {isFixed && timeField('From', 'from')}
+        {isFixed && timeField('Until', 'until')}
+        <span class="row">
+          {isFixed && <button>Apply</button>}
+          <button type="button" onClick={() => move(-1)}>
+            Earlier
+          </button>
+          <button type="button" disabled={range.until === ''} onClick={() => move(1)}>
+            Later
+          </button>
+        </span>
+      </Form>
+      {span instanceof Error && <Problem of={span} />}
+    </>
+  );
+}

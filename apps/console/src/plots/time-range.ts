@@ -1,0 +1,49 @@
+/** The time that a plot shows. Numbers are seconds, and points of time are Unix time. */
+
+/** A range as an address names it. It ends at `until` or now, and begins at `from` or one `period` earlier. */
+export type TimeRange = Readonly<Record<'period' | 'from' | 'until', string>>;
+export type Span = readonly [from: number, until: number];
+
+const DAY = 86_400;
+export const PERIODS: ReadonlyMap<string, number> = new Map([
+  ['5 minutes', 300],
+  ['15 minutes', 900],
+  ['hour', 3_600],
+  ['6 hours', 21_600],
+  ['day', DAY],
+  ['week', 7 * DAY],
+  ['month', 30 * DAY],
+  ['year', 365 * DAY],
+]);
+export const LAST_HOUR: TimeRange = { period: 'hour', from: '', until: '' };
+
+const STEPS = [1, 5, 10, 30, 60, 300, 900, 1_800, 3_600, 7_200, 21_600];
+const BUCKETS_MAX = 400;
+
+/** Returns an error for the user if the range is not valid. */
+export function spanOf({ period, from, until }: TimeRange, nowMs = Date.now()): Span | Error {
+  const length = PERIODS.get(period);
+  if (length === undefined) return new Error(`There is no period "${period}". Choose another.`);
+  const invalid = [from, until].find((text) => text !== '' && !isTime(text));
+  if (invalid) return new Error(`"${invalid}" is not a time such as 2026-03-01T14:30:00Z.`);
+  const end = (until === '' ? nowMs : Date.parse(until)) / 1_000;
+  const start = from === '' ? end - length : Date.parse(from) / 1_000;
+  return start < end ? [start, end] : new Error('From has to be earlier than Until.');
+}
+
+/** The times are in UTC, so that a link shows the same in every time zone. */
+export function rangeOf([from, until]: Span): TimeRange {
+  const textOf = (second: number): string => new Date(second * 1_000).toISOString();
+  return { period: '', from: textOf(Math.floor(from)), until: textOf(Math.ceil(until)) };
+}
+
+/** The shortest round length of a bucket that does not give a plot too many points. */
+export function stepOf([from, until]: Span): number {
+  const least = (until - from) / BUCKETS_MAX;
+  return STEPS.find((step) => step >= least) ?? Math.ceil(least / DAY) * DAY;
+}
+
+/** Why the pattern: `Date.parse` guesses, and takes "1" for the year 2001. */
+function isTime(text: string): boolean {
+  return /^\d{4}-\d\d-\d\d/.test(text) && !Number.isNaN(Date.parse(text));
+}
