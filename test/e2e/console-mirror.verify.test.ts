@@ -1,4 +1,5 @@
 /** The console of a standby. */
+import { KvClient } from '@kvstore/client';
 import { TcpProxy } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ConsolePage } from '../support/console-page.ts';
@@ -19,17 +20,26 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
       directory.remove();
     });
 
-    test('it shows role and lag, why it does not copy, and what a forced promotion may have lost', async () => {
+    test('it shows role, lag and changes, why it does not copy, and what a forced promotion may have lost', async () => {
       const [primary, standby] = await startRegions(directory.path);
       await standby.mirror('follow');
       browser = await Browser.start();
       const page = new ConsolePage(browser);
       await page.open(standby.url);
       await page.shows(/Role standby Mirror following Lag in revisions 0 Age \d+ s/);
+      await page.goTo('Data', 'Watch');
+      await page.fill('Prefix', 'live/');
+      await browser.press('Enter');
+      await page.shows('Watching after revision');
+      await new KvClient(primary.url).put('live/a', 'copied');
+      await page.shows('put live/a copied');
+      await page.open(primary.url, '#sinks');
+      await page.shows('pull all holds history');
+      await page.open(standby.url);
       await primary.kill();
       await page.shows(/Role standby: \S+ cannot be reached/);
       await standby.mirror('promote', { force: true });
-      await page.shows('from revision 1 on may be lost');
+      await page.shows('from revision 2 on may be lost');
     }, 120_000);
   },
 );

@@ -82,6 +82,31 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     },
   );
 
+  longTest()('the plots of the cluster show a chosen range of time', async () => {
+    await page.choose('Period', '5 minutes');
+    await page.shows('Cluster: operations a second');
+    await page.look('cluster-range');
+    await page.choose('Period', 'custom');
+    await page.choose('From', '2020-01-01T11:00');
+    await page.choose('Until', '2020-01-01T12:00');
+    await page.click('Apply');
+    await page.shows('The nodes have no figures of this time.');
+  });
+
+  longTest()('a member whose storage is down is not called healthy', async () => {
+    const storage = cluster.names('storage').at(-1)!;
+    const { node } = cluster.member(storage);
+    await page.click('Members');
+    await cluster.kill(storage);
+    try {
+      await page.shows(new RegExp(`${node} voter \\S+ storage does not answer`));
+      await page.look('members-storage-down');
+    } finally {
+      await cluster.startAgain(storage);
+    }
+    await page.shows(new RegExp(`${node} voter \\S+ healthy`));
+  });
+
   longTest()('a member is made the leader', async () => {
     const leader = await cluster.leader();
     const { node } = cluster.member(cluster.names('consensus').find((name) => name !== leader)!);
@@ -157,7 +182,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     'the key %s is opened, changed and deleted by mouse',
     async (key) => {
       await kv.put(key, 'old');
-      await page.click('Keys');
+      await page.goTo('Data', 'Keys');
       await page.choose('Separator', '');
       await page.click('List');
       await page.shows(/Type TTL(?!.* folder )/);
@@ -179,7 +204,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.tabTo(name);
       await browser.press('Enter');
     };
-    await enter('Keys');
+    await enter('Data');
     await enter('New key');
     await page.tabTo('Name');
     await browser.type('typed');
@@ -197,7 +222,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   longTest()(
     'a watch shows changes as they come, and misses none while its gateway is away',
     async () => {
-      await page.click('Watch');
+      await page.goTo('Data', 'Watch');
       await page.fill('Prefix', 'live/');
       await browser.press('Enter');
       await page.shows('Watching after revision');
@@ -207,8 +232,21 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await cluster.kill('gateway-1');
       await cluster.startAgain('gateway-1');
       await kv.delete('live/a');
-      await page.shows(/Value \d+ delete live\/a – \d+ put live\/a one gateway-1/);
+      const both = /Value [\d :-]+ delete live\/a – [\d :-]+ put live\/a one gateway-1/;
+      await page.shows(both);
+      const { entries = [] } = await kv.call('History', { key: 'live/a' });
+      expect(
+        await browser.evaluate(`[...document.querySelectorAll('time')].map((it) => it.title)`),
+      ).toEqual(entries.map((entry) => entry.updated_at));
       await page.look('watch');
+      await page.click('live/a');
+      await page.shows(/History .* deleted .* version 1/);
+      await browser.evaluate('history.back()');
+      await page.shows(both);
+      await page.click('Pause');
+      await kv.put('live/b', 'meanwhile');
+      await page.click('Resume');
+      await page.shows(/Value [\d :-]+ put live\/b meanwhile [\d :-]+ delete/);
     },
   );
 
@@ -216,11 +254,61 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await kv.put('indexed/a', { mail: 1 });
     await kv.call('IndexAdd', { name: 'mail', prefix: 'indexed/', fields: ['/mail'] });
     await kv.call('IndexAdd', { name: 'number', prefix: 'indexed/', fields: ['number:/mail'] });
-    await page.click('Indexes');
+    await kv.call('IndexAdd', { name: 'misspelt', prefix: 'indexed/', fields: ['/mial'] });
+    await page.goTo('Data', 'Indexes');
+    await page.shows(/mial no ready 0 1 .* misspelt: /);
     await page.shows('number default/indexed/* number:/mail no ready 1');
     await page.shows('"indexed/a": /mail has the type number, not string');
     await page.look('indexes');
     await kv.delete('indexed/a');
+  });
+
+  test('an index is added, searched and removed', async () => {
+    await Promise.all(
+      Array.from({ length: 60 }, (_, age) =>
+        kv.put(`people/${age}`, { teams: ['All', age % 2 === 0 ? 'Blue' : 'Red'], age }),
+      ),
+    );
+    await kv.put('people/new', {});
+    await page.goTo('Data', 'Indexes');
+    await page.click('New index');
+    await page.fill('Name', 'team');
+    await page.fill('Key prefix', 'people/');
+    await page.fill('Field 1', 'teams');
+    await page.choose('Type of field 1', 'each:nocase:');
+    await page.click('Add a field');
+    await page.fill('Field 2', '/age');
+    await page.choose('Type of field 2', 'number:');
+    await page.click('Add index');
+    await page.shows('write /teams.');
+    await page.look('index-add');
+    await page.fill('Field 1', '/teams');
+    await page.click('Add index');
+    await page.shows('each:nocase:/teams, number:/age no ready 60 1');
+
+    await page.click('team');
+    await page.shows('60 matching keys');
+    await page.click('Next page');
+    await page.shows('Written people/50 ');
+    await page.fill('each:nocase:/teams', 'BLUE');
+    await page.fill('At least', '50');
+    await page.check('Highest first');
+    await page.click('Find');
+    await page.shows(/ 5 matching keys Key Value Written people\/58 .* people\/50 /);
+    await page.look('index-find');
+    await page.click('people/58');
+    expect(await page.valueOf('Value')).toContain('"age": 58');
+
+    await page.open(gateway, '#indexes?name=team&eq2=7');
+    await page.shows('Fill in the earlier ones, too.');
+    await page.click('All indexes');
+    await page.click('Remove team');
+    await page.click('Yes, remove');
+    await page.shows('The index team is removed.');
+    await expect(kv.call('IndexGet', { name: 'team' })).rejects.toMatchObject({
+      code: 'KEY_NOT_FOUND',
+    });
+    await kv.deleteRange('people/');
   });
 
   longTest()('usage shows the largest folders, and the hottest keys', async () => {
@@ -231,7 +319,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       ),
     );
     for (let n = 0; n < 30; n++) await kv.get(`shop/config/${n % 3 === 0 ? 1 : 2}`);
-    await page.click('Usage');
+    await page.goTo('Data', 'Usage');
     await page.click('shop/');
     await page.shows(/in 18 keys.* images\/ 3 176 KB 51 % orders\/ 3 .* <b>\/ 3 /);
     await page.shows(/Hot keys.* shop\/config\/2 20 1 .*through gateway-1 only/);
@@ -244,7 +332,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       value: Math.round(400 * Math.sin(i / 20) - 125) / 100,
     }));
     await kv.series('room/<1>').append(samples);
-    await page.click('Series');
+    await page.goTo('Data', 'Series');
     await page.click('room/<1>');
     await page.shows(/avg of 10 s ?-1.25/);
     await page.look('series');
@@ -253,11 +341,35 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows('It has no sample in this time.');
   });
 
+  longTest()('an old series is found, and its range is dragged, moved and typed', async () => {
+    const start = Date.UTC(2024, 4, 1);
+    const samples = Array.from({ length: 3_600 }, (_, value) => ({
+      time: start + value * 1_000,
+      value,
+    }));
+    await kv.series('old').append(samples);
+    await page.open(gateway, '#series?namespace=default&name=old&period=hour&until=&aggregate=max');
+    await page.shows('It has no sample in this time. The latest sample is 3599');
+    await page.click('Go there');
+    await page.shows(/max of 10 s ?\d/);
+    await browser.dragAcross(`document.querySelector('.u-over')`);
+    await page.shows(/max of 5 s ?\d/);
+    await page.click('Earlier');
+    await page.shows(/max of 5 s ?1[12]\d\d /);
+    await page.look('series-range');
+    await page.choose('Until', '2020-01-01T12:00');
+    await page.click('Apply');
+    await page.shows('From has to be earlier than Until.');
+  });
+
   longTest()('a sink is added, paused and removed', async () => {
     await page.click('Sinks');
     await page.fill('Name', 'billing');
     await page.fill('Prefix', 'bill/');
     await page.click('Add');
+    await page.shows('billing pull default/bill/* no reader');
+    await page.look('sinks-no-reader');
+    await kv.call('Changes', { sink: 'billing' });
     await page.shows('billing pull default/bill/* running');
     await page.click('Pause billing');
     await page.shows('billing pull default/bill/* paused');
@@ -295,7 +407,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await kv.put('app:a', 'mine');
     await page.openKey('early');
     await page.fill('Value', 'typed before the first user');
-    await page.click('Roles');
+    await page.goTo('Cluster', 'Roles');
     await saveRole('admin', 'kvstore:* cluster:* backup:*');
     await saveRole('reader', 'kvstore:read kvstore:list');
     await page.fill('User', 'ann');
@@ -315,10 +427,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     const admin = new KvClient(gateway, { user: { username: 'ann', password: 'wörd for ann' } });
     const shop = { username: 'shop', password: 'word for shop', namespace_prefix: 'app:' };
     await admin.call('UserSet', { ...shop, roles: ['reader'] });
-    await page.click('Keys');
+    await page.goTo('Data', 'Keys');
     await page.click('Log out');
     await logIn(shop.username, shop.password);
-    await page.shows('Keys Usage Series Watch Locks shop Log out');
+    await page.shows('Data REST API GraphQL shop Log out Keys Indexes Series Watch Locks Usage');
     await page.click('app:a');
     expect(await page.valueOf('Value')).toBe('mine');
     expect([await page.has('Save'), await page.has('Delete')]).toEqual([false, false]);
@@ -329,11 +441,24 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await browser.evaluate(`location.hash = '#keys?key=app:a'`);
     await page.shows('TTL app:a 4 B');
 
+    await admin.put('app:a', 'mine', { tags: { owner: 'shop' } });
+    await admin.put('hidden', 'theirs', { tags: { owner: 'shop' } });
+    await admin.call('IndexAdd', { name: 'owner', fields: ['tag:owner'] });
+    await eventually('the index is built', async () => {
+      const { index } = await admin.call('IndexGet', { name: 'owner' });
+      return index?.state === 'ready';
+    });
+    await page.click('Indexes');
+    await page.fill('Index', 'owner');
+    await page.click('Open');
+    await page.shows('1 matching key Key Value Written app:a mine');
+    await page.look('index-limited');
+
     await admin.call('RoleSet', {
       role: 'reader',
       permissions: ['kvstore:*:app:a*', 'kvstore:*:app:b/*'],
     });
-    await page.click('Keys');
+    await page.goTo('Data', 'Keys');
     await page.shows('app:a 1 key folder app:b/ 0 keys folder');
   });
 });

@@ -1,11 +1,12 @@
 /** The console's key browser in a real browser, over a store with 100,000 keys in folders. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ConsolePage } from '../support/console-page.ts';
+import { kvstore } from '../support/encrypted-data.ts';
 import { putMany } from '../support/many-keys.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -267,6 +268,66 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect([await kv.count('sessions'), await kv.count('users/')]).toEqual([1, 20_000]);
   });
 
+  test('selected keys are exported, and deleted together unless one has changed', async () => {
+    const options = { tags: { team: 'blue' }, ttl: '1h' } as const;
+    for (const name of 'abcde') await kv.put(`picked/${name}`, name, options);
+    await kv.put('picked/c', PIXEL);
+    await kv.put('picked/folder/f', 'stays');
+    await page.open(gateway, '#keys?key=picked/b');
+    await page.click('Select picked/b');
+    await browser.evaluate(`document.querySelector('[aria-label="Select picked/d"]')
+      .dispatchEvent(new MouseEvent('click', { shiftKey: true }))`);
+    await page.shows('3 keys selected');
+    await browser.evaluate(`{
+      URL.createObjectURL = (blob) => void (window.saved = blob);
+      HTMLAnchorElement.prototype.click = () => {};
+    }`);
+    await page.click('Export');
+    await page.shows('Exported 3 keys.');
+    const file = join(directory.path, 'picked.jsonl');
+    writeFileSync(file, String(await browser.evaluate('saved.text()')));
+
+    await kv.put('picked/d', 'changed');
+    await page.click('Delete selected');
+    await page.shows('Delete 3 keys (picked/b, picked/c, picked/d)?');
+    await page.click('Yes, delete selected');
+    await page.shows(/ d 7 B .* Nothing was deleted/);
+    expect(await kv.count('picked/')).toBe(6);
+    await page.click('Delete selected');
+    await page.click('Yes, delete selected');
+    await page.shows(/ a 1 B text \d+ min e 1 B .* Deleted 3 keys\.(?!.*History)/);
+    await page.click('Select all keys of this page');
+    await page.shows('2 keys selected');
+    await page.look('selection');
+
+    expect(await kvstore(gateway, 'import', file)).toMatchObject({ code: 0 });
+    const [text, binary] = await kv.getMany(['picked/b', 'picked/c']);
+    expect(text).toMatchObject({ value: 'b', tags: options.tags, expiresAt: expect.any(Date) });
+    expect(Buffer.from(binary!.bytes())).toEqual(PIXEL);
+  });
+
+  test('Delete has another colour than Reload', async () => {
+    await page.open(gateway, '#keys?key=users/0000003');
+    await page.shows('Reload');
+    const colourOf = (name: string) =>
+      browser.evaluate(`getComputedStyle([...document.querySelectorAll('button')]
+      .find((each) => each.textContent === '${name}')).color`);
+    expect(await colourOf('Delete')).not.toBe(await colourOf('Reload'));
+    expect(await colourOf('Delete folder')).toBe(await colourOf('Delete'));
+  });
+
+  test('released links open their views, whose requests are not among the operations', async () => {
+    const unused = await startNode('unused');
+    for (const view of 'Keys Indexes Usage Series Watch Sinks Locks Members Backups Roles'.split(
+      ' ',
+    )) {
+      await page.open(unused, `#${view.toLowerCase()}`);
+      await holds(`document.querySelector('h1')?.innerText === '${view}'`);
+    }
+    await page.open(unused, '#cluster');
+    await page.shows('Operations of the last minute None.');
+  });
+
   test('locks are found among many keys, and released or revoked', async () => {
     const report = await kv.lock('locks/report', { value: 'worker-3', ttl: '10m' });
     const mailer = await kv.lock('locks/mailer', { value: 'worker-7', ttl: '10m' });
@@ -291,8 +352,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   test('a feature that is not set up says how to set it up, and shows no error', async () => {
     await page.open(gateway);
     for (const [view, text] of Object.entries({
-      ...{ Backups: 'KVSTORE_BACKUP_FOLDER=', Cluster: 'Healthy 1 of 1' },
-      ...{ Members: 'This store has one node', Roles: 'No users are set up' },
+      Backups: 'KVSTORE_BACKUP_FOLDER=',
+      Overview: 'Healthy 1 of 1',
+      Members: 'This store has one node',
+      Roles: 'No users are set up',
     })) {
       await page.click(view);
       await page.shows(text);

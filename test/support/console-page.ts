@@ -55,6 +55,16 @@ export class ConsolePage {
     await this.#hit(control(name));
   }
 
+  async goTo(section: 'Data' | 'Cluster', view: string): Promise<void> {
+    await this.click(section);
+    await this.click(view);
+    await this.#present(`(document.querySelector('h1')?.innerText === ${JSON.stringify(view)})`);
+  }
+
+  async check(label: string): Promise<void> {
+    await this.#hit(field(label));
+  }
+
   async fill(label: string, text: string): Promise<void> {
     await this.#hit(field(label));
     await this.#browser.selectAll();
@@ -85,7 +95,7 @@ export class ConsolePage {
 
   /** Opens a key by its name, whether it exists or not. */
   async openKey(key: string): Promise<void> {
-    await this.click('Keys');
+    await this.goTo('Data', 'Keys');
     await this.click('New key');
     await this.fill('Name', key);
     await this.click('Continue');

@@ -1,50 +1,15 @@
 /** Logs the user in, and shows the views that its roles allow. The address says which one. */
 import { KvError } from '@kvstore/client';
-import type { FunctionComponent } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { BackupsView } from './backups/backups-view.tsx';
-import { ClusterView } from './cluster/cluster-view.tsx';
-import { linkTo } from './keys/address.ts';
 import { othersWithDrafts, useDrafts } from './keys/drafts.ts';
-import { IndexesView } from './indexes-view.tsx';
-import { KeysView } from './keys/keys-view.tsx';
-import { LocksView } from './locks-view.tsx';
-import { MembersView } from './members-view.tsx';
+import { KeyLink } from './keys/key-link.tsx';
 import { Badge, Confirm, Field, Form, Problem } from './parts/controls.tsx';
 import { useAction } from './parts/hooks.ts';
-import { may } from './permissions.ts';
-import { RolesView } from './roles-view.tsx';
-import { SeriesView } from './series-view.tsx';
-import { type Credentials, openSession, type Permission, type Session } from './session.ts';
-import { SinksView } from './sinks-view.tsx';
-import { UsageView } from './usage/usage-view.tsx';
-import { WatchView } from './watch-view.tsx';
+import { type Credentials, openSession, type Session } from './session.ts';
+import { HOME, sectionsFor, type View } from './views.ts';
 
-interface View {
-  readonly title: string;
-  /** One of them. */
-  readonly needs: readonly Permission[];
-  /** `query` is what follows the view's name and a `?` in the address. */
-  readonly Content: FunctionComponent<{ readonly session: Session; readonly query: string }>;
-}
-
-const VIEWS: readonly View[] = [
-  { title: 'Cluster', needs: ['cluster:read'], Content: ClusterView },
-  { title: 'Keys', needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'], Content: KeysView },
-  { title: 'Indexes', needs: ['cluster:read'], Content: IndexesView },
-  { title: 'Usage', needs: ['kvstore:list'], Content: UsageView },
-  { title: 'Series', needs: ['kvstore:list'], Content: SeriesView },
-  { title: 'Watch', needs: ['kvstore:read'], Content: WatchView },
-  { title: 'Sinks', needs: ['cluster:read'], Content: SinksView },
-  { title: 'Locks', needs: ['kvstore:list'], Content: LocksView },
-  { title: 'Members', needs: ['cluster:read'], Content: MembersView },
-  { title: 'Backups', needs: ['backup:read'], Content: BackupsView },
-  { title: 'Roles', needs: ['cluster:access'], Content: RolesView },
-];
 /** Roles may change while the page is open. */
 const STANDING_MS = 5_000;
-
-const hashOf = ({ title }: View): string => `#${title.toLowerCase()}`;
 
 export function App() {
   const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
@@ -73,8 +38,11 @@ export function App() {
       clearInterval(timer);
     };
   }, [session]);
-  const views = VIEWS.filter(({ needs }) => known && needs.some((it) => may(known.standing, it)));
-  const view = views.find((each) => hashOf(each) === hash) ?? views[0];
+  const sections = known ? sectionsFor(known) : [];
+  const views = sections.flatMap((each) => each.views);
+  const viewAt = (wanted: string) => views.find((each) => each.hash === wanted);
+  const view = viewAt(hash) ?? viewAt(HOME) ?? views[0];
+  const section = view && sections.find((each) => each.views.includes(view));
   const { cluster, gateway, version } = document.body.dataset;
   return (
     <>
@@ -82,16 +50,35 @@ export function App() {
         <p class="brand">
           <b>KVStore</b> {cluster}
         </p>
-        <nav aria-label="Views">
-          {views.map((each) => (
-            <a href={hashOf(each)} aria-current={each === view ? 'page' : undefined}>
+        <nav aria-label="Sections">
+          {sections.map((each) => (
+            <a
+              href={each.views[0]?.hash ?? HOME}
+              aria-current={each === section ? 'true' : undefined}
+            >
               {each.title}
             </a>
           ))}
+          {/* Why in new tabs: the login and unsaved changes end with this page. */}
+          <a href="docs" target="_blank">
+            REST API
+          </a>
+          <a href="graphql" target="_blank">
+            GraphQL
+          </a>
         </nav>
         {known?.credentials && <LogOut session={known} onLogOut={() => setSession('locked')} />}
       </header>
       <main>
+        {section && (
+          <nav aria-label="Views">
+            {section.views.map((each) => (
+              <a href={each.hash} aria-current={each === view ? 'page' : undefined}>
+                {each.title}
+              </a>
+            ))}
+          </nav>
+        )}
         {session === 'asking' && <Problem of={unreachable} />}
         {session === 'locked' && <Login onSession={setSession} />}
         {known && view && (
@@ -100,7 +87,7 @@ export function App() {
         {known && !view && <p>The roles of {known.standing.principal} allow nothing here.</p>}
       </main>
       <footer>
-        {gateway}, version {version} · <a href="docs">REST API</a> · <a href="graphql">GraphQL</a>
+        {gateway}, version {version}
       </footer>
     </>
   );
@@ -136,9 +123,7 @@ function Unsaved({ session }: { session: Session }) {
     <p class="unsaved">
       <Badge level="warning">Not saved:</Badge>
       {all.map(({ namespace, key }) => (
-        <a class="key" href={linkTo({ namespace, key })}>
-          {key}
-        </a>
+        <KeyLink namespace={namespace} name={key} />
       ))}
       {others.map((user) => (
         <span>changes of {user}, who can log in again to save them</span>

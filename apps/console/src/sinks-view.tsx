@@ -1,9 +1,12 @@
 /** The sinks with their state and lag, and changes of them. */
+import type { ReplyOf } from '@kvstore/client';
 import { Badge, Confirm, Field, Form, Outcome, Problem, Select, Table } from './parts/controls.tsx';
-import { count } from './parts/format.ts';
+import { count, time } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { may } from './permissions.ts';
 import type { Session } from './session.ts';
+
+type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
 
 const EVERY_MS = 1_000;
 /** Any other state is critical. */
@@ -12,12 +15,22 @@ const LEVELS: Readonly<Record<string, string>> = {
   snapshot: 'ok',
   waiting: 'warning',
   paused: 'warning',
+  'no reader': 'warning',
+  'holds history': 'faint',
 };
+
+/** The store calls a pull sink running whenever it can be read, also if nobody does. */
+function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): string {
+  if (destination !== 'pull' || LEVELS[state] !== 'ok') return state;
+  if (detail) return 'no reader';
+  return readAt ? state : 'holds history';
+}
 
 export function SinksView({ session: { kv, standing } }: { session: Session }) {
   const list = useLoaded(() => kv.call('SinkList', {}, { timeout: '3s' }), [kv], EVERY_MS);
   const action = useAction(list.again);
-  const { sinks, destinations = [] } = list.value ?? {};
+  const { destinations = [] } = list.value ?? {};
+  const sinks = list.value?.sinks?.map((sink) => ({ ...sink, state: stateOf(sink) }));
   const mayChange = may(standing, 'cluster:write');
   const change = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
@@ -61,6 +74,8 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
         rows={sinks}
         idOf={({ name }) => name}
         empty="There is none. A sink delivers every change to a receiver outside the store."
+        isStale={list.error !== undefined}
+        wraps
         columns={[
           ['Name', ({ name }) => name],
           ['Destination', ({ destination }) => destination],
@@ -68,14 +83,15 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
             'Keys',
             ({ only_namespace: only, prefix = '' }) => (only ? `${only}/${prefix}*` : 'all'),
           ],
-          ['State', ({ state = '' }) => <Badge level={LEVELS[state] ?? 'critical'}>{state}</Badge>],
+          ['State', ({ state }) => <Badge level={LEVELS[state] ?? 'critical'}>{state}</Badge>],
           ['#Lag in revisions', ({ lag }) => count(lag)],
           ['Gateway', ({ gateway }) => gateway],
+          ['Last read', (sink) => time(sink.read_at)],
           mayChange && ['Actions', ({ name = '', state }) => actionsOf(name, state)],
         ]}
       />
       {sinks?.map(
-        ({ name, state = '', detail }) =>
+        ({ name, state, detail }) =>
           detail && (
             <p key={name} class={`notice ${LEVELS[state] ?? 'critical'}`}>
               <b>{name}:</b> {detail}

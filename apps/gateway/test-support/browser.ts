@@ -123,6 +123,27 @@ export class Browser {
     }
   }
 
+  /** With the mouse, over the middle third of the element that an expression gives. */
+  async dragAcross(element: string): Promise<void> {
+    const { x, y, width, height } = (await this.evaluate(`{
+      const element = ${element};
+      element.scrollIntoView({ block: 'center' });
+      element.getBoundingClientRect().toJSON();
+    }`)) as Record<'x' | 'y' | 'width' | 'height', number>;
+    const send = (type: string, thirds: number, button = 'left') =>
+      this.#call('Input.dispatchMouseEvent', {
+        type,
+        x: x + (width * thirds) / 3,
+        y: y + height / 2,
+        button,
+        clickCount: 1,
+      });
+    await send('mouseMoved', 1, 'none');
+    await send('mousePressed', 1);
+    await send('mouseMoved', 2);
+    await send('mouseReleased', 2);
+  }
+
   /** Into what has the focus. */
   async type(text: string): Promise<void> {
     await this.#call('Input.insertText', { text });

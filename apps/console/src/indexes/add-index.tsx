@@ -1,0 +1,83 @@
+/** The dialog that adds an index. If the store refuses it, the dialog stays open with what was typed. */
+import { useState } from 'preact/hooks';
+import { Checkbox, Field, Form, Modal, Problem, Select } from '../parts/controls.tsx';
+import { useAction } from '../parts/hooks.ts';
+import type { Fields } from '../parts/links.ts';
+import { firstRange } from '../permissions.ts';
+import type { Session } from '../session.ts';
+import { VALUE_NAMES } from './search.ts';
+
+/** Each type has the prefix that the API gives a field of it. */
+const TYPES = [
+  ['', 'text'],
+  ['nocase:', 'text, any case'],
+  ['number:', 'number'],
+  ['boolean:', 'boolean'],
+  ['each:', 'array of text'],
+  ['each:nocase:', 'array of text, any case'],
+  ['each:number:', 'array of numbers'],
+  ['tag:', 'tag'],
+] as const;
+
+export function AddIndex({
+  session: { kv, standing },
+  onClose,
+}: {
+  session: Session;
+  onClose: () => void;
+}) {
+  const home = firstRange(standing);
+  const [numbers, setNumbers] = useState([1]);
+  const action = useAction();
+  const add = async (form: Fields): Promise<void> => {
+    const { namespace = '', name = '', prefix = '', unique } = form;
+    const fields = numbers.map((n) => fieldOf(form[`type${n}`], form[`field${n}`]));
+    await kv.call('IndexAdd', { namespace, name, prefix, fields, unique: unique !== undefined });
+    onClose();
+  };
+  return (
+    <Modal title="New index" onClose={onClose}>
+      <Form stacked onSubmit={(form) => action.run(() => add(form))}>
+        <Field label="Name" name="name" required />
+        <div class="row">
+          <Field label="Namespace" name="namespace" defaultValue={home.namespace} required />
+          <Field label="Key prefix" name="prefix" defaultValue={home.prefix} />
+        </div>
+        {numbers.map((n) => (
+          <div class="row" key={n}>
+            <Field label={`Field ${n}`} name={`field${n}`} required />
+            <Select label={`Type of field ${n}`} name={`type${n}`} choices={TYPES} />
+          </div>
+        ))}
+        <small class="faint">
+          A field is a JSON pointer such as <code>/address/city</code>, or the name of a tag.
+        </small>
+        <div class="row">
+          {numbers.length < VALUE_NAMES.length && (
+            <button type="button" onClick={() => setNumbers([...numbers, numbers.length + 1])}>
+              Add a field
+            </button>
+          )}
+          {numbers.length > 1 && (
+            <button type="button" onClick={() => setNumbers(numbers.slice(0, -1))}>
+              Drop the last field
+            </button>
+          )}
+        </div>
+        <Checkbox label="Unique: refuse a second key with the same values" name="unique" />
+        <Problem of={action.error} />
+        <div class="row">
+          <button type="button" onClick={onClose}>
+            Cancel
+          </button>
+          <button class="primary">Add index</button>
+        </div>
+      </Form>
+    </Modal>
+  );
+}
+
+function fieldOf(type = '', path = ''): string {
+  if (type === 'tag:' || path.startsWith('/')) return type + path;
+  throw new Error(`A JSON pointer begins with a slash: write /${path}.`);
+}

@@ -1,0 +1,100 @@
+/** Finds keys by an index, a page at a time. */
+import { Entry, type KvClient } from '@kvstore/client';
+import { useState } from 'preact/hooks';
+import { previewOf } from '../keys/editable.ts';
+import { KeyLink } from '../keys/key-link.tsx';
+import { Checkbox, Field, Form, Problem, Table } from '../parts/controls.tsx';
+import { plural, time } from '../parts/format.ts';
+import { useLoaded } from '../parts/hooks.ts';
+import { type Fields, viewLink } from '../parts/links.ts';
+import type { Session } from '../session.ts';
+import { matchOf, type Search, VALUE_NAMES } from './search.ts';
+
+interface IndexSearchProps {
+  readonly session: Session;
+  readonly search: Search;
+  /** Undefined if the user may not read the definition of the index. */
+  readonly fields?: readonly string[] | undefined;
+}
+
+const PAGE = 50;
+
+export function IndexSearch({ session, search, fields }: IndexSearchProps) {
+  const { namespace, name } = search;
+  const [round, setRound] = useState(0);
+  const find = (entered: Fields): void => {
+    const link = viewLink('#indexes', { namespace, name, ...entered });
+    if (link === location.hash) setRound(round + 1);
+    location.hash = link;
+  };
+  return (
+    <section>
+      <h2>
+        Find by {name} in {namespace}
+      </h2>
+      <Form stacked onSubmit={find}>
+        <div class="row">
+          {VALUE_NAMES.slice(0, fields?.length).map((each, at) => (
+            <Field
+              label={fields?.[at] ?? `Field ${at + 1}`}
+              name={each}
+              defaultValue={search[each]}
+              placeholder="any value"
+            />
+          ))}
+        </div>
+        <div class="row">
+          <Field label="At least" name="from" defaultValue={search.from} />
+          <Field label="Below" name="to" defaultValue={search.to} />
+          <Field label="Key prefix" name="prefix" defaultValue={search.prefix} />
+          <Checkbox label="Highest first" name="reverse" isChecked={search.reverse !== ''} />
+          <button class="primary">Find</button>
+        </div>
+      </Form>
+      <p class="faint">"At least" and "Below" apply to the first field that you leave empty.</p>
+      <Matches key={round} kv={session.kv} search={search} />
+    </section>
+  );
+}
+
+function Matches({ kv, search }: { kv: KvClient; search: Search }) {
+  /** The cursor of each page after the first. */
+  const [cursors, setCursors] = useState<readonly string[]>([]);
+  const cursor = cursors.at(-1) ?? '';
+  const reverse = search.reverse !== '';
+  const page = useLoaded(
+    async () => kv.call('IndexQuery', { ...matchOf(search), reverse, cursor, limit: PAGE }),
+    [cursor],
+  );
+  const counted = useLoaded(
+    async () => kv.call('IndexQuery', { ...matchOf(search), count_only: true }),
+    [],
+  );
+  if (page.error !== undefined) return <Problem of={page.error} />;
+  const { entries, next_cursor: next } = page.value ?? {};
+  const total = counted.value?.count;
+  return (
+    <>
+      <Problem of={counted.error} />
+      <Table
+        title={total === undefined ? 'Matching keys' : plural(total, 'matching key')}
+        rows={entries?.map(({ key = '', ...json }) => new Entry({ ...json, key }))}
+        idOf={({ key }) => key}
+        wraps
+        columns={[
+          ['Key', ({ key }) => <KeyLink namespace={search.namespace} name={key} />],
+          ['Value', (entry) => <span class="key">{previewOf(entry)}</span>],
+          ['Written', ({ updatedAt }) => time(updatedAt)],
+        ]}
+      />
+      <p class="row">
+        {cursor && <button onClick={() => setCursors(cursors.slice(0, -1))}>Previous page</button>}
+        {next && (
+          <button onClick={() => next !== cursor && setCursors([...cursors, next])}>
+            Next page
+          </button>
+        )}
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,126 @@
+/** The indexes of all namespaces, and a search in one of them. The address names the index and the search. */
+import { useState } from 'preact/hooks';
+import { Badge, Confirm, Field, Form, Outcome, Problem, Table } from '../parts/controls.tsx';
+import { count } from '../parts/format.ts';
+import { useAction, useLoaded } from '../parts/hooks.ts';
+import { fieldsOf, viewLink } from '../parts/links.ts';
+import { firstRange, may } from '../permissions.ts';
+import type { Session } from '../session.ts';
+import { AddIndex } from './add-index.tsx';
+import { IndexSearch } from './index-search.tsx';
+import { EMPTY_SEARCH, type Search } from './search.ts';
+
+const EVERY_MS = 1_000;
+/** Any other state is critical. */
+const LEVELS: Readonly<Record<string, string>> = { ready: 'ok', building: 'warning' };
+
+export function IndexesView({ session, query }: { session: Session; query: string }) {
+  const search = fieldsOf(query, { ...EMPTY_SEARCH, ...firstRange(session.standing) });
+  const Content = may(session.standing, 'cluster:read') ? Listed : Named;
+  return <Content session={session} search={search} />;
+}
+
+/** A user that may not list the indexes can still search one whose name it knows. */
+function Named({ session, search }: { session: Session; search: Search }) {
+  return (
+    <section key={JSON.stringify(search)}>
+      <p class="faint">Your roles do not allow listing the indexes. Enter the name of one.</p>
+      <Form onSubmit={(fields) => (location.hash = viewLink('#indexes', fields))}>
+        <Field label="Namespace" name="namespace" defaultValue={search.namespace} />
+        <Field label="Index" name="name" defaultValue={search.name} required />
+        <button>Open</button>
+      </Form>
+      {search.name !== '' && <IndexSearch session={session} search={search} />}
+    </section>
+  );
+}
+
+function Listed({ session, search }: { session: Session; search: Search }) {
+  const { kv, standing } = session;
+  const list = useLoaded(() => kv.call('IndexList', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const action = useAction(list.again);
+  const [isAdding, setAdding] = useState(false);
+  const indexes = list.value?.indexes;
+  const open = indexes?.find((it) => it.namespace === search.namespace && it.name === search.name);
+  const mayChange = may(standing, 'cluster:write');
+  const mayFind = may(standing, 'kvstore:list');
+  const remove = async (namespace: string, name: string): Promise<string> => {
+    await kv.call('IndexRemove', { namespace, name });
+    return `The index ${name} is removed.`;
+  };
+  if (open !== undefined) {
+    return (
+      <>
+        <a href="#indexes">All indexes</a>
+        <IndexSearch
+          key={JSON.stringify([search, open.state])}
+          session={session}
+          search={search}
+          fields={open.fields}
+        />
+      </>
+    );
+  }
+  return (
+    <>
+      <Problem of={list.error} />
+      {indexes && search.name !== '' && (
+        <p class="notice warning">
+          There is no index {search.name} in {search.namespace}.
+        </p>
+      )}
+      {mayChange && mayFind && (
+        <button class="primary" onClick={() => setAdding(true)}>
+          New index
+        </button>
+      )}
+      {isAdding && <AddIndex session={session} onClose={() => setAdding(false)} />}
+      <Table
+        title="Indexes of all namespaces"
+        rows={indexes}
+        idOf={({ namespace, name }) => `${namespace}/${name}`}
+        empty="There is none. An index finds keys by a JSON field or a tag."
+        isStale={list.error !== undefined}
+        wraps
+        columns={[
+          [
+            'Name',
+            ({ namespace = '', name = '' }) =>
+              mayFind ? <a href={viewLink('#indexes', { namespace, name })}>{name}</a> : name,
+          ],
+          ['Keys', ({ namespace, prefix = '' }) => `${namespace}/${prefix}*`],
+          ['Fields', ({ fields = [] }) => fields.join(', ')],
+          ['Unique', ({ unique }) => (unique === true ? 'yes' : 'no')],
+          [
+            'State',
+            ({ state = '', warning }) => (
+              <Badge level={warning ? 'warning' : (LEVELS[state] ?? 'critical')}>{state}</Badge>
+            ),
+          ],
+          ['#Indexed keys', ({ keys }) => count(keys)],
+          ['#Left out', (index) => count(index.left_out_keys)],
+          mayChange && [
+            'Actions',
+            ({ namespace = '', name = '', unique }) => (
+              <Confirm
+                label="Remove"
+                of={name}
+                question={`Remove the index ${name} of ${namespace}? The keys stay, but queries of it fail${unique ? ', and duplicates are accepted' : ''}.`}
+                onConfirm={() => action.run(() => remove(namespace, name))}
+              />
+            ),
+          ],
+        ]}
+      />
+      {indexes?.map(
+        ({ namespace, name, detail, warning }) =>
+          (detail ?? warning) && (
+            <p key={`${namespace}/${name}`} class={detail ? 'notice critical' : 'notice warning'}>
+              <b>{name}:</b> {detail ?? warning}
+            </p>
+          ),
+      )}
+      <Outcome of={action} />
+    </>
+  );
+}

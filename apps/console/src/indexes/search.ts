@@ -1,0 +1,28 @@
+/** A search in an index, as its form and the page's address have it. */
+
+export const EMPTY_SEARCH = {
+  namespace: '',
+  name: '',
+  eq1: '',
+  eq2: '',
+  eq3: '',
+  from: '',
+  to: '',
+  prefix: '',
+  reverse: '',
+};
+export type Search = Readonly<typeof EMPTY_SEARCH>;
+
+/** An index has at most three fields. These are the names of their values in a search. */
+export const VALUE_NAMES = ['eq1', 'eq2', 'eq3'] as const;
+
+/** The part of an `IndexQuery` that selects keys. An empty value matches anything. */
+export function matchOf(search: Search) {
+  const { namespace, name, from, to, prefix } = search;
+  const values = VALUE_NAMES.map((each) => search[each]);
+  const eq = values.slice(0, values.findLastIndex((value) => value !== '') + 1);
+  if (eq.includes('')) {
+    throw new Error('An index is searched by its first fields. Fill in the earlier ones, too.');
+  }
+  return { namespace, name, eq, from, to, prefix };
+}

@@ -1,0 +1,67 @@
+/** The views of the console in their two sections. A view keeps its `hash`, because people have saved links to it. */
+import type { FunctionComponent } from 'preact';
+import { BackupsView } from './backups/backups-view.tsx';
+import { ClusterView } from './cluster/cluster-view.tsx';
+import { IndexesView } from './indexes/indexes-view.tsx';
+import { KeysView } from './keys/keys-view.tsx';
+import { LocksView } from './locks-view.tsx';
+import { MembersView } from './members-view.tsx';
+import { may } from './permissions.ts';
+import { RolesView } from './roles-view.tsx';
+import { SeriesView } from './series-view.tsx';
+import type { Permission, Session } from './session.ts';
+import { SinksView } from './sinks-view.tsx';
+import { UsageView } from './usage/usage-view.tsx';
+import { WatchView } from './watch/watch-view.tsx';
+
+export interface View {
+  readonly title: string;
+  readonly hash: string;
+  /** The user needs one of these. */
+  readonly needs: readonly Permission[];
+  /** `query` is what follows the hash and a `?` in the address. */
+  readonly Content: FunctionComponent<{ readonly session: Session; readonly query: string }>;
+}
+
+interface Section {
+  readonly title: string;
+  readonly views: readonly View[];
+}
+
+/** It is shown if the address names no view that the user may see. */
+export const HOME = '#cluster';
+
+const DATA: readonly View[] = [
+  {
+    title: 'Keys',
+    hash: '#keys',
+    needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'],
+    Content: KeysView,
+  },
+  {
+    title: 'Indexes',
+    hash: '#indexes',
+    needs: ['cluster:read', 'kvstore:list'],
+    Content: IndexesView,
+  },
+  { title: 'Series', hash: '#series', needs: ['kvstore:list'], Content: SeriesView },
+  { title: 'Watch', hash: '#watch', needs: ['kvstore:read'], Content: WatchView },
+  { title: 'Locks', hash: '#locks', needs: ['kvstore:list'], Content: LocksView },
+  { title: 'Usage', hash: '#usage', needs: ['kvstore:list'], Content: UsageView },
+];
+const CLUSTER: readonly View[] = [
+  { title: 'Overview', hash: HOME, needs: ['cluster:read'], Content: ClusterView },
+  { title: 'Members', hash: '#members', needs: ['cluster:read'], Content: MembersView },
+  { title: 'Sinks', hash: '#sinks', needs: ['cluster:read'], Content: SinksView },
+  { title: 'Backups', hash: '#backups', needs: ['backup:read'], Content: BackupsView },
+  { title: 'Roles', hash: '#roles', needs: ['cluster:access'], Content: RolesView },
+];
+
+/** The sections and views that the user's roles allow. */
+export function sectionsFor({ standing }: Session): readonly Section[] {
+  const isAllowed = ({ needs }: View): boolean => needs.some((each) => may(standing, each));
+  return [
+    { title: 'Data', views: DATA.filter(isAllowed) },
+    { title: 'Cluster', views: CLUSTER.filter(isAllowed) },
+  ].filter(({ views }) => views.length > 0);
+}

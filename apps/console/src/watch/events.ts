@@ -1,0 +1,79 @@
+/**
+ * The latest changes of a prefix. They are read from the feed, because a watch does not tell when a change happened.
+ *
+ * Invariant: after an outage, reading continues at the same cursor, so no change is missed or shown twice.
+ */
+import { Entry, type KvClient, KvError, type ReplyOf } from '@kvstore/client';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { previewOf } from '../keys/editable.ts';
+
+export type Watched = Readonly<Record<'namespace' | 'prefix' | 'after', string>>;
+type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
+
+interface Events {
+  /** The newest comes first. */
+  readonly rows: readonly ReturnType<typeof rowOf>[];
+  readonly total: number;
+  readonly error?: unknown;
+}
+
+const ROWS_MAX = 200;
+const WAIT_SECONDS = 10;
+const PAUSE_MS = 200;
+const RETRY_MS = 1_000;
+
+/** The component has to be made again for another `watched`. */
+export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Events {
+  const [events, setEvents] = useState<Events>({ rows: [], total: 0 });
+  const cursor = useRef(watched.after);
+  useEffect(() => {
+    if (isPaused) return undefined;
+    const left = new AbortController();
+    const { signal } = left;
+    const range = { only_namespace: watched.namespace, prefix: watched.prefix };
+    let timer: number | undefined;
+    const read = async (waitSeconds: number): Promise<void> => {
+      try {
+        const request = { ...range, after: cursor.current, wait_seconds: waitSeconds };
+        const page = await kv.call('Changes', request, { signal, timeout: '30s', retry: false });
+        if (signal.aborted) return;
+        const { changes = [], next = '', more } = page;
+        cursor.current = next;
+        const added = changes.slice(-ROWS_MAX).map(rowOf).reverse();
+        setEvents(({ rows, total }) => ({
+          rows: [...added, ...rows].slice(0, ROWS_MAX),
+          total: total + changes.length,
+        }));
+        // Why a hidden page does not wait: a browser has only six connections to a server for all of its tabs.
+        if (more) readLater(0, 0);
+        else if (document.hidden) readLater(RETRY_MS, 0);
+        else readLater(PAUSE_MS, WAIT_SECONDS);
+      } catch (error) {
+        if (signal.aborted) return;
+        setEvents((before) => ({ ...before, error }));
+        if (isOutage(error)) readLater(RETRY_MS, 0);
+      }
+    };
+    const readLater = (delayMs: number, waitSeconds: number): void => {
+      timer = setTimeout(() => void read(waitSeconds), delayMs);
+    };
+    void read(0);
+    return () => {
+      left.abort();
+      clearTimeout(timer);
+    };
+  }, [kv, isPaused]);
+  return events;
+}
+
+export function isOutage(error: unknown): boolean {
+  return (
+    KvError.is(error) && (error.retryable || KvError.is(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED'))
+  );
+}
+
+function rowOf(change: Change) {
+  const { id, type, key = '', time, mod_revision: revision } = change;
+  const value = type === 'put' ? previewOf(new Entry({ ...change, key })) : undefined;
+  return { id, type, key, time, revision, value };
+}

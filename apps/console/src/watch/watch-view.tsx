@@ -1,0 +1,80 @@
+/** Changes as they happen. The address names the revision where they begin, so they are there again after a visit to a key. */
+import type { KvClient } from '@kvstore/client';
+import { useState } from 'preact/hooks';
+import { KeyLink } from '../keys/key-link.tsx';
+import { Field, Form, Problem, Table } from '../parts/controls.tsx';
+import { count, time } from '../parts/format.ts';
+import { useAction } from '../parts/hooks.ts';
+import { type Fields, fieldsOf, viewLink } from '../parts/links.ts';
+import { firstRange } from '../permissions.ts';
+import type { Session } from '../session.ts';
+import { isOutage, useEvents, type Watched } from './events.ts';
+
+export function WatchView({
+  session: { kv, standing },
+  query,
+}: {
+  session: Session;
+  query: string;
+}) {
+  const watched = fieldsOf(query, { ...firstRange(standing), after: '' });
+  const [round, setRound] = useState(0);
+  const action = useAction();
+  const start = async ({ namespace: given, prefix = '', after }: Fields): Promise<void> => {
+    const namespace = given || 'default';
+    const { revision = 0 } = await kv.call('List', {
+      namespace,
+      prefix,
+      limit: 1,
+      keys_only: true,
+    });
+    const link = viewLink('#watch', { namespace, prefix, after: after || String(revision) });
+    if (link === location.hash) setRound(round + 1);
+    location.hash = link;
+  };
+  return (
+    <section key={query}>
+      <Form onSubmit={(fields) => action.run(() => start(fields))}>
+        <Field label="Namespace" name="namespace" defaultValue={watched.namespace} />
+        <Field label="Prefix" name="prefix" defaultValue={watched.prefix} />
+        <Field label="After revision" name="after" type="number" placeholder="the present" />
+        <button class="primary">Watch</button>
+      </Form>
+      <Problem of={action.error} />
+      {watched.after !== '' && <Changes key={round} kv={kv} watched={watched} />}
+    </section>
+  );
+}
+
+function Changes({ kv, watched }: { kv: KvClient; watched: Watched }) {
+  const [isPaused, setPaused] = useState(false);
+  const { rows, total, error } = useEvents(kv, watched, isPaused);
+  const state = error === undefined ? `Watching after revision ${watched.after}.` : 'Reconnecting.';
+  return (
+    <>
+      {(error === undefined || isOutage(error)) && (
+        <p>
+          <button onClick={() => setPaused(!isPaused)}>{isPaused ? 'Resume' : 'Pause'}</button>{' '}
+          <span role="status">{isPaused ? 'Paused.' : state}</span>
+        </p>
+      )}
+      <Problem of={error} />
+      <Table
+        title={
+          total > rows.length ? `The last ${rows.length} of ${count(total)} changes` : 'Changes'
+        }
+        rows={rows}
+        idOf={({ id }) => id}
+        empty="None so far."
+        wraps
+        columns={[
+          ['Time', (row) => <time title={row.time}>{time(row.time)}</time>],
+          ['#Revision', ({ revision }) => revision],
+          ['Change', ({ type }) => type],
+          ['Key', ({ key }) => <KeyLink namespace={watched.namespace} name={key} />],
+          ['Value', ({ value }) => value && <span class="key">{value}</span>],
+        ]}
+      />
+    </>
+  );
+}
