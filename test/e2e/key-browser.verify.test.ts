@@ -277,7 +277,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Select picked/b');
     await browser.evaluate(`document.querySelector('[aria-label="Select picked/d"]')
       .dispatchEvent(new MouseEvent('click', { shiftKey: true }))`);
-    await page.shows('3 keys selected');
+    await page.shows('3 selected');
     await browser.evaluate(`{
       URL.createObjectURL = (blob) => void (window.saved = blob);
       HTMLAnchorElement.prototype.click = () => {};
@@ -297,7 +297,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Yes, delete selected');
     await page.shows(/ a 1 B text \d+ min e 1 B .* Deleted 3 keys\.(?!.*History)/);
     await page.click('Select all keys of this page');
-    await page.shows('2 keys selected');
+    await page.shows('2 selected');
     await page.look('selection');
 
     expect(await kvstore(gateway, 'import', file)).toMatchObject({ code: 0 });

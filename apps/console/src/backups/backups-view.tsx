@@ -21,8 +21,9 @@ export function BackupsView({ session }: { session: Session }) {
     isNotSetUp,
   );
   const action = useAction(list.again);
-  if (isNotSetUp(list.error)) return <SetUp onCheck={list.again} />;
-  if (list.value?.backups === undefined) return <Problem of={list.error} />;
+  if (list.value?.backups === undefined) {
+    return isNotSetUp(list.error) ? <SetUp onCheck={list.again} /> : <Problem of={list.error} />;
+  }
   const {
     target,
     backups,

@@ -74,7 +74,7 @@ export function SelectionActions({
     <div class="selection">
       {keys.length > 0 && (
         <div class="row">
-          <b>{amount} selected</b>
+          <b>{keys.length} selected</b>
           {isAllowed('kvstore:read') && (
             <button onClick={() => action.run(() => exportKeys(kv, keys))}>Export</button>
           )}

@@ -10,7 +10,7 @@ export interface Loaded<Value> {
 
 /**
  * Asks whenever `inputs` change. With `everyMs` it asks again so long after each answer, while the page is visible,
- * unless `isFinal` says that an error will not pass.
+ * unless `isFinal` says that an error before the first answer will not pass.
  */
 export function useLoaded<Value>(
   load: () => Promise<Value>,
@@ -20,6 +20,7 @@ export function useLoaded<Value>(
 ): Loaded<Value> {
   const [state, setState] = useState<{ value?: Value | undefined; error?: unknown }>({});
   const [round, setRound] = useState(0);
+  const hasAnswered = useRef(false);
   useEffect(() => {
     let isCurrent = true;
     let timer: number | undefined;
@@ -30,7 +31,8 @@ export function useLoaded<Value>(
       );
       if (!isCurrent) return;
       setState((before) => ({ ...before, ...next }));
-      if (isFinal?.(next.error) !== true) askLater();
+      hasAnswered.current ||= next.error === undefined;
+      if (hasAnswered.current || isFinal?.(next.error) !== true) askLater();
     };
     const askLater = (): void => {
       if (everyMs === undefined) return;
