@@ -17,6 +17,14 @@ export interface Exchange extends TraceableCall {
   fail(why: Failure): void;
 }
 
+export interface UnaryExchange extends Exchange {
+  /**
+   * Sends a response with `PagedRows` as fast as the client takes it. If it throws, `fail` must follow,
+   * and the client gets an error, never a shorter response.
+   */
+  answerInParts(layout: Layout, response: Message): Promise<void>;
+}
+
 export interface StreamExchange extends Exchange {
   onDrain: (() => void) | undefined;
   /** Called when it is over, but not by `answer`, `fail` or `end`. */

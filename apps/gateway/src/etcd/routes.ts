@@ -19,6 +19,7 @@ import {
   etcdSubjectOf,
   type EtcdTokens,
   type FirstRevision,
+  isPaged,
   type MethodName,
   methods,
   raise,
@@ -27,13 +28,13 @@ import {
   type StreamReceiver,
 } from '@kvstore/service/etcd';
 import { credentialsOf, refusalOf } from './credentials.ts';
-import type { Exchange, Inbox, StreamExchange } from './exchange.ts';
-import { type Layout, layoutOf } from './layout.ts';
+import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
+import { type Layout, layoutOf, type Message } from './layout.ts';
 import { OpenStream } from './open-stream.ts';
 import type { OpenStreams } from './open-streams.ts';
 
 export type Route =
-  | { readonly kind: 'unary'; serve(exchange: Exchange): void }
+  | { readonly kind: 'unary'; serve(exchange: UnaryExchange): void }
   /** One request. `waiting` has one response, too. */
   | { readonly kind: 'waiting' | 'server-stream'; serve(exchange: StreamExchange): void }
   | { readonly kind: 'bidi-stream'; serve(exchange: StreamExchange): Inbox };
@@ -83,14 +84,15 @@ export class EtcdRoutes implements EtcdRegistry {
   ): void {
     const { request, response } = layoutsOf(name);
     const run = this.#endpoint(name, handler as unknown as EtcdHandler<object, object>, {
-      decode: (exchange: Exchange) => this.#requestOf(exchange, request),
+      decode: (exchange: UnaryExchange) => this.#requestOf(exchange, request),
       encode: (exchange, output) => {
+        if (isPaged(output)) return exchange.answerInParts(response, output as Message);
         exchange.answer(response, output);
-        onEncoded?.(output as ResponseOf<Name>);
+        return onEncoded?.(output as ResponseOf<Name>);
       },
       fail: (exchange, why) => exchange.fail(refusalOf(name, exchange, why)),
     });
-    const serve = (exchange: Exchange): void => {
+    const serve = (exchange: UnaryExchange): void => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
       void run(exchange);
     };

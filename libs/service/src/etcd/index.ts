@@ -13,6 +13,7 @@ export {
   type RequestOf,
   type ResponseOf,
 } from './methods.ts';
+export { isPaged, type MaybePaged, type PagedRows } from './paged-rows.ts';
 export { regionProblem, regionRefusal } from './region-fence.ts';
 export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './registry.ts';
 export { blank, type Field, type Schema } from './schema.ts';

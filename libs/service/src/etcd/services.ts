@@ -10,7 +10,9 @@ import type { EtcdRegistry } from './registry.ts';
 import { serveWatch } from './watch/watch-service.ts';
 
 export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] | undefined): void {
-  const kv = new KvService(registry.keyspace);
+  const held = { bytes: 0 };
+  const kv = new KvService(registry.keyspace, held, 'paged');
+  const queues = new KvService(registry.keyspace, held, 'whole');
   registry.unary('Range', kv.range.bind(kv), releaseRows);
   registry.unary('Put', kv.put.bind(kv));
   registry.unary('DeleteRange', kv.deleteRange.bind(kv));
@@ -19,7 +21,7 @@ export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] 
   serveAuth(registry);
   serveLeases(registry);
   serveWatch(registry);
-  serveLock(registry, kv);
-  serveElection(registry, kv);
+  serveLock(registry, queues);
+  serveElection(registry, queues);
   serveCluster(registry, clientUrls);
 }

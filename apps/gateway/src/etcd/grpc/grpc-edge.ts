@@ -7,10 +7,11 @@ import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
 import { etcdStatusOf, methods } from '@kvstore/service/etcd';
 import { readMessage, timeoutOf } from '../../grpc/grpc-call.ts';
 import { originOfCall } from '../../tls/client-certificate.ts';
-import type { Exchange, StreamExchange } from '../exchange.ts';
+import type { StreamExchange, UnaryExchange } from '../exchange.ts';
 import type { Layout, Message } from '../layout.ts';
+import { partsOf } from '../paged-message.ts';
 import type { EtcdRoutes } from '../routes.ts';
-import { decodeProtobuf, encodeProtobuf } from './protobuf.ts';
+import { decodeProtobuf, encodeProtobuf, protobufLength, protobufPieces } from './protobuf.ts';
 
 const NO_MESSAGE = Buffer.alloc(0);
 
@@ -74,11 +75,13 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
   }
 }
 
-class GrpcUnary extends GrpcExchange<UnaryCall> implements Exchange {
+class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
   readonly timeoutMs = Math.max(timeoutOf(this.call), 1);
+  /** Takes over the call when the response is sent in parts. */
+  #stream: StreamCall | undefined;
 
   hasLeft(): boolean {
-    return this.call.cancelled;
+    return this.call.cancelled || this.#stream?.isEnded === true;
   }
 
   setTraceResponse(value: string): void {
@@ -89,8 +92,15 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements Exchange {
     this.call.respond(encodeProtobuf(layout, response));
   }
 
+  answerInParts(layout: Layout, response: Message): Promise<void> {
+    const pieces = protobufPieces(layout, response);
+    this.#stream = this.call.stream();
+    return this.#stream.writeInParts(protobufLength(pieces), partsOf(pieces));
+  }
+
   fail(why: Failure): void {
-    this.call.fail(this.statusOf(why));
+    if (this.#stream === undefined) this.call.fail(this.statusOf(why));
+    else this.#stream.end(this.statusOf(why));
   }
 }
 

@@ -1,7 +1,8 @@
 /** etcd's messages as protobuf. Bytes of a request are views of it. */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
-import { KeyValue, ResponseHeader } from '@kvstore/service/etcd';
+import { isPaged, KeyValue, ResponseHeader } from '@kvstore/service/etcd';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
+import { pagedRowsOf, type Piece } from '../paged-message.ts';
 
 /** Throws `DecodeError` or `FailureException`. */
 export function decodeProtobuf(layout: Layout, bytes: Buffer): Message {
@@ -14,6 +15,35 @@ const shared = new ProtoWriter();
 export function encodeProtobuf(layout: Layout, message: object): Buffer {
   write(shared.clear(), layout, message as Message);
   return shared.finish();
+}
+
+export function protobufPieces(layout: Layout, message: Message): Piece[] {
+  if (!isPaged(message)) return [encodeProtobuf(layout, message)];
+  return layout.slots.flatMap((slot): Piece[] => {
+    const { name, number, of } = slot;
+    const encode = (value: unknown) => encodeProtobuf(layout, { [name]: value });
+    const rows = pagedRowsOf(message, slot);
+    if (rows !== undefined) return [{ rows, encode }];
+    if (of === undefined) return [encode(message[name])];
+    return [message[name] ?? []].flat().flatMap((item) => {
+      const pieces = protobufPieces(of, item as Message);
+      return [fieldHead(number, protobufLength(pieces)), ...pieces];
+    });
+  });
+}
+
+export function protobufLength(pieces: readonly Piece[]): number {
+  let length = 0;
+  for (const piece of pieces)
+    length += Buffer.isBuffer(piece) ? piece.length : piece.rows.protobufBytes;
+  return length;
+}
+
+/** The tag and the length of a nested message. They differ from an integer field only in the wire type. */
+function fieldHead(number: number, length: number): Buffer {
+  const head = shared.clear().entryInt(number, length).finish();
+  head.writeUInt8(head.readUInt8() | WireType.bytes);
+  return head;
 }
 
 function read(layout: Layout, reader: ProtoReader, limit: NestingLimit, depth: number): Message {

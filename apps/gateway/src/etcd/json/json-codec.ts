@@ -3,7 +3,9 @@
  * name, defaults left out. A request may also have numbers, lowerCamelCase and unknown fields.
  */
 import { refuse } from '@kvstore/contract';
+import { isPaged } from '@kvstore/service/etcd';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from '../layout.ts';
+import { pagedRowsOf, type Piece } from '../paged-message.ts';
 
 const BASE64 = /^[\w+/-]*={0,2}$/;
 const INTEGER = /^-?\d{1,19}$/;
@@ -23,6 +25,38 @@ export function decodeJson(layout: Layout, text: string): Message {
 
 export function encodeJson(layout: Layout, message: object): string {
   return JSON.stringify(shown(layout, message as Message));
+}
+
+export function jsonPieces(layout: Layout, message: Message): Piece[] {
+  if (!isPaged(message)) return [Buffer.from(encodeJson(layout, message))];
+  const members = layout.slots.flatMap((slot) => {
+    const pieces = fieldPieces(message, slot);
+    return pieces === undefined ? [] : [[Buffer.from(`"${slot.name}":`), ...pieces]];
+  });
+  return enclosed('{', members, '}');
+}
+
+/** Undefined: the field has its default. */
+function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
+  const { name, of, isList } = slot;
+  const value = message[name];
+  if (of === undefined)
+    return value ? [Buffer.from(JSON.stringify(shownValue(slot, value)))] : undefined;
+  const rows = pagedRowsOf(message, slot);
+  if (rows !== undefined) {
+    const encode = (page: readonly object[], isFirst: boolean) =>
+      Buffer.from((isFirst ? '' : ',') + page.map((row) => encodeJson(of, row)).join());
+    return enclosed('[', [[{ rows, encode }]], ']');
+  }
+  if (value === undefined) return undefined;
+  if (!isList) return jsonPieces(of, value as Message);
+  const items = (value as Message[]).map((item) => jsonPieces(of, item));
+  return enclosed('[', items, ']');
+}
+
+function enclosed(open: string, items: readonly Piece[][], close: string): Piece[] {
+  const separated = items.flatMap((item, at) => (at === 0 ? item : [Buffer.from(','), ...item]));
+  return [Buffer.from(open), ...separated, Buffer.from(close)];
 }
 
 function parse(text: string): unknown {

@@ -1,14 +1,16 @@
 /** A call of etcd's JSON gateway. A stream is a chunked response with one line for each message. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { type Failure, Limits } from '@kvstore/contract';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
 import { type EtcdStatus, etcdStatusOf } from '@kvstore/service/etcd';
 import { originOfRequest } from '../../tls/client-certificate.ts';
-import type { StreamExchange } from '../exchange.ts';
+import type { StreamExchange, UnaryExchange } from '../exchange.ts';
 import type { Layout, Message } from '../layout.ts';
-import { decodeJson, encodeJson } from './json-codec.ts';
+import { partsOf } from '../paged-message.ts';
+import { decodeJson, encodeJson, jsonPieces } from './json-codec.ts';
 
 /** By gRPC status (google/rpc/code.proto). */
 const HTTP_STATUSES = [
@@ -16,8 +18,9 @@ const HTTP_STATUSES = [
 ];
 const JSON_TYPE = { 'content-type': 'application/json' };
 const UNSENT_BYTES_MAX = 1024 * 1024;
+const STALLED_MS_MAX = 60_000;
 
-export class JsonExchange implements StreamExchange {
+export class JsonExchange implements StreamExchange, UnaryExchange {
   readonly arrivedMs = performance.now();
   readonly timeoutMs = Limits.timeoutMsDefault;
   readonly requestId: string;
@@ -69,6 +72,17 @@ export class JsonExchange implements StreamExchange {
     answerJson(this.#response, 200, encodeJson(layout, response));
   }
 
+  /** A failure closes the connection before the last chunk. */
+  async answerInParts(layout: Layout, message: Message): Promise<void> {
+    const response = this.#response.setTimeout(STALLED_MS_MAX).writeHead(200, JSON_TYPE);
+    try {
+      await pipeline(partsOf(jsonPieces(layout, message)), response);
+    } catch (error) {
+      const hasLeft = (error as NodeJS.ErrnoException).code?.startsWith('ERR_STREAM_') === true;
+      if (!hasLeft) throw error;
+    }
+  }
+
   send(layout: Layout, message: object): boolean {
     const response = this.#response;
     if (!response.headersSent) response.writeHead(200, JSON_TYPE);
@@ -82,6 +96,7 @@ export class JsonExchange implements StreamExchange {
   }
 
   fail(why: Failure): void {
+    if (this.#response.destroyed) return;
     const status = etcdStatusOf(why);
     if (!this.#response.headersSent) return answerError(this.#response, status, why.detail);
     // Why both: clients read one or the other, by the version of etcd that they were written for.

@@ -13,10 +13,9 @@ import type * as m from '../messages.ts';
 import { ifCurrent } from '../region-fence.ts';
 import { decisionOf, flatOf } from './flat-txn.ts';
 import { checkReadable, historyOf } from './history.ts';
-import { checkRange, rangeResponse, scanOf } from './range.ts';
+import { checkRange, readRange } from './range.ts';
 import { decide, isSerializable } from './read-only-txn.ts';
-import { Reads } from './reads.ts';
-import { spanOf } from './span.ts';
+import { type Delivery, Reads } from './reads.ts';
 import { TxnAnswer } from './txn-answer.ts';
 import { commandOf, safe } from './txn-command.ts';
 
@@ -24,9 +23,13 @@ const NONE = [] as const;
 
 export class KvService {
   readonly #keyspace: EtcdKeyspace;
-  readonly #held = { bytes: 0 };
+  readonly #held: { bytes: number };
+  readonly #delivery: Delivery;
 
-  constructor(keyspace: EtcdKeyspace) {
+  /** `held` counts the memory of all reads of the port. */
+  constructor(keyspace: EtcdKeyspace, held: { bytes: number }, delivery: Delivery) {
+    this.#held = held;
+    this.#delivery = delivery;
     this.#keyspace = keyspace;
   }
 
@@ -48,8 +51,7 @@ export class KvService {
         checkReadable(revision, history);
         reads.follow(history.present);
       }
-      const scanned = await reads.scan(spanOf(request), at, scanOf(request));
-      return await rangeResponse(request, scanned, keyspace.header(reads.revision), reads);
+      return await readRange(request, at, () => keyspace.header(reads.revision), reads);
     } finally {
       reads.close();
     }
@@ -89,6 +91,7 @@ export class KvService {
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
     const { before, revision } = decision;
     const reads = this.#reads(context, LINEARIZABLE);
+    if (revision !== before.revision) reads.lateFailureOf = (why) => appliedUnread(revision, why);
     try {
       reads.follow(revision);
       return await new TxnAnswer(decision, reads).to(request, this.#keyspace.header(revision));
@@ -128,7 +131,7 @@ export class KvService {
   }
 
   #reads(context: OperationContext, options: QueryOptions): Reads {
-    return new Reads(this.#keyspace.namespace, context, options, this.#held);
+    return new Reads(this.#keyspace.namespace, context, options, this.#held, this.#delivery);
   }
 }
 

@@ -1,4 +1,5 @@
 /** etcd's Range: what to read for it, and its filters, order and limit. */
+import type { ReadPoint } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
 import { EtcdErrors, raise } from '../errors.ts';
 import {
@@ -8,10 +9,14 @@ import {
   SortOrder,
   SortTarget,
 } from '../messages.ts';
+import type { MaybePaged } from '../paged-rows.ts';
 import type { Reads, Row, Scan, Scanned } from './reads.ts';
-import { byKey, NO_BYTES } from './span.ts';
+import { byKey, NO_BYTES, spanOf } from './span.ts';
 
 type Order = (a: Row, b: Row) => number;
+
+/** Values that a large, sorted range reads at once. */
+const GETS_AT_ONCE = 32;
 
 const ORDERS: Readonly<Record<number, Order>> = {
   [SortTarget.KEY]: byKey,
@@ -35,6 +40,69 @@ export function scanOf(request: RangeRequest): Scan {
   if (target === SortTarget.KEY) return { give, reverse: order === SortOrder.DESCEND, limit };
   // With a target but no order, etcd sorts only the first keys: one more than the limit.
   return { give, reverse: false, limit: order === SortOrder.NONE ? limit + 1 : Infinity };
+}
+
+/** Without `at` it reads the present. `headerOf` is called after the first read. */
+export async function readRange(
+  request: RangeRequest,
+  at: ReadPoint | undefined,
+  headerOf: () => ResponseHeader,
+  reads: Reads,
+): Promise<RangeResponse & MaybePaged> {
+  const span = spanOf(request);
+  const scan = scanOf(request);
+  const found = await reads.scanIfSmall(span, at, scan);
+  const header = headerOf();
+  if ('rows' in found) return rangeResponse(request, found, header, reads);
+  if (request.sort_target === SortTarget.KEY) return pagedByKey(request, found, header, reads);
+  if (request.sort_target !== SortTarget.VALUE)
+    return pagedByAttribute(request, found, header, reads);
+  return rangeResponse(request, await reads.scan(span, found, scan), header, reads);
+}
+
+async function pagedByKey(
+  request: RangeRequest,
+  at: ReadPoint,
+  header: ResponseHeader,
+  reads: Reads,
+): Promise<RangeResponse & MaybePaged> {
+  const limit = limitOf(request);
+  let count = 0;
+  let passed = 0;
+  const paged = await reads.paged(async function* () {
+    count = 0;
+    passed = 0;
+    for await (const page of reads.pages(spanOf(request), at, scanOf(request))) {
+      const passing = page.rows.filter((row) => passes(request, row));
+      const rows = passing.slice(0, Math.max(0, limit - passed));
+      count += page.count;
+      passed += passing.length;
+      yield request.keys_only ? rows.map(withoutValue) : rows;
+    }
+  });
+  return { header, paged, more: (hasFilter(request) ? passed : count) > limit, count };
+}
+
+/** Sorts the keys in memory, without their values. */
+async function pagedByAttribute(
+  request: RangeRequest,
+  at: ReadPoint,
+  header: ResponseHeader,
+  reads: Reads,
+): Promise<RangeResponse & MaybePaged> {
+  const keys = await reads.scan(spanOf(request), at, { ...scanOf(request), give: 'attributes' });
+  const { kvs = [], more, count } = selection(request, keys, header);
+  const paged = await reads.paged(async function* () {
+    for (let start = 0; start < kvs.length; start += GETS_AT_ONCE) {
+      const batch = kvs.slice(start, start + GETS_AT_ONCE);
+      if (request.keys_only) yield batch;
+      else {
+        const found = await Promise.all(batch.map(({ key }) => reads.get(key, at)));
+        yield found.flatMap(({ rows }) => rows);
+      }
+    }
+  });
+  return { header, paged, more, count };
 }
 
 /** `scanned` was read by `scanOf(request)`. Of the values in chunks, it reads those that are needed. */
@@ -68,13 +136,17 @@ export function selection(
     kvs = kvs.toSorted(order === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending);
   }
   if (kvs.length > limit) kvs = kvs.slice(0, limit);
-  if (request.keys_only) kvs = kvs.map((row) => ({ ...row, value: NO_BYTES }));
+  if (request.keys_only) kvs = kvs.map(withoutValue);
   return { header, kvs, more, count };
 }
 
 /** Drops the rows of a response that was encoded, for the reason of `RangeResult.release`. */
 export function releaseRows({ kvs }: RangeResponse): void {
   if (kvs !== undefined) (kvs as Row[]).length = 0;
+}
+
+function withoutValue(row: Row): Row {
+  return { ...row, value: NO_BYTES, chunked: undefined };
 }
 
 function limitOf({ limit }: RangeRequest): number {

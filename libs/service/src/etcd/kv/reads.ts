@@ -2,10 +2,11 @@
  * The reads of one request, with the permissions of its caller and within its time limit. Failures are
  * thrown as `FailureException`.
  *
- * Invariant: all requests together hold at most `ANSWERS_BYTES_MAX` of what they have read.
+ * Invariant: a request is refused when all together hold more than `ANSWERS_BYTES_MAX` of what they have
+ * read. A large range holds one page at a time.
  */
 import { followUp, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
-import { failure } from '@kvstore/contract';
+import { type Failure, failure, FailureException } from '@kvstore/contract';
 import {
   RangeItems,
   type RangeQuery,
@@ -13,22 +14,32 @@ import {
   type ReadPoint,
   type Span,
 } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import { assert, type Revision } from '@kvstore/std';
 import type { OperationContext } from '../../operations/operation.ts';
 import { TimeLeft } from '../../operations/time-left.ts';
 import { sizeOf } from '../../values/value-parts.ts';
 import { EtcdErrors, orRaise, raise } from '../errors.ts';
 import type { KeyValue } from '../messages.ts';
+import { type PagedRows, protobufBytesOf } from '../paged-rows.ts';
 import { keyValueOf, wholeValue } from './key-value.ts';
 import { NO_BYTES } from './span.ts';
 
 const ANSWERS_BYTES_MAX = 256 * 1024 * 1024;
+/** The ranges of a request are large above this size, or above the second while half of the memory is taken. */
+const SMALL_BYTES_MAX = 8 * 1024 * 1024;
+const SMALL_BYTES_MAX_WHEN_BUSY = 256 * 1024;
+/** The largest message that etcd's clients take, less some room for headers. */
+const RESPONSE_BYTES_MAX = 2 ** 31 - 1024 * 1024;
 /** What a key takes in memory besides its bytes. */
 const ROW_BYTES = 256;
 const U32_MAX = 2 ** 32 - 1;
 const TOO_LARGE = failure(
   'VALUE_TOO_LARGE',
   'The request reads more than 256 MiB, which is the limit. Read the range in pages, in the order of its keys.',
+);
+const RESPONSE_TOO_LARGE = failure(
+  'VALUE_TOO_LARGE',
+  'The response would exceed 2 GiB, which is the limit. Read the range in pages, with a limit.',
 );
 const TOO_LATE = failure('DEADLINE_EXCEEDED', 'There was no time to read all of it.');
 
@@ -48,15 +59,33 @@ export interface Scanned {
   readonly count: number;
 }
 
+/** Its `count` is its share of that of the span. */
+interface Page extends Scanned {
+  readonly at: ReadPoint;
+  /** What it takes in memory. */
+  readonly bytes: number;
+}
+
+/** `paged`: the caller can take a response with `PagedRows`. */
+export type Delivery = 'whole' | 'paged';
+
 export class Reads {
+  /** Maps a failure that occurs while the response is sent. */
+  lateFailureOf: ((why: Failure) => Failure) | undefined;
   /** Of the store at the first read, unless `follow` was called. */
   revision = 0 as Revision;
   readonly #namespace: string;
   readonly #context: OperationContext;
   readonly #time: TimeLeft;
   readonly #shared: { bytes: number };
+  readonly #delivery: Delivery;
   #options: QueryOptions;
   #bytes = 0;
+  /** Of its ranges, including the values in chunks. */
+  #rangeBytes = 0;
+  #pagedBytes = 0;
+  /** Then the time limit applies to each read, and the client ends the request by leaving. */
+  #isLarge = false;
   #isClosed = false;
 
   /** `options` are those of the first read. `shared` counts what all requests hold. */
@@ -65,7 +94,9 @@ export class Reads {
     context: OperationContext,
     options: QueryOptions,
     shared: { bytes: number },
+    delivery: Delivery,
   ) {
+    this.#delivery = delivery;
     this.#namespace = namespace;
     this.#context = context;
     this.#time = new TimeLeft(context.timeoutMs);
@@ -80,8 +111,54 @@ export class Reads {
   }
 
   /** Without `at` it reads the present, and must be the only scan. One key always has its row. */
-  scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
-    return span.end === undefined ? this.#get(span.key, at) : this.#list(span, at, scan);
+  async scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
+    if (span.end === undefined) {
+      const found = await this.get(span.key, at);
+      this.#hold(ROW_BYTES + (found.rows[0]?.value.length ?? 0));
+      return found;
+    }
+    const pages: Page[] = [];
+    for await (const page of this.pages(span, at, scan)) {
+      this.#hold(page.bytes);
+      pages.push(page);
+    }
+    return joined(pages);
+  }
+
+  /** As `scan`. For a large range it keeps nothing, and returns the point at which to read it in pages. */
+  async scanIfSmall(
+    span: Span,
+    at: ReadPoint | undefined,
+    scan: Scan,
+  ): Promise<Scanned | ReadPoint> {
+    if (span.end === undefined || this.#delivery === 'whole') return this.scan(span, at, scan);
+    const pages: Page[] = [];
+    for await (const page of this.pages(span, at, scan)) {
+      this.#hold(page.bytes);
+      pages.push(page);
+      this.#rangeBytes += page.bytes + (scan.give === 'entries' ? chunkedBytesOf(page.rows) : 0);
+      const isBusy = this.#shared.bytes > ANSWERS_BYTES_MAX / 2;
+      const bytesMax = isBusy ? SMALL_BYTES_MAX_WHEN_BUSY : SMALL_BYTES_MAX;
+      if (page.rows.length > 0 && this.#rangeBytes > bytesMax) {
+        for (const { bytes } of pages) this.#hold(-bytes);
+        this.#isLarge = true;
+        return page.at;
+      }
+    }
+    return joined(pages);
+  }
+
+  /** Runs `read` now to measure its rows, and again while they are sent. It must yield the same rows. */
+  async paged(read: () => AsyncIterable<readonly Row[]>): Promise<PagedRows> {
+    let protobufBytes = 0;
+    for await (const rows of read()) {
+      if (this.#isClosed) raise(TOO_LATE);
+      const bytes = sentBytesOf(rows);
+      protobufBytes += bytes;
+      this.#pagedBytes += bytes;
+      if (this.#pagedBytes + this.#bytes > RESPONSE_BYTES_MAX) raise(RESPONSE_TOO_LARGE);
+    }
+    return { protobufBytes, pages: () => this.#readAgain(read, protobufBytes) };
   }
 
   /** Reads the values that are in chunks. */
@@ -90,23 +167,11 @@ export class Reads {
     for (const row of rows) {
       if (row.chunked === undefined) all.push(row);
       else {
-        this.hold(sizeOf(row.chunked));
-        const value = await wholeValue(row.chunked, { ...this.#context, timeoutMs: this.#leftMs });
-        all.push({ ...row, value, chunked: undefined });
+        this.#hold(sizeOf(row.chunked));
+        all.push(await this.#withValue(row, row.chunked));
       }
     }
     return all;
-  }
-
-  /** Counts memory until `close`. */
-  hold(bytes: number, rows = 0): void {
-    // A read may still be under way when another one has failed the request.
-    if (this.#isClosed) raise(TOO_LATE);
-    const size = bytes + rows * ROW_BYTES;
-    this.#bytes += size;
-    this.#shared.bytes += size;
-    if (this.#bytes > ANSWERS_BYTES_MAX) raise(TOO_LARGE);
-    if (this.#shared.bytes > ANSWERS_BYTES_MAX) raise(EtcdErrors.tooManyRequests);
   }
 
   close(): void {
@@ -114,12 +179,8 @@ export class Reads {
     this.#shared.bytes -= this.#bytes;
   }
 
-  get #leftMs(): number {
-    const { ms } = this.#time;
-    return ms < 1 ? raise(TOO_LATE) : ms;
-  }
-
-  async #get(key: Uint8Array, at: ReadPoint | undefined): Promise<Scanned> {
+  /** It does not count the memory of the row. */
+  async get(key: Uint8Array, at: ReadPoint | undefined): Promise<Scanned> {
     const { consistency, minRevision, isFollowUp } = this.#options;
     const get = {
       namespace: this.#namespace,
@@ -134,17 +195,17 @@ export class Reads {
     if (found.kind === 'not-found' || (found.entry.expiresAt ?? Infinity) <= (at?.logTime ?? 0))
       return { rows: [], count: 0 };
     const { entry } = found;
-    this.hold(entry.value.length, 1);
     const row = keyValueOf(key, entry);
     return { rows: [entry.chunks === undefined ? row : { ...row, chunked: entry }], count: 1 };
   }
 
-  async #list({ key, end }: Span, point: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
-    const rows: Row[] = [];
+  /** Reads a range at one point. It does not count the memory of the pages. */
+  async *pages({ key, end }: Span, point: ReadPoint | undefined, scan: Scan): AsyncGenerator<Page> {
+    let taken = 0;
     let at = point;
     let count = 0;
     for (let from = key, to = end; ;) {
-      const give = rows.length < scan.limit ? scan.give : 'count';
+      const give = taken < scan.limit ? scan.give : 'count';
       const query: RangeQuery = {
         kind: 'range',
         namespace: this.#namespace,
@@ -154,7 +215,7 @@ export class Reads {
         reverse: scan.reverse && give !== 'count',
         give,
         delimiter: undefined,
-        limit: Math.min(scan.limit - rows.length, U32_MAX),
+        limit: Math.min(scan.limit - taken, U32_MAX),
         bytesMax: U32_MAX,
         at,
         resumeAt: undefined,
@@ -166,22 +227,104 @@ export class Reads {
       if (at === undefined) this.follow(page.at.revision);
       ({ at } = page);
       count += page.count;
-      this.#take(page, rows);
-      const hasCountedRest = give !== 'count' && count > rows.length;
-      if (page.resumeAt === undefined || hasCountedRest) return { rows, count };
+      const rows = rowsOf(page);
+      const bytes = page.items.length + rows.length * ROW_BYTES;
+      page.release();
+      taken += rows.length;
+      yield { rows, count: page.count, at, bytes };
+      const hasCountedRest = give !== 'count' && count > taken;
+      if (page.resumeAt === undefined || hasCountedRest) return;
       if (query.reverse) to = page.resumeAt;
       else from = page.resumeAt;
     }
   }
 
-  #take(page: RangeResult, rows: Row[]): void {
-    const { length: before } = rows;
-    for (const items = new RangeItems(page.items); items.nextEntry() && items.record;) {
-      const { key, record } = items;
-      const row = keyValueOf(key, record);
-      rows.push(record.chunks === undefined ? row : { ...row, chunked: record.toRecord() });
-    }
-    this.hold(page.items.length, rows.length - before);
-    page.release();
+  get #leftMs(): number {
+    const { call, timeoutMs } = this.#context;
+    if (this.#isLarge) return call.hasLeft() ? raise(TOO_LATE) : timeoutMs;
+    const { ms } = this.#time;
+    return ms < 1 ? raise(TOO_LATE) : ms;
   }
+
+  /** Counts memory until `close`. */
+  #hold(bytes: number): void {
+    // A read may still be under way when another one has failed the request.
+    if (this.#isClosed) raise(TOO_LATE);
+    this.#bytes += bytes;
+    this.#shared.bytes += bytes;
+    if (this.#bytes > ANSWERS_BYTES_MAX) raise(TOO_LARGE);
+    if (this.#shared.bytes > ANSWERS_BYTES_MAX) raise(EtcdErrors.tooManyRequests);
+  }
+
+  async #withValue(row: Row, entry: KvEntry): Promise<Row> {
+    const value = await wholeValue(entry, { ...this.#context, timeoutMs: this.#leftMs });
+    return { ...row, value, chunked: undefined };
+  }
+
+  /** It runs after `close`. Its memory is counted but never refused, since the response has begun. */
+  async *#readAgain(
+    read: () => AsyncIterable<readonly Row[]>,
+    protobufBytes: number,
+  ): AsyncGenerator<readonly Row[]> {
+    let leftBytes = protobufBytes;
+    try {
+      for await (const page of read()) {
+        for (const rows of batchesOf(page)) {
+          const bytes = sentBytesOf(rows);
+          leftBytes -= bytes;
+          assert(leftBytes >= 0, 'a range has grown within one revision');
+          this.#shared.bytes += this.#bytes + bytes;
+          try {
+            const [first] = rows;
+            yield first?.chunked ? [await this.#withValue(first, first.chunked)] : rows;
+          } finally {
+            this.#shared.bytes -= this.#bytes + bytes;
+          }
+        }
+        if (leftBytes === 0) break;
+      }
+    } catch (error) {
+      if (!(error instanceof FailureException)) throw error;
+      raise(this.lateFailureOf?.(error.failure) ?? error.failure);
+    }
+    assert(leftBytes === 0, 'a range has shrunk within one revision');
+  }
+}
+
+function rowsOf(page: RangeResult): Row[] {
+  const rows: Row[] = [];
+  for (const items = new RangeItems(page.items); items.nextEntry() && items.record;) {
+    const { key, record } = items;
+    const row = keyValueOf(key, record);
+    rows.push(record.chunks === undefined ? row : { ...row, chunked: record.toRecord() });
+  }
+  return rows;
+}
+
+function joined(pages: readonly Page[]): Scanned {
+  if (pages.length === 1) return pages[0] as Page;
+  const count = pages.reduce((sum, page) => sum + page.count, 0);
+  return { rows: pages.flatMap(({ rows }) => rows), count };
+}
+
+/** A row whose value is in chunks is a batch of its own. */
+function* batchesOf(rows: readonly Row[]): Generator<readonly Row[]> {
+  let start = 0;
+  for (let end = 1; end <= rows.length; end++) {
+    if (end === rows.length || rows[start]?.chunked || rows[end]?.chunked) {
+      yield rows.slice(start, end);
+      start = end;
+    }
+  }
+}
+
+function chunkedBytesOf(rows: readonly Row[]): number {
+  return rows.reduce((sum, { chunked }) => sum + (chunked ? sizeOf(chunked) : 0), 0);
+}
+
+function sentBytesOf(rows: readonly Row[]): number {
+  let bytes = 0;
+  for (const row of rows)
+    bytes += protobufBytesOf(row, row.chunked ? sizeOf(row.chunked) : row.value.length);
+  return bytes;
 }

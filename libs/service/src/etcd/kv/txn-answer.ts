@@ -12,18 +12,21 @@ import {
   type Span,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type {
-  DeleteRangeRequest,
-  PutRequest,
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
   RangeRequest,
-  RequestOp,
-  ResponseHeader,
-  ResponseOp,
-  TxnRequest,
-  TxnResponse,
+  type RangeResponse,
+  type RequestOp,
+  type ResponseHeader,
+  type ResponseOp,
+  type TxnRequest,
+  type TxnResponse,
 } from '../messages.ts';
+import type { MaybePaged } from '../paged-rows.ts';
+import { blank } from '../schema.ts';
 import { keyValueOf } from './key-value.ts';
-import { rangeResponse, scanOf, selection } from './range.ts';
+import { rangeResponse, readRange, scanOf, selection } from './range.ts';
 import type { Reads, Scan, Scanned } from './reads.ts';
 import { byKey, contains, overlap, spanOf } from './span.ts';
 
@@ -36,6 +39,7 @@ export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 
 type Draft<Message> = { -readonly [Field in keyof Message]: Message[Field] };
 
 const READS_AT_ONCE = 32;
+const PLAIN_RANGE = blank(RangeRequest);
 const EVERYTHING: Scan = { give: 'entries', reverse: false, limit: Infinity };
 
 export class TxnAnswer {
@@ -94,11 +98,16 @@ export class TxnAnswer {
     const writes = this.#written.length;
     const deleted = this.#decision.deleted[this.#deletes++];
     if (deleted !== 0) this.#written.push(span);
-    const response: Draft<ResponseOp['response_delete_range']> = { header: this.#header, deleted };
+    const response: Draft<ResponseOp['response_delete_range'] & MaybePaged> = {
+      header: this.#header,
+      deleted,
+    };
     if (request.prev_kv && deleted !== 0) {
       this.#pending.push(async () => {
-        const { rows } = await this.#scanAfter(writes, span, EVERYTHING);
-        response.prev_kvs = await this.#reads.whole(rows);
+        const range = { ...PLAIN_RANGE, key: request.key, range_end: request.range_end };
+        const { kvs, paged } = await this.#readAfter(writes, range, {});
+        response.prev_kvs = kvs;
+        response.paged = paged;
       });
     }
     return { response_delete_range: response };
@@ -111,12 +120,10 @@ export class TxnAnswer {
     const writes = this.#written.length;
     const response: Draft<ResponseOp> = { response_range: undefined };
     this.#pending.push(async () => {
-      const span = spanOf(request);
       const revision = request.revision as Revision;
-      const scanned = await (revision > 0
-        ? this.#reads.scan(span, { revision, logTime: undefined }, scanOf(request))
-        : this.#scanAfter(writes, span, scanOf(request)));
-      response.response_range = await rangeResponse(request, scanned, header, this.#reads);
+      response.response_range = await (revision > 0
+        ? readRange(request, { revision, logTime: undefined }, () => header, this.#reads)
+        : this.#readAfter(writes, request, header));
     });
     return response;
   }
@@ -126,18 +133,23 @@ export class TxnAnswer {
     return { revision: this.#written.length === 0 ? before.revision : revision };
   }
 
-  /** The span as it was after so many of the writes. */
-  #scanAfter(writes: number, span: Span, scan: Scan): Promise<Scanned> {
+  /** The range as it was after so many of the writes. */
+  async #readAfter(
+    writes: number,
+    request: RangeRequest,
+    header: ResponseHeader,
+  ): Promise<RangeResponse & MaybePaged> {
+    const span = spanOf(request);
     const { before, revision } = this.#decision;
     const earlier = this.#written.filter((each, place) => place < writes && overlap(each, span));
-    if (earlier.length === 0) return this.#reads.scan(span, before, scan);
+    if (earlier.length === 0) return readRange(request, before, () => header, this.#reads);
     const after = { revision, logTime: before.logTime };
     const changesLater = this.#written.some(
       (each, place) => place >= writes && overlap(each, span),
     );
-    return changesLater
-      ? this.#scanBetween(earlier, after, span, scan)
-      : this.#reads.scan(span, after, scan);
+    if (!changesLater) return readRange(request, after, () => header, this.#reads);
+    const scanned = await this.#scanBetween(earlier, after, span, scanOf(request));
+    return rangeResponse(request, scanned, header, this.#reads);
   }
 
   async #scanBetween(

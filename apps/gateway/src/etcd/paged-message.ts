@@ -1,0 +1,30 @@
+/** A response with `PagedRows`, as the codecs send it: bytes that are encoded, and rows that are read in their turn. */
+import { KeyValue, type MaybePaged, type PagedRows } from '@kvstore/service/etcd';
+import type { Slot } from './layout.ts';
+
+export type Piece = Buffer | RowsPiece;
+
+interface RowsPiece {
+  readonly rows: PagedRows;
+  encode(page: readonly KeyValue[], isFirst: boolean): Buffer;
+}
+
+/** The rows that replace this field, if there are any. */
+export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | undefined {
+  return slot.of?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;
+}
+
+/** Throws `FailureException`. */
+export async function* partsOf(pieces: readonly Piece[]): AsyncGenerator<Buffer> {
+  for (const piece of pieces) {
+    if (Buffer.isBuffer(piece)) {
+      if (piece.length > 0) yield piece;
+      continue;
+    }
+    let isFirst = true;
+    for await (const page of piece.rows.pages()) {
+      yield piece.encode(page, isFirst);
+      isFirst = false;
+    }
+  }
+}

@@ -1,0 +1,47 @@
+/** The keys of a response that is too large to hold. They are read while it is sent. */
+import type { KeyValue, ResponseOp, TxnResponse } from './messages.ts';
+
+export interface PagedRows {
+  /** Their size as a repeated field of protobuf. gRPC sends the size of a message first. */
+  readonly protobufBytes: number;
+  /** Yields all rows, or throws `FailureException`. No page is empty. */
+  pages(): AsyncIterable<readonly KeyValue[]>;
+}
+
+export interface MaybePaged {
+  /** Replaces the message's only list of `KeyValue`. */
+  readonly paged?: PagedRows | undefined;
+}
+
+/** Whether the message, or one nested in it, has `PagedRows`. */
+export function isPaged(message: MaybePaged & TxnResponse & ResponseOp): boolean {
+  if (message.paged !== undefined) return true;
+  if (message.responses !== undefined) return message.responses.some(isPaged);
+  const nested = message.response_range ?? message.response_delete_range ?? message.response_txn;
+  return nested !== undefined && isPaged(nested);
+}
+
+/** What one row adds to `protobufBytes`. Its value need not have been read. */
+export function protobufBytesOf(row: KeyValue, valueBytes: number): number {
+  const leaseBits = row.lease === 0n ? 0 : BigInt.asUintN(64, row.lease).toString(2).length;
+  return delimitedBytes(
+    delimitedBytes(row.key.length) +
+      integerBytes(row.create_revision) +
+      integerBytes(row.mod_revision) +
+      integerBytes(row.version) +
+      delimitedBytes(valueBytes) +
+      (leaseBits === 0 ? 0 : 1 + Math.ceil(leaseBits / 7)),
+  );
+}
+
+function delimitedBytes(length: number): number {
+  return integerBytes(length) + length;
+}
+
+/** A tag and a varint. Zero is not sent. */
+function integerBytes(value: number): number {
+  if (value === 0) return 0;
+  let bytes = 2;
+  for (let rest = value; rest >= 128; rest /= 128) bytes++;
+  return bytes;
+}
