@@ -1,7 +1,8 @@
 /** Tokens, roles and limits at the etcd port. */
 import { once } from 'node:events';
-import { encodeDocument, type User } from '@kvstore/service';
+import { encodeDocument, readCredentials, type User } from '@kvstore/service';
 import { EtcdTokens } from '@kvstore/service/etcd';
+import { ETCD_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
@@ -101,6 +102,26 @@ test('a token is valid at every gateway of its cluster, for an hour, and only wh
   expect(await etcd.call('Status', {}, issued(0, 50))).toHaveProperty('header');
   for (const token of [issued(0, 61), issued(1, 0), ann.slice(0, 60), 'x'])
     expect(await etcd.call('Status', {}, token)).toEqual(INVALID);
+});
+
+test('a token stays valid while it is used, and expires an hour after its last use', () => {
+  const tokens = new EtcdTokens(Buffer.alloc(32));
+  const isValidAfter = (minutes: number) =>
+    tokens.authorizationOf(ann, Date.now() + minutes * 60_000) !== `Bearer ${ann}`;
+  expect([40, 99, 158, 219, 220].map(isValidAfter)).toEqual([true, true, true, false, false]);
+});
+
+test('a token holds the password only while older gateways need it', async () => {
+  const contentOf = (token: string) =>
+    readCredentials(new EtcdTokens(Buffer.alloc(32)).authorizationOf(token));
+  harness.client.featureLevel = ETCD_LEVEL;
+  const { token: old } = await login('ann');
+  harness.client.featureLevel = FEATURE_LEVEL;
+  expect(contentOf(old)).toEqual({ kind: 'password', username: 'ann', password });
+  for (const token of [root, ann]) {
+    expect(contentOf(token)).toMatchObject({ kind: 'login' });
+    expect(JSON.stringify(contentOf(token))).not.toContain(password);
+  }
 });
 
 test('a token follows the roles of its user, and ends with its password, as its streams do', async () => {

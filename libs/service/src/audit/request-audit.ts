@@ -238,6 +238,7 @@ class AuditedRequest {
     const shown = readCredentials(credentials);
     if (shown === undefined) return { auth_method: 'unknown' };
     if (shown.kind === 'jwt') return { auth_method: 'bearer' };
+    if (shown.kind === 'login') return { auth_method: 'password', user: shown.username };
     const isName =
       shown.kind === 'certificate' || this.#access.rules.userOf(shown.username) !== undefined;
     return { auth_method: shown.kind, ...(isName && { user: shown.username }) };

@@ -25,6 +25,8 @@ export interface Caller {
   readonly isKnown?: boolean;
   /** It is no user of the store, and has its roles from its groups. */
   readonly mapped?: MappedUser | undefined;
+  /** Set if the store holds its password. It changes with that password, and does not reveal it. */
+  readonly passwordId?: string | undefined;
   /** Why its credentials are not valid any more. */
   readonly revoked?: Failure | undefined;
   /** Its credentials were not looked at, because the store had no users. */

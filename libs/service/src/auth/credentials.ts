@@ -4,6 +4,8 @@ import { randomUUID } from 'node:crypto';
 
 /** Only this process knows it, so no text of a client is taken for a certificate. */
 const CERTIFICATE = `certificate ${randomUUID()} `;
+/** The same for a login that this process has read from a token of its cluster. */
+const LOGIN = `login ${randomUUID()} `;
 const SCHEME = /^(basic|bearer) +/i;
 const BASIC = /^basic /i;
 /** Before the address from which a password comes. */
@@ -12,11 +14,17 @@ const FROM = '\0';
 export type Shown =
   | { readonly kind: 'certificate'; readonly username: string }
   | { readonly kind: 'password'; readonly username: string; readonly password: string }
+  | { readonly kind: 'login'; readonly username: string; readonly passwordId: string }
   | { readonly kind: 'jwt'; readonly token: string };
 
 /** The credentials of a connection whose certificate names `username`. */
 export function certificateOf(username: string): string {
   return CERTIFICATE + username;
+}
+
+/** The credentials of a user who has logged in earlier, with the password of `Caller.passwordId`. */
+export function earlierLoginOf(username: string, passwordId: string): string {
+  return `${LOGIN}${passwordId} ${username}`;
 }
 
 /**
@@ -31,6 +39,10 @@ export function sentFrom(address: string | undefined, authorization: string): st
 export function readCredentials(credentials: string): Shown | undefined {
   if (credentials.startsWith(CERTIFICATE)) {
     return { kind: 'certificate', username: credentials.slice(CERTIFICATE.length) };
+  }
+  if (credentials.startsWith(LOGIN)) {
+    const [passwordId = '', ...name] = credentials.slice(LOGIN.length).split(' ');
+    return { kind: 'login', username: name.join(' '), passwordId };
   }
   const [whole, scheme] = SCHEME.exec(credentials) ?? [];
   if (whole === undefined || scheme === undefined) return undefined;

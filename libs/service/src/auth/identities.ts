@@ -9,6 +9,7 @@
  *   3. At most `ENTRIES_MAX` users are kept. What began with an older one, such as a watch, ends.
  *   4. No number of wrong credentials ends what a user has begun.
  */
+import { hash } from 'node:crypto';
 import { failure, type Failure } from '@kvstore/contract';
 import { foldUsername, isUsername } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
@@ -49,12 +50,14 @@ class User implements Caller {
   /** How the rules say that it is known. */
   readonly knownBy: string;
   readonly mapped: MappedUser | undefined;
+  readonly passwordId: string | undefined;
   revoked: Failure | undefined;
 
   constructor(user: StoredUser | MappedUser) {
     this.mapped = 'sourceName' in user ? user : undefined;
     this.principal = user.username;
     this.knownBy = knownByOf(user);
+    this.passwordId = passwordIdOf(user);
   }
 }
 
@@ -228,6 +231,10 @@ export class Identities {
         ? { user }
         : unknownName(shown.username, 'certificate');
     }
+    if (shown.kind === 'login') {
+      const user = this.#access.rules.userOf(shown.username);
+      return user !== undefined && passwordIdOf(user) === shown.passwordId ? { user } : EXPIRED;
+    }
     const { username, password } = shown;
     const { ldap, ldapGroups } = this.#verifiers;
     if (ldapGroups !== undefined && (await this.#isUnknown(username))) {
@@ -293,6 +300,11 @@ export class Identities {
 function knownByOf(user: StoredUser | MappedUser): string {
   if ('sourceName' in user) return `groups ${user.roles.join()}`;
   return `${user.auth_method} ${user.password_hash ?? ''}`;
+}
+
+/** A digest of the stored hash. It lacks the salt, so guesses cannot be tested against it. */
+function passwordIdOf(user: StoredUser | MappedUser): string | undefined {
+  return user.auth_method === 'password' ? hash('sha256', knownByOf(user), 'base64url') : undefined;
 }
 
 function goneUser(): Failure {

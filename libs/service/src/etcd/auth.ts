@@ -5,6 +5,9 @@ import { EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
 import type { EtcdRegistry } from './registry.ts';
 
+/** From this feature level on, every gateway accepts tokens without a password. */
+const PASSWORD_ID_LEVEL = 22;
+
 export function serveAuth(registry: EtcdRegistry): void {
   const { keyspace, tokens } = registry;
   // Why a read: the store may have users that this gateway has not heard of.
@@ -16,6 +19,10 @@ export function serveAuth(registry: EtcdRegistry): void {
   // The login in the request was the credentials of this call.
   registry.unary('Authenticate', async (login, context) => {
     const { header, enabled } = await statusFor(context);
-    return enabled ? { header, token: tokens.issue(login) } : EtcdErrors.authNotEnabled;
+    if (!enabled) return EtcdErrors.authNotEnabled;
+    const { caller, featureLevel } = context.client;
+    const passwordId = featureLevel >= PASSWORD_ID_LEVEL ? caller.passwordId : undefined;
+    const proof = passwordId === undefined ? login : { name: caller.principal, passwordId };
+    return { header, token: tokens.issue(proof) };
   });
 }
