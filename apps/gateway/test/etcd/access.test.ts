@@ -6,6 +6,7 @@ import { ETCD_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
+import { JsonStream } from '../../test-support/etcd-stream.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -179,6 +180,28 @@ test.each<[string, boolean, keyof typeof FIELDS, object]>([
     Array(3).fill(isAllowed ? undefined : DENIED.error),
   );
   if (!isAllowed) expect(await etcd.call('Alarm', {}, root)).toEqual(before);
+});
+
+test('JSON streams refuse a bad token in the shapes of etcd', async () => {
+  const headers = { authorization: 'bad' };
+  const error = { grpc_code: 16, http_code: 401, message: INVALID.error };
+  const watch = new JsonStream(port, 'watch', headers).send({ create_request: one('own') });
+  expect(await watch.halfClose().next()).toMatchObject({
+    watch_id: '-1',
+    created: true,
+    canceled: true,
+    cancel_reason: `rpc error: code = Unauthenticated desc = ${INVALID.error}`,
+  });
+  expect(await watch.next()).toMatchObject({ error });
+  for (const route of ['lease/keepalive', 'election/observe'])
+    expect(await port.post(route, {}, headers)).toMatchObject({ status: 401, error });
+});
+
+test('a user without permissions gets the time of a lease, and not its keys', async () => {
+  const { ID } = await etcd.call('LeaseGrant', { TTL: 600 }, root);
+  await setRules({ roles: [] });
+  expect(await etcd.call('LeaseTimeToLive', { ID }, ann)).toMatchObject({ grantedTTL: '600' });
+  expect(await etcd.call('LeaseTimeToLive', { ID, keys: true }, ann)).toEqual(DENIED);
 });
 
 test('Compact needs all keys of the namespace', async () => {

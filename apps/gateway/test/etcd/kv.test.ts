@@ -31,7 +31,7 @@ test('the gateway is a member and its leader, at the address that was reached', 
   const { leader, version } = await etcd.call('Status');
   expect(version).toBe('3.5.30');
   expect((await etcd.call('MemberList'))['members']).toEqual([
-    { ID: leader, name: 'gateway-1', clientURLs: [port.url] },
+    { ID: leader, name: 'gateway-1', peerURLs: [port.url], clientURLs: [port.url] },
   ]);
   expect(await etcd.call('Alarm', { action: 1 })).toMatchObject({ code: 12 });
 });

@@ -70,6 +70,16 @@ describe('without users', () => {
     ]);
   });
 
+  test.each([false, true])('past revisions come in one response (prev_kv: %s)', async (prev_kv) => {
+    const revisions = [await put('a'), await put('a')];
+    const stream = new JsonStream(port, 'watch');
+    await stream.send(create('a', { start_revision: revisions[0], prev_kv })).next();
+    expect(await stream.next()).toMatchObject({
+      header: { revision: revisions[1] },
+      events: revisions.map((mod_revision) => ({ kv: { mod_revision } })),
+    });
+  });
+
   test('a watch can start at the compacted revision, and not below it', async () => {
     const [below, revision] = [await put('a'), await put('a')];
     await port.post('kv/compaction', { revision });
@@ -110,7 +120,9 @@ test('roles and limits refuse single watches, and a changed role cancels them', 
   });
   const reasonFor = async (key: string): Promise<unknown> =>
     (await stream.send(create(key)).next())['cancel_reason'];
-  expect(await reasonFor('shop/a')).toBe('etcdserver: permission denied');
+  expect(await reasonFor('shop/a')).toBe(
+    'rpc error: code = PermissionDenied desc = etcdserver: permission denied',
+  );
   expect([await reasonFor('pay/a'), await reasonFor('pay/b')]).toEqual([undefined, undefined]);
   expect(await reasonFor('pay/c')).toBe('etcdserver: too many requests');
 

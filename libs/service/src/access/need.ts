@@ -156,8 +156,9 @@ export function needsOfQuery(query: Query): readonly Need[] {
     // Answers are cut down to what may be listed.
     case 'namespaces':
       return NOTHING;
-    // Of its keys, the answer names those that may be listed.
+    // Of its keys, the answer names those that may be listed. As in etcd, any user may ask for its time.
     case 'lease':
+      return query.withoutKeys === true ? NOTHING : [of('write', query.namespace, 'some')];
     case 'leases':
       return [of('write', query.namespace, 'some')];
     // Only an entry that was read names its chunks.

@@ -31,7 +31,13 @@ export function serveCluster(
   );
   registry.unary('MemberList', async (_, context) => {
     const clientURLs = clientUrls ?? [reachedUrl(context.call)];
-    const member = { ID: keyspace.memberId, name: context.identity.gateway, clientURLs };
+    // There is no port for peers, but clients expect the field.
+    const member = {
+      ID: keyspace.memberId,
+      name: context.identity.gateway,
+      peerURLs: clientURLs,
+      clientURLs,
+    };
     return { header: await headerFor(context), members: [member] };
   });
   registry.unary('Status', async (_, context) => {

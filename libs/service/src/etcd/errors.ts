@@ -84,6 +84,12 @@ const REASONS = new Map<unknown, Failure>([
   ['duplicate-key', EtcdErrors.duplicateKey],
 ]);
 
+const ACCESS_STATUS_NAMES = new Map([
+  [EtcdErrors.permissionDenied.detail, 'PermissionDenied'],
+  [EtcdErrors.invalidToken.detail, 'Unauthenticated'],
+  [EtcdErrors.noUser.detail, 'InvalidArgument'],
+]);
+
 /** The error for a client of etcd. A failure that etcd does not have keeps its own message. */
 export function etcdStatusOf(why: Failure): EtcdStatus {
   const reason = why.extra?.['reason'];
@@ -95,6 +101,13 @@ export function etcdStatusOf(why: Failure): EtcdStatus {
     code === 'KEY_TOO_LONG' || code === 'VALUE_TOO_LARGE' || reason === 'too-many-keys';
   const message = isOverLimit ? `${EtcdErrors.tooLarge.detail}: ${detail}` : detail;
   return { code: errorRow(code).grpc, message };
+}
+
+/** Why a watch is cancelled. etcd gives a refusal of access as Go prints a status, and clients match that. */
+export function cancelReasonOf(why: Failure): string {
+  const { message } = etcdStatusOf(why);
+  const name = ACCESS_STATUS_NAMES.get(message);
+  return name === undefined ? message : `rpc error: code = ${name} desc = ${message}`;
 }
 
 export function raise(why: Failure): never {

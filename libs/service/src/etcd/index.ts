@@ -2,7 +2,7 @@
  * etcd's API v3 on one namespace: its messages, errors and handlers. It is an entry of its own, so
  * that nothing of it is loaded without `etcd_port`.
  */
-export { EtcdErrors, type EtcdStatus, etcdStatusOf, raise } from './errors.ts';
+export { cancelReasonOf, EtcdErrors, type EtcdStatus, etcdStatusOf, raise } from './errors.ts';
 export { FirstRevision } from './first-revision.ts';
 export { EtcdKeyspace, type Leadership } from './keyspace.ts';
 export { KeyValue, ResponseHeader } from './messages.ts';

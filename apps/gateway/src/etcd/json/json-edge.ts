@@ -11,7 +11,7 @@ import {
 import type { Inbox } from '../exchange.ts';
 import type { EtcdRoutes, Route } from '../routes.ts';
 import { decodeJson } from './json-codec.ts';
-import { answerError, answerJson, JsonExchange } from './json-exchange.ts';
+import { answerError, answerJson, type CallKind, JsonExchange } from './json-exchange.ts';
 import { JsonSplitter } from './json-splitter.ts';
 
 /** A request of 1.5 MiB in base64, and some room. */
@@ -45,7 +45,7 @@ export class JsonEdge {
       const message = route ? 'Method Not Allowed' : 'The server does not implement this method.';
       return answerError(response, { code: GrpcStatus.unimplemented, message });
     }
-    const exchange = new JsonExchange(request, response);
+    const exchange = new JsonExchange(request, response, callKindOf(method, route));
     if (request.headers.origin !== undefined) return exchange.fail(FROM_A_PAGE);
     if (route.kind === 'bidi-stream') return readMessages(request, route.serve(exchange));
     this.#readBody(request, response, (body) => {
@@ -102,6 +102,11 @@ export class JsonEdge {
       this.#roomBytes += bytes;
     });
   }
+}
+
+function callKindOf(path: string, { kind }: Route): CallKind {
+  if (methods.Watch.routes.includes(path)) return 'watch';
+  return kind === 'unary' || kind === 'waiting' ? 'single' : 'stream';
 }
 
 function readMessages(request: IncomingMessage, inbox: Inbox): void {

@@ -1,14 +1,14 @@
 /** A call of etcd's JSON gateway. A stream is a chunked response with one line for each message. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Failure, Limits } from '@kvstore/contract';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { type EtcdStatus, etcdStatusOf } from '@kvstore/service/etcd';
+import { cancelReasonOf, type EtcdStatus, methods, etcdStatusOf } from '@kvstore/service/etcd';
 import { originOfRequest } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';
-import type { Layout, Message } from '../layout.ts';
+import { type Layout, layoutOf, type Message } from '../layout.ts';
 import { partsOf } from '../paged-message.ts';
 import { decodeJson, encodeJson, jsonPieces } from './json-codec.ts';
 
@@ -19,6 +19,9 @@ const HTTP_STATUSES = [
 const JSON_TYPE = { 'content-type': 'application/json' };
 const UNSENT_BYTES_MAX = 1024 * 1024;
 const STALLED_MS_MAX = 60_000;
+
+/** Each kind of call has its own shape of error. */
+export type CallKind = 'single' | 'stream' | 'watch';
 
 export class JsonExchange implements StreamExchange, UnaryExchange {
   readonly arrivedMs = performance.now();
@@ -34,8 +37,10 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   onEnd: (() => void) | undefined;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
+  readonly #kind: CallKind;
 
-  constructor(request: IncomingMessage, response: ServerResponse) {
+  constructor(request: IncomingMessage, response: ServerResponse, kind: CallKind) {
+    this.#kind = kind;
     this.#request = request;
     this.#response = response;
     this.requestId = requestIdOf(this.field(REQUEST_ID_HEADER));
@@ -96,12 +101,31 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 
   fail(why: Failure): void {
-    if (this.#response.destroyed) return;
+    const response = this.#response;
+    if (response.destroyed) return;
     const status = etcdStatusOf(why);
-    if (!this.#response.headersSent) return answerError(this.#response, status, why.detail);
+    if (this.#kind === 'single' && !response.headersSent)
+      return answerError(response, status, why.detail);
+    if (this.#kind === 'watch' && why.code === 'UNAUTHENTICATED' && !response.headersSent) {
+      // etcd sends only this. The error follows for clients that ignore it, such as Patroni.
+      this.send(layoutOf(methods.Watch.response), {
+        header: {},
+        watch_id: -1n,
+        created: true,
+        canceled: true,
+        cancel_reason: cancelReasonOf(why),
+      });
+    }
+    const httpCode = HTTP_STATUSES[status.code] ?? 500;
     // Why both: clients read one or the other, by the version of etcd that they were written for.
-    const error = { ...status, grpc_code: status.code, http_code: HTTP_STATUSES[status.code] };
-    this.#response.end(`${JSON.stringify({ error })}\n`);
+    const error = {
+      ...status,
+      grpc_code: status.code,
+      http_code: httpCode,
+      http_status: STATUS_CODES[httpCode],
+    };
+    if (response.headersSent) response.end(`${JSON.stringify({ error })}\n`);
+    else answerJson(response, httpCode, JSON.stringify({ error, ...status, detail: why.detail }));
   }
 }
 

@@ -5,7 +5,8 @@
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
  *   2. An event that should have a previous entry is never sent without it: its watch fails instead.
- *   3. A revision is one response, unless its watch allows fragments.
+ *   3. A revision is within one response, unless its watch allows fragments.
+ *   4. Revisions from before the creation of a watch share a response if they arrive together, up to the size of a fragment.
  */
 import { setTimeout as passed } from 'node:timers/promises';
 import type { KvEntry } from '@kvstore/cluster-client';
@@ -15,6 +16,8 @@ import type { CreateRequest, StreamOutput, StreamResponse, WatchEvent } from './
 import type { WatchSource } from './watch-source.ts';
 
 export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | 'allowsFragments'> {
+  /** The revision of the store at its creation. */
+  readonly createdAt: number;
   /** Its events are dropped. */
   readonly hasFailed: boolean;
 }
@@ -46,6 +49,14 @@ interface Events<To> {
   readonly bytes: number;
 }
 
+/** Whole revisions of one watch. */
+interface Gathered<To> {
+  readonly to: To;
+  readonly events: WatchEvent[];
+  revision: number;
+  bytes: number;
+}
+
 type Item<To> = Events<To> | { readonly to: To | undefined; readonly response: StreamResponse };
 
 const EVENT_BYTES = 256;
@@ -62,6 +73,8 @@ export class Outbox<To extends Recipient> {
   /** Events of a revision whose response is not complete yet. */
   #begun: WatchEvent[] = [];
   #begunBytes = 0;
+  /** It is sent before anything else, and at the latest when the queue is empty. */
+  #gathered: Gathered<To> | undefined;
   /** Set while the output is full. */
   #room: PromiseWithResolvers<void> | undefined;
   #isSending = false;
@@ -98,7 +111,8 @@ export class Outbox<To extends Recipient> {
   addEvents(to: To, revision: number, changes: readonly Change[]): boolean {
     const { batchEvents, fragmentBytes } = this.#limits;
     const isComplete = changes.every((change) => !lacksPrevious(to, change) && !hasChunks(change));
-    if (this.isIdle && isComplete && bytesOf(changes) <= fragmentBytes) {
+    const isLive = revision > to.createdAt;
+    if (this.isIdle && isLive && isComplete && bytesOf(changes) <= fragmentBytes) {
       const events = changes.map(({ key, record }) => ({ key, record, previous: undefined }));
       this.#send({ id: to.id, revision, events });
       return true;
@@ -141,12 +155,14 @@ export class Outbox<To extends Recipient> {
       const previous = await Promise.all(batch.map((item) => this.#readPrevious(item)));
       for (const [at, item] of batch.entries()) {
         if (this.#room !== undefined) await this.#room.promise;
+        if (this.#gathered !== undefined && !joins(item, this.#gathered)) await this.#flush();
         if (this.#isClosed) return;
         this.#bytes -= 'response' in item ? EVENT_BYTES : item.bytes;
         if (item.to?.hasFailed === true) continue;
         if ('response' in item) this.#send(item.response);
         else await this.#sendEvents(item, previous[at] ?? []);
       }
+      if (this.#items.length === 0) await this.#flush();
       if (this.#bytes <= this.#limits.waitingBytes / 2) this.#owner.hasRoom();
     }
     this.#isSending = false;
@@ -183,6 +199,7 @@ export class Outbox<To extends Recipient> {
         const bytes = bytesOf([event]) + (event.previous?.value.length ?? 0);
         const isOver = this.#begun.length > 0 && this.#begunBytes + bytes > fragmentBytes;
         if (to.allowsFragments && isOver) {
+          await this.#flush();
           this.#send({ id: to.id, revision, events: this.#takeBegun(), isFragment: true });
           await this.#room?.promise;
         }
@@ -191,13 +208,34 @@ export class Outbox<To extends Recipient> {
         this.#begunBytes += bytes;
         if (this.#begunBytes > responseBytes) throw new FailureException(tooLarge(responseBytes));
       }
-      if (isLast) this.#send({ id: to.id, revision, events: this.#takeBegun() });
+      if (!isLast) return;
+      if (revision <= to.createdAt) await this.#gather(to, revision);
+      else this.#send({ id: to.id, revision, events: this.#takeBegun() });
     } catch (error) {
       if (!(error instanceof FailureException)) throw error;
       this.#takeBegun();
+      await this.#flush();
       const response = this.#owner.failed(to, error.failure, revision);
       if (response !== undefined) this.#send(response);
     }
+  }
+
+  async #gather(to: To, revision: number): Promise<void> {
+    const bytes = this.#begunBytes;
+    if ((this.#gathered?.bytes ?? 0) + bytes > this.#limits.fragmentBytes) await this.#flush();
+    const gathered = (this.#gathered ??= { to, events: [], revision, bytes: 0 });
+    for (const event of this.#takeBegun()) gathered.events.push(event);
+    gathered.revision = revision;
+    gathered.bytes += bytes;
+  }
+
+  /** Sends what is gathered, and waits until the output has room again. */
+  async #flush(): Promise<void> {
+    if (this.#gathered === undefined) return;
+    const { to, revision, events } = this.#gathered;
+    this.#gathered = undefined;
+    this.#send({ id: to.id, revision, events });
+    await this.#room?.promise;
   }
 
   /** Throws `FailureException`. */
@@ -237,6 +275,10 @@ export class Outbox<To extends Recipient> {
   #send(response: StreamResponse): void {
     if (!this.#isClosed && !this.#output.send(response)) this.#room = Promise.withResolvers();
   }
+}
+
+function joins<To extends Recipient>(item: Item<To>, { to }: Gathered<To>): boolean {
+  return 'changes' in item && item.to === to && item.revision <= to.createdAt;
 }
 
 function lacksPrevious({ withPrevious }: Recipient, { record }: Change): boolean {

@@ -1,6 +1,6 @@
 /** The method Watch: translates between etcd's messages and a `WatchStream`. */
 import { errorRow, failure } from '@kvstore/contract';
-import { etcdStatusOf } from '../errors.ts';
+import { cancelReasonOf } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import { keyValueOf } from '../kv/key-value.ts';
 import * as m from '../messages.ts';
@@ -59,7 +59,7 @@ function responseOf(keyspace: EtcdKeyspace, response: StreamResponse): m.WatchRe
     created: response.isCreated,
     canceled: response.isCanceled,
     compact_revision: response.compactRevision,
-    cancel_reason: typeof reason === 'object' ? etcdStatusOf(reason).message : reason,
+    cancel_reason: typeof reason === 'object' ? cancelReasonOf(reason) : reason,
     fragment: response.isFragment,
     events: response.events?.map(eventOf),
   };

@@ -192,8 +192,9 @@ function check(store: Store, requests: CreateRequest[], responses: StreamRespons
       if (watch === undefined) throw new Error(`events of watch ${id}, which is not open`);
       const got = events.map(({ key, record, previous }) => {
         const value = record.kind === 'value' ? text(record.value) : null;
-        return shown(key, revision, value, previous && text(previous.value));
+        return shown(key, record.modRevision, value, previous && text(previous.value));
       });
+      expect(events.at(-1)?.record.modRevision).toBe(revision);
       expect(got).toEqual(watch.due.splice(0, got.length));
       expect(nextDue(watch.due) === revision).toBe(isFragment === true);
       expect(isFragment && !watch.request.allowsFragments).toBeFalsy();

@@ -146,8 +146,14 @@ export class WatchStream {
     const startRevision = request.startRevision || present + 1;
     const id = request.id || this.#freeId();
     const watch: StreamWatch = {
-      ...{ ...request, id, startRevision, isAssigned: request.id === 0n },
-      ...{ told: startRevision - 1, hasFailed: false, open: undefined },
+      ...request,
+      id,
+      startRevision,
+      isAssigned: request.id === 0n,
+      createdAt: present,
+      told: startRevision - 1,
+      hasFailed: false,
+      open: undefined,
     };
     const isCompacted = startRevision < oldest;
     // A watch of the future starts now, and skips what comes before its start.
