@@ -51,8 +51,9 @@ export class Definitions {
     kind: string,
     namespace: string,
     timeoutMs: number,
+    options = LINEARIZABLE,
   ): Promise<readonly FoundDefinition[] | Failure> {
-    return this.#read([kind, namespace], timeoutMs, LINEARIZABLE);
+    return this.#read([kind, namespace], timeoutMs, options);
   }
 
   /** `ifVersion`: the version that it must have. 0: it must not exist. Undefined: any. */

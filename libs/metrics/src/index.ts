@@ -4,7 +4,7 @@ export { HOUR_MINUTES, HourHistory, MINUTE_MS } from './hour-history.ts';
 export { joinMetrics } from './join-metrics.ts';
 export { MetricRegistry } from './metric-registry.ts';
 export type { Labels, MetricFamily } from './metric-registry.ts';
-export { MetricsServer } from './metrics-server.ts';
+export { answerMetrics, MetricsServer } from './metrics-server.ts';
 export type { MetricSource } from './metrics-server.ts';
 export { Durations, MINUTE_SECONDS, MinuteHistogram, secondOf } from './minute-histogram.ts';
 export { MinuteWindow } from './minute-window.ts';

@@ -50,7 +50,7 @@ export class MetricsServer {
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
       else if (path === '/readyz') void this.#answerReadiness(response, query);
-      else void answer(response, async () => serialize(await this.#source.families()));
+      else void answerMetrics(response, this.#source);
     });
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));
@@ -84,11 +84,11 @@ function answerHealth(response: ServerResponse, why: string | undefined): void {
 }
 
 /** A value that cannot be read is a bug, which must not end the process. */
-async function answer(response: ServerResponse, read: () => Promise<string>): Promise<void> {
+export async function answerMetrics(response: ServerResponse, source: MetricSource): Promise<void> {
   let status = 200;
   let text: string;
   try {
-    text = await read();
+    text = await serialize(await source.families());
   } catch (error) {
     status = 500;
     text = `${String(error)}\n`;

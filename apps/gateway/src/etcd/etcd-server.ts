@@ -16,12 +16,14 @@ import {
   regionProblem,
   regionRefusal,
   serveEtcd,
+  SpaceAlarm,
 } from '@kvstore/service/etcd';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';
 import { serveGrpc } from './grpc/grpc-edge.ts';
 import { JsonEdge } from './json/json-edge.ts';
+import { EtcdMetrics } from './monitoring/etcd-metrics.ts';
 import { OpenStreams } from './open-streams.ts';
 import { EtcdRoutes } from './routes.ts';
 
@@ -35,6 +37,7 @@ const FIRST_BYTES_MS_MAX = 10_000;
 const KEEP_ALIVE_MS = 72_000;
 /** After that, a gateway that is not ready serves what it can, such as reads on a full disk. */
 const STARTING_MS_MAX = 60_000;
+const PROBE_MS = 1_000;
 const PREFACE = 'PRI ';
 
 export class EtcdServer {
@@ -56,9 +59,11 @@ export class EtcdServer {
     this.#streams = new OpenStreams(authenticator, keyspace, refusal);
     const first = new FirstRevision(service.identity.failover?.client ?? options.client, keyspace);
     const tokens = new EtcdTokens(etcd.secret);
+    const alarm = new SpaceAlarm(options.client, keyspace);
     const routes = new EtcdRoutes(service, {
       keyspace,
       tokens,
+      alarm,
       metrics,
       first,
       streams: this.#streams,
@@ -76,7 +81,13 @@ export class EtcdServer {
     });
     serveGrpc(this.#grpc, routes);
     health.addTo(this.#grpc);
-    const json = new JsonEdge(routes, notReady, bufferedBytesMax);
+    const notReadable = async () => {
+      const query = { kind: 'compaction', namespace: etcd.namespace } as const;
+      const answer = await options.client.query(query, keyspace.serializable, PROBE_MS);
+      return answer.kind === 'failure' ? answer.detail : undefined;
+    };
+    const pages = { metrics: new EtcdMetrics(etcd.leadership, alarm), notReady, notReadable };
+    const json = new JsonEdge(routes, pages, bufferedBytesMax);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
     // Why no `requestTimeout`: the request of a stream has no end.
     const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };

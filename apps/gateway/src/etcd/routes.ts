@@ -25,6 +25,7 @@ import {
   raise,
   type RequestOf,
   type ResponseOf,
+  type SpaceAlarm,
   type StreamReceiver,
 } from '@kvstore/service/etcd';
 import { credentialsOf, refusalOf } from './credentials.ts';
@@ -43,7 +44,7 @@ interface StepCall<Request> extends Call {
   readonly request: Request;
 }
 
-interface RouteParts extends Pick<EtcdRegistry, 'keyspace' | 'tokens' | 'metrics'> {
+interface RouteParts extends Pick<EtcdRegistry, 'keyspace' | 'tokens' | 'alarm' | 'metrics'> {
   readonly first: FirstRevision;
   readonly streams: OpenStreams;
 }
@@ -53,6 +54,7 @@ const NOTHING = {};
 export class EtcdRoutes implements EtcdRegistry {
   readonly keyspace: EtcdKeyspace;
   readonly tokens: EtcdTokens;
+  readonly alarm: SpaceAlarm;
   readonly metrics: MetricRegistry;
   readonly watches: Service['watches'];
   readonly all = new Map<MethodName, Route>();
@@ -65,12 +67,13 @@ export class EtcdRoutes implements EtcdRegistry {
 
   constructor(
     { calls, watches, audit }: Service,
-    { keyspace, tokens, metrics, first, streams }: RouteParts,
+    { keyspace, tokens, alarm, metrics, first, streams }: RouteParts,
   ) {
     this.#calls = calls;
     this.#audit = audit;
     this.keyspace = keyspace;
     this.tokens = tokens;
+    this.alarm = alarm;
     this.#first = first;
     this.#streams = streams;
     this.metrics = metrics;
@@ -203,10 +206,14 @@ export class EtcdRoutes implements EtcdRegistry {
     handler: EtcdHandler<Input, Output>,
     codec: Codec<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
+    const fail = (call: C, why: Failure): Answer => {
+      if (why.code === 'QUOTA_EXCEEDED') this.alarm.noteRefusal();
+      return codec.fail(call, why);
+    };
     return this.#calls.foreignEndpoint(
       'etcd',
       { name, handler, subjectOf: this.#subjectOf },
-      codec,
+      { ...codec, fail },
     );
   }
 

@@ -1,4 +1,6 @@
 /** What the etcd port does for every method. */
+import { KvClient } from '@kvstore/client';
+import { failure } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
@@ -18,9 +20,72 @@ test('one port answers gRPC and JSON with the same header', async () => {
   });
 });
 
-test('what is not built answers UNIMPLEMENTED', async () => {
-  await expect(port.etcd3.maintenance.defragment()).rejects.toThrow('UNIMPLEMENTED');
-  expect(await port.post('auth/user/add')).toMatchObject({ status: 501, code: 12 });
+const textOf = async (path: string) => (await fetch(port.url + path)).text();
+
+test('Defragment succeeds, and what is not built names the command to use', async () => {
+  expect(await port.etcd3.maintenance.defragment()).toHaveProperty('header');
+  await expect(port.etcd3.getRoles()).rejects.toThrow(/UNIMPLEMENTED.*`kvstore role list`/);
+  const { status, message } = await port.post('maintenance/snapshot');
+  expect([status, message]).toEqual([501, expect.stringContaining('`kvstore backup now`')]);
+});
+
+test.each([
+  ['/health?exclude=NOSPACE&serializable=true', [200, 200, 200]],
+  ['/health?serializable=false', [200, 503, 503]],
+  ['/livez/serializable_read', [200, 200, 200]],
+  ['/readyz', [200, 503, 503]],
+  ['/readyz/linearizable_read', [200, 503, 503]],
+  ['/readyz/serializable_read', [200, 200, 503]],
+  ['/readyz?exclude=linearizable_read', [200, 200, 503]],
+  ['/readyz/other', [404, 404, 404]],
+  ['/metrics', [200, 200, 200]],
+])(
+  '%s answers %j when healthy, without a leader, and without a storage',
+  async (path, expected) => {
+    const { client } = port.harness;
+    const status = async () => (await fetch(port.url + path)).status;
+    const statuses = [await status()];
+    client.notReady = 'no leader';
+    statuses.push(await status());
+    client.failing = failure('UNAVAILABLE', 'no storage');
+    statuses.push(await status());
+    client.notReady = undefined;
+    client.failing = undefined;
+    expect(statuses).toEqual(expected);
+  },
+);
+
+test('/metrics follows the leader', async () => {
+  expect(await textOf('/metrics')).toMatch(/^etcd_server_has_leader 1$.*seen_total 1$/ms);
+  Object.assign(port.leadership, { leader: undefined, term: 5 });
+  expect(await textOf('/metrics')).toMatch(/^etcd_server_has_leader 0$.*seen_total 1$/ms);
+  port.leadership.leader = 'node-1';
+  expect(await textOf('/metrics')).toMatch(/^etcd_server_has_leader 1$.*seen_total 2$/ms);
+});
+
+test('a full quota raises NOSPACE until there is room, and shows in /metrics', async () => {
+  const admin = new KvClient(`127.0.0.1:${port.harness.gateway.httpPort}`);
+  const put = (key: string) => port.post('kv/put', { key: btoa(key), value: btoa('v'.repeat(59)) });
+  const alarms = async (action = 'GET'): Promise<unknown> =>
+    (await port.post('maintenance/alarm', { action }))['alarms'];
+  const full = [{ alarm: 'NOSPACE' }];
+  await admin.call('QuotaSet', { namespace: 'etcd', bytes: 100 });
+  await put('a');
+  expect(await alarms()).toBeUndefined();
+  expect(await textOf('/metrics')).toMatch(/backend_bytes 100$.*total_size_in_bytes 60$/ms);
+  await put('b');
+  expect([await alarms(), await alarms('DEACTIVATE'), await alarms()]).toMatchObject([
+    full,
+    full,
+    undefined,
+  ]);
+  await put('b');
+  expect(String((await port.post('maintenance/status'))['errors'])).toContain('alarm:NOSPACE');
+  await port.etcd3.delete().key('a');
+  expect(await alarms()).toBeUndefined();
+  await admin.call('QuotaSet', { namespace: 'etcd', keys: 0 });
+  expect([await alarms('DEACTIVATE'), await alarms()]).toMatchObject([undefined, full]);
+  await admin.call('QuotaDelete', { namespace: 'etcd' });
 });
 
 test('/version names the etcd that it behaves as, and /health follows the cluster', async () => {

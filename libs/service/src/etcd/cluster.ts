@@ -1,5 +1,5 @@
 /**
- * Status, MemberList and Alarm, which need no permission. Every gateway takes every request, so each one
+ * Status, MemberList, Alarm and Defragment, which need no permission. Every gateway takes every request, so each one
  * presents itself as the only member and its leader, with the client URLs of all gateways.
  */
 import type { TLSSocket } from 'node:tls';
@@ -7,7 +7,7 @@ import { GrpcStatus } from '@kvstore/contract';
 import type { Call, OperationContext } from '../operations/operation.ts';
 import { etcdError, EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
-import { AlarmAction, type StatusResponse } from './messages.ts';
+import { AlarmAction, AlarmType, type StatusResponse } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
 import { ETCD_VERSION } from './version.ts';
 
@@ -15,7 +15,7 @@ import { ETCD_VERSION } from './version.ts';
 const STATUS_MS = 250;
 const NO_ALARMS = etcdError(
   'INVALID_ARGUMENT',
-  'Alarms cannot be raised here.',
+  'Alarms cannot be raised here. To limit writes, use `kvstore quota set`.',
   GrpcStatus.unimplemented,
 );
 
@@ -23,12 +23,23 @@ export function serveCluster(
   registry: EtcdRegistry,
   clientUrls: readonly string[] | undefined,
 ): void {
-  const { keyspace } = registry;
+  const { keyspace, alarm } = registry;
   const headerFor = async (context: OperationContext) =>
     keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present);
-  registry.unary('Alarm', async ({ action }, context) =>
-    action === AlarmAction.ACTIVATE ? NO_ALARMS : { header: await headerFor(context) },
-  );
+  registry.unary('Alarm', async (request, context) => {
+    if (request.action === AlarmAction.ACTIVATE) return NO_ALARMS;
+    const header = await headerFor(context);
+    if (request.alarm === AlarmType.CORRUPT || !(await alarm.isOn(context.timeoutMs)))
+      return { header };
+    if (request.action === AlarmAction.DEACTIVATE) {
+      alarm.disarm();
+      // This response lists the alarms that were turned off.
+      if (await alarm.isOn(context.timeoutMs)) return { header };
+    }
+    return { header, alarms: [{ memberID: keyspace.memberId, alarm: AlarmType.NOSPACE }] };
+  });
+  // There is nothing to do: storages compact their files in the background.
+  registry.unary('Defragment', async (_, context) => ({ header: await headerFor(context) }));
   registry.unary('MemberList', async (_, context) => {
     const clientURLs = clientUrls ?? [reachedUrl(context.call)];
     // There is no port for peers, but clients expect the field.
@@ -42,13 +53,15 @@ export function serveCluster(
   });
   registry.unary('Status', async (_, context) => {
     const header = await headerFor(context);
+    const errors = keyspace.hasLeader ? [] : [EtcdErrors.noLeader.detail];
+    if (await alarm.isOn(context.timeoutMs))
+      errors.push(`memberID:${keyspace.memberId} alarm:NOSPACE `);
     return {
       header,
       version: ETCD_VERSION,
       raftTerm: header.raft_term,
-      ...(keyspace.hasLeader
-        ? { leader: keyspace.memberId }
-        : { errors: [EtcdErrors.noLeader.detail] }),
+      leader: keyspace.hasLeader ? keyspace.memberId : undefined,
+      errors,
       ...(await figuresFor(context)),
     };
   });

@@ -18,6 +18,8 @@ export { regionProblem, regionRefusal } from './region-fence.ts';
 export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './registry.ts';
 export { blank, type Field, type Schema } from './schema.ts';
 export { serveEtcd } from './services.ts';
+export { SpaceAlarm } from './space-alarm.ts';
 export { etcdSubjectOf } from './subject.ts';
 export { basicOf, EtcdTokens } from './tokens.ts';
+export { UNIMPLEMENTED } from './unimplemented.ts';
 export { ETCD_CLUSTER_VERSION, ETCD_VERSION } from './version.ts';

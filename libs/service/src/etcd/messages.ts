@@ -25,6 +25,7 @@ export const CompareTarget = { VERSION: 0, CREATE: 1, MOD: 2, VALUE: 3, LEASE: 4
 export const WatchFilter = { NOPUT: 0, NODELETE: 1 } as const;
 export const EventType = { PUT: 0, DELETE: 1 } as const;
 export const AlarmAction = { GET: 0, ACTIVATE: 1, DEACTIVATE: 2 } as const;
+export const AlarmType = { NONE: 0, NOSPACE: 1, CORRUPT: 2 } as const;
 
 const header = nested(1, () => ResponseHeader);
 
@@ -237,8 +238,15 @@ export type Member = MessageOf<typeof Member>;
 export const MemberListResponse = reply({ header, members: list(nested(2, () => Member)) });
 export type MemberListResponse = MessageOf<typeof MemberListResponse>;
 
-export const AlarmRequest = message({ action: choice(1, AlarmAction) });
+export const AlarmRequest = message({
+  action: choice(1, AlarmAction),
+  alarm: choice(3, AlarmType),
+});
 export type AlarmRequest = MessageOf<typeof AlarmRequest>;
+
+const AlarmMember = reply({ memberID: int(1), alarm: choice(2, AlarmType) });
+
+export const AlarmResponse = reply({ header, alarms: list(nested(2, () => AlarmMember)) });
 
 export const StatusResponse = reply({
   header,

@@ -8,6 +8,7 @@ import type { OperationContext } from '../operations/operation.ts';
 import type { Watches } from '../watch/watches.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 import type { MethodName, RequestOf, ResponseOf } from './methods.ts';
+import type { SpaceAlarm } from './space-alarm.ts';
 import type { EtcdTokens } from './tokens.ts';
 
 export type EtcdHandler<Request, Response> = (
@@ -44,6 +45,7 @@ export interface StreamReceiver<Request> {
 export interface EtcdRegistry {
   readonly keyspace: EtcdKeyspace;
   readonly tokens: EtcdTokens;
+  readonly alarm: SpaceAlarm;
   readonly metrics: MetricRegistry;
   readonly watches: Watches;
   unary<Name extends MethodName>(

@@ -4,7 +4,7 @@ import { type Failure, Limits } from '@kvstore/contract';
 import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import { type Credentials, TRACE_RESPONSE } from '@kvstore/service';
-import { etcdStatusOf, methods } from '@kvstore/service/etcd';
+import { etcdStatusOf, methods, UNIMPLEMENTED } from '@kvstore/service/etcd';
 import { readMessage, timeoutOf } from '../../grpc/grpc-call.ts';
 import { originOfCall } from '../../tls/client-certificate.ts';
 import type { StreamExchange, UnaryExchange } from '../exchange.ts';
@@ -16,6 +16,8 @@ import { decodeProtobuf, encodeProtobuf, protobufLength, protobufPieces } from '
 const NO_MESSAGE = Buffer.alloc(0);
 
 export function serveGrpc(server: RpcServer, routes: EtcdRoutes): void {
+  for (const { grpcPath, status } of UNIMPLEMENTED)
+    server.unary(grpcPath, (_, call) => call.fail(status));
   for (const [name, route] of routes.all) {
     const path = `/${methods[name].service}/${name}`;
     if (route.kind === 'unary') {

@@ -1,17 +1,12 @@
-/** etcd's JSON gateway at `/v3/`, with `/version` and the pages of health. */
+/** etcd's JSON gateway at `/v3/`. Other paths are pages for monitoring. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Failure, failure, GrpcStatus } from '@kvstore/contract';
-import {
-  ETCD_CLUSTER_VERSION,
-  ETCD_VERSION,
-  EtcdErrors,
-  methods,
-  raise,
-} from '@kvstore/service/etcd';
+import { EtcdErrors, methods, raise, UNIMPLEMENTED } from '@kvstore/service/etcd';
 import type { Inbox } from '../exchange.ts';
+import { type PageSources, servePage } from '../monitoring/pages.ts';
 import type { EtcdRoutes, Route } from '../routes.ts';
 import { decodeJson } from './json-codec.ts';
-import { answerError, answerJson, type CallKind, JsonExchange } from './json-exchange.ts';
+import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
 import { JsonSplitter } from './json-splitter.ts';
 
 /** A request of 1.5 MiB in base64, and some room. */
@@ -25,25 +20,26 @@ const FROM_A_PAGE = failure('PERMISSION_DENIED', 'The etcd port takes no request
 
 export class JsonEdge {
   readonly #routes = new Map<string, Route>();
-  readonly #notReady: () => string | undefined;
+  readonly #pages: PageSources;
   /** For bodies that are arriving or not answered yet. */
   #roomBytes: number;
 
-  constructor(routes: EtcdRoutes, notReady: () => string | undefined, bodiesBytesMax: number) {
+  constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number) {
     for (const [name, route] of routes.all)
       for (const path of methods[name].routes) this.#routes.set(path, route);
-    this.#notReady = notReady;
+    this.#pages = pages;
     this.#roomBytes = bodiesBytesMax;
   }
 
   serve(request: IncomingMessage, response: ServerResponse): void {
     const [path = ''] = (request.url ?? '').split('?');
     const method = API_PATH.exec(path)?.[1];
-    if (method === undefined) return this.#servePage(path, response);
+    if (method === undefined) return void servePage(request.url ?? '', response, this.#pages);
     const route = this.#routes.get(method);
     if (route === undefined || request.method !== 'POST') {
       const message = route ? 'Method Not Allowed' : 'The server does not implement this method.';
-      return answerError(response, { code: GrpcStatus.unimplemented, message });
+      const replaced = UNIMPLEMENTED.find((each) => each.route === method);
+      return answerError(response, replaced?.status ?? { code: GrpcStatus.unimplemented, message });
     }
     const exchange = new JsonExchange(request, response, callKindOf(method, route));
     if (request.headers.origin !== undefined) return exchange.fail(FROM_A_PAGE);
@@ -53,23 +49,6 @@ export class JsonEdge {
       exchange.body = body;
       route.serve(exchange);
     });
-  }
-
-  #servePage(path: string, response: ServerResponse): void {
-    const reason = this.#notReady();
-    const status = reason === undefined ? 200 : 503;
-    if (path === '/version') {
-      const versions = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION };
-      answerJson(response, 200, JSON.stringify(versions));
-    } else if (path === '/health') {
-      answerJson(
-        response,
-        status,
-        JSON.stringify({ health: String(status === 200), reason: reason ?? '' }),
-      );
-    } else if (path === '/readyz') response.writeHead(status).end(`${reason ?? 'ok'}\n`);
-    else if (path === '/livez') response.end('ok\n');
-    else answerError(response, { code: GrpcStatus.notFound, message: 'Not Found' });
   }
 
   /** `then` is called once, unless the client leaves. */

@@ -1,0 +1,49 @@
+/** The series of etcd that common alerts read, as far as a gateway knows their values. */
+import { type MetricFamily, MetricRegistry, type MetricSource } from '@kvstore/metrics';
+import { ETCD_VERSION, type Leadership, type SpaceAlarm } from '@kvstore/service/etcd';
+
+export class EtcdMetrics implements MetricSource {
+  readonly #leadership: Leadership;
+  readonly #alarm: SpaceAlarm;
+  #leaderTerm: number | undefined;
+  #leaderChanges = 0;
+
+  constructor(leadership: Leadership, alarm: SpaceAlarm) {
+    this.#leadership = leadership;
+    this.#alarm = alarm;
+  }
+
+  async families(): Promise<readonly MetricFamily[]> {
+    const { leader, term } = this.#leadership;
+    if (leader !== undefined && term !== this.#leaderTerm) {
+      this.#leaderTerm = term;
+      this.#leaderChanges += 1;
+    }
+    const metrics = new MetricRegistry();
+    metrics.gauge('etcd_server_has_leader', '1 while this gateway knows a leader.', () =>
+      Number(leader !== undefined),
+    );
+    metrics.observedCounter(
+      'etcd_server_leader_changes_seen_total',
+      'Scrapes that have found a newly elected leader.',
+      () => this.#leaderChanges,
+    );
+    metrics.gauge('etcd_server_version', 'The version of etcd whose API is served.', () => 1, {
+      server_version: ETCD_VERSION,
+    });
+    const quota = await this.#alarm.quota();
+    if (quota !== undefined && !('code' in quota) && quota.limits.bytes !== undefined) {
+      metrics.gauge(
+        'etcd_server_quota_backend_bytes',
+        'The quota of the namespace.',
+        () => quota.limits.bytes,
+      );
+      metrics.gauge(
+        'etcd_mvcc_db_total_size_in_bytes',
+        'The bytes that count towards the quota of the namespace.',
+        () => quota.bytes + quota.uploadBytes,
+      );
+    }
+    return metrics.families();
+  }
+}

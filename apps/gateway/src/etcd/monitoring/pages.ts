@@ -1,0 +1,60 @@
+/**
+ * etcd's pages for probes and monitoring, which need no credentials. Liveness never depends on the
+ * cluster: restarting a gateway does not bring a quorum back.
+ */
+import type { ServerResponse } from 'node:http';
+import { GrpcStatus } from '@kvstore/contract';
+import { answerMetrics, type MetricSource } from '@kvstore/metrics';
+import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '@kvstore/service/etcd';
+import { answerError, answerJson } from '../json/json-exchange.ts';
+
+export interface PageSources {
+  readonly metrics: MetricSource;
+  readonly notReady: () => string | undefined;
+  /** Why a serializable read fails. Never rejects. */
+  readonly notReadable: () => Promise<string | undefined>;
+}
+
+/** A damaged storage serves no reads, so `data_corruption` is a read, too. */
+const CHECKS = new Map([
+  ['livez', ['serializable_read']],
+  ['readyz', ['data_corruption', 'serializable_read', 'linearizable_read']],
+]);
+
+export async function servePage(
+  url: string,
+  response: ServerResponse,
+  sources: PageSources,
+): Promise<void> {
+  const [path = '', search] = url.split('?');
+  const query = new URLSearchParams(search);
+  if (path === '/metrics') return answerMetrics(response, sources.metrics);
+  if (path === '/version') {
+    const versions = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION };
+    return answerJson(response, 200, JSON.stringify(versions));
+  }
+  if (path === '/health') {
+    const reason = query.get('serializable') === 'true' ? undefined : sources.notReady();
+    const body = { health: String(reason === undefined), reason: reason ?? '' };
+    return answerJson(response, reason === undefined ? 200 : 503, JSON.stringify(body));
+  }
+  const [, probe = ''] = path.split('/');
+  const named = CHECKS.get(probe)?.filter((name) =>
+    [`/${probe}`, `/${probe}/${name}`].includes(path),
+  );
+  if (!named?.length)
+    return answerError(response, { code: GrpcStatus.notFound, message: 'Not Found' });
+  const checks = named.filter((name) => !query.getAll('exclude').includes(name));
+  const reason = probe === 'livez' ? undefined : await whyNotReady(checks, sources);
+  const passed = query.has('verbose') ? checks.map((name) => `[+]${name} ok\n`).join('') : '';
+  response.writeHead(reason === undefined ? 200 : 503, { 'content-type': 'text/plain' });
+  response.end(reason === undefined ? `${passed}ok\n` : `${reason}\n`);
+}
+
+async function whyNotReady(
+  checks: readonly string[],
+  sources: PageSources,
+): Promise<string | undefined> {
+  if (checks.includes('linearizable_read')) return sources.notReady();
+  return checks.length === 0 ? undefined : sources.notReadable();
+}
