@@ -45,6 +45,7 @@ import {
   INDEXES_LEVEL,
   indexId,
   type IndexSpec,
+  LEASE_IMPORT_LEVEL,
   type MirrorAction,
   type MirrorItem,
   type MirrorState,
@@ -105,6 +106,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-19': { level: 19, hasLives: true },
   'level-20': { level: 20, hasLives: true },
   'level-22': { level: 22, hasLives: true },
+  'level-24': { level: 24, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
@@ -480,6 +482,10 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
           },
         ),
       );
+    }
+    if (level >= LEASE_IMPORT_LEVEL && random.below(6) === 0) {
+      const remainingMs = pick(1_000, HOUR_MS, 30 * HOUR_MS);
+      return { kind: 'lease-import', ...write, lease, ttlMs: 30 * HOUR_MS, remainingMs };
     }
     const nested = { kind: 'nested-transaction', ...write, ...branch(1) } as const;
     return pick<Encodable>(

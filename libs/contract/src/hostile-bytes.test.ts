@@ -501,6 +501,14 @@ const commands: readonly Encodable[] = [
   },
   { kind: 'lease-revoke', ...write, lease: -5n },
   { kind: 'lease-keep-alive', ...write, idempotencyKey: undefined, lease: 5n },
+  {
+    kind: 'lease-import',
+    ...write,
+    idempotencyKey: undefined,
+    lease: -5n,
+    ttlMs: 9_000,
+    remainingMs: 1_000,
+  },
   { kind: 'mark-compacted', ...write, idempotencyKey: undefined, revision: revision(9) },
   {
     kind: 'nested-transaction',

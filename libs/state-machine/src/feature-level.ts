@@ -27,12 +27,14 @@
  * 21: a promoted standby keeps the indexes that it is building unique; active-active notices an older disk.
  * 22: indexes on array elements and without case; a new index counts the keys that it leaves out.
  * 23: schemas that the gateways of earlier levels cannot enforce.
+ * 24: a lease can be imported with its remaining time.
  */
-export const FEATURE_LEVEL = 23;
+export const FEATURE_LEVEL = 24;
 
 export const ETCD_LEVEL = 17;
 export const PATCH_LEVEL = 20;
 export const REGION_CHECKS_LEVEL = 21;
+export const LEASE_IMPORT_LEVEL = 24;
 
 /** The level of the first release, which opens no data of a higher one. */
 export const RELEASED_LEVEL = 1;

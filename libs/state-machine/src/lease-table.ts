@@ -61,10 +61,12 @@ export interface Lease {
   readonly indexedAt: LogTimeMs;
   /** Number of its keys. */
   readonly keys: number;
-  /** The principal that granted it. Undefined: it was granted below feature level 8. */
+  /** The principal that granted it. Undefined: it was imported, or granted below feature level 8. */
   readonly owner: string | undefined;
   /** Set if the lease is wide: it has the limits of etcd. It is `id`, unless the client chose one. */
   readonly wideId?: bigint;
+  /** When `lease-import` set its times. Only a later opening entry extends it. */
+  readonly importedAt?: LogTimeMs;
 }
 
 export function keysMaxOf({ wideId }: Lease): number {
@@ -132,7 +134,7 @@ export class LeaseTable {
   }
 
   /** `wide`: the chosen id of a wide lease, which must be free, or 0n for its own. */
-  grant(namespace: string, ttlMs: number, principal: string, wide?: bigint): Lease {
+  grant(namespace: string, ttlMs: number, principal: string | undefined, wide?: bigint): Lease {
     let id = Math.max(this.#last + 1, this.#state.nextId());
     while (this.#mayHaveAliases && this.#aliased(namespace, BigInt(id)) !== undefined) id += 1;
     this.#last = id;
@@ -186,7 +188,8 @@ export class LeaseTable {
   }
 
   /** When the lease expires if it is not extended. */
-  endOf({ ttlMs, expiresAt, wideId }: Lease): LogTimeMs {
+  endOf({ ttlMs, expiresAt, wideId, importedAt }: Lease): LogTimeMs {
+    if (importedAt !== undefined && this.#state.openedAt <= importedAt) return expiresAt;
     const extension = wideId === undefined ? Math.min(ttlMs, OPENING_EXTENSION_MS_MAX) : ttlMs;
     const opened = after(this.#state.openedAt, extension);
     return opened > expiresAt ? opened : expiresAt;
@@ -197,6 +200,17 @@ export class LeaseTable {
     const kept = { ...lease, expiresAt: after(this.#state.logTime, lease.ttlMs) };
     this.#write(kept);
     return kept;
+  }
+
+  /** Gives the lease another time to live, and an end that may be earlier than before. */
+  importTimes(lease: Lease, ttlMs: number, remainingMs: number): Lease {
+    const { logTime } = this.#state;
+    const expiresAt = after(logTime, remainingMs);
+    const imported = { ...lease, ttlMs, expiresAt, indexedAt: expiresAt, importedAt: logTime };
+    this.#expiry.remove(lease.indexedAt, ExpiryKind.lease, u64Bytes(lease.id));
+    this.#expiry.insert(expiresAt, ExpiryKind.lease, u64Bytes(lease.id));
+    this.#write(imported);
+    return imported;
   }
 
   /** Moves a key from lease `from` to lease `to`. Undefined: no lease. */
@@ -279,6 +293,7 @@ export function encodeLease(lease: Lease): Uint8Array {
   const { namespace, ttlMs, expiresAt, indexedAt } = lease;
   const writer = new ByteWriter(64).bytes8(encodeUtf8(namespace)).u64(ttlMs).u64(expiresAt);
   writeKeysAndOwner(writer.u64(indexedAt), lease);
+  if (lease.importedAt !== undefined) writer.u64(lease.importedAt);
   return writer.finish();
 }
 
@@ -292,6 +307,7 @@ export function decodeLease(id: number, bytes: Uint8Array): Lease {
     expiresAt: logTimeMs(reader.u64()),
     indexedAt: logTimeMs(reader.u64()),
     ...readKeysAndOwner(reader),
+    ...(reader.remaining >= 8 && { importedAt: logTimeMs(reader.u64()) }),
   };
   reader.end();
   return lease;

@@ -2,6 +2,7 @@
 import { encodeUtf8 } from '@kvstore/std';
 import { lease as leaseQuery } from '@kvstore/testing';
 import type { Command } from './commands/command.ts';
+import type { LeaseKeepAliveCommand } from './commands/lease-keep-alive.ts';
 import type { Write } from './commands/write.ts';
 import { applied, del, put, TestMachine } from './machine.test-support.ts';
 import { checkStore } from './store-check.test-support.ts';
@@ -18,7 +19,7 @@ const write: Write = {
 const grant = (ttlMs: number, more: Partial<Write> = {}): Command => {
   return { kind: 'lease-grant', ...write, ttlMs, ...more };
 };
-const keepAlive = (lease: number, namespace = 'default'): Command => {
+const keepAlive = (lease: number, namespace = 'default'): LeaseKeepAliveCommand => {
   return { kind: 'lease-keep-alive', ...write, idempotencyKey: undefined, lease, namespace };
 };
 const revoke = (lease: number): Command => ({ kind: 'lease-revoke', ...write, lease });

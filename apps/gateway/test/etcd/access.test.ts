@@ -231,3 +231,13 @@ test.each([{ requests_per_second: 1 }, { bytes_per_second: 1_000 }])(
     );
   },
 );
+
+test.each([
+  ['migration/lease', { ID: 99, TTL: 5, grantedTTL: 9 }, { TTL: -1 }],
+  ['migration/revision', { revision: 7, drop_history: true }, { revision: String(2n ** 62n) }],
+])('%s needs cluster:write, and valid numbers', async (route, request, invalid) => {
+  expect(await port.post(route, request, { authorization: ann })).toMatchObject(DENIED);
+  const asRoot = { authorization: root };
+  expect(await port.post(route, { ...request, ...invalid }, asRoot)).toMatchObject({ code: 3 });
+  expect(await port.post(route, request, asRoot)).toMatchObject({ status: 200 });
+});

@@ -79,6 +79,9 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'upload-chunk':
     case 'upload-discard':
       return [of('write', namespace, 'some')];
+    // It can end the lease of any user.
+    case 'lease-import':
+      return [CLUSTER_WRITE, of('write', namespace, ALL_KEYS)];
     case 'mark-compacted':
       return [of('write', namespace, ALL_KEYS)];
     case 'compact':

@@ -5,7 +5,7 @@
 export { cancelReasonOf, EtcdErrors, type EtcdStatus, etcdStatusOf, raise } from './errors.ts';
 export { FirstRevision } from './first-revision.ts';
 export { EtcdKeyspace, type Leadership } from './keyspace.ts';
-export { KeyValue, ResponseHeader } from './messages.ts';
+export { CompareTarget, EventType, KeyValue, type RequestOp, ResponseHeader } from './messages.ts';
 export {
   type Method,
   type MethodName,

@@ -18,7 +18,7 @@ import type { EtcdRegistry, EtcdStream } from './registry.ts';
 
 /** As in etcd, which grants the minimum for any shorter time. */
 const TTL_SECONDS_MIN = 2;
-const TTL_SECONDS_MAX = 9_000_000_000;
+export const TTL_SECONDS_MAX = 9_000_000_000;
 /** Of one stream. A client sends those of all its leases there, and each is a write. */
 const KEEP_ALIVES_AT_ONCE = 256;
 

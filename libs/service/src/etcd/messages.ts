@@ -301,3 +301,9 @@ export type LeaderResponse = MessageOf<typeof LeaderResponse>;
 
 export const ResignRequest = message({ leader: nested(1, () => LeaderKey) });
 export type ResignRequest = MessageOf<typeof ResignRequest>;
+
+// Migration, which is our own service
+
+export const AdvanceRevisionRequest = message({ revision: int(1), drop_history: bool(2) });
+
+export const LeaseImportRequest = message({ ID: id(1), TTL: int(2), grantedTTL: int(3) });

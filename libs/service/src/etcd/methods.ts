@@ -31,6 +31,7 @@ const MAINTENANCE = 'etcdserverpb.Maintenance';
 const AUTH = 'etcdserverpb.Auth';
 const LOCK = 'v3lockpb.Lock';
 const ELECTION = 'v3electionpb.Election';
+const MIGRATION = 'kvstore.etcd.Migration';
 
 export const methods = {
   Range: method(KV, 'kv/range', m.RangeRequest, m.RangeResponse),
@@ -62,4 +63,6 @@ export const methods = {
   Leader: method(ELECTION, 'election/leader', m.LeaderRequest, m.LeaderResponse),
   Observe: method(ELECTION, 'election/observe', m.LeaderRequest, m.LeaderResponse),
   Resign: method(ELECTION, 'election/resign', m.ResignRequest, m.HeaderOnly),
+  AdvanceRevision: method(MIGRATION, 'migration/revision', m.AdvanceRevisionRequest, m.HeaderOnly),
+  LeaseImport: method(MIGRATION, 'migration/lease', m.LeaseImportRequest, m.HeaderOnly),
 };

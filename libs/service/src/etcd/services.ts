@@ -6,6 +6,7 @@ import { serveLock } from './concurrency/lock.ts';
 import { KvService } from './kv/kv-service.ts';
 import { releaseRows } from './kv/range.ts';
 import { serveLeases } from './leases.ts';
+import { serveMigration } from './migration.ts';
 import type { EtcdRegistry } from './registry.ts';
 import { serveWatch } from './watch/watch-service.ts';
 
@@ -20,6 +21,7 @@ export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] 
   registry.unary('Compact', kv.compact.bind(kv));
   serveAuth(registry);
   serveLeases(registry);
+  serveMigration(registry);
   serveWatch(registry);
   serveLock(registry, queues);
   serveElection(registry, queues);

@@ -34,7 +34,7 @@ import {
   checkValue,
 } from './kv-input.ts';
 
-/** What clients can write. Only restores move the revision ahead, and access rules and definitions have checks of their own. */
+/** What clients can write. Only restores and imports move the revision ahead, and access rules and definitions have checks of their own. */
 export type ClientWrite = Exclude<
   WriteRequest,
   {
@@ -83,6 +83,7 @@ function checkKind(request: ClientWrite): Failure | undefined {
       // Apply checks the time of a wide one.
       return request.wide === undefined ? checkLeaseTtl(request.ttlMs) : undefined;
     case 'delete':
+    case 'lease-import':
     case 'lease-keep-alive':
     case 'lease-revoke':
     case 'compact':

@@ -56,6 +56,7 @@ interface Done {
   readonly transaction: TransactionOutcome;
   readonly 'nested-transaction': NestedOutcome;
   readonly 'lease-grant': LeasedOutcome;
+  readonly 'lease-import': LeasedOutcome;
   readonly 'lease-keep-alive': LeasedOutcome;
   readonly 'lease-revoke': LeaseRevokedOutcome;
   readonly compact: RetainedOutcome;
@@ -75,6 +76,7 @@ const doneKinds: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
   transaction: 'transaction',
   'nested-transaction': 'nested',
   'lease-grant': 'leased',
+  'lease-import': 'leased',
   'lease-keep-alive': 'leased',
   'lease-revoke': 'lease-revoked',
   compact: 'retained',

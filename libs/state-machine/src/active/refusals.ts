@@ -14,7 +14,7 @@ export function refusedAsActive(keyspace: Keyspace, command: WriteCommand): Reje
 }
 
 function unsupportedIn(command: WriteCommand): string | undefined {
-  if (command.kind === 'lease-grant') return 'leases and locks';
+  if (command.kind === 'lease-grant' || command.kind === 'lease-import') return 'leases and locks';
   if (command.kind === 'patch') return 'patches';
   if (command.kind === 'transaction') {
     const adds = [command.success, command.failure].flat().some(({ kind }) => kind === 'add');

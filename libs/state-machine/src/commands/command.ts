@@ -13,6 +13,7 @@ import type { CompactCommand } from './compact.ts';
 import type { DeleteCommand } from './delete.ts';
 import type { DeleteRangeCommand } from './delete-range.ts';
 import type { LeaseGrantCommand } from './lease-grant.ts';
+import type { LeaseImportCommand } from './lease-import.ts';
 import type { LeaseKeepAliveCommand } from './lease-keep-alive.ts';
 import type { LeaseRevokeCommand } from './lease-revoke.ts';
 import type { MarkCompactedCommand } from './mark-compacted.ts';
@@ -45,6 +46,7 @@ export type WriteCommand =
   | TransactionCommand
   | NestedTransactionCommand
   | LeaseGrantCommand
+  | LeaseImportCommand
   | LeaseKeepAliveCommand
   | LeaseRevokeCommand
   | CompactCommand

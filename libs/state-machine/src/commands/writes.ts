@@ -12,6 +12,7 @@ import { compact } from './compact.ts';
 import { del } from './delete.ts';
 import { deleteRange } from './delete-range.ts';
 import { leaseGrant } from './lease-grant.ts';
+import { leaseImport } from './lease-import.ts';
 import { leaseKeepAlive } from './lease-keep-alive.ts';
 import { leaseRevoke } from './lease-revoke.ts';
 import { markCompacted } from './mark-compacted.ts';
@@ -39,6 +40,7 @@ const writes: {
   transaction,
   'nested-transaction': nestedTransaction,
   'lease-grant': leaseGrant,
+  'lease-import': leaseImport,
   'lease-keep-alive': leaseKeepAlive,
   'lease-revoke': leaseRevoke,
   compact,

@@ -25,6 +25,7 @@ function isAllowed({ access, mirror }: Keyspace, command: WriteCommand): boolean
     case 'transaction':
     case 'nested-transaction':
     case 'lease-grant':
+    case 'lease-import':
     case 'lease-keep-alive':
     case 'lease-revoke':
     case 'upload-begin':

@@ -1,0 +1,63 @@
+/** The two methods that `kvstore import --from-etcd` needs beyond etcd's API. Both can be repeated. */
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { failure, isUnusedStore } from '@kvstore/contract';
+import { REVISIONS_AHEAD, SINK_KIND } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
+import { rejection } from '../kv/rejection.ts';
+import type { OperationContext } from '../operations/operation.ts';
+import { orRaise } from './errors.ts';
+import { historyOf } from './kv/history.ts';
+import { safe } from './kv/txn-command.ts';
+import { TTL_SECONDS_MAX } from './leases.ts';
+import type { EtcdRegistry } from './registry.ts';
+
+const STORE_IN_USE = failure(
+  'CONDITION_FAILED',
+  "The store is in use. Raising its revision above etcd's drops the history of all namespaces, pauses sinks, and makes mirrors start over. Add --drop-history to accept that, or import into a new store.",
+);
+const NEGATIVE_REVISION = failure('INVALID_ARGUMENT', 'The revision must not be negative.');
+const INVALID_TIMES = failure(
+  'INVALID_ARGUMENT',
+  `TTL must be from 1 to grantedTTL, and grantedTTL at most ${TTL_SECONDS_MAX}.`,
+);
+
+export function serveMigration(registry: EtcdRegistry): void {
+  const { keyspace } = registry;
+
+  // The store moves far beyond etcd's revision, because etcd goes on counting. Revision 0 changes nothing.
+  registry.unary('AdvanceRevision', async (request, context) => {
+    if (request.revision < 0) return NEGATIVE_REVISION;
+    const { present } = await historyOf(keyspace, context);
+    const isFarAhead = present > request.revision + REVISIONS_AHEAD / 2;
+    if (request.revision === 0 || isFarAhead) return { header: keyspace.header(present) };
+    if (!request.drop_history && (await isInUse(present, context))) return STORE_IN_USE;
+    const revision = safe(request.revision + REVISIONS_AHEAD) as Revision;
+    const skip = { kind: 'skip-ahead', ...keyspace.writeBy(context), revision, idBase: 0 } as const;
+    const { outcome } = orRaise(await context.client.write(skip, context.timeoutMs));
+    return outcome.kind === 'rejected' ? rejection(outcome) : { header: keyspace.header(revision) };
+  });
+
+  registry.unary('LeaseImport', async ({ ID, TTL, grantedTTL }, context) => {
+    if (TTL < 1 || TTL > grantedTTL || grantedTTL > TTL_SECONDS_MAX) return INVALID_TIMES;
+    const command = {
+      kind: 'lease-import',
+      ...keyspace.writeBy(context),
+      lease: ID,
+      ttlMs: grantedTTL * 1_000,
+      remainingMs: TTL * 1_000,
+    } as const;
+    const { wide } = orRaise(await context.kv.write(command, context.timeoutMs));
+    return { header: keyspace.header(wide?.revision ?? 0) };
+  });
+}
+
+/** Whether the store has history, or a sink. A standby holds history by a sink, too. */
+async function isInUse(
+  revision: number,
+  { client, timeoutMs }: OperationContext,
+): Promise<boolean> {
+  if (!isUnusedStore({ revision, keys: 0 })) return true;
+  const sinks = { kind: 'definitions', prefix: [SINK_KIND], resumeAt: undefined } as const;
+  const { result } = orRaise(await client.query(sinks, LINEARIZABLE, timeoutMs));
+  return result.definitions.length > 0;
+}

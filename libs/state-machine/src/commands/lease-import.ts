@@ -1,0 +1,56 @@
+/**
+ * Sets the time to live and the remaining time of a wide lease that comes from etcd. A lease that does
+ * not exist is created without an owner, as etcd's leases have none. The command can be repeated.
+ *
+ *   i64 id · u64 ttl ms · u64 remaining ms
+ */
+import { invalidLeaseTtl } from '../command-validity.ts';
+import { LEASE_IMPORT_LEVEL } from '../feature-level.ts';
+import { leased } from '../leased-keys.ts';
+import { rejected, RejectCode } from '../outcome.ts';
+import { readWideId, writeWideId } from '../wide-ids.ts';
+import { onKeyBytesMax } from './wire-fields.ts';
+import type { WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
+
+export interface LeaseImportCommand extends Write {
+  readonly kind: 'lease-import';
+  readonly idempotencyKey: undefined;
+  readonly lease: bigint;
+  /** A keep-alive extends the lease by this time. */
+  readonly ttlMs: number;
+  readonly remainingMs: number;
+}
+
+const NO_KEY = new Uint8Array(0);
+
+export const leaseImport: WriteType<LeaseImportCommand> = {
+  number: 32,
+  level: () => LEASE_IMPORT_LEVEL,
+  bytesMax: () => onKeyBytesMax(NO_KEY, []),
+  encode(writer, { lease, ttlMs, remainingMs }) {
+    writeWideId(writer, lease).u64(ttlMs).u64(remainingMs);
+  },
+  decode: (reader, origin) => ({
+    kind: 'lease-import',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    lease: readWideId(reader),
+    ttlMs: reader.u64(),
+    remainingMs: reader.u64(),
+  }),
+  invalidReason({ lease, ttlMs, remainingMs }) {
+    if (lease === 0n) return 'an imported lease needs an id';
+    if (remainingMs > ttlMs) return 'the remaining time of a lease is at most its time to live';
+    return invalidLeaseTtl(ttlMs, true) ?? invalidLeaseTtl(remainingMs, true);
+  },
+  apply(keyspace, { namespace, lease: id, ttlMs, remainingMs }) {
+    const { leases, revision } = keyspace;
+    const lease = leases.findIn(namespace, id) ?? leases.grant(namespace, ttlMs, undefined, id);
+    if (lease.wideId === undefined) {
+      return rejected(RejectCode.leaseExists, revision, `the lease ${id} belongs to another API`);
+    }
+    return leased(keyspace, leases.importTimes(lease, ttlMs, remainingMs), true);
+  },
+};
