@@ -1,14 +1,9 @@
-/** `etcdctl` and the `etcd3` package on a cluster of services, and the move from etcd of docs/etcd.md. */
-import { readFileSync } from 'node:fs';
+/** `etcdctl` and the `etcd3` package on a cluster of services. */
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
-import { freePort } from '../../support/free-port.ts';
-import { root } from '../../support/node-process.ts';
-import { blocksOf } from '../../support/quick-start.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
-import { ETCD, ETCDCTL, Program, startCluster, stopPrograms, testWith } from './programs.ts';
+import { ETCDCTL, Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;
 let cluster: ClusterProcess;
@@ -24,7 +19,7 @@ afterAll(async () => {
 });
 
 describe('etcdctl (needs it beside ETCD_BIN, or in PATH)', () => {
-  const test = testWith(ETCDCTL, ETCD);
+  const test = testWith(ETCDCTL);
   const etcdctl = (line: string, endpoints = cluster.etcd.join()): Program =>
     new Program(directory.path, [
       ETCDCTL,
@@ -33,39 +28,6 @@ describe('etcdctl (needs it beside ETCD_BIN, or in PATH)', () => {
       ...line.split(' '),
     ]);
   const run = (line: string, input?: string) => etcdctl(line).result(input);
-
-  test('moves a running etcd over, by the commands of the manual', async () => {
-    const [old, peers] = [
-      `http://127.0.0.1:${await freePort()}`,
-      `http://127.0.0.1:${await freePort()}`,
-    ];
-    const etcd = new Program(directory.path, [
-      ...[ETCD, `--listen-client-urls=${old}`, `--advertise-client-urls=${old}`],
-      ...[`--listen-peer-urls=${peers}`, `--initial-advertise-peer-urls=${peers}`],
-      `--initial-cluster=default=${peers}`,
-    ]);
-    await etcd.until('etcd serves', async () => (await fetch(`${old}/health`)).ok);
-    const [mirror, compare] = blocksOf(readFileSync(join(root, 'docs/etcd.md'), 'utf8'))
-      .filter(({ heading }) => heading === 'Moving from etcd')
-      .map(({ code }) => code.replaceAll('etcdctl', ETCDCTL).trim());
-    const shell = (code = 'false') =>
-      new Program(directory.path, [
-        'env',
-        `OLD=${old}`,
-        `NEW=${cluster.etcd[0]}`,
-        'bash',
-        '-ec',
-        code,
-      ]);
-    await etcdctl('put /large', old).result('x'.repeat(1_400_000));
-    await etcdctl('put /removed 1', old).result();
-    await expect(shell(compare).result()).rejects.toThrow();
-    const copying = shell(`exec ${mirror}`);
-    await copying.until('it has copied', async () => (await run('get /removed')) !== '');
-    await etcdctl('txn', old).result('\ndel /removed\nput /later 2\n\n\n');
-    await copying.until('both are equal', async () => (await shell(compare).exited) === 0);
-    expect(await run('get / --prefix --keys-only')).toBe('/large\n\n/later\n\n');
-  });
 
   test('writes, reads, watches and compacts', async () => {
     const { header } = JSON.parse(await run('put k/a 1 -w json')) as {

@@ -58,6 +58,10 @@ export class Program {
     return this.until(`it prints ${text}`, () => this.output.includes(text));
   }
 
+  signal(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     this.#child.kill(signal);
     const late = setTimeout(() => this.#child.kill('SIGKILL'), 30_000);

@@ -52,6 +52,7 @@ async function run(command: ClientCommand, line: readonly string[]) {
 /** The least that its usage asks for. */
 function wordsOf({ name, usage }: ClientCommand): readonly string[] {
   if (name === 'call') return ['List'];
+  if (name === 'import') return ['300'];
   const required = usage.replaceAll(/\[.*?\]…?| -- .*/g, '').match(/\S+/g) ?? [];
   return required.map((word) => (word === 'JSON' ? '{}' : '300'));
 }
@@ -194,6 +195,14 @@ test.each([
   ['series delete s --from 1798372800', 'it looks like seconds, so add --time-unit s'],
   ['series delete s --time-zone UTC', '--time-zone has no effect'],
   ['import f --separator tab', '--separator needs --key-column'],
+  ['import', 'FILE is missing'],
+  ['import f --follow', '--follow needs --from-etcd'],
+  ['import f --from-etcd 127.0.0.1:1', 'unexpected argument "f"'],
+  ['import --from-etcd 127.0.0.1:1 --prefix a', 'cannot be combined with --prefix'],
+  ['import --from-etcd 127.0.0.1:1 -n a', 'cannot be combined with --namespace'],
+  ['import --from-etcd http://ann:pw@127.0.0.1:1', 'without a user or a path'],
+  ['import --from-etcd 127.0.0.1:1 --etcd-ca-file f', 'has no effect without TLS'],
+  ['import --from-etcd 127.0.0.1:1 --etcd-user ann', 'belong together'],
   ['lease grant 1500ms', 'TTL is a whole number of seconds'],
   ['backup restore --revision 0', '--revision is at least 1'],
   ['user set ann -n shop', '--namespace has no effect'],

@@ -22,7 +22,7 @@ export const SECURITY_OPTIONS: Options = {
   'key-file': { value: 'FILE', text: 'its private key, else KVSTORE_KEY_FILE' },
 };
 
-export async function securityOf(given: Pick<Arguments, 'text'>): Promise<Security> {
+export function securityOf(given: Pick<Arguments, 'text'>): Promise<Security> {
   const named = (name: string, variable: string) => {
     const path = given.text(name) ?? (process.env[variable] || undefined);
     return path === undefined ? undefined : { option: `--${name}`, path };
@@ -30,6 +30,19 @@ export async function securityOf(given: Pick<Arguments, 'text'>): Promise<Securi
   const ca = named('ca-file', 'KVSTORE_CA_FILE');
   const cert = named('cert-file', 'KVSTORE_CERT_FILE');
   const key = named('key-file', 'KVSTORE_KEY_FILE');
+  return readSecurity(ca, cert, key);
+}
+
+interface NamedFile {
+  readonly option: string;
+  readonly path: string;
+}
+
+export async function readSecurity(
+  ca?: NamedFile,
+  cert?: NamedFile,
+  key?: NamedFile,
+): Promise<Security> {
   if (ca === undefined && cert === undefined && key === undefined) return {};
   if ((cert === undefined) !== (key === undefined)) {
     throw new CommandError('a certificate and its key belong together: name both', ExitCode.usage);

@@ -5,6 +5,7 @@ import type { Entry } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
+import { withEtcdSource } from '../from-etcd/command.ts';
 import { checked, type Target } from '../import/checks.ts';
 import { type Format, FORMATS, ImportFile } from '../import/formats.ts';
 import { keyedRecords, type RecordOptions } from '../import/keyed-records.ts';
@@ -185,4 +186,4 @@ function recordOptionsOf(given: Arguments): RecordOptions | undefined {
   };
 }
 
-export const transferCommands: readonly ClientCommand[] = [exportKeys, importKeys];
+export const transferCommands: readonly ClientCommand[] = [exportKeys, withEtcdSource(importKeys)];

@@ -1,0 +1,48 @@
+/** Writes changes to the store in their order, in transactions that are within its limits. */
+import { type Change, isContender, keyBytes } from './keys.ts';
+import type { LeaseCopies } from './leases.ts';
+import { beyondLimits, limitProblem } from './limits.ts';
+import type { Marker } from './marker.ts';
+
+const BATCH = { keys: 500, bytes: 256 * 1024 } as const;
+
+export class BatchWriter {
+  readonly #marker: Marker;
+  readonly #leases: LeaseCopies;
+  readonly #batch = new Map<string, Change>();
+  #bytes = 0;
+
+  constructor(marker: Marker, leases: LeaseCopies) {
+    this.#marker = marker;
+    this.#leases = leases;
+  }
+
+  async add({ key, entry }: Change): Promise<void> {
+    const problem = entry && limitProblem(entry);
+    if (problem !== undefined) throw beyondLimits(problem);
+    const bytes = key.length + (entry?.value.length ?? 0);
+    const isFull = this.#batch.size === BATCH.keys || this.#bytes + bytes > BATCH.bytes;
+    // A contender must not replace its pending delete, or it would keep its old place in the queue.
+    const contends = entry !== undefined && isContender(entry);
+    if (isFull || (contends && this.#batch.has(key))) await this.flush();
+    // Why a copy: the value is a view, which would keep a whole response in memory.
+    this.#batch.set(key, { key, entry: entry && { ...entry, value: Buffer.from(entry.value) } });
+    this.#bytes += bytes;
+    // Two contenders with the same create revision would both win.
+    if (contends) await this.flush();
+  }
+
+  async flush(): Promise<void> {
+    const changes = [...this.#batch.values()];
+    if (changes.length === 0) return;
+    this.#batch.clear();
+    this.#bytes = 0;
+    await this.#leases.hold(changes.map(({ entry }) => entry?.lease ?? 0n));
+    await this.#marker.commit(changes.map(operationOf));
+  }
+}
+
+function operationOf({ key, entry }: Change) {
+  if (entry === undefined) return { request_delete_range: { key: keyBytes(key) } };
+  return { request_put: { key: keyBytes(key), value: entry.value, lease: entry.lease } };
+}

@@ -1,0 +1,45 @@
+/** Adds `--from-etcd` to the command `import`. The rest of this folder is loaded only with that option. */
+import { checkWords, type Options, UsageError } from '@kvstore/config';
+import type { ClientCommand } from '../client-command.ts';
+
+const OPTIONS: Options = {
+  follow: { text: 'copies the changes of etcd, too, until you press Enter' },
+  'drop-history': { text: 'raises the revision even in a store that is in use' },
+  'etcd-user': { value: 'NAME', text: 'a user of etcd that may read all keys' },
+  'etcd-password-file': { value: 'FILE', text: 'with its password' },
+  'etcd-ca-file': { value: 'FILE', text: 'certificate authority of etcd' },
+  'etcd-cert-file': { value: 'FILE', text: 'client certificate for etcd' },
+  'etcd-key-file': { value: 'FILE', text: 'its private key' },
+};
+
+const DETAILS =
+  'With --from-etcd it copies the keys and leases of a running etcd, compares both sides, and says when to switch. Then --endpoints names the etcd ports of this store, and --timeout is 1m by default. See kvstore docs etcd-migration.';
+
+export function withEtcdSource(fromFile: ClientCommand): ClientCommand {
+  const fileOptions = Object.keys(fromFile.options ?? {}).filter((name) => name !== 'progress');
+  return {
+    ...fromFile,
+    usage: '[FILE]',
+    details: [fromFile.details, DETAILS].join('\n'),
+    options: {
+      ...fromFile.options,
+      'from-etcd': {
+        value: 'URL,…',
+        text: 'reads from these members of an etcd cluster, in place of FILE',
+        excludes: [...fileOptions, 'namespace'],
+      },
+      ...OPTIONS,
+    },
+    async run(session, given) {
+      if (given.has('from-etcd')) {
+        checkWords('', given.words);
+        const { importFromEtcd } = await import('./import-from-etcd.ts');
+        return importFromEtcd(session.output, given);
+      }
+      const stray = Object.keys(OPTIONS).find((name) => given.has(name));
+      if (stray !== undefined) throw new UsageError(`--${stray} needs --from-etcd`);
+      checkWords(fromFile.usage, given.words);
+      return fromFile.run(session, given);
+    },
+  };
+}

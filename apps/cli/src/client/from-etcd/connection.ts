@@ -1,0 +1,214 @@
+/**
+ * A gRPC client of etcd's API, for either side of an import. A call that fails for a transient reason is
+ * repeated at the next endpoint, so every call must be safe to repeat.
+ */
+import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
+import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
+import { type MethodName, methods, type RequestOf, type ResponseOf } from '@kvstore/service/etcd';
+import { backoffMs } from '@kvstore/std';
+import { CommandError } from '../../command-error.ts';
+import { ExitCode } from '../exit-codes.ts';
+import type { Security } from '../security.ts';
+import { decode, encode, type Sparse } from './codec.ts';
+
+export interface ConnectionOptions {
+  /** Names this side in messages. */
+  readonly name: string;
+  /** What the user should check if the first call fails. */
+  readonly remedy: string;
+  readonly urls: readonly URL[];
+  readonly security: Security;
+  /** For a call with its retries. */
+  readonly timeoutMs: number;
+  readonly login?: RequestOf<'Authenticate'> | undefined;
+  readonly token?: (() => Promise<string>) | undefined;
+}
+
+/** The revision that a call has asked for is compacted. */
+export class CompactedError extends CommandError {}
+
+const RETRY = { pauseMsMin: 50, pauseMsMax: 1_000 };
+const TRANSIENT = new Set([
+  status.UNAVAILABLE,
+  status.DEADLINE_EXCEEDED,
+  status.CANCELLED,
+  status.INTERNAL,
+]);
+/** etcd tells these from permanent errors only by their text. */
+const TRANSIENT_TEXT = /too many requests|invalid auth token|revision of auth store is old/;
+const CHANNEL = {
+  'grpc.max_receive_message_length': -1,
+  'grpc.max_reconnect_backoff_ms': RETRY.pauseMsMax,
+  'grpc.enable_retries': 0,
+  'grpc.enable_http_proxy': 0,
+  'grpc.service_config_disable_resolution': 1,
+  'grpc-node.flow_control_window': 4 * 1024 * 1024,
+};
+
+export class Connection {
+  readonly #options: ConnectionOptions;
+  readonly #clients: readonly Client[];
+  #current = 0;
+  #metadata: Promise<Metadata> | undefined;
+  #hasAnswered = false;
+
+  constructor(options: ConnectionOptions) {
+    this.#options = options;
+    this.#clients = options.urls.map((url) => clientOf(url, options.security));
+  }
+
+  /** Throws `CommandError`. */
+  call<Name extends MethodName>(
+    name: Name,
+    request: Sparse<RequestOf<Name>>,
+  ): Promise<ResponseOf<Name>> {
+    return this.#retrying(name, (metadata) => this.#send(name, request, metadata));
+  }
+
+  /**
+   * Passes the responses of a watch to `consume`, one at a time, until that returns `done`.
+   * A watch that breaks or stays silent is opened again with a new request.
+   */
+  watch(
+    request: () => Sparse<RequestOf<'Watch'>>,
+    consume: (response: ResponseOf<'Watch'>) => Promise<'done' | 'more'>,
+  ): Promise<void> {
+    return this.#retrying('Watch', async (metadata, onProgress) => {
+      const stream = this.#client.makeBidiStreamRequest(...methodOf('Watch'), metadata);
+      // Cancelling emits an error, also after the loop has stopped listening.
+      stream.on('error', () => undefined).write(request());
+      const cancelIfSilent = () => setTimeout(() => stream.cancel(), this.#attemptMs);
+      let timer = cancelIfSilent();
+      try {
+        for await (const response of stream as AsyncIterable<ResponseOf<'Watch'>>) {
+          clearTimeout(timer);
+          if (response.compact_revision) throw this.#compacted();
+          if (response.canceled) throw statusError(status.ABORTED, response.cancel_reason);
+          if ((await consume(response)) === 'done') return;
+          if (response.events?.length) onProgress();
+          timer = cancelIfSilent();
+        }
+        throw statusError(status.UNAVAILABLE, 'the watch has ended');
+      } finally {
+        clearTimeout(timer);
+        stream.cancel();
+      }
+    });
+  }
+
+  close(): void {
+    for (const client of this.#clients) client.close();
+  }
+
+  get #client(): Client {
+    return this.#clients[this.#current] as Client;
+  }
+
+  /** An endpoint that hangs leaves time to try another one. */
+  get #attemptMs(): number {
+    return Math.ceil(this.#options.timeoutMs / 2);
+  }
+
+  async #retrying<Result>(
+    name: MethodName,
+    attempt: (metadata: Metadata, onProgress: () => void) => Promise<Result>,
+  ): Promise<Result> {
+    let progressAt = performance.now();
+    const onProgress = (): void => void (progressAt = performance.now());
+    for (let failures = 1; ; failures++) {
+      const endpoint = this.#current;
+      try {
+        const result = await attempt(await (this.#metadata ??= this.#authenticate()), onProgress);
+        this.#hasAnswered = true;
+        return result;
+      } catch (error) {
+        if (!isStatus(error)) throw error;
+        const mayRetry = this.#hasAnswered
+          ? performance.now() - progressAt < this.#options.timeoutMs
+          : failures < this.#clients.length;
+        const isTransient = TRANSIENT.has(error.code) || TRANSIENT_TEXT.test(error.details);
+        if (!isTransient || !mayRetry) throw this.#failure(name, error);
+      }
+      this.#current = (endpoint + 1) % this.#clients.length;
+      this.#metadata = undefined;
+      await sleep(backoffMs(RETRY, failures - 1));
+    }
+  }
+
+  async #authenticate(): Promise<Metadata> {
+    const { login, token } = this.#options;
+    const metadata = new Metadata();
+    if (token !== undefined) metadata.set('authorization', await token());
+    if (login !== undefined) {
+      const session = await this.#send('Authenticate', login, new Metadata());
+      metadata.set('token', session.token ?? '');
+    }
+    return metadata;
+  }
+
+  #send<Name extends MethodName>(
+    name: Name,
+    request: unknown,
+    metadata: Metadata,
+  ): Promise<ResponseOf<Name>> {
+    const options = { deadline: Date.now() + this.#attemptMs };
+    return new Promise((resolve, reject) => {
+      this.#client.makeUnaryRequest(
+        ...methodOf(name),
+        request,
+        metadata,
+        options,
+        (error, response) => (error ? reject(error) : resolve(response as ResponseOf<Name>)),
+      );
+    });
+  }
+
+  #failure(method: MethodName, { code, details, metadata }: ServiceError): CommandError {
+    if (details.endsWith('revision has been compacted')) return this.#compacted();
+    const { name, urls, remedy } = this.#options;
+    const [detail = details] = metadata.get('kv-detail');
+    const cause = String(detail).replace(/[.\s]*(Resolution note:\s*)?$/, '');
+    const where = `${name} (${urls[this.#current]?.origin})`;
+    const message = this.#hasAnswered
+      ? `${method} failed at ${where}: ${cause}`
+      : `cannot use ${where}: ${cause}. ${remedy}`;
+    const exitCode = TRANSIENT.has(code) ? ExitCode.noServer : ExitCode.failed;
+    return new CommandError(message, exitCode, status[code]);
+  }
+
+  #compacted(): CompactedError {
+    const message = `${this.#options.name} has compacted a revision that the import needs`;
+    return new CompactedError(message, ExitCode.failed, 'REVISION_COMPACTED');
+  }
+}
+
+function clientOf({ protocol, hostname, port }: URL, security: Security): Client {
+  if (protocol === 'http:')
+    return new Client(`dns:${hostname}:${port || 80}`, credentials.createInsecure(), CHANNEL);
+  const host = hostname.replaceAll(/[[\]]/g, '');
+  const tls = credentials.createFromSecureContext(createSecureContext(security), {
+    checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
+  });
+  // grpc-js always sends a server name, and TLS allows no IP address there.
+  const serverName = isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'etcd.invalid' };
+  return new Client(`dns:${hostname}:${port || 443}`, tls, { ...CHANNEL, ...serverName });
+}
+
+function methodOf(name: MethodName) {
+  const { service, request, response } = methods[name];
+  return [
+    `/${service}/${name}`,
+    (message: unknown) => encode(request, message),
+    (bytes: Buffer) => decode(response, bytes),
+  ] as const;
+}
+
+function statusError(code: status, details = ''): ServiceError {
+  return Object.assign(new Error(details), { code, details, metadata: new Metadata() });
+}
+
+function isStatus(error: unknown): error is ServiceError {
+  return error instanceof Error && 'details' in error && 'metadata' in error;
+}

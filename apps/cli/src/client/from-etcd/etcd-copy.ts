@@ -1,0 +1,140 @@
+/**
+ * The copy of an etcd in the store, and the steps that bring it up to date. It never writes to etcd.
+ *
+ * Invariants
+ *   1. After `copy` or `catchUp`, the store has the keys that etcd had at `revision`.
+ *   2. Every copied key has a revision above all of etcd's.
+ *   3. The contenders for a lock or an election have the order that they have in etcd.
+ */
+import { BatchWriter } from './batch-writer.ts';
+import { CompactedError, type Connection } from './connection.ts';
+import { differences, type Sides } from './differences.ts';
+import { replayChanges, writtenKey } from './history.ts';
+import { type Entry, isContender, MARKER_KEY, quoteKey } from './keys.ts';
+import { LeaseCopies, listLeases } from './leases.ts';
+import { beyondLimits, checkLimits } from './limits.ts';
+import { Marker, unmet } from './marker.ts';
+import type { Report } from './report.ts';
+import { presentSnapshot, presentState, Snapshot } from './snapshot.ts';
+
+export class EtcdCopy {
+  readonly leases: LeaseCopies;
+  revision = 0;
+  readonly #source: Connection;
+  readonly #target: Connection;
+  readonly #marker: Marker;
+  readonly #writer: BatchWriter;
+  readonly #report: Report;
+  #verified: Sides<Snapshot> | undefined;
+
+  /** Checks both sides, and only then raises the revision and marks the namespace. */
+  static async begin(
+    sides: Sides<Connection>,
+    dropsHistory: boolean,
+    report: Report,
+  ): Promise<EtcdCopy> {
+    const { source, target } = sides;
+    // This changes nothing. Only KVStore answers it, so swapped addresses end here.
+    await target.call('AdvanceRevision', { revision: 0 });
+    const { cluster, revision, marker: reserved } = await presentState(source);
+    if (reserved !== undefined)
+      throw beyondLimits(`etcd has the key ${MARKER_KEY}, which is reserved for the import`);
+    const marker = new Marker(target, cluster);
+    await marker.checkTarget();
+    await checkLimits(new Snapshot(source, 0), report);
+    await target.call('AdvanceRevision', { revision, drop_history: dropsHistory });
+    await marker.claim();
+    return new EtcdCopy(sides, marker, report);
+  }
+
+  private constructor(sides: Sides<Connection>, marker: Marker, report: Report) {
+    this.leases = new LeaseCopies(sides);
+    this.#source = sides.source;
+    this.#target = sides.target;
+    this.#marker = marker;
+    this.#writer = new BatchWriter(marker, this.leases);
+    this.#report = report;
+  }
+
+  /** Writes what differs from etcd's present state, whatever an earlier attempt has left. */
+  async copy(): Promise<void> {
+    await this.#writer.flush();
+    await this.leases.hold(await listLeases(this.#target));
+    const source = await presentSnapshot(this.#source);
+    const target = await presentSnapshot(this.#target);
+    const contenders: Entry[] = [];
+    this.#report.begin('keys copied');
+    const changes = differences({ source, target }, this.#verified, (entry) => {
+      if (isContender(entry)) contenders.push(entry);
+      this.#report.step();
+    });
+    for await (const change of changes) {
+      if (change.entry === undefined || !isContender(change.entry)) await this.#writer.add(change);
+    }
+    await this.#recreateInOrder(contenders, source);
+    await this.#writer.flush();
+    this.revision = source.revision;
+  }
+
+  async catchUp(): Promise<void> {
+    const reached = await replayChanges(this.#source, {
+      after: this.revision,
+      withPrevious: false,
+      onChange: (change) => {
+        this.#report.step();
+        return this.#writer.add(change);
+      },
+    });
+    if (reached < this.revision) {
+      throw unmet(
+        `the revision of etcd went back from ${this.revision} to ${reached}, as after a restore. Run the import again`,
+      );
+    }
+    await this.#writer.flush();
+    this.revision = reached;
+  }
+
+  /** Returns the number of keys. Throws `CommandError` if the two sides differ. */
+  async compare(): Promise<number> {
+    const snapshots = {
+      source: new Snapshot(this.#source, this.revision),
+      target: await presentSnapshot(this.#target),
+    };
+    let keys = 0;
+    this.#report.begin('keys compared');
+    const first = await differences(snapshots, this.#verified, () => {
+      keys++;
+      this.#report.step();
+    }).next();
+    if (!first.done) {
+      throw unmet(
+        `the key ${quoteKey(first.value.key)} differs between etcd and KVStore. Do not switch: stop what else writes to KVStore, delete what it wrote, then run the import again`,
+      );
+    }
+    this.#verified = snapshots;
+    return keys;
+  }
+
+  /** Finds a key that a program has written in etcd after `revision`. */
+  missedKey(): Promise<string | undefined> {
+    return writtenKey(this.#source, this.revision);
+  }
+
+  /** Hides the partial states of the copy, and removes the marker. Returns the revision of the store. */
+  async finish(): Promise<number> {
+    const { revision } = await presentState(this.#target);
+    await this.#target.call('Compact', { revision }).catch((error: unknown) => {
+      // An earlier attempt of this call has succeeded.
+      if (!(error instanceof CompactedError)) throw error;
+    });
+    await this.#marker.remove();
+    return (await presentState(this.#target)).revision;
+  }
+
+  async #recreateInOrder(contenders: readonly Entry[], source: Snapshot): Promise<void> {
+    for (const { key } of contenders) await this.#writer.add({ key, entry: undefined });
+    for (const { key } of contenders.toSorted((a, b) => a.create_revision - b.create_revision)) {
+      await this.#writer.add({ key, entry: (await source.read([{ key }])).get(key) });
+    }
+  }
+}

@@ -1,0 +1,63 @@
+/** Reads the changes of etcd up to its present revision. Each of its revisions has at least one. */
+import { EventType } from '@kvstore/service/etcd';
+import type { Connection } from './connection.ts';
+import { type Change, entryOf, keyBytes } from './keys.ts';
+import { timesOf } from './leases.ts';
+import { presentState } from './snapshot.ts';
+
+interface Replay {
+  /** The revision after which it begins. */
+  readonly after: number;
+  /** Without it, `previousLease` is always 0. */
+  readonly withPrevious: boolean;
+  /** After a broken connection it may get the first changes of a revision again. */
+  onChange(change: Change, previousLease: bigint): Promise<void>;
+}
+
+const ALL_KEYS = { key: keyBytes('\0'), range_end: keyBytes('\0') };
+
+/** Returns the revision that it has reached. */
+export async function replayChanges(source: Connection, replay: Replay): Promise<number> {
+  const { revision: present } = await presentState(source);
+  if (present <= replay.after) return present;
+  let next = replay.after + 1;
+  const request = () => ({
+    create_request: {
+      ...ALL_KEYS,
+      start_revision: next,
+      fragment: true,
+      prev_kv: replay.withPrevious,
+    },
+  });
+  await source.watch(request, async ({ events = [], fragment }) => {
+    for (const { type, kv, prev_kv: previous } of events) {
+      if (kv === undefined) continue;
+      if (kv.mod_revision > present) return 'done';
+      next = kv.mod_revision;
+      const entry = entryOf(kv);
+      const change = { key: entry.key, entry: type === EventType.DELETE ? undefined : entry };
+      await replay.onChange(change, previous?.lease ?? 0n);
+    }
+    if (events.length > 0 && !fragment) next++;
+    return next > present ? 'done' : 'more';
+  });
+  return present;
+}
+
+/** Finds a key that a program has written after a revision. Keys that have gone with their lease do not count. */
+export async function writtenKey(source: Connection, after: number): Promise<string | undefined> {
+  let written: string | undefined;
+  let lastEnded: bigint | undefined;
+  const hasEnded = async (lease: bigint): Promise<boolean> =>
+    lease === lastEnded || (lease !== 0n && (await timesOf(source, lease)) === undefined);
+  await replayChanges(source, {
+    after,
+    withPrevious: true,
+    async onChange({ key, entry }, lease) {
+      if (written !== undefined) return;
+      if (entry === undefined && (await hasEnded(lease))) lastEnded = lease;
+      else written = key;
+    },
+  });
+  return written;
+}

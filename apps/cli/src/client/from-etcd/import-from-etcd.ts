@@ -1,0 +1,45 @@
+/** Connects an import from etcd to its two sides and to the terminal. */
+import { createInterface } from 'node:readline';
+import type { Arguments } from '@kvstore/config';
+import type { Output } from '../output.ts';
+import { Connection } from './connection.ts';
+import { sourceOptions, targetOptions } from './endpoints.ts';
+import { EtcdCopy } from './etcd-copy.ts';
+import { Migration } from './migration.ts';
+import { Report } from './report.ts';
+
+export async function importFromEtcd(output: Output, given: Arguments): Promise<void> {
+  const source = new Connection(await sourceOptions(given));
+  const target = new Connection(await targetOptions(given));
+  const report = new Report(given.has('progress'));
+  try {
+    const copy = await EtcdCopy.begin({ source, target }, given.has('drop-history'), report);
+    const migration = new Migration(copy, report);
+    if (given.has('follow')) await followUntilEnter(migration, report);
+    await output.rows([await migration.handOver()]);
+  } finally {
+    report.end();
+    source.close();
+    target.close();
+  }
+}
+
+async function followUntilEnter(migration: Migration, report: Report): Promise<void> {
+  // It reads from the start, so that an Enter during the copy is not taken for the answer.
+  const lines = createInterface({ input: process.stdin });
+  const entered = new AbortController();
+  process.stdin.once('end', () => {
+    if (entered.signal.aborted) return;
+    report.say('standard input is closed. To finish, end this import and run it without --follow');
+  });
+  try {
+    await migration.follow((text) => {
+      lines.once('line', () => entered.abort());
+      report.say(text);
+      return entered.signal;
+    });
+  } finally {
+    lines.close();
+    process.stdin.destroy();
+  }
+}

@@ -1,0 +1,37 @@
+/** Keys are bytes. The import holds them as Latin-1 strings, which sort as the bytes do and can index a map. */
+import { isUtf8 } from 'node:buffer';
+import type { KeyValue } from '@kvstore/service/etcd';
+
+export interface Entry extends Omit<KeyValue, 'key'> {
+  readonly key: string;
+}
+
+export interface Change {
+  readonly key: string;
+  /** Undefined: the key is deleted. */
+  readonly entry: Entry | undefined;
+}
+
+/** The store has this key while an import is unfinished. */
+export const MARKER_KEY = 'kvstore-import';
+
+const SHOWN_LENGTH_MAX = 120;
+
+export function entryOf(pair: KeyValue): Entry {
+  return { ...pair, key: Buffer.from(pair.key).toString('latin1') };
+}
+
+export function keyBytes(key: string): Buffer {
+  return Buffer.from(key, 'latin1');
+}
+
+export function quoteKey(key: string): string {
+  const bytes = keyBytes(key);
+  const text = isUtf8(bytes) ? JSON.stringify(bytes.toString()) : `0x${bytes.toString('hex')}`;
+  return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text;
+}
+
+/** A contender for a lock or an election names its key after its lease. The key that was created first wins. */
+export function isContender({ key, lease }: Entry): boolean {
+  return lease !== 0n && (key.endsWith(lease.toString(16)) || key.endsWith(lease.toString()));
+}

@@ -1,0 +1,81 @@
+/**
+ * The copies of etcd's leases. Until the switch their holders renew them at etcd, which no watch shows.
+ * So a copy is held: it does not expire, and its keys are deleted when etcd deletes them. The hand-over
+ * at the end gives each copy the times that it has in etcd.
+ */
+import { CommandError } from '../../command-error.ts';
+import type { Connection } from './connection.ts';
+import type { Sides } from './differences.ts';
+
+const HELD_SECONDS = 10 * 365 * 86_400;
+const CALLS_AT_ONCE = 64;
+
+export class LeaseCopies {
+  readonly #source: Connection;
+  readonly #target: Connection;
+  readonly #held = new Set<bigint>();
+
+  constructor({ source, target }: Sides<Connection>) {
+    this.#source = source;
+    this.#target = target;
+  }
+
+  /** Creates the copies that do not exist. The id 0 stands for no lease. */
+  async hold(ids: readonly bigint[]): Promise<void> {
+    const missing = new Set(ids.filter((id) => id !== 0n && !this.#held.has(id)));
+    await forEach(missing, async (ID) => {
+      await this.#target.call('LeaseImport', { ID, TTL: HELD_SECONDS, grantedTTL: HELD_SECONDS });
+      this.#held.add(ID);
+    });
+  }
+
+  /** Revokes the copies of ended leases, once their keys are deleted. */
+  async prune(): Promise<void> {
+    const live = new Set(await listLeases(this.#source));
+    const ended = [...this.#held].filter((id) => !live.has(id));
+    await forEach(ended, async (ID) => {
+      const { keys = [] } = await this.#target.call('LeaseTimeToLive', { ID, keys: true });
+      if (keys.length === 0) await this.#revoke(ID);
+    });
+  }
+
+  /** Returns the number of leases that are alive. */
+  async handOver(): Promise<number> {
+    let alive = 0;
+    await forEach(new Set([...this.#held, ...(await listLeases(this.#source))]), async (ID) => {
+      const times = await timesOf(this.#source, ID);
+      if (times === undefined) return this.#revoke(ID);
+      this.#held.delete(ID);
+      await this.#target.call('LeaseImport', { ID, ...times });
+      alive++;
+    });
+    return alive;
+  }
+
+  async #revoke(ID: bigint): Promise<void> {
+    await this.#target.call('LeaseRevoke', { ID }).catch((error: unknown) => {
+      if (!(error instanceof CommandError && error.code === 'NOT_FOUND')) throw error;
+    });
+    this.#held.delete(ID);
+  }
+}
+
+export async function listLeases(connection: Connection): Promise<readonly bigint[]> {
+  const { leases = [] } = await connection.call('LeaseLeases', {});
+  return leases.map(({ ID }) => ID);
+}
+
+/** Returns undefined if the lease has ended. */
+export async function timesOf(source: Connection, ID: bigint) {
+  const { TTL = 0, grantedTTL = 0 } = await source.call('LeaseTimeToLive', { ID });
+  if (grantedTTL === 0) return undefined;
+  // etcd rounds the remaining time down, and a copy must not end before its holder expects it.
+  return { TTL: Math.min(Math.max(TTL, 0) + 1, grantedTTL), grantedTTL };
+}
+
+async function forEach(ids: Iterable<bigint>, work: (id: bigint) => Promise<void>): Promise<void> {
+  const all = [...ids];
+  for (let at = 0; at < all.length; at += CALLS_AT_ONCE) {
+    await Promise.all(all.slice(at, at + CALLS_AT_ONCE).map(work));
+  }
+}

@@ -1,0 +1,55 @@
+/** Finds what etcd holds and the etcd port would refuse. */
+import { Limits } from '@kvstore/contract';
+import { CommandError } from '../../command-error.ts';
+import { ExitCode } from '../exit-codes.ts';
+import { type Entry, MARKER_KEY, quoteKey } from './keys.ts';
+import type { Report } from './report.ts';
+import { inGroups, type Snapshot } from './snapshot.ts';
+
+/** The limit of a request, less room for the marker. */
+const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024 - 64;
+const LEASE_KEYS_MAX = 100_000;
+
+/** Names each key and lease beyond a limit, and then throws `CommandError` if there was one. */
+export async function checkLimits(source: Snapshot, report: Report): Promise<void> {
+  const keysByLease = new Map<bigint, number>();
+  let problems = 0;
+  const add = (problem: string | undefined): void => {
+    if (problem === undefined) return;
+    report.say(problem);
+    problems++;
+  };
+  report.begin('keys checked');
+  for await (const group of inGroups(source.list())) {
+    for (const entry of (await source.read(group)).values()) {
+      add(limitProblem(entry));
+      if (entry.lease !== 0n) keysByLease.set(entry.lease, (keysByLease.get(entry.lease) ?? 0) + 1);
+      report.step();
+    }
+  }
+  for (const [lease, keys] of keysByLease) {
+    if (keys > LEASE_KEYS_MAX)
+      add(`the lease ${lease.toString(16)} has ${keys} keys, and the limit is ${LEASE_KEYS_MAX}`);
+  }
+  if (problems > 0)
+    throw beyondLimits(
+      `nothing was written, because keys or leases are beyond the limits (${problems})`,
+    );
+}
+
+export function limitProblem({ key, value }: Entry): string | undefined {
+  if (key === MARKER_KEY) return `the key ${quoteKey(key)} is reserved for the import`;
+  if (key.length > Limits.keyBytesMax) {
+    return `the key ${quoteKey(key)} has ${key.length} bytes, and the limit is ${Limits.keyBytesMax}`;
+  }
+  const bytes = key.length + value.length;
+  if (bytes <= ENTRY_BYTES_MAX) return undefined;
+  return `the key ${quoteKey(key)} has ${bytes} bytes with its value, and the limit is ${ENTRY_BYTES_MAX}`;
+}
+
+export function beyondLimits(problem: string): CommandError {
+  return new CommandError(
+    `${problem}. Change that in etcd, then run the import again`,
+    ExitCode.usage,
+  );
+}

@@ -1,0 +1,92 @@
+/**
+ * The key that marks an import as unfinished. Every write of the import compares it and writes it again.
+ *
+ * Invariants
+ *   1. A write that is retried or delayed is applied at most once, and never after a later one.
+ *   2. Of two imports at once, only the later one can write.
+ *   3. A key that is newer than the marker was written by someone else.
+ */
+import { randomBytes } from 'node:crypto';
+import { CompareTarget, type RequestOp } from '@kvstore/service/etcd';
+import { CommandError } from '../../command-error.ts';
+import { ExitCode } from '../exit-codes.ts';
+import type { Sparse } from './codec.ts';
+import type { Connection } from './connection.ts';
+import { keyBytes, MARKER_KEY, quoteKey } from './keys.ts';
+import { listLeases } from './leases.ts';
+import { presentState, Snapshot } from './snapshot.ts';
+
+const KEY = keyBytes(MARKER_KEY);
+
+export class Marker {
+  readonly #target: Connection;
+  readonly #cluster: string;
+  #revision = 0;
+
+  /** `cluster` identifies the source. */
+  constructor(target: Connection, cluster: string) {
+    this.#target = target;
+    this.#cluster = cluster;
+  }
+
+  /** Throws `CommandError`, unless the namespace is empty or has only an unfinished import of this source. */
+  async checkTarget(): Promise<void> {
+    const { revision, marker } = await presentState(this.#target);
+    if (
+      marker !== undefined &&
+      !Buffer.from(marker.value).toString().startsWith(`${this.#cluster} `)
+    ) {
+      throw inUse('an unfinished import of another etcd cluster');
+    }
+    for await (const { key, mod_revision } of new Snapshot(this.#target, revision).list()) {
+      if (mod_revision > (marker?.mod_revision ?? 0)) {
+        throw inUse(`the key ${quoteKey(key)}, which is not from an unfinished import`);
+      }
+    }
+    if (marker === undefined && (await listLeases(this.#target)).length > 0) throw inUse('leases');
+  }
+
+  async claim(): Promise<void> {
+    const { header } = await this.#target.call('Put', { key: KEY, value: this.#newValue() });
+    this.#revision = header?.revision ?? 0;
+  }
+
+  commit(operations: readonly Sparse<RequestOp>[]): Promise<void> {
+    const value = this.#newValue();
+    return this.#transact([...operations, { request_put: { key: KEY, value } }], value);
+  }
+
+  remove(): Promise<void> {
+    return this.#transact([{ request_delete_range: { key: KEY } }], Buffer.alloc(0));
+  }
+
+  /** If the marker has `valueAfter` already, an earlier attempt of this call has succeeded. */
+  async #transact(success: readonly Sparse<RequestOp>[], valueAfter: Buffer): Promise<void> {
+    const { header, succeeded, responses } = await this.#target.call('Txn', {
+      compare: [{ key: KEY, target: CompareTarget.MOD, mod_revision: this.#revision }],
+      success,
+      failure: [{ request_range: { key: KEY } }],
+    });
+    const found = responses?.[0]?.response_range?.kvs?.[0];
+    if (!succeeded && !valueAfter.equals(found?.value ?? Buffer.alloc(0))) {
+      throw unmet(
+        `another import has taken over, or the key ${MARKER_KEY} was changed. Run one import at a time`,
+      );
+    }
+    this.#revision = (succeeded ? header?.revision : found?.mod_revision) ?? 0;
+  }
+
+  #newValue(): Buffer {
+    return Buffer.from(`${this.#cluster} ${randomBytes(8).toString('hex')}`);
+  }
+}
+
+export function unmet(message: string): CommandError {
+  return new CommandError(message, ExitCode.unmet, 'CONDITION_FAILED');
+}
+
+function inUse(what: string): CommandError {
+  return unmet(
+    `nothing was written, because KVStore has ${what}. Import into a new store, or into an empty etcd_namespace`,
+  );
+}

@@ -1,0 +1,109 @@
+/** The course of an import: copy, follow until the user has stopped the programs, and hand over. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CompactedError } from './connection.ts';
+import type { EtcdCopy } from './etcd-copy.ts';
+import { quoteKey } from './keys.ts';
+import { unmet } from './marker.ts';
+import type { Report } from './report.ts';
+
+const POLL_MS = 200;
+/** etcd counts as unused when no program has written for this time. */
+const QUIET_MS = 2_000;
+/** Comparing while it follows keeps the last comparison short, during which the programs are stopped. */
+const COMPARE_EVERY_MS = 300_000;
+const COMPACTIONS_IN_A_ROW_MAX = 5;
+
+export class Migration {
+  readonly #copy: EtcdCopy;
+  readonly #report: Report;
+  #needsCopy = true;
+
+  constructor(copy: EtcdCopy, report: Report) {
+    this.#copy = copy;
+    this.#report = report;
+  }
+
+  /** Copies the changes until the user answers the prompt and etcd is quiet. */
+  async follow(prompt: (text: string) => AbortSignal): Promise<void> {
+    const copy = this.#copy;
+    await this.#step(() => this.#catchUpAndCompare());
+    const equalAt = copy.revision;
+    await this.#step(() => copy.catchUp());
+    const answered = prompt(
+      `both sides were equal at etcd's revision ${equalAt}, and changes are being copied. Stop the programs that use etcd, then press Enter`,
+    );
+    let comparedAt = performance.now();
+    while (!answered.aborted) {
+      await sleep(POLL_MS);
+      await this.#step(() => copy.catchUp());
+      if (performance.now() - comparedAt < COMPARE_EVERY_MS) continue;
+      await this.#step(() => this.#catchUpAndCompare());
+      comparedAt = performance.now();
+    }
+    await this.#untilQuiet();
+  }
+
+  /** Throws `CommandError` if programs still write to etcd. Then the import stays unfinished. */
+  async handOver() {
+    const copy = this.#copy;
+    const { keys, leases, missed } = await this.#step(async () => {
+      const [compared] = await Promise.all([copy.compare(), sleep(QUIET_MS)]);
+      return {
+        keys: compared,
+        leases: await copy.leases.handOver(),
+        missed: await copy.missedKey(),
+      };
+    });
+    if (missed !== undefined) {
+      throw unmet(
+        `KVStore has the keys of etcd's revision ${copy.revision}, but ${quoteKey(missed)} was written after it. Do not switch: run the import again with --follow, or after you have stopped the programs`,
+      );
+    }
+    const revision = await copy.finish();
+    this.#report.say(
+      'both sides are equal. Switch now: stop etcd, and start the programs on KVStore',
+    );
+    return { keys, leases, etcd_revision: copy.revision, revision };
+  }
+
+  async #catchUpAndCompare(): Promise<void> {
+    await this.#copy.catchUp();
+    await this.#copy.compare();
+    await this.#copy.leases.prune();
+    this.#report.begin('changes copied');
+  }
+
+  async #untilQuiet(): Promise<void> {
+    for (;;) {
+      const missed = await this.#step(async () => {
+        await this.#copy.catchUp();
+        await sleep(QUIET_MS);
+        return this.#copy.missedKey();
+      });
+      if (missed === undefined) return;
+      this.#report.say(
+        `a program still writes ${quoteKey(missed)} in etcd: waiting for it to stop`,
+      );
+    }
+  }
+
+  /** Runs `work` on a complete copy. If a compaction overtakes either, both are repeated at a new revision. */
+  async #step<Result>(work: () => Promise<Result>): Promise<Result> {
+    for (let compactions = 1; ; compactions++) {
+      try {
+        if (this.#needsCopy) await this.#copy.copy();
+        this.#needsCopy = false;
+        return await work();
+      } catch (error) {
+        if (!(error instanceof CompactedError)) throw error;
+        if (compactions === COMPACTIONS_IN_A_ROW_MAX) {
+          throw unmet(
+            `${error.message}, ${compactions} times in a row. Let it keep more history, then run the import again`,
+          );
+        }
+        this.#report.say(`${error.message}: copying the differences at a newer one`);
+        this.#needsCopy = true;
+      }
+    }
+  }
+}
