@@ -120,3 +120,24 @@ test('a demoted store names the roles and definitions that were not copied', asy
     },
   });
 });
+
+test('an older disk is noticed if both histories end with the build of an index', async () => {
+  const [east, west] = await pair();
+  const putDiskBack = east.client.copyDisk();
+  const writeAndIndex = async (key: string): Promise<number> => {
+    const { revision } = await east.call('PUT', `keys/${key}`, { mail: key });
+    await east.call('PUT', 'admin/indexes/mail', { fields: ['/mail'] });
+    east.client.step();
+    expect(await east.revision()).toBeGreaterThan(Number(revision));
+    return east.revision();
+  };
+  const last = await writeAndIndex('forgotten');
+  await west.catchUp(east);
+  await whileCut([east], async () => {
+    await west.shows('state', /failing/);
+    putDiskBack();
+    east.client.nowMs += 1_000;
+    expect(await writeAndIndex('later')).toBe(last);
+  });
+  await west.shows('detail', /older copy of its disk/);
+});
