@@ -17,7 +17,10 @@ test('a region that is promoted after its successor was lost serves, and that on
   for (const region of [east, west]) region.cutOff();
   witness.cutOff(west.harness);
 
+  await until(async () => (await east.readiness())[1] !== 'ok');
   await east.mirror('promote', { force: true });
+  const ofEdge = 'mirror/page?mirror=fffffffffffff&only_namespace=default';
+  expect(await east.call('GET', ofEdge)).toMatchObject({ code: 'NOT_PRIMARY' });
   await passTimeUntil(witness, () => east.isServing());
   expect(await west.isServing()).toBe(false);
   expect((await east.call('PUT', 'keys/of-east', 'v'))['revision']).toBeGreaterThan(

@@ -101,8 +101,8 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   must(await refusal());
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
   // A fenced primary may have been replaced, so an edge must not count its keys as current.
-  const { failover, mirror } = context.identity;
-  if (range.namespace !== '' && mirror?.follower.state?.role === 'primary') must(failover?.refusal);
+  const fence = range.namespace === '' ? undefined : context.identity.failover?.refusal;
+  if (fence && must(await mirrorState(sinks.client, timeoutMs)).role === 'primary') return fence;
   const page = await readPage(sinks.client, request, range, ownerOf(client));
   must(await refusal());
   return { ...page, needs_protection: restoreAccess.isProtected && !restoreAccess.hasUsers };
