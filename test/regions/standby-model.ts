@@ -334,6 +334,10 @@ export class StandbyModel implements Model {
     const roles = await Promise.all(this.#sites.map((site) => site.role()));
     await this.#round();
     if (roles.some((role) => role !== 'primary')) return;
+    // An alarm of an earlier step may last two seconds more, although its region is about to yield.
+    for (const { region } of this.#sites) {
+      if (region.harness.mirror?.follower.twoPrimaries) await region.restartFollower();
+    }
     await until(async () => {
       await this.#round();
       const both = await Promise.all(this.#sites.map(({ region }) => region.mirror()));
