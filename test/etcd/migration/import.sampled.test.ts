@@ -143,6 +143,9 @@ longWithEtcd('leases that end during the switch do not prevent it', async () => 
   expect(await moving.result()).toContain('Switch now');
   expect(await store.content()).toEqual(expect.arrayContaining(await etcd.content()));
   expect(await store.content()).toHaveLength((await store.leases()).length);
+  for (const ID of await store.leases()) {
+    expect(await store.call('LeaseTimeToLive', { ID })).toMatchObject({ grantedTTL: '3600' });
+  }
 });
 
 longWithEtcd('both sides may require TLS, a client certificate and a user', async () => {
