@@ -171,7 +171,9 @@ export class Follower {
 
   /** Makes a new store an edge, so that it never takes a write. Throws `StartError` if it has other data. */
   async prepareEdge(): Promise<void> {
-    const refusal = await this.#becomeEdge();
+    // Why: no port is open yet, and the timers of the client do not keep the process alive.
+    const keepAlive = setInterval(() => undefined, TIMEOUT_MS);
+    const refusal = await this.#becomeEdge().finally(() => clearInterval(keepAlive));
     if (refusal === undefined || isFailure(refusal)) return;
     throw new StartError('CONFIGURATION', refusal.cause, 'Give the edge a data_dir of its own.');
   }
