@@ -52,7 +52,7 @@ function graphqlViewer(connect: typeof overSocket | typeof overEvents): Viewer {
     const client = connect();
     stop = () => client.dispose();
     for await (const { data } of client.iterate({ query, variables: { current } })) {
-      const { snapshot, events } = data?.['watch'] as WatchChange<{
+      const { snapshot, events } = (data ?? {})['watch'] as WatchChange<{
         type: string;
         key: string;
         text: string;
@@ -90,7 +90,9 @@ test.each(Object.entries(RESUMING))(
 
 test.each(Object.entries(RESUMING))('%s: a watch of changes fails', async (_name, follow) => {
   const view = new Map<string, unknown>();
-  const failed = follow(view, false).catch((error) => error.code ?? error[0].extensions.code);
+  const failed = follow(view, false).catch((error) =>
+    String(error.code ?? error[0].extensions.code),
+  );
   await eventually('the old keys', () => view.size === 2);
   await replaceStore();
   expect(await failed).toBe('REVISION_COMPACTED');
