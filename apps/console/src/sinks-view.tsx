@@ -19,7 +19,7 @@ const LEVELS: Readonly<Record<string, string>> = {
   'holds history': 'faint',
 };
 
-/** The store calls a pull sink running whenever it can be read, also if nobody does. */
+/** The API reports a pull sink as running even if it has no reader. */
 function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): string {
   if (destination !== 'pull' || LEVELS[state] !== 'ok') return state;
   if (detail) return 'no reader';

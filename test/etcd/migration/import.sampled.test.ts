@@ -39,7 +39,7 @@ async function expectRefusal(program: Program, exitCode: number, cause: string):
   ]);
 }
 
-withEtcd('keys, leases and locks move, and a watcher from before is told so', async () => {
+withEtcd('keys, leases and locks move, and an old watch fails as compacted', async () => {
   const [etcd, store] = await startBoth();
   await etcd.fillLease('1', 4_200);
   for (const ID of [LEASE, '12', '11', '10']) await etcd.call('LeaseGrant', { ID, TTL: 3_600 });

@@ -114,7 +114,7 @@ test('the last minute leaves administrative and waiting requests out of its sums
   });
 });
 
-test('the last minute hides the requests of consoles from a console, and from nobody else', async () => {
+test('recent metrics exclude console requests only when a console asks', async () => {
   const own = await new GatewayHarness().start();
   const headers = { 'x-request-id': 'kvstore-console-1' };
   await own.put('/api/v1/keys/a');

@@ -50,7 +50,7 @@ async function fromFeed(kv: KvClient, { id }: Change, after: string) {
   return changes.find((change) => change.id === id && !change.omitted_bytes);
 }
 
-/** Why a listing: `get` cannot read the keys `.` and `..` at a revision. */
+/** Why a listing: a gateway of 0.2.0 cannot `get` the keys `.` and `..` at a revision. */
 async function fromListing(kv: KvClient, change: Change) {
   const { namespace = '', key = '', mod_revision: revision = 0 } = change;
   const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));

@@ -27,7 +27,7 @@ export function isNumber(cell: string): boolean {
   return (numberText(cell, 'point') ?? numberText(cell, 'comma')) !== undefined;
 }
 
-/** For a message about a cell that is no number. */
+/** Describes the expected format in the error for a non-numeric cell. */
 export function numberForm(decimal: Decimal): string {
   return `a number such as ${decimal === 'point' ? '21.5' : '21,5'}`;
 }
