@@ -1,7 +1,9 @@
 /**
- * Names the skipped tests. The last line is `N passed, N failed`; a test file that fails to load counts as failed.
+ * Names the skipped tests and the failed files. The last line is `N passed, N failed`; a file that fails to load counts
+ * as failed.
  * With `KV_FAIL_ON_SKIP=1`, as in CI, a test that is skipped for a missing peer or privilege fails the run.
  */
+import { relative } from 'node:path';
 
 /** What the kernel of a CI machine may lack, and no script can install. */
 const OF_THE_KERNEL = /\b(cgroup|IPv6)\b/;
@@ -25,6 +27,7 @@ export default class Summary {
       this.#error = new Error('KV_FAIL_ON_SKIP is set: install what the skipped tests need');
       lines.push(this.#error.message);
     }
+    lines.push(...failedFiles(results).map((file) => `failed: ${file}`));
     const failed = results.numFailedTests + results.numRuntimeErrorTestSuites;
     const rest = results.numPendingTests > 0 ? `, ${results.numPendingTests} skipped` : '';
     lines.push(`${results.numPassedTests} passed, ${failed} failed${rest}`);
@@ -34,6 +37,12 @@ export default class Summary {
   getLastError() {
     return this.#error;
   }
+}
+
+function failedFiles({ testResults }) {
+  return testResults
+    .filter((file) => file.numFailingTests > 0 || file.testExecError)
+    .map((file) => relative('.', file.testFilePath));
 }
 
 function skippedTests({ testResults }) {
