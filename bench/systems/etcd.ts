@@ -3,8 +3,8 @@
  * to the leader, where a write needs no forwarding: the best that one address of etcd can do.
  */
 import { spawnSync } from 'node:child_process';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
 import type { CertificateFiles } from '../../libs/tls/src/authority/index.ts';
 import type { Teardown } from '../teardown.ts';
 import { answers, Child } from './child.ts';
@@ -41,7 +41,7 @@ export async function startEtcd(
   certificate?: CertificateFiles,
 ): Promise<System> {
   const url = (port: number): string => `http${certificate ? 's' : ''}://127.0.0.1:${port}`;
-  const ports = await freePorts(2 * MEMBERS);
+  const ports = await anyFreePorts(2 * MEMBERS);
   const places = Array.from({ length: MEMBERS }, (_, at) => ({
     name: `etcd-${at + 1}`,
     client: ports[2 * at] as number,
@@ -85,7 +85,7 @@ export async function startSingleEtcd(
   /** Makes its data directory, given the flags that name the member. */
   prepare?: (flags: readonly string[]) => Promise<unknown>,
 ) {
-  const [client, peer] = (await freePorts(2)) as [number, number];
+  const [client, peer] = (await anyFreePorts(2)) as [number, number];
   const place = { name: 'etcd-alone', client, peer };
   const cluster = `${place.name}=${plain(peer)}`;
   await prepare?.([
@@ -167,22 +167,4 @@ async function leaderOf(
 
 function plain(port: number): string {
   return `http://127.0.0.1:${port}`;
-}
-
-/** Ports that were free at the same time a moment ago. */
-async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer());
-  const ports = await Promise.all(
-    servers.map(
-      (server) =>
-        new Promise<number>((resolve, reject) => {
-          server.once('error', reject).listen(0, '127.0.0.1', () => {
-            const address = server.address();
-            resolve(typeof address === 'object' && address !== null ? address.port : 0);
-          });
-        }),
-    ),
-  );
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 }

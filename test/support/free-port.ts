@@ -1,11 +1,21 @@
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
 
-/** For a peer that cannot choose its own. Nothing listened on it a moment ago. */
+/**
+ * A TCP port for a server that cannot choose its own, or that restarts on the same one. It is below the ephemeral
+ * range, so the kernel gives it to no other socket, and no other test gets it while this process runs.
+ */
 export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
+  const [port] = await anyFreePorts(1);
+  return port!;
+}
+
+/** Why not `freePort`: it reserves its port by binding it for UDP. */
+export async function freeUdpPort(): Promise<number> {
+  const socket = createSocket('udp4');
+  await once(socket.bind(0, '127.0.0.1'), 'listening');
+  const { port } = socket.address();
+  await once(socket.close(), 'close');
   return port;
 }

@@ -1,12 +1,12 @@
 /** rsyslog for tests: one process on free ports of 127.0.0.1. Tests that need it skip themselves without `rsyslogd` in `PATH`. */
 import { spawn, spawnSync } from 'node:child_process';
-import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
+import { freeUdpPort } from './free-port.ts';
 import { Authority } from './certificates.ts';
 
 export const hasRsyslog = spawnSync('rsyslogd', ['-v']).error === undefined;
@@ -67,13 +67,4 @@ export async function startRsyslog(folder: string, clientName?: string) {
     received: (transport: string): string =>
       existsSync(fileOf(transport)) ? readFileSync(fileOf(transport), 'utf8') : '',
   };
-}
-
-/** Why not `anyFreePorts`: it reserves its ports by binding them for UDP. */
-async function freeUdpPort(): Promise<number> {
-  const socket = createSocket('udp4');
-  await once(socket.bind(0, '127.0.0.1'), 'listening');
-  const { port } = socket.address();
-  await once(socket.close(), 'close');
-  return port;
 }

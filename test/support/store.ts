@@ -3,6 +3,7 @@
  * against a cluster of each layout.
  */
 import { ClusterProcess, killLeftoverClusters, type Layout, LAYOUTS } from './cluster-process.ts';
+import { freePort } from './free-port.ts';
 import { killLeftovers, NodeProcess } from './node-process.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
@@ -67,13 +68,13 @@ export function storeForTests(kind: StoreKind): Store {
 }
 
 async function startNode(dataDir: string): Promise<Running> {
-  let node = await NodeProcess.start({ dataDir });
-  const { rest, grpc, metrics } = node;
   const env = {
-    KVSTORE_HTTP_PORT: new URL(rest).port,
-    KVSTORE_GRPC_PORT: grpc.slice(grpc.lastIndexOf(':') + 1),
-    KVSTORE_METRICS_PORT: new URL(metrics).port,
+    KVSTORE_HTTP_PORT: String(await freePort()),
+    KVSTORE_GRPC_PORT: String(await freePort()),
+    KVSTORE_METRICS_PORT: String(await freePort()),
   };
+  let node = await NodeProcess.start({ dataDir, env });
+  const { rest, grpc, metrics } = node;
   return {
     ...{ endpoints: [rest], grpc, metrics },
     restart: async () => {

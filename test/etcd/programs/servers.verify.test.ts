@@ -5,7 +5,7 @@ import { chmodSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
-import { freePort } from '../../support/free-port.ts';
+import { freePort, freeUdpPort } from '../../support/free-port.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
@@ -48,7 +48,7 @@ async function killEachNode(): Promise<void> {
 }
 
 testWith('coredns')('CoreDNS resolves a name (needs coredns in PATH)', async () => {
-  const port = await freePort();
+  const port = await freeUdpPort();
   const zone = `test:${port} {\nbind 127.0.0.1\netcd {\nendpoint ${cluster.etcd.join(' ')}\n}\n}\n`;
   writeFileSync(join(directory.path, 'Corefile'), zone);
   const coredns = new Program(directory.path, ['coredns', '-conf', 'Corefile']);
