@@ -31,7 +31,10 @@ let system: System;
 beforeAll(async () => {
   const node = await NodeProcess.start({ dataDir: directory.path, env: probes.environment() });
   system = {
-    ...{ name: 'kvstore', title: 'one node', dialect: kvstoreDialect, probes },
+    name: 'kvstore',
+    title: 'one node',
+    dialect: kvstoreDialect,
+    probes,
     processes: () => [{ name: 'node', pid: node.pid }],
     endpoints: () => Promise.resolve({ http: node.rest, grpc: node.grpc }),
     metricsUrls: () => [node.metrics],

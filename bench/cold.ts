@@ -97,7 +97,10 @@ async function writesBeside(system: System, rate: number, seconds: number) {
   const { send, close } = await restSender(system, READERS);
   let next = 0;
   const { latencyMs, failures } = await runOpenLoop({
-    ...{ rate, seconds, clock: realClock, timers: realTimers },
+    rate,
+    seconds,
+    clock: realClock,
+    timers: realTimers,
     send: () => send(system.dialect.rest('put', `beside/${next++ % 1_000}`)),
   });
   close();

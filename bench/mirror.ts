@@ -92,13 +92,15 @@ export async function benchMirror(args: readonly string[]): Promise<unknown> {
     const lagMs = await lags(bench);
     await Promise.all([standby.stop(), primary.stop()]);
     const results = {
-      ...{ alonePerSecond: median(alone), copyMs },
+      alonePerSecond: median(alone),
+      copyMs,
       mirroredPerSecond: median(mirrored.map(({ perSecond }) => perSecond)),
       primaryMicros: median(mirrored.map(({ primaryMicros }) => primaryMicros)),
       standbyMicros: median(mirrored.map(({ standbyMicros }) => standbyMicros)),
       ageMsMax: Math.max(...mirrored.map(({ ageMsMax }) => ageMsMax)),
       catchUpMsMax: Math.max(...mirrored.map(({ catchUpMs }) => catchUpMs)),
-      ...{ lagMsP50: lagMs.p50, lagMsP99: lagMs.p99 },
+      lagMsP50: lagMs.p50,
+      lagMsP99: lagMs.p99,
     };
     printTable(
       ['', ''],

@@ -162,8 +162,11 @@ function summarize(rounds: ReadonlyMap<string, readonly Round[]>) {
     const of = (field: keyof Round): number => round(median(each.map((one) => one[field])));
     const ratios = each.map(({ perSecond }, n) => perSecond / (without[n] as Round).perSecond);
     return {
-      ...{ sink: destination || 'none', perSecond: of('perSecond'), ratio: round(median(ratios)) },
-      ...{ storeMicros: of('storeMicros'), brokerMicros: of('brokerMicros') },
+      sink: destination || 'none',
+      perSecond: of('perSecond'),
+      ratio: round(median(ratios)),
+      storeMicros: of('storeMicros'),
+      brokerMicros: of('brokerMicros'),
       catchUpMs: Math.round(Math.max(...each.map(({ catchUpMs }) => catchUpMs))),
     };
   });
@@ -177,8 +180,12 @@ function print(
   printTable(
     ['sink', 'PUT/s', '× none', 'store µs', 'broker µs', 'caught up within ms'],
     rates.map(({ sink, perSecond, ratio, storeMicros, brokerMicros, catchUpMs }) => [
-      ...[sink, cell(perSecond), cell(ratio, 2)],
-      ...[cell(storeMicros), cell(brokerMicros), cell(catchUpMs)],
+      sink,
+      cell(perSecond),
+      cell(ratio, 2),
+      cell(storeMicros),
+      cell(brokerMicros),
+      cell(catchUpMs),
     ]),
   );
   printTable(

@@ -52,8 +52,11 @@ export async function benchSpec(args: readonly string[]): Promise<unknown> {
         progress(`${work.name} over ${protocol}`);
         const run = (forSeconds: number): Promise<OpenLoopResult> =>
           runOpenLoop({
-            ...{ rate, seconds: forSeconds, send: () => send(work) },
-            ...{ clock: realClock, timers: realTimers },
+            rate,
+            seconds: forSeconds,
+            send: () => send(work),
+            clock: realClock,
+            timers: realTimers,
           });
         await run(warmUpSeconds);
         rows.push(rowOf(work, protocol, await run(seconds)));

@@ -8,6 +8,9 @@ await build({
   absWorkingDir: join(import.meta.dirname, '..'),
   entryPoints: ['clients/typescript/examples/nest-consumer.ts'],
   outfile: resolve(String(process.argv[2]), 'nest-consumer.mjs'),
-  ...{ bundle: true, keepNames: true, conditions: ['kvstore-source'], logLevel: 'warning' },
+  bundle: true,
+  keepNames: true,
+  conditions: ['kvstore-source'],
+  logLevel: 'warning',
   tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },
 });

@@ -41,8 +41,15 @@ if (isClientAlone) {
 /** @type {(entryPoints: string[], options: import('esbuild').BuildOptions) => Promise<void>} */
 async function compile(entryPoints, options) {
   const { metafile } = await build({
-    ...{ absWorkingDir: client, entryPoints, outbase: '.', outdir: out, metafile: true },
-    ...{ platform: 'node', target: 'node20', logLevel: 'warning', ...options },
+    absWorkingDir: client,
+    entryPoints,
+    outbase: '.',
+    outdir: out,
+    metafile: true,
+    platform: 'node',
+    target: 'node20',
+    logLevel: 'warning',
+    ...options,
   });
   for (const file of Object.keys(metafile.outputs).map((path) => join(client, path))) {
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/("\.\.?\/[^"]+)\.ts"/g, '$1.js"'));

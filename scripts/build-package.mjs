@@ -84,8 +84,13 @@ export async function buildPackage(root) {
 /** @type {(root: string, out: string, options: import('esbuild').BuildOptions) => Promise<import('esbuild').Metafile>} */
 async function bundle(root, out, options) {
   const { metafile } = await build({
-    ...{ absWorkingDir: root, outdir: out, bundle: true, metafile: true },
-    ...{ conditions: ['kvstore-source', 'module'], legalComments: 'none', logLevel: 'warning' },
+    absWorkingDir: root,
+    outdir: out,
+    bundle: true,
+    metafile: true,
+    conditions: ['kvstore-source', 'module'],
+    legalComments: 'none',
+    logLevel: 'warning',
     ...options,
   });
   return metafile;

@@ -19,8 +19,15 @@ import { HOT_LIBRARIES, withoutPrivateNames } from './private-names.mjs';
 export const MODULES = 'modules';
 
 const SERVICES = [
-  ...['consensus', 'storage', 'gateway', 'standalone', 'node'],
-  ...['backup', 'recover', 'supervisor', 'operator'],
+  'consensus',
+  'storage',
+  'gateway',
+  'standalone',
+  'node',
+  'backup',
+  'recover',
+  'supervisor',
+  'operator',
 ];
 
 const EXTERNAL = [

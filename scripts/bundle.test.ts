@@ -32,8 +32,20 @@ test.each([GATEWAY, TYPEORM])('the module with %s is in one chunk', (text) => {
 });
 
 const LARGE = [
-  ...['@nestjs/core', 'rxjs', 'fastify', 'apps/gateway', 'libs/lsm', 'libs/raft'],
-  ...['@nats-io/nats-core', 'typeorm', 'zod', 'graphql', 'yaml', 'jose', 'ws', 'libs/backup'],
+  '@nestjs/core',
+  'rxjs',
+  'fastify',
+  'apps/gateway',
+  'libs/lsm',
+  'libs/raft',
+  '@nats-io/nats-core',
+  'typeorm',
+  'zod',
+  'graphql',
+  'yaml',
+  'jose',
+  'ws',
+  'libs/backup',
   '@kubernetes/client-node',
 ];
 const NEST = ['@nestjs/core', 'rxjs'];

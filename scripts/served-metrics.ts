@@ -60,7 +60,9 @@ function otherMetrics(): readonly ServedMetric[] {
   observeTls(registry, () => 0)('version');
   observeFailover(registry, () => ({ isServing: true, isPeerOk: true, isWitnessOk: true }));
   return registry.families().map(({ name, kind, help, series }) => ({
-    ...{ name, type: kind, help },
+    name,
+    type: kind,
+    help,
     labels: new Set(series.flatMap(({ labels }) => Object.keys(labels))),
     apps: new Set(['gateway']),
   }));

@@ -50,8 +50,17 @@ export async function runH2load(run: H2loadRun, teardown: Teardown): Promise<Too
   const { body, url, connections, seconds, withLatencies, shown } = run;
   const log = `${body}.log`;
   const args = [
-    ...['-t1', `-c${connections}`, `-m${STREAMS}`, `-D${seconds}`, '-d', body],
-    ...['-H', 'content-type: application/grpc', '-H', 'te: trailers', ...headerOptions(shown)],
+    '-t1',
+    `-c${connections}`,
+    `-m${STREAMS}`,
+    `-D${seconds}`,
+    '-d',
+    body,
+    '-H',
+    'content-type: application/grpc',
+    '-H',
+    'te: trailers',
+    ...headerOptions(shown),
     ...(withLatencies ? [`--log-file=${log}`] : []),
     url,
   ];

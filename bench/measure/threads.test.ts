@@ -8,8 +8,11 @@ function thread(process: string, tid: number, name: string, cpuMicros: number): 
 test('a share is the mean over the processes of a role, and the total has them all', () => {
   const before = [thread('a', 1, 'main', 100), thread('b', 2, 'main', 100)];
   const after = [
-    ...[thread('a', 1, 'main', 700), thread('b', 2, 'main', 200), thread('c', 3, 'main', 300)],
-    ...[thread('a', 4, 'thread pool', 10), thread('a', 5, 'thread pool', 30)],
+    thread('a', 1, 'main', 700),
+    thread('b', 2, 'main', 200),
+    thread('c', 3, 'main', 300),
+    thread('a', 4, 'thread pool', 10),
+    thread('a', 5, 'thread pool', 30),
   ];
   const roles = new Map(Object.entries({ a: 'leader', b: 'follower', c: 'follower' }));
   const breakdown = breakDown(growth(before, after, 'cpuMicros'), after, roles, 10);

@@ -113,7 +113,13 @@ function printWorks(rows: readonly Row[], names: readonly string[]): void {
     ...names.map((name) => `${name} /s`),
     'ratio (min–max)',
     'ratio by CPU',
-    ...['p50 ms', 'p95 ms', 'p99 ms', 'CPU µs/request', 'afterwards', 'loader', 'errors'],
+    'p50 ms',
+    'p95 ms',
+    'p99 ms',
+    'CPU µs/request',
+    'afterwards',
+    'loader',
+    'errors',
   ];
   const lines = rows.map(({ work, sides, ratio, cpuRatio }) => {
     const all = [...sides.values()];

@@ -89,8 +89,14 @@ export async function startSingleEtcd(
   const place = { name: 'etcd-alone', client, peer };
   const cluster = `${place.name}=${plain(peer)}`;
   await prepare?.([
-    ...['--name', place.name, '--data-dir', join(directory, place.name)],
-    ...['--initial-cluster', cluster, '--initial-advertise-peer-urls', plain(peer)],
+    '--name',
+    place.name,
+    '--data-dir',
+    join(directory, place.name),
+    '--initial-cluster',
+    cluster,
+    '--initial-advertise-peer-urls',
+    plain(peer),
   ]);
   const args = memberArgs(place, cluster, directory);
   const child = new Child({ name: place.name, command: path, args }, teardown);
@@ -126,14 +132,29 @@ function memberArgs(
 ): readonly string[] {
   const own = certificate ? plain(client).replace('http:', 'https:') : plain(client);
   return [
-    ...['--name', name, '--data-dir', join(directory, name)],
-    ...['--listen-client-urls', own, '--advertise-client-urls', own],
+    '--name',
+    name,
+    '--data-dir',
+    join(directory, name),
+    '--listen-client-urls',
+    own,
+    '--advertise-client-urls',
+    own,
     ...(certificate
       ? ['--cert-file', certificate.certFile, '--key-file', certificate.keyFile]
       : []),
-    ...['--listen-peer-urls', plain(peer), '--initial-advertise-peer-urls', plain(peer)],
-    ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
-    ...['--logger', 'zap', '--log-level', 'error'],
+    '--listen-peer-urls',
+    plain(peer),
+    '--initial-advertise-peer-urls',
+    plain(peer),
+    '--initial-cluster',
+    cluster,
+    '--initial-cluster-state',
+    'new',
+    '--logger',
+    'zap',
+    '--log-level',
+    'error',
   ];
 }
 

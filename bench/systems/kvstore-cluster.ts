@@ -69,8 +69,13 @@ export async function startKvstoreCluster(
       name: 'npm run cluster',
       command: process.execPath,
       args: [
-        ...['--conditions=kvstore-source', join(checkout, COMMAND), '--data-dir', dataDir],
-        ...[...FLAGS, '--layout', layout],
+        '--conditions=kvstore-source',
+        join(checkout, COMMAND),
+        '--data-dir',
+        dataDir,
+        ...FLAGS,
+        '--layout',
+        layout,
       ],
       env: { ...tlsOf(certificate), ...environment(probes, cpuProfiles, variables) },
     },
@@ -107,7 +112,14 @@ export async function startKvstoreCluster(
 }
 
 const FLAGS = [
-  ...['--http-port', '0', '--grpc-port', '0', '--metrics-port', '0', '--nats-port', '0'],
+  '--http-port',
+  '0',
+  '--grpc-port',
+  '0',
+  '--metrics-port',
+  '0',
+  '--nats-port',
+  '0',
   '--no-restart',
 ];
 

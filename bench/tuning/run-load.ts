@@ -82,8 +82,13 @@ class Storage {
   static async open({ config, backgroundBytes, revisions }: Run): Promise<Storage> {
     const segments = new PacedSegments(backgroundBytes);
     const engine = await LsmEngine.open({
-      ...{ config, segments, manifest: new MemoryManifest(), recovered: EMPTY_MANIFEST },
-      ...{ timers: new ManualTimers(), label: 'bench', keys: KEY_RULES },
+      config,
+      segments,
+      manifest: new MemoryManifest(),
+      recovered: EMPTY_MANIFEST,
+      timers: new ManualTimers(),
+      label: 'bench',
+      keys: KEY_RULES,
       onFatal: (error) => {
         throw error;
       },

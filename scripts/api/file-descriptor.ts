@@ -8,7 +8,14 @@ import protobuf from 'protobufjs';
 import { ProtoWriter } from '../../libs/api/src/protobuf/proto-writer.ts';
 
 const TYPES: Readonly<Record<string, number>> = {
-  ...{ double: 1, int32: 5, int64: 3, uint64: 4, bool: 8, string: 9, bytes: 12, uint32: 13 },
+  double: 1,
+  int32: 5,
+  int64: 3,
+  uint64: 4,
+  bool: 8,
+  string: 9,
+  bytes: 12,
+  uint32: 13,
 };
 const [MESSAGE, ENUM] = [11, 14];
 const [OPTIONAL, REPEATED] = [1, 3];

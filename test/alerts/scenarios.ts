@@ -70,20 +70,27 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     prepare: withBackupCopy,
   },
   'slow-disk': {
-    ...{ causes: ['SlowDisk', 'HighLatency'], args: ONE, minutes: 7 },
+    causes: ['SlowDisk', 'HighLatency'],
+    args: ONE,
+    minutes: 7,
     strike: (_, folder) => writeFileSync(join(folder, 'disk'), '150'),
   },
   'lost-leader': {
     causes: ['LeaderElection', 'ProcessDown', 'MemberSilent', 'FollowerLags'],
-    ...{ args: [...THREE, '--no-restart'], minutes: 8 },
+    args: [...THREE, '--no-restart'],
+    minutes: 8,
     strike: async (cluster) => cluster.kill(await cluster.leader()),
   },
   'lost-majority': {
-    ...{ causes: ['NoLeader', 'HighErrorRate'], args: [...THREE, '--no-restart'], minutes: 4 },
+    causes: ['NoLeader', 'HighErrorRate'],
+    args: [...THREE, '--no-restart'],
+    minutes: 4,
     strike: async (cluster) => cluster.kill(...(await followers(cluster))),
   },
   'second-store': {
-    ...{ causes: ['OtherStore'], args: THREE, minutes: 1.5 },
+    causes: ['OtherStore'],
+    args: THREE,
+    minutes: 1.5,
     async strike(cluster) {
       await cluster.command('stop', 'node-3');
       for (const part of ['consensus', 'storage']) {
@@ -93,7 +100,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'full-disk': {
-    ...{ causes: ['CapacityWarning', 'CapacityCritical', 'DiskFull'], args: ONE, minutes: 9 },
+    causes: ['CapacityWarning', 'CapacityCritical', 'DiskFull'],
+    args: ONE,
+    minutes: 9,
     prepare(folder, later) {
       const disk = join(folder, 'data/node-1');
       mkdirSync(disk, { recursive: true });
@@ -114,7 +123,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'full-quota': {
-    ...{ causes: ['QuotaNearlyFull'], args: ONE, minutes: 2.5 },
+    causes: ['QuotaNearlyFull'],
+    args: ONE,
+    minutes: 2.5,
     async strike(cluster) {
       const api = `${cluster.http[0]}/api/v1`;
       await fetch(`${api}/admin/quotas/default`, { method: 'PUT', body: '{"bytes":1000}' });
@@ -122,14 +133,18 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'lost-witness': {
-    ...{ causes: ['WitnessLost', 'PrimaryFenced'], args: ONE, minutes: 1.5 },
+    causes: ['WitnessLost', 'PrimaryFenced'],
+    args: ONE,
+    minutes: 1.5,
     prepare: async () => ({
       KVSTORE_MIRROR_PEER: `http://127.0.0.1:${await freePort()}`,
       KVSTORE_FAILOVER_WITNESS: `http://localhost:${await freePort()}`,
     }),
   },
   'lost-receiver': {
-    ...{ causes: ['SinkFails', 'SinkLags', 'SinkLost'], args: ONE, minutes: 2.5 },
+    causes: ['SinkFails', 'SinkLags', 'SinkLost'],
+    args: ONE,
+    minutes: 2.5,
     async prepare() {
       const secret = `whsec_${randomBytes(32).toString('base64')}`;
       const url = `http://127.0.0.1:${await freePort()}`;
@@ -146,7 +161,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'lost-source': {
-    ...{ causes: ['MirrorLags'], args: ONE, minutes: 2.5 },
+    causes: ['MirrorLags'],
+    args: ONE,
+    minutes: 2.5,
     async prepare(folder, later) {
       mkdirSync(join(folder, 'source'));
       source = await NodeProcess.start({ dataDir: join(folder, 'source') });
@@ -182,7 +199,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'bad-machines': {
-    ...{ causes: ['Restarts', 'DataDamaged', 'ClockSkew', 'OpenFiles'], args: THREE, minutes: 5 },
+    causes: ['Restarts', 'DataDamaged', 'ClockSkew', 'OpenFiles'],
+    args: THREE,
+    minutes: 5,
     async strike(cluster, folder) {
       const [crashing, other] = await followers(cluster);
       writeFileSync(join(folder, `clock-${other}`), '3600000');
@@ -203,11 +222,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'lost-backups': {
-    ...{
-      causes: ['BackupFails', 'BackupTooOld', 'BackupLogLags'],
-      args: ONE_AND_BACKUP,
-      minutes: 6.5,
-    },
+    causes: ['BackupFails', 'BackupTooOld', 'BackupLogLags'],
+    args: ONE_AND_BACKUP,
+    minutes: 6.5,
     // The clock stands for two days without a backup: to Prometheus, the first one is as old.
     prepare(folder) {
       writeFileSync(join(folder, 'clock'), String(-2 * DAY_MS));
@@ -220,7 +237,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'lost-token': {
-    ...{ causes: ['GatewayOpen'], args: THREE, minutes: 3 },
+    causes: ['GatewayOpen'],
+    args: THREE,
+    minutes: 3,
     prepare(folder) {
       writeFileSync(join(folder, 'token'), 'token-of-the-cluster');
       return { KVSTORE_AUTH_TOKEN_FILE: join(folder, 'token') };
@@ -231,7 +250,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'lost-vault': {
-    ...{ causes: ['MasterKeyUnavailable', 'MasterKeysDiffer'], args: THREE, minutes: 3 },
+    causes: ['MasterKeyUnavailable', 'MasterKeysDiffer'],
+    args: THREE,
+    minutes: 3,
     // One node has a key file in place of Vault. The others lose their token.
     async prepare(folder, later) {
       const vault = await Vault.start(folder);
@@ -242,7 +263,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     strike: (_, folder) => writeFileSync(join(folder, 'vault-token'), 'revoked'),
   },
   'unmounted-backups': {
-    ...{ causes: ['BackupPlaceLost'], args: ONE_AND_BACKUP, minutes: 2.5 },
+    causes: ['BackupPlaceLost'],
+    args: ONE_AND_BACKUP,
+    minutes: 2.5,
     prepare(folder, later) {
       const variables = withBackups(folder);
       later(mountTmpfs(join(folder, 'backups'), 'size=50m').unmount);
@@ -258,12 +281,10 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     strike: (_, folder) => renameSync(join(folder, 'copies'), join(folder, 'gone')),
   },
   'put-back-data': {
-    ...{
-      causes: ['BackupForked', 'BackupStopped'],
-      args: ONE_AND_BACKUP,
-      minutes: 6,
-      prepare: withBackups,
-    },
+    causes: ['BackupForked', 'BackupStopped'],
+    args: ONE_AND_BACKUP,
+    minutes: 6,
+    prepare: withBackups,
     async strike(cluster, folder) {
       const [data, old] = [join(cluster.dataDir, 'node-1'), join(folder, 'old')];
       const { pid } = cluster.member('node-1');
@@ -285,7 +306,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     },
   },
   'full-audit-disk': {
-    ...{ causes: ['AuditFails', 'AuditDropped'], args: ONE, minutes: 2.5 },
+    causes: ['AuditFails', 'AuditDropped'],
+    args: ONE,
+    minutes: 2.5,
     prepare(folder, later) {
       mkdirSync(join(folder, 'audit'));
       later(mountTmpfs(join(folder, 'audit'), 'size=1m').unmount);
@@ -298,7 +321,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     strike: (_, folder) => fillDisk(join(folder, 'audit/ballast')),
   },
   'old-certificate': {
-    ...{ causes: ['CertificateEnds'], args: ONE, minutes: 2 },
+    causes: ['CertificateEnds'],
+    args: ONE,
+    minutes: 2,
     prepare(folder) {
       const authority = Authority.open(join(folder, 'tls'), 'old', Date.now() - 360 * DAY_MS);
       const { certFile, keyFile } = authority.keep('server', {

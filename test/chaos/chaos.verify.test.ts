@@ -19,8 +19,15 @@ const SEED = 100;
 const KINDS: readonly string[] = ['kill', 'transfer', 'membership', 'replace', 'silence'];
 /** In the other layout the same parts run. These hit a node as a whole, or what only a node has. */
 const OF_NODES: readonly string[] = [
-  ...['kill-leader', 'kill-everything', 'kill-leaders', 'stop-leader-1000ms', 'transfer'],
-  ...['replace', 'silent-links-leader', 'silent-leader', 'busy-leader-500ms'],
+  'kill-leader',
+  'kill-everything',
+  'kill-leaders',
+  'stop-leader-1000ms',
+  'transfer',
+  'replace',
+  'silent-links-leader',
+  'silent-leader',
+  'busy-leader-500ms',
 ];
 
 const SHORT: Readonly<Record<Layout, readonly Scenario[]>> = {

@@ -74,7 +74,8 @@ async function start(scenario: Scenario, layout: Layout): Promise<Running> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kvstore-chaos-'));
   const args = ['--no-restart', '--layout', layout, '--nats', String(natsServers)];
   const cluster = await ClusterProcess.start({
-    ...{ dataDir, env },
+    dataDir,
+    env,
     args: [...args, ...(network?.args ?? [])],
   });
   return { setup: setupOf(scenario), cluster, network };

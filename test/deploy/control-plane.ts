@@ -134,7 +134,9 @@ export class ControlPlane {
   #kubeconfigWith(token: string): string {
     const cluster = { server: this.#server, 'certificate-authority-data': btoa(this.#authority) };
     return JSON.stringify({
-      ...{ apiVersion: 'v1', kind: 'Config', 'current-context': 'test' },
+      apiVersion: 'v1',
+      kind: 'Config',
+      'current-context': 'test',
       clusters: [{ name: 'test', cluster }],
       users: [{ name: 'test', user: { token } }],
       contexts: [{ name: 'test', context: { cluster: 'test', user: 'test' } }],
@@ -152,7 +154,8 @@ export class ControlPlane {
     };
     const payload = body === undefined ? '' : JSON.stringify(body);
     const sent = request(this.#server + path, {
-      ...{ method, agent: this.#agent },
+      method,
+      agent: this.#agent,
       headers: { ...headers, 'content-length': Buffer.byteLength(payload) },
     });
     const [response] = (await once(sent.end(payload), 'response')) as [IncomingMessage];

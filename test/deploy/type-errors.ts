@@ -11,7 +11,10 @@ export interface TypedDocument {
 /** It is never written. Packages are looked for from here. */
 const FILE = join(import.meta.dirname, 'documents.ts');
 const OPTIONS: ts.CompilerOptions = {
-  ...{ noEmit: true, strict: true, skipLibCheck: true, types: [] },
+  noEmit: true,
+  strict: true,
+  skipLibCheck: true,
+  types: [],
   module: ts.ModuleKind.ESNext,
   moduleResolution: ts.ModuleResolutionKind.Bundler,
 };

@@ -210,7 +210,9 @@ longTest()(
     ends.push(rsyslog.stop);
     configure(
       Object.entries(rsyslog.ports).map(([transport, port]) => ({
-        ...{ type: 'syslog', facility: 'LOG_AUTH', severity: 'LOG_INFO' },
+        type: 'syslog',
+        facility: 'LOG_AUTH',
+        severity: 'LOG_INFO',
         address: `${transport}://127.0.0.1:${port}`,
         ...(transport === 'tls' && { ca_file: rsyslog.caFile }),
       })),

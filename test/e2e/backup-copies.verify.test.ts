@@ -116,8 +116,12 @@ test.each(EACH_LAYOUT)(
       client.destroy();
       writeFileSync(path('secret'), SWIFT_ADMIN.secretAccessKey);
       const copy = {
-        ...{ bucket: 'offsite', prefix: 'kv', endpoint, retention: { daily: 30 } },
-        ...{ access_key_id: SWIFT_ADMIN.accessKeyId, secret_access_key_file: path('secret') },
+        bucket: 'offsite',
+        prefix: 'kv',
+        endpoint,
+        retention: { daily: 30 },
+        access_key_id: SWIFT_ADMIN.accessKeyId,
+        secret_access_key_file: path('secret'),
       };
       const backup = { storage: { folder: path('first') }, copy_to: copy };
       writeFileSync(path('old', 'kvstore.yaml'), JSON.stringify({ backup }));

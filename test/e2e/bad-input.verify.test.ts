@@ -300,7 +300,10 @@ function everySubject(): readonly string[] {
   const of = (role: string, names: readonly string[], operations: readonly string[]): string[] =>
     names.flatMap((name) => operations.map((each) => `${role}.${name}.${each}`));
   return [
-    ...['live', 'mark', 'beacon', 'log.1'],
+    'live',
+    'mark',
+    'beacon',
+    'log.1',
     ...of('consensus', nodes, Object.values({ ...ConsensusOperation, ...ControlOperation })),
     ...of('storage', nodes, [...Object.values(StorageOperation), 'hello', 'status']),
     ...of('gateway', ['gateway-1'], ['outcomes', 'hello']),

@@ -24,10 +24,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     const copies = join(directory.path, 'copies');
     for (const folder of [backups, copies]) mkdirSync(folder);
     cluster = await ClusterProcess.start({
-      ...{
-        dataDir: join(directory.path, 'data'),
-        args: ['--no-restart', '--nodes', `${amount(1, 3)}`],
-      },
+      dataDir: join(directory.path, 'data'),
+      args: ['--no-restart', '--nodes', `${amount(1, 3)}`],
       env: { KVSTORE_BACKUP_FOLDER: backups, KVSTORE_BACKUP_COPY_FOLDER: copies },
     });
     gateway = cluster.http[0]!;
@@ -133,8 +131,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Overwrite');
     await page.shows('Saved as version 3');
     expect(await kv.get('config')).toMatchObject({
-      ...{ value: 'size,2\r\ncolour,red\r\n', contentType: 'text/csv' },
-      ...{ tags: options.tags, expiresAt: theirs.expiresAt },
+      value: 'size,2\r\ncolour,red\r\n',
+      contentType: 'text/csv',
+      tags: options.tags,
+      expiresAt: theirs.expiresAt,
     });
     await page.shows(`From revision ${theirs.revision} to`);
     await page.click(`Compare from revision ${theirs.createRevision}`);
@@ -158,7 +158,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.click('Overwrite');
       await page.shows('Saved as version 1');
       expect(await kv.get('brief')).toMatchObject({
-        ...{ value: 'new', tags: { team: 'blue' } },
+        value: 'new',
+        tags: { team: 'blue' },
         expiresAt: expect.any(Date),
       });
     },

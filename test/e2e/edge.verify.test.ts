@@ -22,8 +22,12 @@ function folder(name: string): string {
 }
 
 const following = (prefix: string): readonly string[] => [
-  ...['--follow', `http://127.0.0.1:${proxy.port}`, '--prefix', prefix],
-  ...['--mirror-token-file', tokenFile],
+  '--follow',
+  `http://127.0.0.1:${proxy.port}`,
+  '--prefix',
+  prefix,
+  '--mirror-token-file',
+  tokenFile,
 ];
 const protectedEdge = (prefix: string) => [...following(prefix), '--auth-token-file', tokenFile];
 const isReady = async ({ rest }: NodeProcess) => (await fetch(`${rest}/readyz`, { headers })).ok;

@@ -30,9 +30,17 @@ const directory = directoryForEachTest();
     const node = await NodeProcess.start({ dataDir: directory.path, args: ['--etcd-port', '0'] });
     const url = `http://127.0.0.1:${await freePort()}`;
     const args = [
-      ...['--data-dir', join(directory.path, 'etcd'), '--unsafe-no-fsync', '--log-level', 'panic'],
-      ...['--listen-client-urls', url, '--advertise-client-urls', url],
-      ...['--listen-peer-urls', 'http://127.0.0.1:0'],
+      '--data-dir',
+      join(directory.path, 'etcd'),
+      '--unsafe-no-fsync',
+      '--log-level',
+      'panic',
+      '--listen-client-urls',
+      url,
+      '--advertise-client-urls',
+      url,
+      '--listen-peer-urls',
+      'http://127.0.0.1:0',
     ];
     const etcd = spawn(ETCD, args, { env: {}, stdio: ['ignore', 'ignore', 'inherit'] });
     const exited = once(etcd, 'exit');

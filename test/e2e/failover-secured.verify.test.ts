@@ -48,8 +48,11 @@ async function createUsers(region: Region, { caFile }: Authority): Promise<void>
   await region.call('PUT', 'admin/users/ann', { roles: ['admin'], password: PASSWORD });
   const kvstore = `kvstore() { '${process.execPath}' '${join(root, 'dist/cli/main.js')}' "$@"; }\n`;
   const env = {
-    ...{ PATH: process.env['PATH'], KVSTORE_ENDPOINTS: region.url, KVSTORE_CA_FILE: caFile },
-    ...{ KVSTORE_USER: 'ann', KVSTORE_PASSWORD: PASSWORD },
+    PATH: process.env['PATH'],
+    KVSTORE_ENDPOINTS: region.url,
+    KVSTORE_CA_FILE: caFile,
+    KVSTORE_USER: 'ann',
+    KVSTORE_PASSWORD: PASSWORD,
   };
   const commands = codeOf('docs/regions.md', 'Credentials and TLS', 'sh');
   await promisify(execFile)('bash', ['-ec', kvstore + commands], { cwd, env });

@@ -19,8 +19,14 @@ const NAMES = Object.keys(INDEXES) as Name[];
 const WRITES_BETWEEN_KILLS = 30;
 /** A write may meet a kill, a lease that has expired, or a badge that is taken. */
 const EXPECTED = new Set([
-  ...['COMMIT_UNKNOWN', 'UNAVAILABLE', 'DEADLINE_EXCEEDED', 'NO_LEADER', 'OVERLOADED'],
-  ...['LEASE_NOT_FOUND', 'CONDITION_FAILED', 'UNIQUE_VIOLATION'],
+  'COMMIT_UNKNOWN',
+  'UNAVAILABLE',
+  'DEADLINE_EXCEEDED',
+  'NO_LEADER',
+  'OVERLOADED',
+  'LEASE_NOT_FOUND',
+  'CONDITION_FAILED',
+  'UNIQUE_VIOLATION',
 ]);
 
 const directory = directoryForEachTest();
@@ -74,7 +80,10 @@ test.each(EACH_LAYOUT)(
         for (let revision = first; revision <= last; revision++) {
           const { found, scanned } = await readBoth(alone, name, revision);
           expect({ seed, storage, name, revision, rows: found }).toEqual({
-            ...{ seed, storage, name, revision },
+            seed,
+            storage,
+            name,
+            revision,
             rows: scanned,
           });
           rows += found.length;

@@ -105,7 +105,10 @@ class Listing {
     const prefixes = this.#pages.flatMap((page) => page.prefixes ?? []);
     const [revision] = [...revisions] as [number];
     return {
-      ...{ revision, moment: this.#moment, prefix, delimiter },
+      revision,
+      moment: this.#moment,
+      prefix,
+      delimiter,
       entries: reverse ? entries.toReversed() : entries,
       prefixes: reverse ? prefixes.toReversed() : prefixes,
     };

@@ -23,18 +23,25 @@ require('node:module').registerHooks({
 const NEST = '@nestjs/core';
 const NATS = '@nats-io/nats-core';
 const LARGE = [
-  ...[NEST, 'fastify', 'typeorm', NATS, 'zod', 'graphql', 'yaml', 'jose', 'ldapts', 'ws'],
-  ...[
-    '@opentelemetry/api',
-    '@opentelemetry/sdk-node',
-    '@aws-sdk/client-s3',
-    'libs/backup',
-    'libs/audit',
-    'libs/sinks',
-    'libs/mirrors',
-    'libs/failover',
-    'etcd port',
-  ],
+  NEST,
+  'fastify',
+  'typeorm',
+  NATS,
+  'zod',
+  'graphql',
+  'yaml',
+  'jose',
+  'ldapts',
+  'ws',
+  '@opentelemetry/api',
+  '@opentelemetry/sdk-node',
+  '@aws-sdk/client-s3',
+  'libs/backup',
+  'libs/audit',
+  'libs/sinks',
+  'libs/mirrors',
+  'libs/failover',
+  'etcd port',
 ];
 
 test.each([

@@ -23,7 +23,8 @@ test('status, readiness, log and a metric name the open gateway until it has its
     dataDir: join(directory.path, 'data'),
     args: ['--layout', 'nodes'],
     env: {
-      ...{ KVSTORE_AUTH_TOKEN_FILE: tokenFile, TEST_FAULTS: directory.path },
+      KVSTORE_AUTH_TOKEN_FILE: tokenFile,
+      TEST_FAULTS: directory.path,
       NODE_OPTIONS: `--import ${join(root, 'test/alerts/preloaded.ts')}`,
     },
   });

@@ -194,7 +194,9 @@ describe.each(Object.entries(packages))('from the %s', (kind, make) => {
           dataDir: project,
           program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
           env: {
-            ...{ PATH, KVSTORE_TLS_CERT_FILE: certFile, KVSTORE_TLS_KEY_FILE: keyFile },
+            PATH,
+            KVSTORE_TLS_CERT_FILE: certFile,
+            KVSTORE_TLS_KEY_FILE: keyFile,
             KVSTORE_TLS_CA_FILE: authority.caFile,
             KVSTORE_TLS_CLIENT_AUTH: 'require_and_verify_client_cert',
           },

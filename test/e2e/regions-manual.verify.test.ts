@@ -100,15 +100,12 @@ withOpenssl(
     const secured = (name: string) => {
       writeFileSync(join(cwd, name), randomBytes(32));
       const env = {
-        ...{ KVSTORE_TLS_CERT_FILE: certFile, KVSTORE_TLS_KEY_FILE: keyFile },
-        ...{
-          KVSTORE_ENCRYPTION_KEY_FILE: join(cwd, name),
-          KVSTORE_MIRROR_CA_FILE: authority.caFile,
-        },
-        ...{
-          KVSTORE_MIRROR_USER: 'mirror',
-          KVSTORE_MIRROR_PASSWORD_FILE: join(cwd, 'mirror.password'),
-        },
+        KVSTORE_TLS_CERT_FILE: certFile,
+        KVSTORE_TLS_KEY_FILE: keyFile,
+        KVSTORE_ENCRYPTION_KEY_FILE: join(cwd, name),
+        KVSTORE_MIRROR_CA_FILE: authority.caFile,
+        KVSTORE_MIRROR_USER: 'mirror',
+        KVSTORE_MIRROR_PASSWORD_FILE: join(cwd, 'mirror.password'),
       };
       return { env };
     };
@@ -128,8 +125,10 @@ withOpenssl(
       detail: expect.stringMatching(/Check the credentials/),
     });
     await shell(codeOf(PAGE, 'Credentials and TLS', 'sh'), {
-      ...{ KVSTORE_ENDPOINTS: east.url, KVSTORE_CA_FILE: authority.caFile },
-      ...{ KVSTORE_USER: 'ann', KVSTORE_PASSWORD: password },
+      KVSTORE_ENDPOINTS: east.url,
+      KVSTORE_CA_FILE: authority.caFile,
+      KVSTORE_USER: 'ann',
+      KVSTORE_PASSWORD: password,
     });
     expect(await west.mirror('follow')).toMatchObject({ role: 'standby' });
     await eventually('the users have come', async () => {

@@ -268,10 +268,8 @@ test('a protected store comes back protected, with its settings, and a lock stay
   const from = ['--from', part.rows[0]!.source.cluster_id];
   const settings = { users: 'restored', roles: 'restored', limits: 'kept', retention: 'restored' };
   expect(backup(node, 'restore', ...from, '--replace')).toMatchObject({
-    ...{
-      status: 0,
-      stderr: expect.stringMatching(`^${PLAIN_TEXT}.*sinks are paused: old.*\n$`) as string,
-    },
+    status: 0,
+    stderr: expect.stringMatching(`^${PLAIN_TEXT}.*sinks are paused: old.*\n$`) as string,
     rows: [{ phase: 'done', keys: 2, kept_keys: 1, settings: { ...settings, quotas: 'restored' } }],
   });
   await expect(kv.call('Get', { namespace: 'two', key: 'k' })).rejects.toMatchObject({

@@ -67,7 +67,8 @@ test('from the release, under its own supervisor: nothing is lost or applied twi
 
 test('from another build of nodes: it waits for a whole cluster, and a second time does nothing', async () => {
   const cluster = await ClusterProcess.start({
-    ...{ dataDir: join(directory.path, 'nodes'), args: ['--layout', 'nodes'] },
+    dataDir: join(directory.path, 'nodes'),
+    args: ['--layout', 'nodes'],
     main: anotherBuild(),
   });
   await cluster.command('stop', 'node-3');

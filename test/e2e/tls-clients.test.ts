@@ -65,7 +65,10 @@ with grpc.secure_channel('${node.grpc}', trusted) as channel:
     try {
       const { outputFiles } = await build({
         stdin: { contents: `export * from '@kvstore/client'`, resolveDir: root },
-        ...{ bundle: true, write: false, format: 'iife', globalName: 'kvstore' },
+        bundle: true,
+        write: false,
+        format: 'iife',
+        globalName: 'kvstore',
         platform: 'browser',
       });
       await browser.open(node.rest);

@@ -124,18 +124,26 @@ test('random revisions since the first backup are restored as they were acknowle
 
   const maker = new BackupMaker({
     ...shared,
-    ...{ pulls, storages, marked, clusterTag, version: 'test' },
+    pulls,
+    storages,
+    marked,
+    clusterTag,
+    version: 'test',
     committed: async () => 0,
     cluster: { id: CLUSTER_ID, name: 'test' },
   });
   const [before, first] = await Promise.all([write(1), maker.make(repository)]);
   const tail = new LogTail(first.record.position, {
-    ...{ pulls, marked, timers: realTimers },
+    pulls,
+    marked,
+    timers: realTimers,
     archive: undefined,
   });
   let archived: LogIndex = first.record.position.index;
   const archiving = new LogArchiver({
-    ...{ repository, tail, timers: realTimers },
+    repository,
+    tail,
+    timers: realTimers,
     onArchived: (last) => (archived = last),
   }).run();
   const between = await write(2);

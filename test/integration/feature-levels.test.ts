@@ -193,7 +193,10 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     const set = { kind: 'set', body: encodeQuotaLimits(limits) } as const;
     const claim = { kind: 'claim', holder: pick('one', 'two'), ttlMs: 5 * HOUR_MS } as const;
     return {
-      ...{ kind: 'change-definition', principal: 'alice', namespace: 'default', ...NOT_ONCE },
+      kind: 'change-definition',
+      principal: 'alice',
+      namespace: 'default',
+      ...NOT_ONCE,
       id: pick(quotaId('default'), quotaId('other'), { kind: 'sink', namespace: '', name: 'ä' }),
       ifVersion: pick(undefined, undefined, 0, random.below(20)),
       change: pick<DefinitionChange>(set, set, set, claim, { kind: 'delete' }),
@@ -203,8 +206,12 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     const cursor = revision(Math.max(0, machine.revision - random.below(30)));
     const body = encodeSinkBody({ mode: pick('active', 'paused'), cursor, rest: encodeUtf8('{}') });
     return {
-      ...{ kind: 'change-definition', principal: 'alice', namespace: 'default', ...NOT_ONCE },
-      ...{ id: { kind: SINK_KIND, namespace: '', name: pick('a', 'b') }, ifVersion: undefined },
+      kind: 'change-definition',
+      principal: 'alice',
+      namespace: 'default',
+      ...NOT_ONCE,
+      id: { kind: SINK_KIND, namespace: '', name: pick('a', 'b') },
+      ifVersion: undefined,
       change: { kind: 'set', body },
     };
   };
@@ -221,8 +228,15 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       return { kind: 'change-definition', ...write, id: schema.id, ifVersion: undefined, change };
     }
     return {
-      ...{ kind: 'put', ...write, key: encodeUtf8('a'), conditions: [], value: encodeUtf8('1') },
-      ...{ contentType: 'text/plain', tags: [], ttlMs: 1, idempotencyKey: pick(undefined, 'once') },
+      kind: 'put',
+      ...write,
+      key: encodeUtf8('a'),
+      conditions: [],
+      value: encodeUtf8('1'),
+      contentType: 'text/plain',
+      tags: [],
+      ttlMs: 1,
+      idempotencyKey: pick(undefined, 'once'),
       ...pick({}, { schemas: EXEMPT }, { schemas: schemaDigest([schema]) }),
     };
   };
@@ -293,8 +307,12 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     const spec = { prefix: encodeUtf8(pick('j', 'j', '')), fields, isUnique: pick(true, false) };
     const set = { kind: 'set', body: encodeIndexSpec(spec) } as const;
     return {
-      ...{ kind: 'change-definition', principal: 'alice', namespace: 'default', ...NOT_ONCE },
-      ...{ id: indexId('indexed', pick('a', 'b', 'c')), ifVersion: undefined },
+      kind: 'change-definition',
+      principal: 'alice',
+      namespace: 'default',
+      ...NOT_ONCE,
+      id: indexId('indexed', pick('a', 'b', 'c')),
+      ifVersion: undefined,
       change: pick<DefinitionChange>(set, set, set, { kind: 'delete' }),
     };
   };
@@ -307,12 +325,17 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
         : '';
     const rest = pick('}', '}', '}', '}', ',"s":1}', '', `}${' '.repeat(70_000)}`);
     return {
-      ...{ kind: 'put', principal: 'alice', namespace: 'indexed', ...NOT_ONCE, conditions: [] },
+      kind: 'put',
+      principal: 'alice',
+      namespace: 'indexed',
+      ...NOT_ONCE,
+      conditions: [],
       key: encodeUtf8(`j${random.below(30)}`),
       value: encodeUtf8(
         `{${array}"s":"${text}","n":[${number}],"b":${pick(true, false, null)}${rest}`,
       ),
-      ...{ contentType: '', tags: pick([], [{ name: 'team', value: 'ö' }]) },
+      contentType: '',
+      tags: pick([], [{ name: 'team', value: 'ö' }]),
       ttlMs: 1 + random.below(10 * HOUR_MS),
     };
   };
@@ -385,12 +408,21 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     );
   };
   const putStamped = (): Encodable => ({
-    ...{ kind: 'transaction', principal: 'alice', namespace: 'stamped', ...NOT_ONCE },
-    ...{ compares: [], failure: [] },
+    kind: 'transaction',
+    principal: 'alice',
+    namespace: 'stamped',
+    ...NOT_ONCE,
+    compares: [],
+    failure: [],
     success: [
       {
-        ...{ kind: 'put', key: encodeUtf8(`s${random.below(10)}`), value: encodeUtf8('v') },
-        ...{ contentType: '', tags: [], ttlMs: pick(undefined, HOUR_MS), isStamped: true },
+        kind: 'put',
+        key: encodeUtf8(`s${random.below(10)}`),
+        value: encodeUtf8('v'),
+        contentType: '',
+        tags: [],
+        ttlMs: pick(undefined, HOUR_MS),
+        isStamped: true,
       },
     ],
   });

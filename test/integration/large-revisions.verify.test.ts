@@ -29,8 +29,13 @@ const cluster = new LocalCluster({
     log: new MemoryLogStore(),
     hardStates: new MemoryHardState(),
     store: await LsmStore.open({
-      ...{ files: new MemoryEngineFiles(), config: lsmConfig({}), timers: realTimers },
-      ...{ label: 'test', keys: KEY_RULES, setsAside: false, onFatal },
+      files: new MemoryEngineFiles(),
+      config: lsmConfig({}),
+      timers: realTimers,
+      label: 'test',
+      keys: KEY_RULES,
+      setsAside: false,
+      onFatal,
     }),
   }),
 });

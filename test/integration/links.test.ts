@@ -32,7 +32,10 @@ async function lanesOf(node: NodeId, behind: Lanes): Promise<Lanes> {
   proxies.set(node, await TcpProxy.start(listener.port));
   const linked = (lane: keyof Lanes): LinkedBus =>
     new LinkedBus({
-      ...{ behind: behind[lane], listener, lane, hasBeats: lane === 'control' },
+      behind: behind[lane],
+      listener,
+      lane,
+      hasBeats: lane === 'control',
       peerOf: subjects.nodeOf(OPERATIONS[lane]),
       isOwn: (subject) => subject === subjects.consensus(node, OPERATIONS[lane]),
       locate: async (peer) => {

@@ -103,8 +103,14 @@ async function written(
 ): Promise<[readonly Step[], readonly Backup[]]> {
   const root = join(directory.path, 'storage');
   const store = await openLsmStore({
-    ...{ disk: new NodeDisk(root), root, directory: 'storage', label: 'test/g0/node-1' },
-    ...{ timers: realTimers, clock: realClock, keys: KEY_RULES, setsAside: false },
+    disk: new NodeDisk(root),
+    root,
+    directory: 'storage',
+    label: 'test/g0/node-1',
+    timers: realTimers,
+    clock: realClock,
+    keys: KEY_RULES,
+    setsAside: false,
     // So small that compactions drop history.
     config: { memtableBytes: 16 * 1024, levelZeroSegments: 2 },
     onFatal: (error) => {

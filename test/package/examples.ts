@@ -53,8 +53,14 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
     mkdirSync(folder);
     writeFileSync(join(folder, 'package.json'), JSON.stringify({ type }));
     const compilerOptions = {
-      ...{ strict: true, target: 'es2022', outDir: 'out', rootDir: '.', skipLibCheck: true },
-      ...{ experimentalDecorators: true, emitDecoratorMetadata: true, ...options },
+      strict: true,
+      target: 'es2022',
+      outDir: 'out',
+      rootDir: '.',
+      skipLibCheck: true,
+      experimentalDecorators: true,
+      emitDecoratorMetadata: true,
+      ...options,
     };
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
     const files = chosen.map(({ file, heading, code }) => ({

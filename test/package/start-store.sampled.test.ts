@@ -21,7 +21,9 @@ async function programWith(rest: string) {
     console.log(store.url);
     ${rest}`;
   const env = {
-    ...{ PATH: process.env['PATH'], TMPDIR: directory.path, NODE_DISABLE_COMPILE_CACHE: '1' },
+    PATH: process.env['PATH'],
+    TMPDIR: directory.path,
+    NODE_DISABLE_COMPILE_CACHE: '1',
     // The store would not start with it.
     KVSTORE_CONFIG: 'missing.yaml',
     KVSTORE_MEMTABLE_SIZE: 'invalid',

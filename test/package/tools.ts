@@ -9,9 +9,20 @@ export type Run = (cwd: string, ...line: readonly [string, ...string[]]) => Prom
 /** Why no devDependencies: `npm ci` and every install from git would fetch them. */
 const FETCHED = ['vitest@5.1.2', 'vite@8.4.6', 'express@5.3.0', '@nestjs/config@12.1.1'];
 const LINKED = [
-  ...['jest', 'zod', 'keyv', 'unstorage', 'express-session', 'graphql-ws'],
-  ...['@nestjs/common', '@nestjs/core', '@nestjs/microservices', 'rxjs'],
-  ...['@types/node', '@types/jest', '@types/express', '@types/express-session'],
+  'jest',
+  'zod',
+  'keyv',
+  'unstorage',
+  'express-session',
+  'graphql-ws',
+  '@nestjs/common',
+  '@nestjs/core',
+  '@nestjs/microservices',
+  'rxjs',
+  '@types/node',
+  '@types/jest',
+  '@types/express',
+  '@types/express-session',
 ];
 
 export async function installTools(folder: string, run: Run): Promise<void> {

@@ -33,9 +33,24 @@ const OF_THE_KEY =
 
 /** Keys that a restore brings back, as paths below `/keys/`. */
 export const DURABLE_KEYS = [
-  ...['text', 'json', 'unicode/%E2%9C%93', 'binary', 'empty', 'gzip', 'counter', 'expiring'],
-  ...['ttl-set-later', 'value-file', 'large', 'once', 'txn/a', 'txn/sum', 'batch/1', 'app:cart'],
-  ...['text?namespace=other', 'tail'],
+  'text',
+  'json',
+  'unicode/%E2%9C%93',
+  'binary',
+  'empty',
+  'gzip',
+  'counter',
+  'expiring',
+  'ttl-set-later',
+  'value-file',
+  'large',
+  'once',
+  'txn/a',
+  'txn/sum',
+  'batch/1',
+  'app:cart',
+  'text?namespace=other',
+  'tail',
 ];
 export const REMOVED_KEYS = ['deleted', 'range/1', 'range/2', 'revoked'];
 export const LEASED_KEYS = ['leased', 'lock'];
@@ -143,9 +158,17 @@ export async function readEveryRecord(rest: string, lease: number): Promise<Answ
     answers[name] = await answerOf(await call(rest, path, options), path);
   };
   const paths = [
-    ...['keys/counter?revision=1', 'keys/counter?revision=3', 'history/counter', 'history/deleted'],
-    ...['keys?prefix=txn/', 'locks/lock', `leases/${lease}`, 'admin/retention'],
-    ...['admin/users', 'admin/roles', 'admin/limits'],
+    'keys/counter?revision=1',
+    'keys/counter?revision=3',
+    'history/counter',
+    'history/deleted',
+    'keys?prefix=txn/',
+    'locks/lock',
+    `leases/${lease}`,
+    'admin/retention',
+    'admin/users',
+    'admin/roles',
+    'admin/limits',
   ];
   for (const path of paths) await read(path, path);
   await read('without credentials', 'keys/text', { login: null });

@@ -49,9 +49,19 @@ export class Authority {
     }
     openssl(
       folder,
-      ...['req', '-x509', ...KEY, '-days', '30', '-subj', `/CN=${name}`],
-      ...['-keyout', `${name}.key`, '-out', `${name}.crt`],
-      ...['-addext', 'keyUsage=critical,keyCertSign,cRLSign'],
+      'req',
+      '-x509',
+      ...KEY,
+      '-days',
+      '30',
+      '-subj',
+      `/CN=${name}`,
+      '-keyout',
+      `${name}.key`,
+      '-out',
+      `${name}.crt`,
+      '-addext',
+      'keyUsage=critical,keyCertSign,cRLSign',
     );
   }
 
@@ -68,8 +78,15 @@ export class Authority {
     const folder = this.#folder;
     openssl(
       folder,
-      ...['req', ...KEY, '-utf8', '-subj', name.startsWith('/') ? name : `/CN=${name}`],
-      ...['-keyout', `${file}.key`, '-out', `${file}.csr`],
+      'req',
+      ...KEY,
+      '-utf8',
+      '-subj',
+      name.startsWith('/') ? name : `/CN=${name}`,
+      '-keyout',
+      `${file}.key`,
+      '-out',
+      `${file}.csr`,
     );
     const lines = [`basicConstraints=${constraints}`];
     if (use !== undefined) lines.push(`extendedKeyUsage=${use}`);
@@ -77,13 +94,26 @@ export class Authority {
     writeFileSync(join(folder, `${file}.ext`), lines.join('\n'));
     openssl(
       folder,
-      ...['x509', '-req', '-in', `${file}.csr`, '-out', `${file}.crt`, '-days', String(days)],
-      ...['-CA', `${this.#name}.crt`, '-CAkey', `${this.#name}.key`, '-CAcreateserial'],
-      ...['-extfile', `${file}.ext`],
+      'x509',
+      '-req',
+      '-in',
+      `${file}.csr`,
+      '-out',
+      `${file}.crt`,
+      '-days',
+      String(days),
+      '-CA',
+      `${this.#name}.crt`,
+      '-CAkey',
+      `${this.#name}.key`,
+      '-CAcreateserial',
+      '-extfile',
+      `${file}.ext`,
     );
     const [certFile, keyFile] = [join(folder, `${file}.crt`), join(folder, `${file}.key`)];
     return {
-      ...{ certFile, keyFile },
+      certFile,
+      keyFile,
       get cert() {
         return readFileSync(certFile);
       },

@@ -14,7 +14,9 @@ export async function optionalFeatures(folder: string): Promise<Record<string, s
     KVSTORE_MIRROR_PEER: `http://127.0.0.1:${await freePort()}`,
     KVSTORE_SINK_DESTINATIONS: JSON.stringify([
       {
-        ...{ name: 'hook', type: 'webhook', url: `http://127.0.0.1:${await freePort()}` },
+        name: 'hook',
+        type: 'webhook',
+        url: `http://127.0.0.1:${await freePort()}`,
         secret: `whsec_${randomBytes(32).toString('base64')}`,
       },
     ]),

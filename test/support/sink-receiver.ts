@@ -48,11 +48,14 @@ export async function webhookReceiver(folder: string): Promise<Receiver> {
   await restart();
   return {
     destination: {
-      ...{ type: 'webhook', url: `https://127.0.0.1:${port}/` },
+      type: 'webhook',
+      url: `https://127.0.0.1:${port}/`,
       secret: `whsec_${randomBytes(32).toString('base64')}`,
       ca_file: join(folder, 'receiver-tls/ca.crt'),
     },
-    ...{ kill, restart, close: kill },
+    kill,
+    restart,
+    close: kill,
     async received() {
       const lines = readFileSync(file, 'utf8').split('\n');
       const batches = lines.filter((line) => line.endsWith('];'));

@@ -61,7 +61,8 @@ export async function startSlapd(
   await eventually('slapd listens', () => child.exitCode === null && isListening(port));
   const proxies: Server[] = [];
   return {
-    ...{ port, securePort },
+    port,
+    securePort,
     async withLogonNames(uids) {
       const proxy = logonProxy(port, uids).listen(0, '127.0.0.1');
       proxies.push(proxy);

@@ -76,7 +76,9 @@ async function startNode(dataDir: string): Promise<Running> {
   let node = await NodeProcess.start({ dataDir, env });
   const { rest, grpc, metrics } = node;
   return {
-    ...{ endpoints: [rest], grpc, metrics },
+    endpoints: [rest],
+    grpc,
+    metrics,
     restart: async () => {
       await node.kill();
       node = await NodeProcess.start({ dataDir, env });
@@ -90,7 +92,9 @@ async function startCluster(dataDir: string, layout: Layout): Promise<Running> {
   const [grpc = ''] = cluster.grpc;
   const [first = ''] = cluster.processesOf('gateway');
   return {
-    ...{ endpoints: cluster.http, grpc, metrics: String(cluster.member(first).metrics) },
+    endpoints: cluster.http,
+    grpc,
+    metrics: String(cluster.member(first).metrics),
     restart: async () => {
       // The supervisor starts them again.
       await cluster.kill(...cluster.processesOf('consensus', 'storage', 'gateway'));

@@ -96,13 +96,23 @@ export async function openService(
     onFatal: context.onFatal,
   };
   const service = new BackupService({
-    ...{ ...shared, ...reporting },
-    ...{ target, clusterId, keys: settings.keys, archive: context.archive },
+    ...shared,
+    ...reporting,
+    target,
+    clusterId,
+    keys: settings.keys,
+    archive: context.archive,
     notePath: join(context.dataPath, 'history.json'),
     location: `${hostname()}:${context.dataPath}`,
     confirmedCommit: () => confirmedCommit(context.client),
     maker: new BackupMaker({
-      ...{ ...shared, bus: lanes.data, frames, subjects, storages, clusterTag, version },
+      ...shared,
+      bus: lanes.data,
+      frames,
+      subjects,
+      storages,
+      clusterTag,
+      version,
       committed: async () => {
         const nodes = await context.client.status(STATUS_MS);
         return Math.max(0, ...nodes.map(({ consensus }) => consensus?.commitIndex ?? 0));
@@ -119,7 +129,11 @@ export async function openService(
         : (backup, repository) => verify(repository, backup, sampleRate, context),
   });
   const restores = new RestoreService({
-    ...{ ...reporting, target, clock, timers, client: context.client },
+    ...reporting,
+    target,
+    clock,
+    timers,
+    client: context.client,
     ownHistory: () => service.ownHistory(),
     wasTakenOver: () => service.wasTakenOver(),
     keys: settings.keys,

@@ -106,14 +106,30 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   const onFatal = stopOn(log);
   const shared = { clock: systemClock, timers: systemTimers, random: systemRandom(), onFatal };
   const client = new ClusterClient({
-    ...{ ...shared, gateway: name, cluster: config.cluster, group: GROUP, incarnation, secret },
-    ...{ localTag, nodes, home, lanes },
+    ...shared,
+    gateway: name,
+    cluster: config.cluster,
+    group: GROUP,
+    incarnation,
+    secret,
+    localTag,
+    nodes,
+    home,
+    lanes,
     diskTag: () => options.clusterTag,
   });
   const archive = options.archive?.(frames);
   const open = async (): Promise<OpenedService> =>
     openService(settings, {
-      ...{ ...shared, frames, subjects, nodes, archive, client, version, log, shutdown },
+      ...shared,
+      frames,
+      subjects,
+      nodes,
+      archive,
+      client,
+      version,
+      log,
+      shutdown,
       cluster: config.cluster,
       clusterId:
         options.clusterId ?? (await clusterIdFrom(connection, frames, nodes, options.clusterTag)),

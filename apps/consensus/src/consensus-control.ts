@@ -85,7 +85,13 @@ function selfOf(
     const { term } = consensus.status();
     const start = consensus.stores.starts.own;
     return {
-      ...{ disk, clusterId, founders, admitted, removed, term, start },
+      disk,
+      clusterId,
+      founders,
+      admitted,
+      removed,
+      term,
+      start,
       ...(link !== undefined && { link }),
       ...(clusterId === undefined && consensus.isAskingMembers && { isStarting: true }),
       ...(keyring !== undefined && { dataKey: dataKeyText(keyring) }),

@@ -53,7 +53,14 @@ async function open(
   const { incarnation, established } = directory.identity;
   const context: NodeContext = {
     ...identity,
-    ...{ node, nodes, directory, incarnation, established, disk, dataPath: path, keyring },
+    node,
+    nodes,
+    directory,
+    incarnation,
+    established,
+    disk,
+    dataPath: path,
+    keyring,
     lanes: { data: bus, control: bus },
     clock: realClock,
     timers: realTimers,
@@ -201,8 +208,12 @@ test('a new node without the master key of a member is refused, and joins with i
   const keyringOf = async (byte: number): Promise<RotatingKeyring> => {
     const keyring = await RotatingKeyring.open({
       master: new FileMasterKey(new Uint8Array(32).fill(byte)),
-      ...{ previous: [], rotationMs: 1_000, clock: realClock, timers: realTimers },
-      ...{ onFailure: () => undefined, onFatal: () => undefined },
+      previous: [],
+      rotationMs: 1_000,
+      clock: realClock,
+      timers: realTimers,
+      onFailure: () => undefined,
+      onFatal: () => undefined,
     });
     keyring.close();
     return keyring;

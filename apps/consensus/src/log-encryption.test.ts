@@ -53,10 +53,19 @@ async function restart(keyring: RotatingKeyring | undefined) {
   const { incarnation, established } = directory.identity;
   await directory.found('id', { [node]: directory.identity.disk });
   const context: NodeContext = {
-    ...{ ...identity, node, nodes: [node], incarnation, established, directory },
+    ...identity,
+    node,
+    nodes: [node],
+    incarnation,
+    established,
+    directory,
     keyring,
-    ...{ disk, dataPath: '/data', lanes: { data: bus, control: bus } },
-    ...{ clock: realClock, timers, random: new SeededRandom(1) },
+    disk,
+    dataPath: '/data',
+    lanes: { data: bus, control: bus },
+    clock: realClock,
+    timers,
+    random: new SeededRandom(1),
     onFatal: (error) => failures.push(error),
   };
   running = await Consensus.open(context, {}, logger);

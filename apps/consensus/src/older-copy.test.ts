@@ -250,8 +250,13 @@ test('one that knows only members which were replaced hears of the present ones'
   const sender = { role: SenderRole.consensus, name: n4, incarnation: 1 };
   const mark = encodeMark({
     clusterTag: clusterTagOf(CLUSTER_ID),
-    ...{ commitIndex: LOG_START.index, chain: LOG_START.chain, cutPoint: LOG_START.index },
-    ...{ flushTo: LOG_START.index, archiveFrom: LOG_START.index, epoch: 0, restMs: 0 },
+    commitIndex: LOG_START.index,
+    chain: LOG_START.chain,
+    cutPoint: LOG_START.index,
+    flushTo: LOG_START.index,
+    archiveFrom: LOG_START.index,
+    epoch: 0,
+    restMs: 0,
     members: [n3, n4],
   });
   const frame = new FrameCodec({ ...identity, sender }).seal(FrameKind.mark, term(1), mark);

@@ -87,8 +87,17 @@ export async function serveConsensus(
     nats === undefined
       ? { lanes, link: undefined }
       : await openLinks({
-          ...{ config, group: GROUP, node: name, secret, tls: nats.tls, lanes },
-          ...{ plainLinks, frames, metrics, log, shutdown },
+          config,
+          group: GROUP,
+          node: name,
+          secret,
+          tls: nats.tls,
+          lanes,
+          plainLinks,
+          frames,
+          metrics,
+          log,
+          shutdown,
         });
   const context = {
     ...member,

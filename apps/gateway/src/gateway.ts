@@ -82,7 +82,9 @@ export class Gateway {
       requiresClientCertificate: options.tls?.requiresClientCertificate,
     });
     const http = await HttpApp.create(GatewayModule.register(service, options), {
-      ...{ log, control, corsOrigins },
+      log,
+      control,
+      corsOrigins,
       rawBodyMethods: ['PUT', 'DELETE'],
       limits: { ...(bodiesBytesMax && { bodiesBytesMax }), ...options.httpLimits },
       refusalOf: (request, route, id) =>

@@ -127,7 +127,16 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     });
   const services = { ...host.services, [role]: { name, frames } };
   const gateway = await Gateway.create({
-    ...{ client, access, audit, sinks, tls, self, imports, metrics, health, log },
+    client,
+    access,
+    audit,
+    sinks,
+    tls,
+    self,
+    imports,
+    metrics,
+    health,
+    log,
     host: config.host,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,

@@ -22,7 +22,14 @@ export async function openSinks(
     plainPlaces: [...destinations.values()].flatMap(({ isPlain, place }) => (isPlain ? place : [])),
     start: (stores, identity) =>
       new Dispatcher({
-        ...{ ...parts, gateway, cluster, clock, timers, log, destinations, show: eventOf },
+        ...parts,
+        gateway,
+        cluster,
+        clock,
+        timers,
+        log,
+        destinations,
+        show: eventOf,
         refusalOf: (sink) => refusalOfOwner(stores, sink),
         expiryLimit: expiryLimitOfSinks(identity),
       }),

@@ -25,7 +25,12 @@ export async function startGateway(start: ServiceStart): Promise<void> {
   const { secret, lanes, metrics } = await joinCluster(start, { group: GROUP, role: ROLE, name });
   const { gateway, client, health, claim } = await openGateway(start, {
     cluster: {
-      ...{ gateway: name, cluster: config.cluster, group: GROUP, secret, nodes, lanes },
+      gateway: name,
+      cluster: config.cluster,
+      group: GROUP,
+      secret,
+      nodes,
+      lanes,
       // Why the time: a gateway stores nothing, so it cannot count its starts.
       incarnation: Date.now(),
       home: numberOf(name),

@@ -41,7 +41,9 @@ interface Message {
 
 /** Events that report a fault in the page. */
 const FAULTS: ReadonlySet<string> = new Set([
-  ...['Log.entryAdded', 'Network.loadingFailed', 'Runtime.exceptionThrown'],
+  'Log.entryAdded',
+  'Network.loadingFailed',
+  'Runtime.exceptionThrown',
 ]);
 
 /** One browser with one page. */

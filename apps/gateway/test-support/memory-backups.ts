@@ -55,7 +55,13 @@ export class MemoryBackups {
 function doneOf({ from = '', backup = '', ...point }: RestoreRequest, time: string): RestoreState {
   const source = { clusterId: from, cluster: point.namespace ?? '', backup };
   return {
-    ...{ since: time, phase: 'done', done: 3, of: 3, keys: 3, expiredKeys: 2, leasedKeys: 1 },
+    since: time,
+    phase: 'done',
+    done: 3,
+    of: 3,
+    keys: 3,
+    expiredKeys: 2,
+    leasedKeys: 1,
     source: { ...source, revision: point.revision ?? 0, time: point.time ?? time },
     newRevision: 9,
     ticketHash: point.ticketHash,

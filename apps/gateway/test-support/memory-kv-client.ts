@@ -199,8 +199,12 @@ export class MemoryKvClient implements KvClient {
   /** Every storage has a master key. */
   async encryption(request: string, timeoutMs: number): Promise<readonly NodeStatus[]> {
     const encryption = {
-      ...{ masterKey: 'file:a', opens: ['file:a'], isResealing: request === 'reseal' },
-      ...{ plaintextBytes: 1, bytesByMasterKey: { 'file:a': 2 }, plainLeftovers: [] },
+      masterKey: 'file:a',
+      opens: ['file:a'],
+      isResealing: request === 'reseal',
+      plaintextBytes: 1,
+      bytesByMasterKey: { 'file:a': 2 },
+      plainLeftovers: [],
     };
     const storage = { encryption } as unknown as NodeStatus['storage'];
     return (await this.status(timeoutMs)).map((node) => ({ ...node, storage }));

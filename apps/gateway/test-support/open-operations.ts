@@ -15,7 +15,9 @@ import type { MemoryKvClient } from './memory-kv-client.ts';
 export function openOperations(client: MemoryKvClient, log = new KvLogger('fatal')) {
   const metrics = new MetricRegistry();
   const { calls, watches } = new Service({
-    ...{ client, metrics, log },
+    client,
+    metrics,
+    log,
     identity: { cluster: 'dev', group: 'g0', gateway: 'g', version: '0.1.0', nats: () => null },
     access: new Access(log),
     authenticator: NO_AUTHENTICATION,

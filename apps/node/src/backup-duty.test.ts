@@ -16,7 +16,10 @@ function cluster(named?: string) {
         return isHeard && isAsked && duties[at]!.isRunning === isRunning;
       });
     return new BackupDuty({
-      ...{ named, node: nodeId(name), clock: { monotonicMs: () => nowMs }, log: { event() {} } },
+      named,
+      node: nodeId(name),
+      clock: { monotonicMs: () => nowMs },
+      log: { event() {} },
       cluster: {
         members: () => state.members.map(nodeId),
         isReady: () => state.reachable.includes(name),

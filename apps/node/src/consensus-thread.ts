@@ -68,7 +68,9 @@ await runMain(async () => {
   const archive =
     nats &&
     new (await import('@kvstore/event-log')).StreamArchive({
-      ...{ connection: nats.data.connection, cluster: config.cluster, group: GROUP },
+      connection: nats.data.connection,
+      cluster: config.cluster,
+      group: GROUP,
       frames: connection.frames(0),
       keyring: start.keyring,
     });

@@ -63,7 +63,11 @@ export async function joinNodes(
     };
   }
   const connection = await connectToNats(start, {
-    ...{ group, role: 'consensus', name: node, hearsItself: false, onStatus },
+    group,
+    role: 'consensus',
+    name: node,
+    hearsItself: false,
+    onStatus,
     // Why: it carries what all three parts ask, and every process may answer a gateway.
     inbox: { role: 'gateway', name: config.gatewayName },
   });

@@ -57,7 +57,10 @@ export class NodeBackups {
     const { config, log, shutdown } = start;
     if (!hasBackups(config)) return;
     const duty = new BackupDuty({
-      ...{ log, node: context.node, named: config.backupNode, clock: context.clock },
+      log,
+      node: context.node,
+      named: config.backupNode,
+      clock: context.clock,
       cluster: { members: () => client.memberNames, isReady: () => client.notReady === undefined },
       others: () => this.#others(),
       startService: () => {

@@ -105,7 +105,11 @@ export async function startNode(start: ServiceStart, program: URL): Promise<Addr
     services: { [SenderRole.storage]: { name: node, frames: storageFrames } },
   });
   const backups: NodeBackups = new NodeBackups({
-    ...{ start, context, client, subjects, outside: outside.control },
+    start,
+    context,
+    client,
+    subjects,
+    outside: outside.control,
     frames: framesOf(SenderRole.backup, incarnation),
   });
   const replica = gateway.http.get<Replica>(REPLICA);

@@ -7,7 +7,10 @@ import type { ReplicaStoreStatistics } from '@kvstore/replica';
 export function memoryStatus(budget: MemoryBudget, store: ReplicaStoreStatistics): StorageMemory {
   const { limitBytes, neededBytes, poolBytes, cacheSizedBy } = budget;
   return {
-    ...{ limitBytes, neededBytes, poolBytes, cacheSizedBy },
+    limitBytes,
+    neededBytes,
+    poolBytes,
+    cacheSizedBy,
     cacheLimitBytes: store.blockCacheLimit,
     cacheBytes: store.blockCache.bytes,
   };

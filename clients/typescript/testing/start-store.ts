@@ -52,8 +52,16 @@ kill $reader 2>/dev/null
 exit $code`;
 
 const FLAGS = [
-  ...['--config', '/dev/null', '--log-level', 'warn'],
-  ...['--http-port', '0', '--grpc-port', '0', '--metrics-port', '0'],
+  '--config',
+  '/dev/null',
+  '--log-level',
+  'warn',
+  '--http-port',
+  '0',
+  '--grpc-port',
+  '0',
+  '--metrics-port',
+  '0',
 ];
 const NOT_INHERITED = /^(KVSTORE_|KV_|OTEL_|npm_lifecycle_|NODE_OPTIONS$)/;
 /** The end of the node's output is kept for error messages. */

@@ -212,16 +212,18 @@ test('a file that another gateway writes, or that is a folder, stops the start',
   const open = (file: string) =>
     openAuditLog(
       {
-        ...{ auditEvents: [], auditKey: undefined, auditAnchorInterval: 1_000 },
+        auditEvents: [],
+        auditKey: undefined,
+        auditAnchorInterval: 1_000,
         auditDestinations: [{ type: 'file', path: file }],
       },
       {
-        ...{ gateway: 'gateway-1', isAlone: true, clusterSecret: Buffer.from('secret') },
-        ...{
-          store: new MemoryAnchors(),
-          metrics: new MetricRegistry(),
-          log: new KvLogger('fatal'),
-        },
+        gateway: 'gateway-1',
+        isAlone: true,
+        clusterSecret: Buffer.from('secret'),
+        store: new MemoryAnchors(),
+        metrics: new MetricRegistry(),
+        log: new KvLogger('fatal'),
       },
     );
   const first = await open(path);

@@ -42,8 +42,14 @@ export function startAuditLog(
     log: new KvLogger('fatal'),
   };
   const audit = new AuditLog({
-    ...{ gateway, metrics, key: KEY, events: ['data_access'], store: new MemoryAnchors() },
-    ...{ anchorEveryMs: 60_000, waitMs: 60_000, log: new KvLogger('fatal') },
+    gateway,
+    metrics,
+    key: KEY,
+    events: ['data_access'],
+    store: new MemoryAnchors(),
+    anchorEveryMs: 60_000,
+    waitMs: 60_000,
+    log: new KvLogger('fatal'),
     destinations: configuredDestinations(list, surroundings),
     ...more,
   });

@@ -195,7 +195,8 @@ test('a record that a crash has torn is no fault, and the next start goes on beh
   appendFileSync(path, linesIn(path)[1]!.slice(0, 70));
   await startAuditLog([{ type: 'file', path }]).audit.close();
   expect(await verify([linesIn(path)])).toMatchObject({
-    ...{ records: 6, faults: [] },
+    records: 6,
+    faults: [],
     notes: ['file-0:4: an incomplete record, as a crash leaves it'],
   });
 });

@@ -63,7 +63,7 @@ export class PendingRequests {
    * Ends all requests as TIMEOUT: they may have been handled, but no answer can arrive any more.
    */
   giveUp(why: string): void {
-    for (const id of [...this.#pending.keys()]) this.failed(id, 'TIMEOUT', why);
+    for (const id of Array.from(this.#pending.keys())) this.failed(id, 'TIMEOUT', why);
   }
 
   #take(id: number): Caller | undefined {

@@ -25,9 +25,17 @@ afterEach(() => bus.close());
 
 function start(isAlone = false, isBackupStandby = false): ClusterClient {
   return new ClusterClient({
-    ...{ ...identity, gateway: 'gateway-1', incarnation: 1, backup: 'backup-1', isAlone },
-    ...{ nodes: [nodeId('node-1')], home: nodeId('node-1'), lanes: { data: bus, control: bus } },
-    ...{ clock: time, timers: time, random: new SeededRandom(1) },
+    ...identity,
+    gateway: 'gateway-1',
+    incarnation: 1,
+    backup: 'backup-1',
+    isAlone,
+    nodes: [nodeId('node-1')],
+    home: nodeId('node-1'),
+    lanes: { data: bus, control: bus },
+    clock: time,
+    timers: time,
+    random: new SeededRandom(1),
     isBackupStandby,
     onFatal: (error) => {
       throw error;

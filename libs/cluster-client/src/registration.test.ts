@@ -30,10 +30,16 @@ function start(featureLevel: () => number) {
   const time = new VirtualTime();
   const failures: unknown[] = [];
   const registration = new Registration({
-    ...{ gateway: 'gateway-1', bus, subjects, clock: time, random: new SeededRandom(1) },
+    gateway: 'gateway-1',
+    bus,
+    subjects,
+    clock: time,
+    random: new SeededRandom(1),
     frames: codec('gateway', 'gateway-1'),
     routing: { leader: node, home: node, term: term(1) } as unknown as Routing,
-    ...{ sessionTtlMs: 60_000, knows: 3, featureLevel },
+    sessionTtlMs: 60_000,
+    knows: 3,
+    featureLevel,
     onLevel: () => undefined,
     onFatal: (error) => failures.push(error),
   });
@@ -62,8 +68,12 @@ test('a refusal of the first form is not final, also when the level was learned 
   let level = 1;
   const { bus, proposed, registration, take } = start(() => level);
   const refusal: Outcome = {
-    ...{ kind: 'rejected', code: RejectCode.featureLevel, detail: 'upgrade this gateway' },
-    ...{ revision: revision(0), actualModRevision: revision(0), actualVersion: 0 },
+    kind: 'rejected',
+    code: RejectCode.featureLevel,
+    detail: 'upgrade this gateway',
+    revision: revision(0),
+    actualModRevision: revision(0),
+    actualVersion: 0,
   };
   registration.request();
   await eventually('the first has arrived', () => proposed.length === 1);

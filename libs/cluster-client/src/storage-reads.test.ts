@@ -23,7 +23,9 @@ const [home, other] = [nodeId('node-1'), nodeId('node-2')];
 const subjects = new Subjects('test', 'g0');
 const codec = (role: 'gateway' | 'storage' | 'consensus'): FrameCodec =>
   new FrameCodec({
-    ...{ cluster: 'test', group: 'g0', secret: new Uint8Array(32) },
+    cluster: 'test',
+    group: 'g0',
+    secret: new Uint8Array(32),
     sender: { role, name: home, incarnation: 1 },
   });
 /** The shortest result: the revision does not exist yet. */

@@ -210,8 +210,13 @@ connection_pool: { max_connections: 50, max_idle_time: 5m, keep_alive_time: 9s, 
 batching: { write_batch_size: 8, write_batch_bytes: 4KB, read_batch_size: 16 }
 `;
   expect(await load({ files: { 'kvstore.yaml': file } })).toMatchObject({
-    ...{ maxConnections: 50, maxIdleTime: 300_000, keepAliveTime: 9_000, keepAliveTimeout: 2_000 },
-    ...{ writeBatchSize: 8, writeBatchBytes: 4_096, readBatchSize: 16 },
+    maxConnections: 50,
+    maxIdleTime: 300_000,
+    keepAliveTime: 9_000,
+    keepAliveTimeout: 2_000,
+    writeBatchSize: 8,
+    writeBatchBytes: 4_096,
+    readBatchSize: 16,
   });
 });
 

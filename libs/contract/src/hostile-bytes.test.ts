@@ -459,7 +459,10 @@ const commands: readonly Encodable[] = [
     [
       {
         ...({ kind: 'follow', role: 'edge', source: 'a', sourceLineage: 1 } as const),
-        ...{ namespace: 'shop', prefix: bytes('p'), base: revision(9), discards: true },
+        namespace: 'shop',
+        prefix: bytes('p'),
+        base: revision(9),
+        discards: true,
       },
       { kind: 'claim', holder: 'g' },
       { kind: 'promote', how: { kind: 'drained', turn: 2 } },
@@ -486,7 +489,10 @@ const commands: readonly Encodable[] = [
   { kind: 'upload-discard', ...write, idempotencyKey: undefined, upload: 9 },
   { kind: 'lease-grant', ...write, ttlMs: 9e12, wide: { id: -5n } },
   {
-    ...{ kind: 'transaction', ...write, compares: [], failure: [] },
+    kind: 'transaction',
+    ...write,
+    compares: [],
+    failure: [],
     success: [
       {
         kind: 'put',
@@ -527,8 +533,14 @@ const commands: readonly Encodable[] = [
     ],
     failure: [
       {
-        ...{ kind: 'put', key: keys.key, value: bytes(''), lease: 5n, uploaded },
-        ...{ keepsValue: false, keepsLease: false, withPrevious: true },
+        kind: 'put',
+        key: keys.key,
+        value: bytes(''),
+        lease: 5n,
+        uploaded,
+        keepsValue: false,
+        keepsLease: false,
+        withPrevious: true,
       },
     ],
   },
@@ -542,8 +554,12 @@ const commands: readonly Encodable[] = [
       { kind: 'claim', holder: 'g', ttlMs: 9 },
     ] as const
   ).map((change): Encodable => ({
-    ...{ kind: 'change-definition', ...write, idempotencyKey: undefined },
-    ...{ id: { kind: 'sink', namespace: '', name: 'a' }, ifVersion: 3, change },
+    kind: 'change-definition',
+    ...write,
+    idempotencyKey: undefined,
+    id: { kind: 'sink', namespace: '', name: 'a' },
+    ifVersion: 3,
+    change,
   })),
 ];
 

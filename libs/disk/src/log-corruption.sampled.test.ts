@@ -299,7 +299,10 @@ describe('the tail of a log that crashed before its mark was written', () => {
       image.damage(path, flipped);
       const reported: number[] = [];
       const log = await openSegmentedLog({
-        ...{ disk: image, directory: 'log', label: 'c/g0', timers: new ManualTimers() },
+        disk: image,
+        directory: 'log',
+        label: 'c/g0',
+        timers: new ManualTimers(),
         segmentBytes: SEGMENT_BYTES,
         onTornTail: (lastIndex) => {
           expect(equalBytes(image.peek(path), flipped)).toBe(true);

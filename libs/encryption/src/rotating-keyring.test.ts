@@ -46,7 +46,11 @@ beforeEach(() => {
 
 function open(master: MasterKey, ...previous: readonly MasterKey[]): Promise<RotatingKeyring> {
   return RotatingKeyring.open({
-    ...{ master, previous, rotationMs: DAY_MS, clock: time, timers: time },
+    master,
+    previous,
+    rotationMs: DAY_MS,
+    clock: time,
+    timers: time,
     onFailure: (error) => failures.push(error?.message),
     onFatal: (error) => failures.push(`fatal: ${String(error)}`),
   });

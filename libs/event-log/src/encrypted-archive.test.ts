@@ -17,7 +17,9 @@ beforeEach(async () => {
 afterEach(() => harness.end());
 
 const streamsOf = () => ({
-  ...{ connection: harness.admin, cluster: CLUSTER, group: GROUP },
+  connection: harness.admin,
+  cluster: CLUSTER,
+  group: GROUP,
   frames: framesOf(SenderRole.storage, 'node-2'),
 });
 

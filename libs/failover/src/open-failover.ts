@@ -36,7 +36,10 @@ export function openFailover(config: Config, { link, metrics, ...parts }: Gatewa
   };
   const witness = openPeer('failover.witness', urls, login, parts.log);
   const failover = new Failover({
-    ...{ ...parts, times, timeoutMs, peer: link.peer },
+    ...parts,
+    times,
+    timeoutMs,
+    peer: link.peer,
     home: new Home(client, () => clusterOf(client), key, timeoutMs),
     witness: new Witness(witness, key, timeoutMs),
   });

@@ -17,9 +17,18 @@ export function encodeReport({
 }: Report): FailoverReply {
   const { phase, pair, times, binding } = state;
   return {
-    ...{ enabled: true, serving: isServing, role, phase, cluster, source, generation, pair },
-    ...{ promise_ms: times?.promiseMs, wait_ms: times?.waitMs },
-    ...{ lock: binding?.lock, lock_serial: binding?.serial },
+    enabled: true,
+    serving: isServing,
+    role,
+    phase,
+    cluster,
+    source,
+    generation,
+    pair,
+    promise_ms: times?.promiseMs,
+    wait_ms: times?.waitMs,
+    lock: binding?.lock,
+    lock_serial: binding?.serial,
   };
 }
 

@@ -56,7 +56,10 @@ const keys = saved('keys.json', jwksOf(rsa, ed, p256, p384, p521));
 const open = (more: Partial<JwtOptions> = {}, parts: Partial<JwtParts> = {}) =>
   JwtVerifier.open(
     {
-      ...{ issuer: CLAIMS.iss, audience: 'kvstore', userClaim: 'sub', keys },
+      issuer: CLAIMS.iss,
+      audience: 'kvstore',
+      userClaim: 'sub',
+      keys,
       clock: () => NOW_S * 1_000,
       ...more,
     },

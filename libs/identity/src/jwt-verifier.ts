@@ -131,7 +131,9 @@ export class JwtVerifier {
       isSame: isSameKeySet,
       onChange: (keys) => this.#take(keys),
       unusable: 'the file with the keys for tokens cannot be used: they stay as they were',
-      ...{ log, shutdown, lookMs },
+      log,
+      shutdown,
+      lookMs,
     });
   }
 
@@ -166,7 +168,9 @@ export class JwtVerifier {
   async #checked(jose: typeof Jose, token: string): Promise<JWTPayload> {
     const { issuer } = this.#options;
     const options = {
-      ...{ issuer, algorithms: ALGORITHMS, requiredClaims: ['exp'] },
+      issuer,
+      algorithms: ALGORITHMS,
+      requiredClaims: ['exp'],
       clockTolerance: CLOCKS_APART_S,
       currentDate: new Date(this.#nowMs()),
     };

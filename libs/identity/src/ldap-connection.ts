@@ -39,7 +39,9 @@ export async function withConnection<Result>(
   const clientOn = (socket: Socket): Client =>
     new Client({
       // It dials nothing, so any address will do.
-      ...{ url: 'ldap://localhost', timeout: timeoutMs, connectTimeout: timeoutMs },
+      url: 'ldap://localhost',
+      timeout: timeoutMs,
+      connectTimeout: timeoutMs,
       createConnection: () => socket,
     });
   const plain = connectPlain({

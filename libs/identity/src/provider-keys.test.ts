@@ -23,7 +23,9 @@ function provider(first: KeySet | undefined) {
       return state.answer;
     },
     onChange: (keys) => taken.push(keys),
-    ...{ log, shutdown, time },
+    log,
+    shutdown,
+    time,
   });
   /** As a token with an unknown key does. */
   const renewAt = async (second: number): Promise<void> => {

@@ -20,8 +20,12 @@ function open(poolBytes: number, segments = new MemorySegmentStore()): Promise<L
   const sizes = { memtableBytes: MEMTABLE_BYTES, blockCacheBytes: CACHE_BYTES_MIN, poolBytes };
   return LsmEngine.open({
     config: lsmConfig({ ...sizes, numMemtables: 2, blockBytes: 400 }),
-    ...{ segments, manifest, recovered: manifest.state, timers: new ManualTimers() },
-    ...{ label: 'test', keys: WHOLE_KEYS },
+    segments,
+    manifest,
+    recovered: manifest.state,
+    timers: new ManualTimers(),
+    label: 'test',
+    keys: WHOLE_KEYS,
     onFatal: (error) => {
       throw error;
     },

@@ -8,7 +8,11 @@ import type { Status } from './status.ts';
 export function mirrorDocument(state: MirrorState, cluster: string, held?: number): Status {
   const { role, lineage, turn, changedAt, source, sourceLineage, cursor } = state;
   return {
-    ...{ role, cluster, lineage, turn, changed_at: changedAt || undefined },
+    role,
+    cluster,
+    lineage,
+    turn,
+    changed_at: changedAt || undefined,
     changed_revision: state.changedRevision,
     ...(source !== '' && { source, source_lineage: sourceLineage, cursor }),
     ...(role === 'demoted'
@@ -55,7 +59,8 @@ function ofMirror(state: MirrorState): Status {
   const waiting =
     'No gateway copies now. If this lasts, check that one has follow or mirror.peer in its configuration.';
   return {
-    ...{ only_namespace: namespace || undefined, prefix: decodeUtf8(prefix) || undefined },
+    only_namespace: namespace || undefined,
+    prefix: decodeUtf8(prefix) || undefined,
     state: problem
       ? 'failing'
       : !isClaimed
@@ -64,7 +69,9 @@ function ofMirror(state: MirrorState): Status {
           ? 'copying'
           : 'following',
     detail: problem || (isClaimed ? undefined : waiting),
-    ...{ gateway: isClaimed ? holder : undefined, is_incomplete: isIncomplete(state) },
-    ...{ lag: lagOf(state), age_ms: ageMsOf(state) },
+    gateway: isClaimed ? holder : undefined,
+    is_incomplete: isIncomplete(state),
+    lag: lagOf(state),
+    age_ms: ageMsOf(state),
   };
 }

@@ -32,9 +32,13 @@ export function openLink(config: Config, log: ReloadLog): MirrorLink {
   const { follow, mirrorPeer, followNamespace = 'default', prefix = '' } = config;
   const [option, urls = []] = follow ? ['follow', follow] : ['mirror.peer', mirrorPeer];
   const login = {
-    ...{ section: 'mirror', tokenFile: config.mirrorTokenFile, user: config.mirrorUser },
-    ...{ passwordFile: config.mirrorPasswordFile, caFile: config.mirrorCaFile },
-    ...{ certFile: config.mirrorCertFile, keyFile: config.mirrorKeyFile },
+    section: 'mirror',
+    tokenFile: config.mirrorTokenFile,
+    user: config.mirrorUser,
+    passwordFile: config.mirrorPasswordFile,
+    caFile: config.mirrorCaFile,
+    certFile: config.mirrorCertFile,
+    keyFile: config.mirrorKeyFile,
   };
   return {
     peer: openPeer(option, urls, login, log),

@@ -161,14 +161,17 @@ export class Turn {
     const isDue = this.#digest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = Date.now();
     const fields = {
-      ...{ mirror: clusterOf(client), source, lineage, position, level: client.featureLevel },
-      ...{ only_namespace: namespace, prefix: decodeUtf8(prefix) },
-      ...{
-        access: this.#access,
-        digest: this.#digest,
-        fingerprint: this.#fingerprint,
-        acknowledged: isDue ? this.#applied : undefined,
-      },
+      mirror: clusterOf(client),
+      source,
+      lineage,
+      position,
+      level: client.featureLevel,
+      only_namespace: namespace,
+      prefix: decodeUtf8(prefix),
+      access: this.#access,
+      digest: this.#digest,
+      fingerprint: this.#fingerprint,
+      acknowledged: isDue ? this.#applied : undefined,
     };
     const page = await peer.call<Partial<MirrorReadResponse>>(
       'GET',

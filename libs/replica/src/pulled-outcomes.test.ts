@@ -49,7 +49,10 @@ test('the gateway that waits for it, once, when the live message comes', async (
   const failures: unknown[] = [];
   const replica = new Replica({
     ...identity,
-    ...{ node, incarnation: 1, clusterTag, consensusNodes: [node] },
+    node,
+    incarnation: 1,
+    clusterTag,
+    consensusNodes: [node],
     lanes: { data: bus, control: bus },
     store: new MemoryReplicaStore(),
     clock: realClock,
@@ -76,8 +79,15 @@ test('the gateway that waits for it, once, when the live message comes', async (
   });
   replica.start();
   const mark = encodeMark({
-    ...{ clusterTag, commitIndex, chain: entry.chain, cutPoint: logIndex(0), flushTo: logIndex(0) },
-    ...{ epoch: 0, archiveFrom: logIndex(0), restMs: 0, members: [node] },
+    clusterTag,
+    commitIndex,
+    chain: entry.chain,
+    cutPoint: logIndex(0),
+    flushTo: logIndex(0),
+    epoch: 0,
+    archiveFrom: logIndex(0),
+    restMs: 0,
+    members: [node],
   });
   bus.publish(subjects.mark, consensus.seal(FrameKind.mark, term(1), mark));
   await eventually('it is pulled and applied', () => replica.status().appliedIndex === 1);

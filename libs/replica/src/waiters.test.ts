@@ -32,7 +32,7 @@ class HandTime implements Clock, Timers {
 
   pass(ms: number): void {
     this.now += ms;
-    for (const callback of [...this.#periodic]) callback();
+    for (const callback of Array.from(this.#periodic)) callback();
   }
 }
 

@@ -144,8 +144,12 @@ test('while something is past its end, clock entries follow the beacons, 20 ms a
   };
   const tell = (applied: number, due: boolean): void => {
     const body = encodeBeacon({
-      ...{ clusterTag: CLUSTER_TAG, chain: chain(0), healthy: true, wallMs: time.wallMs() },
-      ...{ applied: logIndex(applied), durable: logIndex(0) },
+      clusterTag: CLUSTER_TAG,
+      chain: chain(0),
+      healthy: true,
+      wallMs: time.wallMs(),
+      applied: logIndex(applied),
+      durable: logIndex(0),
       nextDue: due ? logTimeMs(1) : undefined,
     });
     bus.publish(subjects.beacon, storage.seal(FrameKind.beacon, term(0), body));

@@ -151,7 +151,9 @@ export class Sequencer {
     );
     const { node, onNotice } = options;
     this.#outgoing = new QuorumFirst({
-      ...{ node, clock, timers },
+      node,
+      clock,
+      timers,
       configuration: () => this.#members.inForce,
       transmit: (message) => this.#wire.send(message, this.#ticker.restMs, this.#fullDisk.isFull),
     });

@@ -112,7 +112,10 @@ export class Delivery {
     const { name, feed, counts } = this.#parts;
     const { signal } = this.#stop;
     const sender = new Sender({
-      ...{ ...this.#parts, sink: name, refusal: feed.refusal, signal },
+      ...this.#parts,
+      sink: name,
+      refusal: feed.refusal,
+      signal,
       onSent: (events) => {
         counts.events += events;
         this.#report(undefined);

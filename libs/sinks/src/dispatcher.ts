@@ -133,8 +133,12 @@ export class Dispatcher {
     const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);
     const delivery = new Delivery(
       {
-        ...{ ...this.#parts, name: id.name, definitions: this.#definitions, destination },
-        ...{ feed, counts: known.counts },
+        ...this.#parts,
+        name: id.name,
+        definitions: this.#definitions,
+        destination,
+        feed,
+        counts: known.counts,
       },
       sink,
       claimed.version,

@@ -195,9 +195,18 @@ export class Feed {
       [namespace, key] = [first, NOTHING];
     }
     const { entries, resumeAt } = await this.#ask({
-      ...{ kind: 'range', namespace, prefix: this.#prefix, from: key, to: undefined, at },
-      ...{ give: 'entries', reverse: false, delimiter: undefined, resumeAt: undefined },
-      ...{ limit: Math.min(limit, SNAPSHOT_PAGE.keys), bytesMax: SNAPSHOT_PAGE.bytes },
+      kind: 'range',
+      namespace,
+      prefix: this.#prefix,
+      from: key,
+      to: undefined,
+      at,
+      give: 'entries',
+      reverse: false,
+      delimiter: undefined,
+      resumeAt: undefined,
+      limit: Math.min(limit, SNAPSHOT_PAGE.keys),
+      bytesMax: SNAPSHOT_PAGE.bytes,
     });
     const events = entries.map(({ key, record }, n) =>
       this.#eventOf({ namespace, key, record: record as Change['record'] }, idOf(sent + n)),

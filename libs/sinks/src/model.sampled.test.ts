@@ -117,7 +117,11 @@ class World {
     const { store } = this;
     const life = { isDead: false, stalledUntilMs: 0 };
     const dispatcher = new Dispatcher({
-      ...{ gateway, cluster: 'dev', client: store.clientOf(life), show, timers: store.time },
+      gateway,
+      cluster: 'dev',
+      client: store.clientOf(life),
+      show,
+      timers: store.time,
       clock: { monotonicMs: () => store.time.nowMs, wallMs: () => store.wallMs },
       destinations: new Map([['d', this.#destination(life)]]),
       refusalOf: () => async () => undefined,

@@ -52,7 +52,10 @@ export class SimulatedStore {
     const { appliedIndex, revision } = this.machine;
     const batchNo = appliedIndex + 1;
     const [done] = this.machine.apply({
-      ...{ index: logIndex(batchNo), term: term(1), opening: false, stamp: logTimeMs(this.wallMs) },
+      index: logIndex(batchNo),
+      term: term(1),
+      opening: false,
+      stamp: logTimeMs(this.wallMs),
       batches: [{ session: this.#session, batchNo, doneBelow: batchNo, commands }],
     }).outcomes;
     const made = this.ask(changes(revision, { bytesMax: 1e9 }));

@@ -133,8 +133,14 @@ test('all parts of a merge that is abandoned fail, and those of the next one do 
   const whole = { ...options, formatVersion: 2 as const };
   const [segment] = await directory.write(filled.share(), whole);
   const task = {
-    ...{ runs: [[segment!]], from: undefined, worn: [], keys: WHOLE_KEYS, watermark: 0 },
-    ...{ segmentBytes: Infinity, valueFileBytes: Infinity, isLowest: true },
+    runs: [[segment!]],
+    from: undefined,
+    worn: [],
+    keys: WHOLE_KEYS,
+    watermark: 0,
+    segmentBytes: Infinity,
+    valueFileBytes: Infinity,
+    isLowest: true,
     options: { ...whole, id: 2, level: 6 },
   };
   const until = encodeUtf8('key 5');

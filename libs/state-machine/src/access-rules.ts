@@ -66,8 +66,10 @@ export class AccessRules {
     const { logTime: changedAt } = this.#state;
     const writer = new ByteWriter(document.length + 300);
     writeStoredRules(writer, {
-      ...{ revision: this.#revision, changedAt },
-      ...{ changedBy: principal, document },
+      revision: this.#revision,
+      changedAt,
+      changedBy: principal,
+      document,
     });
     this.#store.put(ACCESS_RULES_KEY, writer.finish());
     return this.#revision;

@@ -99,8 +99,19 @@ describe('a key that says how long it is remembered', () => {
   });
 
   test.each([
-    ...['x;ttl=59s', 'x;ttl=0m', 'x;ttl=25h', 'x;ttl=86401s', 'x;ttl=010m', 'x;ttl=1.5h'],
-    ...['x;ttl=10', 'x;ttl=10M', 'x;ttl=1d', 'x;ttl=10m;', 'x;ttl=10m\n', 'x; ttl=10m', 'ttl=10m'],
+    'x;ttl=59s',
+    'x;ttl=0m',
+    'x;ttl=25h',
+    'x;ttl=86401s',
+    'x;ttl=010m',
+    'x;ttl=1.5h',
+    'x;ttl=10',
+    'x;ttl=10M',
+    'x;ttl=1d',
+    'x;ttl=10m;',
+    'x;ttl=10m\n',
+    'x; ttl=10m',
+    'ttl=10m',
   ])('%j is an ordinary key', (key) => {
     expectLife(key, 4, DAY_MS);
   });

@@ -15,7 +15,9 @@ const begin = (more: object = {}): Command => {
 const chunk = (upload: number, n: number, text: string): Command => ({
   kind: 'upload-chunk',
   ...write,
-  ...{ upload, n, bytes: encodeUtf8(text) },
+  upload,
+  n,
+  bytes: encodeUtf8(text),
 });
 const refused = (code: keyof typeof RejectCode): object => ({
   kind: 'rejected',
@@ -179,7 +181,9 @@ describe('the chunks of a value that is replaced', () => {
         {
           kind: 'delete-range',
           ...write,
-          ...{ from: encodeUtf8('a'), to: undefined, notAfter: undefined },
+          from: encodeUtf8('a'),
+          to: undefined,
+          notAfter: undefined,
         },
       ]),
   };

@@ -45,8 +45,12 @@ test.each([
 test('a server on every address is reached by the loopback', () => {
   const hosts = ['0.0.0.0', '::', '0:0:0:0::0', '::1', '::10', '10.0.0.1'];
   expect(hosts.map((host) => reachableHost(host))).toEqual([
-    ...['127.0.0.1', '127.0.0.1', '127.0.0.1'],
-    ...['::1', '::10', '10.0.0.1'],
+    '127.0.0.1',
+    '127.0.0.1',
+    '127.0.0.1',
+    '::1',
+    '::10',
+    '10.0.0.1',
   ]);
 });
 

@@ -9,8 +9,27 @@ test('what needs no quotes has none', () => {
 
 test('a shell reads every word back as it was', () => {
   const words = [
-    ...['', ' ', 'my data', "it's", `"'"`, '$HOME', '`a`', 'a\\b', 'a\nb', '*', '~', '!', '#a'],
-    ...['http://[::1]:8080/a', 'é', 'a;b', 'a&b', '{a,b}', '\t', '<', "''"],
+    '',
+    ' ',
+    'my data',
+    "it's",
+    `"'"`,
+    '$HOME',
+    '`a`',
+    'a\\b',
+    'a\nb',
+    '*',
+    '~',
+    '!',
+    '#a',
+    'http://[::1]:8080/a',
+    'é',
+    'a;b',
+    'a&b',
+    '{a,b}',
+    '\t',
+    '<',
+    "''",
   ];
   const command = `printf '%s\\0' ${words.map(shellWord).join(' ')}`;
   const read = execFileSync('/bin/sh', ['-c', command], { encoding: 'utf8' });

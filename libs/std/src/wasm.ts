@@ -39,9 +39,16 @@ export interface WasmFunction {
 
 /** `code` leaves the result on the stack. Its locals 0 to 2 are the parameters, and `locals` more follow. */
 export function wasmFunction(pages: number, locals: number, code: Code): WasmFunction {
-  const body = [...[1, locals, I32], ...code, Op.end];
+  const body = [1, locals, I32, ...code, Op.end];
   const bytes = new Uint8Array([
-    ...[0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
+    0x00,
+    0x61,
+    0x73,
+    0x6d,
+    1,
+    0,
+    0,
+    0,
     ...section(1, [0x60, 3, I32, I32, I32, 1, I32]),
     ...section(3, [0]),
     ...section(5, [1, pages, pages]),

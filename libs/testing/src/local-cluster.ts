@@ -245,7 +245,7 @@ export class LocalCluster {
 
   async stopAll(): Promise<void> {
     for (const client of this.#clients) client.stop();
-    for (const node of [...this.#members.keys()]) await this.stop(node);
+    for (const node of Array.from(this.#members.keys())) await this.stop(node);
     await Promise.all([this.lanes.data.close(), this.lanes.control.close()]);
   }
 }

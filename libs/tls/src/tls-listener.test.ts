@@ -22,7 +22,9 @@ const alice = (authority: Authority) => authority.issue({ name: 'alice', hosts: 
 async function listen(clientAuth: ClientAuth, protocol: Protocol) {
   const verdicts: string[] = [];
   const listener = new TlsListener({
-    ...{ identity: trusting(own), clientAuth, protocols: [protocol] },
+    identity: trusting(own),
+    clientAuth,
+    protocols: [protocol],
     cipherSuites: ['TLS_AES_128_GCM_SHA256'],
     onSecure(socket) {
       verdicts.push(socket.getPeerX509Certificate()?.subject ?? 'anonymous');

@@ -136,7 +136,8 @@ function protocolOf({ alpnProtocol }: TLSSocket): Protocol {
 
 function contextOf({ cipherSuites, clientAuth }: TlsListenerOptions, { cert, key, ca }: Identity) {
   return {
-    ...{ cert, key },
+    cert,
+    key,
     ...(ca !== undefined && { ca }),
     // Node keeps no sessions itself, so without tickets none is resumed.
     ...(clientAuth !== 'none' && { secureOptions: constants.SSL_OP_NO_TICKET }),

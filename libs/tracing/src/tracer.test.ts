@@ -41,9 +41,14 @@ test.each([
 });
 
 test.each([
-  ...['', 'nonsense', `ff-${TRACE}-${PARENT}-01`, `00-${TRACE}-${PARENT}-01-more`],
-  ...[`00-${'0'.repeat(32)}-${PARENT}-01`, `00-${TRACE}-${'0'.repeat(16)}-01`],
-  ...[`00-${TRACE.toUpperCase()}-${PARENT}-01`, `00-${TRACE}-${PARENT}-1`],
+  '',
+  'nonsense',
+  `ff-${TRACE}-${PARENT}-01`,
+  `00-${TRACE}-${PARENT}-01-more`,
+  `00-${'0'.repeat(32)}-${PARENT}-01`,
+  `00-${TRACE}-${'0'.repeat(16)}-01`,
+  `00-${TRACE.toUpperCase()}-${PARENT}-01`,
+  `00-${TRACE}-${PARENT}-1`,
 ])('%p counts as no parent', (parent) => {
   expect(new Tracer(0, jest.fn()).begin(request(parent))).toBeUndefined();
   const emit = jest.fn();

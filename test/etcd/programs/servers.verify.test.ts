@@ -71,9 +71,12 @@ testWith('traefik')(
     await etcd.put('traefik/http/routers/r/service').value('ping@internal');
     await route('/x');
     const traefik = new Program(directory.path, [
-      ...['traefik', `--providers.etcd.endpoints=${hosts()}`],
-      ...[`--entrypoints.web.address=${address}`, '--ping.entrypoint=web'],
-      ...['--global.checkNewVersion=false', '--global.sendAnonymousUsage=false'],
+      'traefik',
+      `--providers.etcd.endpoints=${hosts()}`,
+      `--entrypoints.web.address=${address}`,
+      '--ping.entrypoint=web',
+      '--global.checkNewVersion=false',
+      '--global.sendAnonymousUsage=false',
     ]);
     await untilStatus(traefik, `${address}/x`, 200);
     await killEachNode();
@@ -91,7 +94,8 @@ testWith('vault')(
       const config = {
         storage: { etcd: { address: cluster.etcd.join(), ha_enabled: 'true' } },
         listener: { tcp: { address, cluster_address, tls_disable: true } },
-        ...{ api_addr: `http://${address}`, cluster_addr: `https://${cluster_address}` },
+        api_addr: `http://${address}`,
+        cluster_addr: `https://${cluster_address}`,
         disable_mlock: true,
       };
       writeFileSync(join(directory.path, name), JSON.stringify(config));
@@ -147,12 +151,18 @@ testWith('patroni', join(POSTGRES_BIN, 'initdb'))(
     const start = async (name: string) => {
       const [api, sql] = [await freeAddress(), await freeAddress()];
       const config = {
-        ...{ scope: 'test', name, etcd3: { hosts: hosts() }, watchdog: { mode: 'off' } },
+        scope: 'test',
+        name,
+        etcd3: { hosts: hosts() },
+        watchdog: { mode: 'off' },
         restapi: { listen: api, connect_address: api },
         bootstrap: { dcs: { loop_wait: 2 }, initdb: ['no-sync', { auth: 'trust' }] },
         postgresql: {
-          ...{ listen: sql, connect_address: sql, bin_dir: POSTGRES_BIN },
-          ...{ data_dir: join(folder, name), pgpass: join(folder, `${name}.pgpass`) },
+          listen: sql,
+          connect_address: sql,
+          bin_dir: POSTGRES_BIN,
+          data_dir: join(folder, name),
+          pgpass: join(folder, `${name}.pgpass`),
           authentication: {
             superuser: { username: 'postgres' },
             replication: { username: 'replica', password: 'test' },

@@ -66,7 +66,12 @@ export async function tellStart(
   const { process, node, lanes } = options;
   const before = hardStates.repairTerm;
   await takePart({
-    ...{ node, configuration, starts, hardStates, clusterId: CLUSTER_ID, nodes: [] },
+    node,
+    configuration,
+    starts,
+    hardStates,
+    clusterId: CLUSTER_ID,
+    nodes: [],
     bus: lanes.control,
     frames: new FrameCodec({ ...IDENTITY, sender: senderOf(options) }),
     subjects: new Subjects(IDENTITY.cluster, IDENTITY.group),

@@ -304,12 +304,14 @@ export class Connection implements Bus {
   breakFor(forUs: number): void {
     this.generation += 1;
     this.#backAtUs = this.#network.scheduler.nowUs + forUs;
-    for (const id of [...this.#requests.keys()]) this.fail(id, 'TIMEOUT', 'the connection broke');
+    for (const id of Array.from(this.#requests.keys()))
+      this.fail(id, 'TIMEOUT', 'the connection broke');
   }
 
   async close(): Promise<void> {
     this.hangUp();
-    for (const id of [...this.#requests.keys()]) this.fail(id, 'TIMEOUT', 'the bus was closed');
+    for (const id of Array.from(this.#requests.keys()))
+      this.fail(id, 'TIMEOUT', 'the bus was closed');
   }
 
   hangUp(): void {

@@ -69,14 +69,17 @@ test('of the layout nodes, each node has one process, with links of its own to t
   const files = readdirSync(join(to, '10.0.0.2'));
   expect(files.filter((name) => name.endsWith('.yaml'))).toEqual(['node.yaml']);
   expect(await configOf('10.0.0.2', 'node')).toMatchObject({
-    ...{
-      nodeId: 'node-2',
-      gatewayName: 'gateway-2',
-      initialCluster: ['node-1', 'node-2', 'node-3'],
-    },
-    ...{ natsUser: 'node-node-2', natsPassword: read('secrets/nats/node-node-2') },
-    ...{ linkPort: 4300, linkHost: '10.0.0.2', host: '127.0.0.1' },
-    ...{ authTokenFile: 'auth-token', tlsCertFile: 'tls.crt', natsTlsCertFile: 'tls.crt' },
+    nodeId: 'node-2',
+    gatewayName: 'gateway-2',
+    initialCluster: ['node-1', 'node-2', 'node-3'],
+    natsUser: 'node-node-2',
+    natsPassword: read('secrets/nats/node-node-2'),
+    linkPort: 4300,
+    linkHost: '10.0.0.2',
+    host: '127.0.0.1',
+    authTokenFile: 'auth-token',
+    tlsCertFile: 'tls.crt',
+    natsTlsCertFile: 'tls.crt',
   });
   expect(await configOf('10.0.0.4', 'gateway')).toMatchObject({ gatewayName: 'gateway-4' });
   const users = read('10.0.0.1/nats.conf').match(/(?<=user: ")[^"]+/g);
@@ -148,7 +151,9 @@ test('with --tls each machine has a certificate for its address, made anew by ea
   expect([before.subject, before.checkIP('10.0.0.2')]).toEqual(['CN=node-2', '10.0.0.2']);
   for (const app of ['consensus', 'storage', 'gateway']) {
     expect(await configOf('10.0.0.2', app)).toMatchObject({
-      ...{ natsTlsCaFile: files.ca, natsTlsCertFile: files.cert, natsTlsKeyFile: files.key },
+      natsTlsCaFile: files.ca,
+      natsTlsCertFile: files.cert,
+      natsTlsKeyFile: files.key,
       tlsCertFile: app === 'gateway' ? files.cert : undefined,
     });
   }

@@ -81,8 +81,11 @@ function nameOption({ role, name, gateway }: Process): object {
 }
 
 const METRICS_PORTS = {
-  ...{ node: 2112, gateway: 2112 },
-  ...{ consensus: 2113, storage: 2114, backup: 2115 },
+  node: 2112,
+  gateway: 2112,
+  consensus: 2113,
+  storage: 2114,
+  backup: 2115,
 } as const;
 /** Where the consensus of one node takes the messages of the others. */
 const LINK_PORT = 4300;

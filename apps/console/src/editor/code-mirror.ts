@@ -59,8 +59,13 @@ export function createEditor(host: HTMLElement, onInput: (text: string) => void)
   let shown: EditorContent | undefined;
   let isShowing = false;
   const extensions = [
-    ...[THEME, syntaxHighlighting(COLOURS), lineNumbers(), highlightSpecialChars()],
-    ...[history(), bracketMatching(), keymap.of([...defaultKeymap, ...historyKeymap])],
+    THEME,
+    syntaxHighlighting(COLOURS),
+    lineNumbers(),
+    highlightSpecialChars(),
+    history(),
+    bracketMatching(),
+    keymap.of([...defaultKeymap, ...historyKeymap]),
     EditorView.lineWrapping,
     TYPE_OVER_SELECTION,
     EditorView.contentAttributes.of({ 'aria-label': 'Value' }),

@@ -32,8 +32,12 @@ export interface Changes {
 }
 
 const NEW: Text = {
-  ...{ kind: 'text', stored: '', text: '', lineEnd: '\n' },
-  ...{ isJson: false, isOneLine: false },
+  kind: 'text',
+  stored: '',
+  text: '',
+  lineEnd: '\n',
+  isJson: false,
+  isOneLine: false,
 };
 const PREVIEW_MAX = 200;
 

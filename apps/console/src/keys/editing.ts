@@ -114,7 +114,14 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
     return 'Deleted.';
   };
   return {
-    ...{ entry, base, conflict, editable, fields, round, action, edit },
+    entry,
+    base,
+    conflict,
+    editable,
+    fields,
+    round,
+    action,
+    edit,
     isChanged: draft !== undefined,
     reload: () => action.run(refresh),
     save: () => change(save),

@@ -164,7 +164,11 @@ export class EtcdRoutes implements EtcdRegistry {
     return (request, { context, signal }) => {
       const { credentials, requestId, socket, forwardedFor } = context.call;
       return run({
-        ...{ request, credentials, requestId, socket, forwardedFor },
+        request,
+        credentials,
+        requestId,
+        socket,
+        forwardedFor,
         arrivedMs: performance.now(),
         timeoutMs: Limits.timeoutMsDefault,
         hasLeft: () => signal.aborted,

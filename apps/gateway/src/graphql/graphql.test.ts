@@ -176,7 +176,9 @@ test('a transaction that conflicts says which conditions do not hold', async () 
   );
   expect(data).toEqual({ transaction: null });
   expect(errors[0]?.extensions).toMatchObject({
-    ...{ code: 'CONDITION_FAILED', status: 409, revision: 1 },
+    code: 'CONDITION_FAILED',
+    status: 409,
+    revision: 1,
     failed: [
       { operation: 1, key: 'a', condition: 'version', actual: 1 },
       { condition: 'modRevision', actual: 1 },
@@ -284,7 +286,10 @@ test('loading the code of GraphQL takes nothing from the time of the first docum
 test('a field that begins after the time of its document asks for nothing', async () => {
   const run = jest.spyOn(gateway.client, 'write');
   const document = {
-    ...{ credentials: undefined, requestId: 'one', arrivedMs: performance.now(), timeoutMs: 0 },
+    credentials: undefined,
+    requestId: 'one',
+    arrivedMs: performance.now(),
+    timeoutMs: 0,
     hasLeft: () => false,
   };
   const context = new GraphqlContext(new Endpoints(gateway.gateway.service.calls), document, 0);

@@ -28,7 +28,9 @@ const messages = [
     readPut,
     request('Put', {
       ...onKey,
-      ...{ value: Buffer.from('value'), content_type: 'text/plain', ttl_seconds: -2 },
+      value: Buffer.from('value'),
+      content_type: 'text/plain',
+      ttl_seconds: -2,
       tags: { a: 'b', c: '' },
     }),
   ],

@@ -140,14 +140,26 @@ test('what is answered is what clients read', () => {
       const name = { namespace, key: Buffer.from(key) };
       const list = Object.entries(rest.tags).map(([name, value]) => ({ name, value }));
       const entry = {
-        ...{ value: rest.value, contentType: rest.contentType, tags: list, version: a },
-        ...{ createRevision: revision(b), modRevision: revision(c), ...times },
+        value: rest.value,
+        contentType: rest.contentType,
+        tags: list,
+        version: a,
+        createRevision: revision(b),
+        modRevision: revision(c),
+        ...times,
         ...(rest.lease !== undefined && { lease: rest.lease }),
       };
       const found = encodeFound(name, { kind: 'found', entry, revision: revision(d) });
       expect(response('Get', found)).toEqual({
-        ...{ namespace, key, value: Buffer.from(rest.value), content_type: rest.contentType },
-        ...{ tags: rest.tags, version: a, create_revision: b, mod_revision: c, revision: d },
+        namespace,
+        key,
+        value: Buffer.from(rest.value),
+        content_type: rest.contentType,
+        tags: rest.tags,
+        version: a,
+        create_revision: b,
+        mod_revision: c,
+        revision: d,
         ...shownTimes(times),
         content_encoding: '',
         checksum: checksumOf(rest.value),
@@ -155,7 +167,11 @@ test('what is answered is what clients read', () => {
       });
       const numbers = { version: a, revision: revision(b), createRevision: revision(c) };
       expect(response('Put', encodePut(name, { kind: 'put', ...numbers, ...times }))).toEqual({
-        ...{ namespace, key, version: a, revision: b, create_revision: c },
+        namespace,
+        key,
+        version: a,
+        revision: b,
+        create_revision: c,
         ...shownTimes(times),
       });
     }),
@@ -184,7 +200,10 @@ test('bytes at random are a message or a DecodeError', () => {
 
 test('a message cut at any byte is refused or read up to a field', () => {
   const whole = request('Put', {
-    ...{ namespace: 'n', key: 'k', value: Buffer.from('v'), tags: { a: 'b' } },
+    namespace: 'n',
+    key: 'k',
+    value: Buffer.from('v'),
+    tags: { a: 'b' },
     conditions: { version: 300, mod_revision_in: [1, 2] },
   });
   let refused = 0;
@@ -235,8 +254,10 @@ test('a nested message that comes a million times is still one, and its lists ar
   const lists = '3a0a'.concat('1a03010203', '2203040506');
   const bytes = Buffer.concat([Buffer.from(lists, 'hex'), Buffer.alloc(2_000_000, '3a00', 'hex')]);
   expect(readPut(bytes).conditions).toEqual({
-    ...{ exists: undefined, version: undefined },
-    ...{ mod_revision_in: [1, 2, 3], mod_revision_not_in: [4, 5, 6] },
+    exists: undefined,
+    version: undefined,
+    mod_revision_in: [1, 2, 3],
+    mod_revision_not_in: [4, 5, 6],
   });
 });
 

@@ -102,14 +102,18 @@ export class GatewayTls {
     const { log, shutdown, lookMs } = parts;
     followFiles({
       paths: [certFile, keyFile, ...(caFile === undefined ? [] : [caFile])],
-      ...{ first, read, isSame: isSameIdentity },
+      first,
+      read,
+      isSame: isSameIdentity,
       onChange: (identity) => {
         tls.#replace(identity);
         const until = new Date(identity.validToMs).toISOString();
         log.event('info', `the certificate has changed: it is good until ${until}`, {});
       },
       unusable: 'the files of tls cannot be used: the certificate stays as it was',
-      ...{ log, shutdown, lookMs },
+      log,
+      shutdown,
+      lookMs,
     });
     return tls;
   }
@@ -132,7 +136,8 @@ export class GatewayTls {
         noteCertificate(socket, socket.getPeerX509Certificate());
         onSecure(socket, protocol);
       },
-      ...{ protocols, onRefused: this.#onRefused },
+      protocols,
+      onRefused: this.#onRefused,
       ...(farewell && { farewell }),
     });
     this.#listeners.push(listener);

@@ -41,7 +41,11 @@ async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
   const audit = await openAuditLog(
     { auditEvents, auditDestinations, auditKey: 'key', auditAnchorInterval: 60_000 },
     {
-      ...{ gateway: 'gateway-1', isAlone: true, clusterSecret: Buffer.of(), metrics, log },
+      gateway: 'gateway-1',
+      isAlone: true,
+      clusterSecret: Buffer.of(),
+      metrics,
+      log,
       store: anchorStore(client),
     },
   );
@@ -248,8 +252,14 @@ test.each([
         : { operation: 'Watch', parameters: { prefix: key } };
     expect(await entries()).toMatchObject([
       {
-        ...{ event, result, protocol, principal: 'ann', address: '127.0.0.1', ...subject },
-        ...{ namespace: 'default', request_id: expect.stringMatching(/\w/) },
+        event,
+        result,
+        protocol,
+        principal: 'ann',
+        address: '127.0.0.1',
+        ...subject,
+        namespace: 'default',
+        request_id: expect.stringMatching(/\w/),
         ...(result === 'OK' && { revision: expect.any(Number) }),
       },
     ]);
@@ -261,12 +271,12 @@ test('a wrong password has one entry in every protocol', async () => {
     await send();
     expect(await entries()).toMatchObject([
       {
-        ...{ event: 'authentication_failure', result: 'UNAUTHENTICATED', address: '127.0.0.1' },
-        ...{
-          protocol: protocol === 'sse' ? 'rest' : protocol,
-          auth_method: 'password',
-          user: 'ann',
-        },
+        event: 'authentication_failure',
+        result: 'UNAUTHENTICATED',
+        address: '127.0.0.1',
+        protocol: protocol === 'sse' ? 'rest' : protocol,
+        auth_method: 'password',
+        user: 'ann',
       },
     ]);
   }
@@ -334,7 +344,9 @@ test('a batch has its first keys and their number, and shows the keys that were 
   await clientOf('ann').call('BatchGet', { keys });
   expect(await entries()).toMatchObject([
     {
-      ...{ event: 'authorization_failure', key_count: 1_000, denied_count: 1 },
+      event: 'authorization_failure',
+      key_count: 1_000,
+      denied_count: 1,
       keys: ['other/a', ...keys.slice(0, 15)],
     },
   ]);

@@ -4,7 +4,9 @@ import { initialRules } from '@kvstore/service';
 
 const ADMIN = { name: 'admin', permissions: ['cluster:*'] };
 const base = {
-  ...{ authTokenFile: undefined, jwtIssuer: undefined, ldapUrl: undefined },
+  authTokenFile: undefined,
+  jwtIssuer: undefined,
+  ldapUrl: undefined,
   tlsClientAuth: 'require_and_verify_client_cert',
 } as const;
 const ann = { username: 'ann', roles: ['admin'], auth_method: 'certificate' };

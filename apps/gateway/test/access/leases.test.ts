@@ -18,7 +18,8 @@ type User = keyof typeof PERMISSIONS;
 const gateway = new GatewayHarness();
 const as = (username?: User): KvClient =>
   new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    ...{ retry: false, timeout: '60s' },
+    retry: false,
+    timeout: '60s',
     ...(username && { user: { username, password } }),
   });
 const codeOf = (work: Promise<unknown>): Promise<string> =>

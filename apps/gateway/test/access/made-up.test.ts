@@ -9,7 +9,9 @@ import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 const gateway = new GatewayHarness();
 const as = (username: string): KvClient =>
   new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    ...{ retry: false, timeout: '60s', user: { username, password: 'pw' } },
+    retry: false,
+    timeout: '60s',
+    user: { username, password: 'pw' },
   });
 const codeOf = (work: Promise<unknown>): Promise<string> =>
   work.then(
@@ -24,7 +26,10 @@ beforeAll(async () => {
     { name: 'bob', permissions: ['kvstore:*:b/*'] },
   ];
   const users = roles.map(({ name }) => ({
-    ...{ username: name, roles: [name], auth_method: 'password' as const, password_hash: 'pw' },
+    username: name,
+    roles: [name],
+    auth_method: 'password' as const,
+    password_hash: 'pw',
   }));
   const document = encodeDocument({ roles, users });
   const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };

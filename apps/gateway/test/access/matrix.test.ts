@@ -18,8 +18,14 @@ interface Case extends Role {
 }
 
 const SINGLE = [
-  ...['kvstore:read', 'kvstore:write', 'kvstore:list'],
-  ...['cluster:read', 'cluster:write', 'cluster:access', 'backup:read', 'backup:write'],
+  'kvstore:read',
+  'kvstore:write',
+  'kvstore:list',
+  'cluster:read',
+  'cluster:write',
+  'cluster:access',
+  'backup:read',
+  'backup:write',
 ];
 const KEYS = 'kvstore:*';
 const isOfKeys = ({ needs }: Row): boolean => needs.every((need) => need.startsWith('kvstore:'));

@@ -12,7 +12,10 @@ beforeAll(async () => {
     { name: 'app', permissions: ['kvstore:*'] },
   ];
   const users = roles.map(({ name }) => ({
-    ...{ username: name, roles: [name], auth_method: 'password' as const, password_hash: 'pw' },
+    username: name,
+    roles: [name],
+    auth_method: 'password' as const,
+    password_hash: 'pw',
   }));
   const document = encodeDocument({ roles, users });
   const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };

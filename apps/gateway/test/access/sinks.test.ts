@@ -31,7 +31,8 @@ const ROLES = {
 const gateway = new GatewayHarness();
 const as = (username?: keyof typeof ROLES): KvClient =>
   new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    ...{ retry: false, timeout: '60s' },
+    retry: false,
+    timeout: '60s',
     ...(username && { user: { username, password } }),
   });
 let admin: KvClient;
@@ -59,11 +60,12 @@ const receiver = createServer((request, answer) => {
 });
 
 const hook = (more: object = {}) => ({
-  ...{ name: 'hook', type: 'webhook', secret: '${SECRET}', max_event_size: '128KB' },
-  ...{
-    url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/in?token=hidden`,
-    ...more,
-  },
+  name: 'hook',
+  type: 'webhook',
+  secret: '${SECRET}',
+  max_event_size: '128KB',
+  url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/in?token=hidden`,
+  ...more,
 });
 const env = { SECRET: `whsec_${key.toString('base64')}` };
 
@@ -81,8 +83,15 @@ beforeAll(async () => {
     destinations: ['hook'],
     start: (stores) =>
       new Dispatcher({
-        ...{ gateway: 'gateway-1', cluster: 'dev', client, destinations, metrics, log },
-        ...{ clock: realClock, timers: { ...realTimers, after }, show: eventOf },
+        gateway: 'gateway-1',
+        cluster: 'dev',
+        client,
+        destinations,
+        metrics,
+        log,
+        clock: realClock,
+        timers: { ...realTimers, after },
+        show: eventOf,
         refusalOf: (sink) => refusalOfOwner(stores, sink),
       }),
   };
@@ -140,8 +149,11 @@ test('events are signed CloudEvents, and a value that is too large for anyone is
   expect([...received.values()]).toMatchObject([
     ...sizes.map((size) => ({ data: { omitted_bytes: size } })),
     {
-      ...{ specversion: '1.0', id: `00000000000c1:${revision}:0`, source: '/kvstore/dev' },
-      ...{ type: 'kvstore.put', subject: 'default/own/small' },
+      specversion: '1.0',
+      id: `00000000000c1:${revision}:0`,
+      source: '/kvstore/dev',
+      type: 'kvstore.put',
+      subject: 'default/own/small',
       time: new Date(gateway.client.nowMs).toISOString(),
       data: { value: 'é', encoding: 'utf8', version: 1, mod_revision: revision },
     },

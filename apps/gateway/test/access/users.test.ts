@@ -20,8 +20,14 @@ async function start(tokens?: TokenAuthenticator): Promise<GatewayHarness> {
   const gateway = new GatewayHarness();
   const { log } = gateway;
   const config = {
-    ...{ jwtIssuer: undefined, jwtAudience: undefined, jwtKeys: undefined, jwtCaFile: undefined },
-    ...{ jwtUserClaim: 'sub', ldapUrl: undefined, ldapUserDn: undefined, ldapCaFile: undefined },
+    jwtIssuer: undefined,
+    jwtAudience: undefined,
+    jwtKeys: undefined,
+    jwtCaFile: undefined,
+    jwtUserClaim: 'sub',
+    ldapUrl: undefined,
+    ldapUserDn: undefined,
+    ldapCaFile: undefined,
   };
   const verifiers = await openVerifiers(config, { log, shutdown: new Shutdown({ log }) });
   await gateway.start(
@@ -55,7 +61,8 @@ test('the first user has to be an administrator, and from then on credentials ar
   const gateway = await start();
   const open = as(gateway);
   expect(await open.call('WhoAmI', {})).toMatchObject({
-    ...{ principal: 'anonymous', everything_allowed: true },
+    principal: 'anonymous',
+    everything_allowed: true,
   });
   await open.call('RoleSet', { role: 'app', permissions: ['kvstore:read'] });
   const bob = { username: 'bob', roles: ['app'], password: PASSWORD };

@@ -38,7 +38,10 @@ const login = (name: string) => etcd.call('Authenticate', { name, password });
 
 async function setRules(ofAnn: Partial<User> = {}): Promise<void> {
   const users = ROLES.map(({ name }): User => ({
-    ...{ username: name, roles: [name], auth_method: 'password', password_hash: password },
+    username: name,
+    roles: [name],
+    auth_method: 'password',
+    password_hash: password,
     ...(name === 'ann' && ofAnn),
   }));
   const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };

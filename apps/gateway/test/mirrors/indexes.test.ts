@@ -8,7 +8,9 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
   const add = (name: string, field: string) =>
     primary.call('PUT', `admin/indexes/${name}`, { prefix: 'u/', fields: [field], unique: true });
   const put = (key: string, mail: string, team: string) => ({
-    ...{ type: 'put', key, value: JSON.stringify({ mail, team }) },
+    type: 'put',
+    key,
+    value: JSON.stringify({ mail, team }),
   });
   const write = (...operations: object[]) =>
     primary.call('POST', 'transaction?timeout=60s', { operations });

@@ -198,8 +198,10 @@ export class Region {
       metrics: new MetricRegistry(),
       hasWitness: this.#hasWitness,
       client: {
-        ...{ clusterTag: client.clusterTag, featureLevel: client.featureLevel },
-        ...{ query: client.query.bind(client), nextChanges: client.nextChanges.bind(client) },
+        clusterTag: client.clusterTag,
+        featureLevel: client.featureLevel,
+        query: client.query.bind(client),
+        nextChanges: client.nextChanges.bind(client),
         write: (request) => this.write(request),
       },
     });

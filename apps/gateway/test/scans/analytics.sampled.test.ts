@@ -102,7 +102,9 @@ test('an aggregate counts every key of one revision once: in its group, or as sk
         .sort(([a], [b]) => (a < b ? -1 : 1))
         .map(([, of]) => ({ group: of[0]![0], ...figures(of) })),
       skipped: [...Map.groupBy(skipped, ([, [, reason]]) => reason)].map(([reason, keys]) => ({
-        ...{ reason, keys: keys.length, firstKey: keys[0]![0] },
+        reason,
+        keys: keys.length,
+        firstKey: keys[0]![0],
       })),
       revision: expect.any(Number),
     });
@@ -134,7 +136,8 @@ test('counters are added up without rounding errors, and a compressed one is ski
   for (const [i, text] of ['1e100', '1', '-1e100'].entries()) await kv.put(`n/${i}`, text);
   await gateway.put('/api/v1/keys/n/3', gzipSync('5'), { 'content-encoding': 'gzip' });
   expect(await kv.aggregate('n/')).toMatchObject({
-    ...{ count: 3, sum: 1 },
+    count: 3,
+    sum: 1,
     skipped: [{ reason: 'compressed', keys: 1, firstKey: 'n/3' }],
   });
 });

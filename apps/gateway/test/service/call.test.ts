@@ -11,7 +11,10 @@ async function call(credentials: string | undefined, broken?: string) {
   const log = new KvLogger('fatal');
   const metrics = new MetricRegistry();
   const { calls, watches } = new Service({
-    ...{ metrics, log, client: new MemoryKvClient(), access: new Access(log) },
+    metrics,
+    log,
+    client: new MemoryKvClient(),
+    access: new Access(log),
     identity: { cluster: 'dev', group: 'g0', gateway: 'g', version: '0', nats: () => null },
     authenticator: new TokenAuthenticator(['secret-token']),
     monitor: new RequestMonitor(metrics),

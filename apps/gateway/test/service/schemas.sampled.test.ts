@@ -39,7 +39,12 @@ test.each(['hot', 'node'] as const)('the %s edge answers 422 with a pointer', as
   const send = (key: string, body: string) =>
     gateway.request(KEYS + key, { method: 'PUT', body }, edge);
   expect(problemOf(await send('u/a', BAD))).toMatchObject({
-    ...{ ...REFUSED, status: 422, key: 'u/a', prefix: 'u/', schema_version: 1, pointer: '/mail' },
+    ...REFUSED,
+    status: 422,
+    key: 'u/a',
+    prefix: 'u/',
+    schema_version: 1,
+    pointer: '/mail',
     detail:
       'Nothing was changed: "u/a" does not match version 1 of the schema of "u/": /mail must be string.',
   });

@@ -19,9 +19,18 @@ Configure it like the new node: by KVSTORE_ variables, in kvstore.yaml, or with
 `;
 
 const NODE_FLAGS = [
-  ...['data-dir', 'cluster', 'node-id', 'config'],
-  ...['backup-folder', 'backup-bucket', 'backup-prefix', 'backup-endpoint', 'backup-region'],
-  ...['backup-key-file', 'backup-key-also-file', 'encryption-key-file'],
+  'data-dir',
+  'cluster',
+  'node-id',
+  'config',
+  'backup-folder',
+  'backup-bucket',
+  'backup-prefix',
+  'backup-endpoint',
+  'backup-region',
+  'backup-key-file',
+  'backup-key-also-file',
+  'encryption-key-file',
 ];
 const OPTIONS: Options = {
   ...Object.fromEntries(NODE_FLAGS.map((name) => [name, { value: 'VALUE' }])),

@@ -56,7 +56,12 @@ async function run(
   const progress = progressOn(process.stderr);
   try {
     const restored = await restore({
-      ...{ dataDir, cluster: config.cluster, node, keyring, target, keys: destination.keys },
+      dataDir,
+      cluster: config.cluster,
+      node,
+      keyring,
+      target,
+      keys: destination.keys,
       request: { ...point, isProtected: isProtected(config) },
       progress,
     }).finally(() => progress.end());

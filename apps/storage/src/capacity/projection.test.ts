@@ -5,8 +5,11 @@ import { type Day, DAY_MS } from './usage-history.ts';
 const GB = 1024 ** 3;
 const nowMs = 20_000.5 * DAY_MS;
 const STORAGE: GrowthPlan = {
-  ...{ current: 0, growth: undefined },
-  ...{ periods: 12, warning: 0.8, critical: 0.9 },
+  current: 0,
+  growth: undefined,
+  periods: 12,
+  warning: 0.8,
+  critical: 0.9,
 };
 const REQUESTS: GrowthPlan = { ...STORAGE, periods: 4, warning: 0.7, critical: 0.85 };
 

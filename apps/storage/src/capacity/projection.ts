@@ -36,7 +36,8 @@ export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const growth = trend === undefined ? plan.growth : Math.round(trend * MONTH_DAYS);
   const start = Math.max(usage.used, plan.current);
   const curve = (growth: number): Curve => ({
-    ...{ growth, start },
+    growth,
+    start,
     after: (days) => Math.max(0, start + (growth * days) / MONTH_DAYS),
     daysUntil: (value) => ((value - start) / growth) * MONTH_DAYS,
   });
@@ -62,7 +63,8 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const peaks = within(usage, PEAK_DAYS).map(({ peakRate }) => peakRate);
   const start = Math.max(usage.used, plan.current, ...peaks);
   const curve = (growth: number): Curve => ({
-    ...{ growth, start },
+    growth,
+    start,
     after: (days) => start && start * (1 + growth) ** (days / QUARTER_DAYS),
     daysUntil: (value) => (Math.log(value / start) / Math.log1p(growth)) * QUARTER_DAYS,
   });

@@ -34,8 +34,12 @@ test('a hundred days are kept, and none of a clock that was ahead', async () => 
 
 const day = '{"at_ms": 5, "disk_bytes": 1, "peak_rate": 1}';
 test.each([
-  ...['', 'null', '{"format": 2, "days": []}', '{"format": 1, "days": [null]}'],
-  ...['{"format": 1, "days": [{"at_ms": "5"}]}', `{"format": 1, "days": [${day}, ${day}]}`],
+  '',
+  'null',
+  '{"format": 2, "days": []}',
+  '{"format": 1, "days": [null]}',
+  '{"format": 1, "days": [{"at_ms": "5"}]}',
+  `{"format": 1, "days": [${day}, ${day}]}`,
 ])('a file with %p is logged, and the history starts over', async (text) => {
   writeFileSync(join(directory.path, 'bad'), text);
   expect((await open('bad')).days).toEqual([]);

@@ -27,7 +27,11 @@ export interface FileOutcome {
 const TOKEN = 'KVSTORE_AUTH_TOKEN_FILE';
 const TLS = ['ENABLED', 'CERT_FILE', 'KEY_FILE', 'CA_FILE', 'CLIENT_AUTH'];
 const READ = [
-  ...['HOME', 'USERPROFILE', 'KVSTORE_CONFIG', 'KVSTORE_ETCD_CLIENT_URLS', TOKEN],
+  'HOME',
+  'USERPROFILE',
+  'KVSTORE_CONFIG',
+  'KVSTORE_ETCD_CLIENT_URLS',
+  TOKEN,
   ...TLS.map((name) => `KVSTORE_TLS_${name}`),
 ];
 const KEYS = /^KVSTORE_(ENCRYPTION_|BACKUP_KEY(_FILE)?$)/;

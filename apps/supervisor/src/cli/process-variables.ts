@@ -4,12 +4,28 @@ import { configTable, flagOf, variableOf } from '@kvstore/config';
 /** What a user sets of the others goes on to every process. */
 export const PER_PROCESS: ReadonlySet<string> = new Set(
   [
-    ...['DATA_DIR', 'CLUSTER', 'CLUSTER_SECRET', 'CLUSTER_SECRET_FILE', 'NODE_ID', 'GATEWAY_NAME'],
+    'DATA_DIR',
+    'CLUSTER',
+    'CLUSTER_SECRET',
+    'CLUSTER_SECRET_FILE',
+    'NODE_ID',
+    'GATEWAY_NAME',
     'BACKUP_NAME',
-    ...['CLUSTER_SECRET_ALSO', 'CLUSTER_SECRET_ALSO_FILE'],
-    ...['INITIAL_CLUSTER', 'NATS_URL', 'NATS_USER', 'NATS_PASSWORD', 'NATS_PASSWORD_FILE'],
-    ...['NATS_TLS_CA_FILE', 'NATS_TLS_CERT_FILE', 'NATS_TLS_KEY_FILE'],
-    ...['HTTP_PORT', 'GRPC_PORT', 'ETCD_PORT', 'METRICS_PORT', 'PEERS'],
+    'CLUSTER_SECRET_ALSO',
+    'CLUSTER_SECRET_ALSO_FILE',
+    'INITIAL_CLUSTER',
+    'NATS_URL',
+    'NATS_USER',
+    'NATS_PASSWORD',
+    'NATS_PASSWORD_FILE',
+    'NATS_TLS_CA_FILE',
+    'NATS_TLS_CERT_FILE',
+    'NATS_TLS_KEY_FILE',
+    'HTTP_PORT',
+    'GRPC_PORT',
+    'ETCD_PORT',
+    'METRICS_PORT',
+    'PEERS',
   ].map((name) => `KVSTORE_${name}`),
 );
 

@@ -199,8 +199,12 @@ describe('a cluster', () => {
       expect(await ask('remove-node', 'node-2')).toMatchObject({ kind: 'done' });
       expect(second.state().processes.map(({ name }) => name)).toEqual([
         'nats-1',
-        ...['consensus-1', 'consensus-3', 'consensus-4'],
-        ...['storage-1', 'storage-3', 'storage-4'],
+        'consensus-1',
+        'consensus-3',
+        'consensus-4',
+        'storage-1',
+        'storage-3',
+        'storage-4',
         'gateway-1',
       ]);
       expect(readdirSync(join(harness.dataDir, 'removed'))).toEqual([

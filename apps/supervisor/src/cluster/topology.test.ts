@@ -113,7 +113,9 @@ test('in the layout of nodes, each process is a member with its gateway, and has
     initialCluster: ['node-1', 'node-2', 'node-3'],
     natsUser: 'node-node-2',
     linkPort: 0,
-    ...{ httpPort: 4, grpcPort: 5, metricsPort: 6 },
+    httpPort: 4,
+    grpcPort: 5,
+    metricsPort: 6,
   });
   const users = readFileSync(join(data, 'cluster/nats-1.conf'), 'utf8').match(/user: "[^"]+/g);
   expect(users).toEqual(
@@ -192,13 +194,18 @@ test('with --tls each process has a certificate, and the gateways one with their
     expect(certificate.checkIP('127.0.0.1') !== undefined).toBe(isServer);
     if (app === 'nats') continue;
     expect(await configOf(environment)).toMatchObject({
-      ...{ natsTlsCaFile: file('ca.crt'), natsTlsCertFile, natsTlsKeyFile },
+      natsTlsCaFile: file('ca.crt'),
+      natsTlsCertFile,
+      natsTlsKeyFile,
       ...(isServer && { tlsCertFile: natsTlsCertFile, tlsCaFile: file('ca.crt') }),
     });
   }
   expect(cluster.gateways[1]).toEqual({
-    ...{ name: 'gateway-2', http: 'https://127.0.0.1:4', grpc: '127.0.0.1:5' },
-    ...{ cert_file: file('gateway-2.crt'), ca_file: file('ca.crt') },
+    name: 'gateway-2',
+    http: 'https://127.0.0.1:4',
+    grpc: '127.0.0.1:5',
+    cert_file: file('gateway-2.crt'),
+    ca_file: file('ca.crt'),
   });
   const admin = new X509Certificate(readFileSync(file('client.crt')));
   expect(admin.subject).toBe('CN=admin');

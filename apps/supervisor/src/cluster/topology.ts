@@ -327,7 +327,9 @@ function writeNatsConfigs(input: Planned): void {
   const identities = [
     ...(options.layout === 'nodes'
       ? ports.gateways.map(({ number }) => ({
-          ...{ role: App.node, name: nodeName(number), gateway: gatewayName(number) },
+          role: App.node,
+          name: nodeName(number),
+          gateway: gatewayName(number),
         }))
       : [
           ...names.map((name) => ({ role: App.consensus, name })),

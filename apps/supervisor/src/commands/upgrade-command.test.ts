@@ -28,7 +28,8 @@ function clusterOf(older: readonly ProcessEntry[], faults: Faults = {}) {
   const members = NODES.map((node, i) => ({ node, role: i < voters ? 'voter' : 'learner' }));
   const run = () =>
     upgradeCluster({
-      ...{ processes: SERVICES, timeoutMs: 1 },
+      processes: SERVICES,
+      timeoutMs: 1,
       takeBuild: async () => ({ older: older.map(({ name }) => name), last }),
       untilReady: async ({ names }) =>
         names.flatMap((name) => (down.has(name) ? `${name} does not run` : [])),

@@ -28,8 +28,12 @@ export interface SupervisorOptions {
 
 /** A process is stopped before those that it uses. */
 const STOP_ORDER: readonly App[] = [
-  ...[App.backup, App.gateway, App.storage, App.consensus],
-  ...[App.node, App.nats],
+  App.backup,
+  App.gateway,
+  App.storage,
+  App.consensus,
+  App.node,
+  App.nats,
 ];
 const STOP_GRACE_MS = 10_000;
 /** The longest interval at which a proxy checks whether a gateway is ready. */

@@ -13,14 +13,16 @@ const PUT =
 
 test('a body has the names of the declaration, and the rest is at its default', () => {
   expect(read(Put.request, PUT)).toEqual({
-    ...{ namespace: '', key: 'é', value: Buffer.from('hi'), content_type: '', ttl_seconds: 9 },
-    ...{
-      conditions: undefined,
-      idempotency_key: '',
-      content_encoding: '',
-      lease: 0,
-      keep_ttl: false,
-    },
+    namespace: '',
+    key: 'é',
+    value: Buffer.from('hi'),
+    content_type: '',
+    ttl_seconds: 9,
+    conditions: undefined,
+    idempotency_key: '',
+    content_encoding: '',
+    lease: 0,
+    keep_ttl: false,
     tags: Object.fromEntries([['__proto__', 'x']]),
   });
   expect(read(Put.request, '{"value":"é","conditions":{"exists":false}}')).toMatchObject({
@@ -96,8 +98,13 @@ test.each([
 
 test('an answer has what its handler gave, in that order', () => {
   const reply = {
-    ...{ key: 'a"', value: Buffer.from('é'), tags: { x: '1' }, version: 2 ** 53 - 1 },
-    ...{ created_at: Date.UTC(2026, 0, 2, 3, 4, 5, 678), updated_at: null, expires_at: undefined },
+    key: 'a"',
+    value: Buffer.from('é'),
+    tags: { x: '1' },
+    version: 2 ** 53 - 1,
+    created_at: Date.UTC(2026, 0, 2, 3, 4, 5, 678),
+    updated_at: null,
+    expires_at: undefined,
   };
   expect(encodeJson(Get.reply, reply)).toBe(
     '{"key":"a\\"","value":"é","encoding":"utf8","tags":{"x":"1"},"version":9007199254740991,' +

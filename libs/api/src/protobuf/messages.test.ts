@@ -171,8 +171,10 @@ test('a nested message that comes twice is merged, and a flood of items is no me
   const { request } = operations.Put;
   const read = decodeMessage(request, Buffer.from('3a0208013a0210053a021802', 'hex'));
   expect(read.conditions).toEqual({
-    ...{ exists: true, version: 5 },
-    ...{ mod_revision_in: [2], mod_revision_not_in: [] },
+    exists: true,
+    version: 5,
+    mod_revision_in: [2],
+    mod_revision_not_in: [],
   });
   const flood = Buffer.alloc(400_000, '3200', 'hex');
   expect(() => decodeMessage(request, flood)).toThrow('too many items');
@@ -182,8 +184,12 @@ hostileBytes('message', {
   samples: [
     Uint8Array.from(
       service['Put']!.requestSerialize({
-        ...{ namespace: 'default', key: 'kéy', value: Buffer.from('value'), ttl_seconds: -2 },
-        ...{ tags: { a: 'b', c: '' }, idempotency_key: 'once' },
+        namespace: 'default',
+        key: 'kéy',
+        value: Buffer.from('value'),
+        ttl_seconds: -2,
+        tags: { a: 'b', c: '' },
+        idempotency_key: 'once',
         conditions: { exists: true, version: 300, mod_revision_in: [1, 2 ** 40] },
       }),
     ),

@@ -104,7 +104,11 @@ export class BackupMaker {
     const timeMs = this.#nextTime(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
     const receiver = new SnapshotReceiver({
-      ...{ bus, frames, subjects, pulls, marked },
+      bus,
+      frames,
+      subjects,
+      pulls,
+      marked,
       store: upload,
       applied: () => NOTHING,
       needs: () => undefined,

@@ -47,7 +47,10 @@ export class ClusterFeed {
     this.#options = options;
     this.#clusterTag = clusterTag;
     this.pulls = new ConsensusPulls({
-      ...{ bus: lanes.data, frames, subjects, nodes },
+      bus: lanes.data,
+      frames,
+      subjects,
+      nodes,
       clusterTag: () => this.#clusterTag,
     });
     this.#subscriptions = [

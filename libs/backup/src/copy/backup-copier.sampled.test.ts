@@ -49,7 +49,9 @@ class Site {
     };
     const pull = async (_: string, index: number) => ({ entries: [this.#entry(index)] });
     this.copier = new BackupCopier({
-      ...{ target: this.second, retention: ruleOf(daily), location: 'here' },
+      target: this.second,
+      retention: ruleOf(daily),
+      location: 'here',
       source: () =>
         this.#newest && {
           repository: this.source,

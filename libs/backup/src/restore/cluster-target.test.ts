@@ -89,7 +89,10 @@ test('keys arrive with all that they have, also when the leader goes meanwhile',
   const held = new Set<string>();
   let stopped: NodeId | undefined;
   const copied = await copyKeys(keys(), {
-    ...{ target, nowMs, held, before: { restored: 0, expired: 0 } },
+    target,
+    nowMs,
+    held,
+    before: { restored: 0, expired: 0 },
     onCopied: async ({ restored }) => {
       if (restored < KEYS / 3 || stopped !== undefined) return;
       stopped = cluster.leader;
@@ -165,8 +168,12 @@ async function withoutEnd(key: LiveKey): Promise<KeptValue | undefined> {
 
 test('a definition of the cluster stays, and a cluster that is held at an older level takes none', async () => {
   const definition = (keys: number): FoundDefinition => ({
-    ...{ id: quotaId('limited'), version: 7, changedAt: logTimeMs(0), claim: undefined },
-    ...{ body: encodeQuotaLimits({ keys, bytes: undefined }), state: new Uint8Array(0) },
+    id: quotaId('limited'),
+    version: 7,
+    changedAt: logTimeMs(0),
+    claim: undefined,
+    body: encodeQuotaLimits({ keys, bytes: undefined }),
+    state: new Uint8Array(0),
   });
   for (const keys of [1, 2]) expect(await target.addDefinition(definition(keys))).toBeUndefined();
   expect(await target.quotas()).toMatchObject([{ namespace: 'limited', limits: { keys: 1 } }]);

@@ -258,7 +258,12 @@ export class ClusterTarget implements RestoreTarget {
     for (let tries = 1; tries <= PUT_TRIES_MAX; tries++) {
       const sentMs = this.#clock.wallMs();
       const request = {
-        ...{ ...ORIGIN, namespace, key, conditions: [conditionOf(replaces)], contentType, tags },
+        ...ORIGIN,
+        namespace,
+        key,
+        conditions: [conditionOf(replaces)],
+        contentType,
+        tags,
         ...(contentEncoding !== undefined && { contentEncoding }),
         ttlMs: expiresAt && Math.max(1, Math.round(expiresAt - sentMs - this.#aheadMs)),
       };

@@ -122,7 +122,10 @@ export async function removeUnleased(
   let keys = all;
   while (keys.length > 0) {
     const request: WriteRequest = {
-      ...{ kind: 'transaction', ...ORIGIN, namespace, failure: [] },
+      kind: 'transaction',
+      ...ORIGIN,
+      namespace,
+      failure: [],
       compares: keys.map((key) => ({ key, target: 'lease', relation: 'equal', operand: 0 })),
       success: keys.map((key) => ({ kind: 'delete', key })),
     };

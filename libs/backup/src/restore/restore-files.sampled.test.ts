@@ -70,8 +70,13 @@ async function fromFiles(
   const options = { target, keys: KEYS, request, progress };
   const restored = await restoreFiles({ ...options, store: { folder, storage, ...shared } });
   const store = await openLsmStore({
-    ...{ ...storage, ...shared, disk: new NodeDisk(folder), root: folder },
-    ...{ keys: KEY_RULES, setsAside: false, onFatal: (error) => expect(error).toBeUndefined() },
+    ...storage,
+    ...shared,
+    disk: new NodeDisk(folder),
+    root: folder,
+    keys: KEY_RULES,
+    setsAside: false,
+    onFatal: (error) => expect(error).toBeUndefined(),
   });
   try {
     const machine = new StateMachine(store);
@@ -99,7 +104,12 @@ async function throughLog({ target }: Old, point: RestoreFilesOptions['request']
   const note = { request: { ...point, replace: false }, state: { keys: 0, expiredKeys: 0 } };
   const progress = new RestoreProgress(join(folder, 'note'), note as RestoreCheckpoint, clock);
   await runRestore({
-    ...{ target, keys: KEYS, clusterId: '', cluster, isEncrypted: false, progress },
+    target,
+    keys: KEYS,
+    clusterId: '',
+    cluster,
+    isEncrypted: false,
+    progress,
     scratch: { folder: join(folder, 'scratch'), timers: realTimers, clock, thread },
     signal: new AbortController().signal,
   });

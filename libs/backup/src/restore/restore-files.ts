@@ -69,7 +69,11 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const counts = await scratch.startOver({ revision: newRevision, idBase, logTime });
     const time = new Date(rebuilt.logTime).toISOString();
     return {
-      ...{ ...counts, settings, newRevision, logTime, position: scratch.applied },
+      ...counts,
+      settings,
+      newRevision,
+      logTime,
+      position: scratch.applied,
       source: { clusterId: source.id, cluster: source.name, backup: backup.id, revision: at, time },
       warnings: [
         ...rebuilt.warnings,

@@ -68,7 +68,12 @@ async function restore(
     clock,
   );
   await runRestore({
-    ...{ target: from, keys: [], clusterId: NEW, cluster, isEncrypted: false, progress },
+    target: from,
+    keys: [],
+    clusterId: NEW,
+    cluster,
+    isEncrypted: false,
+    progress,
     scratch: { folder: join(folder, 'scratch'), timers: realTimers, clock, thread },
     signal: new AbortController().signal,
   });

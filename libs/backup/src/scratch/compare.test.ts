@@ -62,7 +62,9 @@ test('all keys are still read if the other source no longer has the revision', a
     throw new BackupError(code, 'it cannot be read', '');
   };
   expect(await compare(failing('OUT_OF_RANGE'))).toMatchObject({
-    ...{ keys: all.length, compared: 0, differing: 0 },
+    keys: all.length,
+    compared: 0,
+    differing: 0,
     isFilesOnly: true,
   });
   await expect(compare(failing('NO_SOURCE'))).rejects.toMatchObject({ code: 'NO_SOURCE' });

@@ -13,8 +13,18 @@ export function countQuery(
   { at, resumeAt }: Partial<Pick<RangeQuery, 'at' | 'resumeAt'>>,
 ): RangeQuery {
   return {
-    ...{ kind: 'range', give: 'count', namespace, prefix, from: NOTHING, to: undefined },
-    ...{ reverse: false, delimiter: undefined, limit: 1, bytesMax: 0, at, resumeAt },
+    kind: 'range',
+    give: 'count',
+    namespace,
+    prefix,
+    from: NOTHING,
+    to: undefined,
+    reverse: false,
+    delimiter: undefined,
+    limit: 1,
+    bytesMax: 0,
+    at,
+    resumeAt,
   };
 }
 

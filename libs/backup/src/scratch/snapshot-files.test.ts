@@ -33,8 +33,12 @@ test('while a file is made durable, the next one is read', async () => {
   const files = new Files({ received: 0, sound: [true] }, { received: 4, sound: [true] });
   await files.receive();
   expect(files.steps).toEqual([
-    ...['write 0 at 0', 'begin to finish 0', 'write 1 at 4', 'finished 0'],
-    ...['begin to finish 1', 'finished 1'],
+    'write 0 at 0',
+    'begin to finish 0',
+    'write 1 at 4',
+    'finished 0',
+    'begin to finish 1',
+    'finished 1',
   ]);
 });
 
@@ -42,7 +46,9 @@ test('a file that was received in part before is read once more as a whole, if i
   const files = new Files({ received: 4, sound: [false, true] }, { received: 0, sound: [true] });
   await files.receive();
   expect(files.steps.filter((step) => step.startsWith('write'))).toEqual([
-    ...['write 0 at 4', 'write 1 at 0', 'write 0 at 0'],
+    'write 0 at 4',
+    'write 1 at 0',
+    'write 0 at 0',
   ]);
 });
 

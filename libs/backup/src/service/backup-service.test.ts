@@ -57,8 +57,15 @@ function begin(options: Partial<BackupServiceOptions> = {}): void {
     },
   };
   service = new BackupService({
-    ...{ target, timers, clock: realClock, jobs: new Jobs(realClock), archive: undefined },
-    ...{ keys: [], clusterId: CLUSTER, notePath: join(folder, 'history.json'), location: 'here' },
+    target,
+    timers,
+    clock: realClock,
+    jobs: new Jobs(realClock),
+    archive: undefined,
+    keys: [],
+    clusterId: CLUSTER,
+    notePath: join(folder, 'history.json'),
+    location: 'here',
     confirmedCommit: () => Promise.resolve(entries.length),
     pulls: pulls as unknown as ConsensusPulls,
     marked: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,

@@ -94,9 +94,17 @@ class Store {
       return Promise.resolve({ entries, firstIndex: this.firstIndex });
     };
     this.service = new BackupService({
-      ...{ target, timers, keys: [], clusterId: CLUSTER, clock: realClock, archive: undefined },
-      ...{ notePath: join(folder, this.name), location: this.name, jobs: new Jobs(realClock) },
-      ...{ schedule: undefined, verify: undefined },
+      target,
+      timers,
+      keys: [],
+      clusterId: CLUSTER,
+      clock: realClock,
+      archive: undefined,
+      notePath: join(folder, this.name),
+      location: this.name,
+      jobs: new Jobs(realClock),
+      schedule: undefined,
+      verify: undefined,
       pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
       marked: () => ({ commitIndex: this.end.index, chain: this.end.chain, epoch: 0 }) as Mark,
       confirmedCommit: () => Promise.resolve(this.hasLeader ? this.end.index : undefined),

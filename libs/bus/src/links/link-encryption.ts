@@ -23,7 +23,8 @@ export async function encryptDialled(
   closed: AbortSignal,
 ): Promise<TLSSocket> {
   const secure = connect({
-    ...{ ...OPTIONS, socket },
+    ...OPTIONS,
+    socket,
     // No authority is trusted, so a peer that shows a certificate in place of the key is refused.
     ca: [],
     checkServerIdentity: () => undefined,

@@ -41,7 +41,11 @@ async function alone(peerOf: () => string | undefined): Promise<LinkedBus> {
   const listener = await LinkListener.open({ identity: identityOf('a'), host: HOST, port: 0 });
   listeners.push(listener);
   return new LinkedBus({
-    ...{ behind: new MemoryBus(), listener, lane: LANE, peerOf, ackTimeoutMs: PATIENT_MS },
+    behind: new MemoryBus(),
+    listener,
+    lane: LANE,
+    peerOf,
+    ackTimeoutMs: PATIENT_MS,
     isOwn: () => true,
     locate: async () => ({ host: HOST, port: listener.port }),
   });

@@ -80,7 +80,9 @@ export class LinkedBus implements Bus {
     this.#options = options;
     this.#behind = behind;
     this.#peerOptions = {
-      ...{ identity: listener.identity, lane, locate },
+      identity: listener.identity,
+      lane,
+      locate,
       ackTimeoutMs: options.ackTimeoutMs ?? (hasBeats ? HEARTBEAT_ACK_TIMEOUT_MS : ACK_TIMEOUT_MS),
       onDoubt: (messages) => this.#sendAgain(messages),
       onEvent: (event) => {
@@ -191,11 +193,13 @@ export class LinkedBus implements Bus {
     this.#counters.received += 1;
     const handlers = this.#handlers.get(subject) ?? [];
     const message: BusMessage = {
-      ...{ subject, payload, isRequest: false },
+      subject,
+      payload,
+      isRequest: false,
       respond: () => undefined,
     };
     // Why a copy: a handler that subscribes meanwhile gets only later messages.
-    for (const each of [...handlers]) {
+    for (const each of Array.from(handlers)) {
       if (this.#handlers.get(subject)?.has(each) === true) each.handler(message);
     }
     return true;

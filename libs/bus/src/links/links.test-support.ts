@@ -56,13 +56,17 @@ export class LinkedProcesses {
     const refusals: LinkRefusal[] = [];
     const listener = await LinkListener.open({
       identity: identityOf(name, identity),
-      ...{ host: HOST, port: 0 },
+      host: HOST,
+      port: 0,
       onRefused: (refusal) => refusals.push(refusal),
     });
     this.endpoints.set(name, { host: HOST, port: listener.port });
     const events: LinkEvent[] = [];
     const bus = new LinkedBus({
-      ...{ behind: this.#bus, listener, lane: LANE, ackTimeoutMs: PATIENT_MS },
+      behind: this.#bus,
+      listener,
+      lane: LANE,
+      ackTimeoutMs: PATIENT_MS,
       peerOf: (subject) => /^raft\.(.+)$/.exec(subject)?.[1],
       isOwn: (subject) => subject === subjectOf(name),
       locate: async (peer) => this.endpoints.get(peer),

@@ -119,7 +119,8 @@ export class PeerLink {
     try {
       const socket = await dialLink(identity, { lane, to: peer, endpoint }, signal);
       this.#link = new SendingLink(socket, {
-        ...{ ackTimeoutMs, onDoubt },
+        ackTimeoutMs,
+        onDoubt,
         onClosed: (why) => this.#lost(why),
       });
       this.#openedAtMs = performance.now();

@@ -198,7 +198,9 @@ export class MeshBus implements Bus {
   #linkTo(peer: string): PeerLink {
     const { listener, lane, peers, onEvent, onStatus } = this.#options;
     return new PeerLink(peer, {
-      ...{ identity: listener.identity, lane, ackTimeoutMs: ACK_TIMEOUT_MS },
+      identity: listener.identity,
+      lane,
+      ackTimeoutMs: ACK_TIMEOUT_MS,
       locate: async () => peers.nextEndpoint(peer),
       pauseMsMax: ({ host }) => (isLoopback(host) ? CALL_MS.sameMachine : CALL_MS.otherMachine),
       // Messages may be lost on a bus.
@@ -323,7 +325,7 @@ export class MeshBus implements Bus {
       respond: respond ?? checkAnswer,
     };
     // Why a copy: a handler that subscribes meanwhile gets only later messages.
-    for (const each of [...handlers]) if (handlers.has(each)) each.handler(message);
+    for (const each of Array.from(handlers)) if (handlers.has(each)) each.handler(message);
     return true;
   }
 }

@@ -48,7 +48,10 @@ async function connect(
 ): Promise<NatsBus> {
   const bus = await NatsBus.connect({
     servers: [url],
-    ...{ name: 'test', inboxPrefix: 'inbox.test', tls, connectTimeoutMs },
+    name: 'test',
+    inboxPrefix: 'inbox.test',
+    tls,
+    connectTimeoutMs,
   });
   made.push(bus);
   return bus;
@@ -91,7 +94,8 @@ test.each<[string, string, NatsTls | undefined]>([
   const refused = untilAnswered(() => connect(server.url, tls && (() => tls), 500));
   const said = `^.*the nats-server at 127.0.0.1:${server.port} ${message}`;
   await expect(refused).rejects.toMatchObject({
-    ...{ name: 'BusConnectError', code },
+    name: 'BusConnectError',
+    code,
     message: expect.stringMatching(said) as string,
   });
 });

@@ -23,7 +23,8 @@ test('a process whose nats-server comes back with a certificate that it does not
   const events: BusEvent[] = [];
   const bus = await NatsBus.connect({
     servers: [server.url],
-    ...{ name: 'test', inboxPrefix: 'inbox.test' },
+    name: 'test',
+    inboxPrefix: 'inbox.test',
     tls: () => ({ ca: own.cert, own: undefined }),
     onEvent: (event) => events.push(event),
   });

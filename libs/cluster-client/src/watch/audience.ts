@@ -75,7 +75,7 @@ export class Audience {
       group.heard = undefined;
       delivered += group.listeners.size;
       // Why a copy: a listener may leave when it hears.
-      for (const listener of [...group.listeners]) listener.hear(watched);
+      for (const listener of Array.from(group.listeners)) listener.hear(watched);
     }
     return delivered;
   }

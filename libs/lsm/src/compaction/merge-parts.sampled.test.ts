@@ -49,8 +49,13 @@ function open(
 ): Promise<LsmEngine> {
   const sizes = { levelZeroSegments: 2, segmentBytes: 300, blockBytes: 100, valueThreshold: 20 };
   return LsmEngine.open({
-    ...{ config: lsmConfig({ ...sizes, compactors }), segments, manifest, timers },
-    ...{ recovered: manifest.state, label: 'test', keys: KEYS },
+    config: lsmConfig({ ...sizes, compactors }),
+    segments,
+    manifest,
+    timers,
+    recovered: manifest.state,
+    label: 'test',
+    keys: KEYS,
     onFatal: (error) => {
       throw error;
     },

@@ -132,7 +132,7 @@ describe('SegmentReader', () => {
     const { engine, segments, open } = await openThree(0);
     await engine.close();
     const rows = segments.rows('2.segment');
-    for (const [number, row] of [...rows]) {
+    for (const [number, row] of Array.from(rows)) {
       for (let bit = 0; bit < row.bytes.length * 8; bit += 37) {
         const damaged = row.bytes.slice();
         damaged[bit >>> 3] = (damaged[bit >>> 3] as number) ^ (1 << (bit & 7));

@@ -16,8 +16,14 @@ export function activeDocument(state: ActiveState, warning?: string): Draft<Acti
   const { namespace, peer, conflicts, backlog, holder, syncedAt } = state;
   const ageMs = syncedAt === 0 ? undefined : Math.max(Date.now() - syncedAt, 0);
   return {
-    ...{ namespace, detail: warning, ...conditionOf(state, ageMs), peer, conflicts, backlog },
-    ...{ age_ms: ageMs, gateway: holder || undefined },
+    namespace,
+    detail: warning,
+    ...conditionOf(state, ageMs),
+    peer,
+    conflicts,
+    backlog,
+    age_ms: ageMs,
+    gateway: holder || undefined,
   };
 }
 

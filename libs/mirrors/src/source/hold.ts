@@ -6,8 +6,13 @@ import type { Revision } from '@kvstore/std';
 import { type MirrorClient, must, ORIGIN, TIMEOUT_MS } from '../store.ts';
 
 const SETTINGS: Sink['settings'] = {
-  ...{ namespace: '', prefix: '', destination: PULL, onGap: 'stop' },
-  ...{ reader: '', snapshot: false, after: '' },
+  namespace: '',
+  prefix: '',
+  destination: PULL,
+  onGap: 'stop',
+  reader: '',
+  snapshot: false,
+  after: '',
 };
 
 /** Throws `FailureException`. */

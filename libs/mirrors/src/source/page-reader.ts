@@ -125,8 +125,17 @@ export class PageReader {
       [namespace, key] = [first, NOTHING];
     }
     const { entries, resumeAt } = await ask(this.#client, {
-      ...{ kind: 'range', namespace, prefix: this.#prefix, from: key, to: undefined, at },
-      ...{ give: 'entries', reverse: false, delimiter: undefined, resumeAt: undefined, ...KEYS },
+      kind: 'range',
+      namespace,
+      prefix: this.#prefix,
+      from: key,
+      to: undefined,
+      at,
+      give: 'entries',
+      reverse: false,
+      delimiter: undefined,
+      resumeAt: undefined,
+      ...KEYS,
     });
     let { chunk } = from;
     for (const { key, record } of entries) {

@@ -145,9 +145,16 @@ const line = mostly(
 const version = mostly(['HTTP/1.1'], ['HTTP/1.0']);
 const field = mostly(
   [
-    ...['If-Match: "1"', 'if-match: *', 'Content-Type: text/plain', 'X-Request-Id: abc'],
-    ...['Accept: */*', 'User-Agent: test/1.0 (x; y)', 'Connection: keep-alive'],
-    ...['Accept-Encoding: gzip, br', 'A:b', 'Cookie:  a=b; c'],
+    'If-Match: "1"',
+    'if-match: *',
+    'Content-Type: text/plain',
+    'X-Request-Id: abc',
+    'Accept: */*',
+    'User-Agent: test/1.0 (x; y)',
+    'Connection: keep-alive',
+    'Accept-Encoding: gzip, br',
+    'A:b',
+    'Cookie:  a=b; c',
   ],
   ['Connection: close', 'Upgrade: x', 'Host: y'],
 );

@@ -37,7 +37,11 @@ export async function keyringOf(config: Config, log: EventLog): Promise<Rotating
     });
   }
   return RotatingKeyring.open({
-    ...{ master, previous, clock: systemClock, timers: systemTimers, onFatal: stopOn(log) },
+    master,
+    previous,
+    clock: systemClock,
+    timers: systemTimers,
+    onFatal: stopOn(log),
     rotationMs: config.encryptionRotation,
     onFailure: (error) => {
       if (error === undefined) return log.event('info', 'the master key is available again');

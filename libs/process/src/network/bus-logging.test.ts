@@ -9,7 +9,9 @@ test.each<[BusEvent, string]>([
   [{ kind: 'reconnecting', attempts: 3, forMs: 10_000.4 }, 'NATS: reconnecting'],
   [
     {
-      ...{ kind: 'reconnecting', attempts: 3, forMs: 10_000 },
+      kind: 'reconnecting',
+      attempts: 3,
+      forMs: 10_000,
       fault: { code: 'CERTIFICATE_REFUSED', message: 'it refuses it' },
     },
     'NATS: reconnecting',

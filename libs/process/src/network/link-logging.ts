@@ -62,7 +62,8 @@ export function logLinkEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
       return;
     case 'lost':
       log.event('info', `direct link to ${peer} has ended: NATS carries the messages of Raft`, {
-        ...{ lane, code: event.why },
+        lane,
+        code: event.why,
         ...EXPLAINED[event.why],
       });
       return;
@@ -70,7 +71,7 @@ export function logLinkEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
       log.event(
         'warn',
         `no direct link to ${peer} at ${formatEndpoint(event)}: NATS carries the messages of Raft`,
-        { ...{ lane, code: event.why }, ...EXPLAINED[event.why] },
+        { lane, code: event.why, ...EXPLAINED[event.why] },
       );
       return;
     default:
@@ -86,7 +87,8 @@ export function logMeshEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
   } else {
     const where = event.kind === 'failed' ? ` at ${formatEndpoint(event)}` : '';
     log.event(event.kind === 'failed' ? 'warn' : 'info', `not joined with ${peer}${where}`, {
-      ...{ lane, code: event.why },
+      lane,
+      code: event.why,
       ...EXPLAINED[event.why],
       ...(event.kind === 'failed' &&
         event.why === 'unreachable' && {

@@ -99,7 +99,11 @@ export async function connectToMesh(
   const names = new NameConflictMonitor(node, stopOn(log));
   const meshLane = (lane: keyof Lanes): MeshBus =>
     new MeshBus({
-      ...{ listener, lane: `mesh-${lane}`, peers, endpoint, onStatus },
+      listener,
+      lane: `mesh-${lane}`,
+      peers,
+      endpoint,
+      onStatus,
       onEvent: (event) => {
         logMeshEvent(log, lane, event);
         if (event.kind === 'lost' && event.why === 'taken') names.refused();
@@ -120,7 +124,10 @@ export async function connectToMesh(
   const sender = { role: SenderRole.consensus, name: node };
   log.event('info', `listening for other nodes at ${hostPort(host, port)}`);
   return {
-    ...{ secret, metrics, peers, plainLinks },
+    secret,
+    metrics,
+    peers,
+    plainLinks,
     endpoint: { host, port },
     calledHere,
     lanes: { ...lanes, tls },

@@ -47,7 +47,8 @@ test('without an authority there is no TLS, and half of the options is a mistake
   }
   const path = join(folder.path, 'none.crt');
   await expect(openNatsTls({ ...all, natsTlsCaFile: path }, parts())).rejects.toMatchObject({
-    ...{ code: 'CONFIGURATION', message: `nats_tls.ca_file: ${path} is not there` },
+    code: 'CONFIGURATION',
+    message: `nats_tls.ca_file: ${path} is not there`,
     remedy: 'Correct the path.',
   });
 });

@@ -61,13 +61,17 @@ export async function openNatsTls(
   let current = await read();
   followFiles({
     paths: [caFile, certFile, keyFile].filter((path) => path !== undefined),
-    ...{ first: current, read, isSame },
+    first: current,
+    read,
+    isSame,
     onChange: (next) => {
       current = next;
       log.event('info', 'the files of nats_tls have changed: they apply to new connections', {});
     },
     unusable: 'the files of nats_tls cannot be used: the previous ones stay in use',
-    ...{ log, shutdown, lookMs },
+    log,
+    shutdown,
+    lookMs,
   });
   return () => current;
 }

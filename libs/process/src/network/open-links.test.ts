@@ -42,13 +42,23 @@ function optionsOf(node: NodeId, config: Partial<LinksOptions['config']> = {}) {
   return {
     identity,
     config: {
-      ...{ cluster: 'dev', host: '127.0.0.1', linkPort: 0 },
-      ...{ linkHost: undefined, linkAddress: undefined },
+      cluster: 'dev',
+      host: '127.0.0.1',
+      linkPort: 0,
+      linkHost: undefined,
+      linkAddress: undefined,
       ...config,
     },
-    ...{ group: 'g0', node, secret, tls: undefined, lanes: { data: bus, control: bus } },
+    group: 'g0',
+    node,
+    secret,
+    tls: undefined,
+    lanes: { data: bus, control: bus },
     plainLinks: { areRefused: false, peers: () => [] },
-    ...{ frames: new FrameCodec(identity), metrics: new MetricRegistry(), log, shutdown },
+    frames: new FrameCodec(identity),
+    metrics: new MetricRegistry(),
+    log,
+    shutdown,
   };
 }
 
@@ -56,7 +66,9 @@ function optionsOf(node: NodeId, config: Partial<LinksOptions['config']> = {}) {
 function answerHello({ identity }: ReturnType<typeof optionsOf>, { link }: LinkedLanes): void {
   const { role, name } = identity.sender;
   const member: MemberHello = {
-    ...{ disk: 'a', clusterId: undefined, founders: undefined },
+    disk: 'a',
+    clusterId: undefined,
+    founders: undefined,
     ...(link !== undefined && { link }),
   };
   const hello: Hello = { role, name, process: name, running: true, member };

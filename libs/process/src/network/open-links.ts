@@ -102,7 +102,8 @@ export async function listen(
     try {
       const listener = await LinkListener.open({
         identity: { cluster, group, name, secret, tls, refusesPlain: () => plainLinks.areRefused },
-        ...{ host, port },
+        host,
+        port,
         onRefused: (refusal) => {
           refused.add();
           logRefusal(refusal);
@@ -123,7 +124,9 @@ function linked(lane: keyof Lanes, options: LinksOptions, listener: LinkListener
   const subjects = new Subjects(config.cluster, group);
   const own = subjects.consensus(node, OPERATIONS[lane]);
   return new LinkedBus({
-    ...{ behind: lanes[lane], listener, lane },
+    behind: lanes[lane],
+    listener,
+    lane,
     peerOf: subjects.nodeOf(OPERATIONS[lane]),
     isOwn: (subject) => subject === own,
     locate: (peer) => locate(peer, subjects, options),

@@ -17,7 +17,11 @@ test('held entries leave when a storage reports readers, and before a mark names
   const far = { publish: () => ++sent > 0 };
   const wire = new Wire(
     {
-      ...{ ...identity, node, incarnation: 1, clock: time, timers: time },
+      ...identity,
+      node,
+      incarnation: 1,
+      clock: time,
+      timers: time,
       lanes: { data: bus, control: bus },
       storageLanes: { near: bus, far, gateway: 'gateway-1' },
     },
@@ -40,8 +44,14 @@ test('held entries leave when a storage reports readers, and before a mark names
   expect(sent).toBe(2);
   const none = logIndex(0);
   wire.mark({
-    ...{ commitIndex: logIndex(3), chain: chain(0), cutPoint: none, flushTo: none },
-    ...{ epoch: 0, archiveFrom: none, restMs: 0, members: [node] },
+    commitIndex: logIndex(3),
+    chain: chain(0),
+    cutPoint: none,
+    flushTo: none,
+    epoch: 0,
+    archiveFrom: none,
+    restMs: 0,
+    members: [node],
   });
   expect(sent).toBe(3);
   await bus.close();

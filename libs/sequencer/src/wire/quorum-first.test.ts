@@ -18,8 +18,14 @@ function configure(voters: readonly NodeId[], outgoing: readonly NodeId[] = []):
 function append(to: NodeId, index: number, bytes = 10): void {
   const position = { term: TERM, chain: chain(index) };
   sender.send({
-    ...{ kind: 'append-request', from: n1, to, term: TERM, commitIndex: logIndex(index - 1) },
-    ...{ previousIndex: logIndex(index - 1), previousTerm: TERM, previousChain: chain(index - 1) },
+    kind: 'append-request',
+    from: n1,
+    to,
+    term: TERM,
+    commitIndex: logIndex(index - 1),
+    previousIndex: logIndex(index - 1),
+    previousTerm: TERM,
+    previousChain: chain(index - 1),
     entries: [{ ...position, index: logIndex(index), kind: 1, body: new Uint8Array(bytes) }],
   });
 }
@@ -58,7 +64,9 @@ beforeEach(() => {
   sent = [];
   configure([n1, n2, n3]);
   sender = new QuorumFirst({
-    ...{ node: n1, clock: time, timers: time },
+    node: n1,
+    clock: time,
+    timers: time,
     configuration: () => configuration,
     transmit: (message) => sent.push(message),
   });

@@ -100,8 +100,11 @@ export class Access implements AccessView {
   async #store(client: RulesClient, document: Uint8Array): Promise<void> {
     const command = {
       kind: 'set-access',
-      ...{ namespace: DEFAULT_NAMESPACE, principal: 'configuration', idempotencyKey: undefined },
-      ...{ replaces: 0, document },
+      namespace: DEFAULT_NAMESPACE,
+      principal: 'configuration',
+      idempotencyKey: undefined,
+      replaces: 0,
+      document,
     } as const;
     while (this.revision === 0 && !this.#stopped) {
       const done = await client.write(command, READ_MS, 0);

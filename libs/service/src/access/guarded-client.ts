@@ -432,7 +432,9 @@ export class GuardedClient implements KvClient {
     if (user === undefined) return result;
     const mayList = (namespace: string, key?: Uint8Array): boolean =>
       allows(user, {
-        ...{ service: 'kvstore', verb: 'list', namespace },
+        service: 'kvstore',
+        verb: 'list',
+        namespace,
         keys: key === undefined ? ALL_KEYS : onlyKey(key),
       });
     if (query.kind === 'namespaces') {

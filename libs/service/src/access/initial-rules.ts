@@ -10,7 +10,11 @@ type Settings = Pick<Config, 'roles' | 'users' | 'authTokenFile'> & LoginConfig;
 
 /** Without them, an item is not what it seems to be. All others may be left out. */
 const REQUIRED: ReadonlySet<string> = new Set([
-  ...['name', 'permissions', 'username', 'roles', 'auth_method'],
+  'name',
+  'permissions',
+  'username',
+  'roles',
+  'auth_method',
 ]);
 
 /** Undefined: it names none. Throws `StartError`. */

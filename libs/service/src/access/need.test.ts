@@ -29,13 +29,12 @@ test.each<[NestedOperation, string[]]>([
   'operation %# needs its permissions, however deep in a list that may not run',
   (operation, expected) => {
     const needs = needsOfWrite({
-      ...{
-        kind: 'nested-transaction',
-        namespace: 'default',
-        principal: '',
-        idempotencyKey: undefined,
-      },
-      ...{ compares: [], success: [] },
+      kind: 'nested-transaction',
+      namespace: 'default',
+      principal: '',
+      idempotencyKey: undefined,
+      compares: [],
+      success: [],
       failure: [{ kind: 'branch', compares: [], success: [], failure: [operation] }],
     });
     const texts = needs.map((need) => {

@@ -48,7 +48,9 @@ async function tokensOf(
       log.event('info', `auth_token_file has changed: ${valid}`, { path });
     },
     unusable: 'auth_token_file cannot be used: the tokens stay as they were',
-    ...{ log, shutdown, lookMs },
+    log,
+    shutdown,
+    lookMs,
   });
   return authenticator;
 }

@@ -13,8 +13,12 @@ function monitorOf(reports: readonly ReportedProtection[], stored = NO_RULES) {
   const cluster = { reports };
   const access = { rules: NO_RULES, glance: async () => void (access.rules = stored) };
   const monitor = new OpenGateways({
-    ...{ own: guarded('a'), access, exchange: async () => cluster.reports },
-    ...{ log: new KvLogger('fatal'), health: new HealthRegistry(), metrics: new MetricRegistry() },
+    own: guarded('a'),
+    access,
+    exchange: async () => cluster.reports,
+    log: new KvLogger('fatal'),
+    health: new HealthRegistry(),
+    metrics: new MetricRegistry(),
   });
   return { monitor, cluster };
 }

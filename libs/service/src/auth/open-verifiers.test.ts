@@ -10,8 +10,14 @@ const folder = temporaryDirectory();
 afterAll(() => folder.remove());
 
 const NONE: VerifierConfig = {
-  ...{ jwtIssuer: undefined, jwtAudience: undefined, jwtKeys: undefined, jwtCaFile: undefined },
-  ...{ jwtUserClaim: 'sub', ldapUrl: undefined, ldapUserDn: undefined, ldapCaFile: undefined },
+  jwtIssuer: undefined,
+  jwtAudience: undefined,
+  jwtKeys: undefined,
+  jwtCaFile: undefined,
+  jwtUserClaim: 'sub',
+  ldapUrl: undefined,
+  ldapUserDn: undefined,
+  ldapCaFile: undefined,
 };
 const JWT = { jwtIssuer: 'a', jwtAudience: 'b', jwtKeys: 'https://127.0.0.1/' };
 const LDAP = { ldapUrl: 'ldaps://127.0.0.1', ldapUserDn: 'uid={username},dc=test' };

@@ -56,7 +56,10 @@ async function ldapOf(
   }
   const { LdapLogin } = await load();
   const directory = LdapLogin.open({
-    ...{ url, userDn, userBase, groups },
+    url,
+    userDn,
+    userBase,
+    groups,
     startTls: startTls && startTls === 'true',
     tls: await authoritiesIn('ldap.ca_file', caFile, log),
   });
@@ -87,7 +90,10 @@ async function jwtOf(
   const { JwtVerifier } = await load();
   const verifier = await JwtVerifier.open(
     {
-      ...{ issuer, audience, keys, userClaim: config.jwtUserClaim },
+      issuer,
+      audience,
+      keys,
+      userClaim: config.jwtUserClaim,
       audienceClaim: audienceClaim ?? 'aud',
       groupsClaim: mapsGroups ? (jwtGroupsClaim ?? 'groups') : undefined,
       tls: await authoritiesIn('jwt.ca_file', caFile, parts.log),

@@ -5,7 +5,9 @@ const TWO = 'other-token-0123456789';
 
 test.each([`Bearer ${ONE}`, `bearer ${ONE}`, `BEARER   ${ONE}`])('%s is admitted', (given) => {
   expect(new TokenAuthenticator([ONE]).admit(given)).toMatchObject({
-    ...{ kind: 'caller', principal: 'token', isOwner: true },
+    kind: 'caller',
+    principal: 'token',
+    isOwner: true,
   });
 });
 

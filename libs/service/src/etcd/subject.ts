@@ -8,8 +8,14 @@ type Message = Readonly<Record<string, unknown>>;
 /** `name` is that of a lock or an election. */
 const KEY_FIELDS = ['key', 'name'];
 const NESTED_FIELDS = [
-  ...['compare', 'success', 'failure', 'leader'],
-  ...['request_range', 'request_put', 'request_delete_range', 'request_txn'],
+  'compare',
+  'success',
+  'failure',
+  'leader',
+  'request_range',
+  'request_put',
+  'request_delete_range',
+  'request_txn',
 ];
 const PARAMETERS = {
   range_end: 'end',

@@ -74,7 +74,9 @@ async function decide(
 ): Promise<LockStep | Failure> {
   const transaction = {
     kind: 'transaction' as const,
-    ...{ namespace, principal, idempotencyKey: undefined },
+    namespace,
+    principal,
+    idempotencyKey: undefined,
     compares: [compare],
     success: [write],
     failure: [{ kind: 'get' as const, key }],

@@ -42,7 +42,9 @@ export function addWrite(trace: Pick<Trace, 'add'>, way: WriteTiming): void {
   trace.add({ name: 'gateway batch', startMs: queuedMs, endMs: firstMs, attributes: {} });
   if (sent === undefined) return;
   const write = trace.add({
-    ...{ name: 'cluster write', startMs: firstMs, endMs: answeredMs },
+    name: 'cluster write',
+    startMs: firstMs,
+    endMs: answeredMs,
     attributes: { 'kvstore.attempts': sent.attempts, 'kvstore.log.index': committed?.index },
   });
   const part = (name: string, node: string | undefined, startMs: number, ms: number, of = write) =>

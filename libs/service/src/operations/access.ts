@@ -131,8 +131,11 @@ async function change(
     if (refusal !== undefined) return refusal;
     const command = {
       kind: 'set-access',
-      ...{ namespace: DEFAULT_NAMESPACE, principal: context.principal, idempotencyKey: undefined },
-      ...{ replaces: kept.revision, document },
+      namespace: DEFAULT_NAMESPACE,
+      principal: context.principal,
+      idempotencyKey: undefined,
+      replaces: kept.revision,
+      document,
     } as const;
     const done = await context.client.write(command, Math.max(time.ms, 1));
     if (done.kind === 'failure') return done;
@@ -192,7 +195,9 @@ function userOf(request: RequestOf<'UserSet'>, hash: string | undefined): User {
   const { requests_per_second: requests, bytes_per_second: bytes, watches } = request;
   const auth_method = (method || 'password') as AuthMethod;
   return {
-    ...{ username, roles, auth_method },
+    username,
+    roles,
+    auth_method,
     ...(prefix !== '' && { namespace_prefix: prefix }),
     ...(namespaces.length > 0 && { namespaces }),
     ...(requests > 0 && { requests_per_second: requests }),

@@ -25,7 +25,12 @@ export const history: Handler<'History'> = async (request, { client, timeoutMs }
   do {
     const { limit, bytesMax } = room;
     const page: HistoryResult = await run.ask({
-      ...{ kind: 'history', namespace, key, below, limit, bytesMax },
+      kind: 'history',
+      namespace,
+      key,
+      below,
+      limit,
+      bytesMax,
     });
     for (const version of page.versions) {
       const isValue = version.kind === 'value';

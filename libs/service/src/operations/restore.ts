@@ -75,7 +75,11 @@ export function restoreDocument(state: RestoreState): Draft<Shown> {
     state;
   const example = state.changedKey ? `, such as to ${JSON.stringify(state.changedKey.key)}` : '';
   return {
-    ...{ since: Date.parse(since), phase, done, of, keys },
+    since: Date.parse(since),
+    phase,
+    done,
+    of,
+    keys,
     trouble: trouble && { ...trouble, message: `${trouble.message}${example}` },
     source: source && {
       cluster_id: source.clusterId,

@@ -28,9 +28,18 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const from =
     request.cursor === '' ? bytesOf('') : decodeCursor(request.cursor, listing, (key) => key);
   const query: RangeQuery = {
-    ...{ kind: 'range', namespace, prefix: bytesOf(prefix), from, to: undefined, reverse: false },
-    ...{ give: 'entries', delimiter: undefined, limit: 1_000, bytesMax: Limits.batchBytesMax },
-    ...{ at: undefined, resumeAt: undefined },
+    kind: 'range',
+    namespace,
+    prefix: bytesOf(prefix),
+    from,
+    to: undefined,
+    reverse: false,
+    give: 'entries',
+    delimiter: undefined,
+    limit: 1_000,
+    bytesMax: Limits.batchBytesMax,
+    at: undefined,
+    resumeAt: undefined,
   };
   const denied = await client.refusalOfNeeds(
     [...needsOfStatus(), ...needsOfQuery(query)],
@@ -78,8 +87,14 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
   const { value } = request;
   const put = {
     kind: 'put',
-    ...{ namespace: knownNamespace(request), key: bytesOf(request.key), value, principal },
-    ...{ idempotencyKey: undefined, conditions: [], tags: [], ttlMs: undefined },
+    namespace: knownNamespace(request),
+    key: bytesOf(request.key),
+    value,
+    principal,
+    idempotencyKey: undefined,
+    conditions: [],
+    tags: [],
+    ttlMs: undefined,
     contentType: DEFAULT_CONTENT_TYPE,
   } as const;
   const refusal =

@@ -20,9 +20,13 @@ export async function sinkDocument(
   const denied = await refusalOfOwner(stores, sink)();
   const stopped = stoppedState(id.name, sink, history);
   return {
-    ...{ name: id.name, destination: settings.destination },
-    ...{ only_namespace: settings.namespace, prefix: settings.prefix, on_gap: settings.onGap },
-    ...{ owner: sink.owner.principal, reader: settings.reader || undefined },
+    name: id.name,
+    destination: settings.destination,
+    only_namespace: settings.namespace,
+    prefix: settings.prefix,
+    on_gap: settings.onGap,
+    owner: sink.owner.principal,
+    reader: settings.reader || undefined,
     ...(stopped ??
       (denied ? { state: 'denied', detail: denied.detail } : activeState(id.name, sink, gateway))),
     cursor: cursor.revision,
@@ -30,7 +34,8 @@ export async function sinkDocument(
     in_snapshot: isInSnapshot(cursor) || undefined,
     // Its cursor is of another history.
     lag: sink.mode === 'restored' ? 0 : Math.max(history.revision - cursor.revision, 0),
-    ...{ gateway: stopped ? undefined : gateway, resynced_at: sink.resyncedAt },
+    gateway: stopped ? undefined : gateway,
+    resynced_at: sink.resyncedAt,
   };
 }
 

@@ -6,7 +6,11 @@ import { sizeText } from '@kvstore/std';
 export function capacityStatus(nodes: readonly NodeStatus[]): readonly CapacityStatus[] {
   return nodes.flatMap(({ node, storage }) =>
     (storage?.capacity ?? []).map(({ resource, used, limit, level, projection, ...plan }) => ({
-      ...{ node, resource, level, used, limit },
+      node,
+      resource,
+      level,
+      used,
+      limit,
       used_percent: Math.floor((100 * used) / limit),
       warning_percent: Math.round(100 * plan.warning),
       critical_percent: Math.round(100 * plan.critical),

@@ -19,8 +19,12 @@ export function quotaStatus(nodes: readonly NodeStatus[]): readonly Draft<Shown>
 export function quotaDocument(quota: Quota): Draft<Shown> {
   const { namespace, limits, keys, bytes, uploadBytes, isCounting } = quota;
   return {
-    ...{ namespace, keys: limits.keys, bytes: limits.bytes },
-    ...{ used_keys: keys, used_bytes: bytes, upload_bytes: uploadBytes },
+    namespace,
+    keys: limits.keys,
+    bytes: limits.bytes,
+    used_keys: keys,
+    used_bytes: bytes,
+    upload_bytes: uploadBytes,
     used_percent: Math.min(usedPercent(quota), PERCENT_MAX),
     counting: isCounting,
     warning: warningOf(quota),

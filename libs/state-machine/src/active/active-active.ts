@@ -74,7 +74,10 @@ export const activeActive: WriteType<ActiveActiveCommand> = {
     (action.kind === 'merge' ? action.part.length : PROBLEM_BYTES_MAX),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({
-    ...{ kind: 'active-active', ...origin, idempotencyKey: undefined, digest: 0 },
+    kind: 'active-active',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
     action: readAction(reader),
   }),
   invalidReason({ action }) {
@@ -146,12 +149,29 @@ function add(keyspace: Keyspace, namespace: string, action: Add): string | undef
     return 'it was written meanwhile: try again';
   }
   active.set({
-    ...{ namespace, phase: 'running', epoch, peer, peerEpoch: 0, winsTies, backlogMax },
-    ...{ isSeed: emptyAt === undefined, since: keyspace.revision, lineage: mirror.state.lineage },
-    ...{ clock: 0, acknowledged: 0, freed: 0, backlog: 0, cursor: { stamp: 0, key: NOTHING } },
+    namespace,
+    phase: 'running',
+    epoch,
+    peer,
+    peerEpoch: 0,
+    winsTies,
+    backlogMax,
+    isSeed: emptyAt === undefined,
+    since: keyspace.revision,
+    lineage: mirror.state.lineage,
+    clock: 0,
+    acknowledged: 0,
+    freed: 0,
+    backlog: 0,
+    cursor: { stamp: 0, key: NOTHING },
     // Why the epoch: no late step of an earlier one fits.
-    ...{ step: epoch % 2 ** 52, holder: '', syncedAt: 0, problem: '' },
-    ...{ isBehind: false, conflicts: 0, upload: undefined },
+    step: epoch % 2 ** 52,
+    holder: '',
+    syncedAt: 0,
+    problem: '',
+    isBehind: false,
+    conflicts: 0,
+    upload: undefined,
     offered: keyspace.featureLevel >= REGION_CHECKS_LEVEL ? 0 : undefined,
   });
   return undefined;
@@ -183,8 +203,11 @@ function readAction(reader: ByteReader): ActiveAction {
   switch (kind) {
     case 'add':
       return {
-        ...{ kind, epoch: reader.u64(), peer: decodeUtf8(reader.bytes8()) },
-        ...{ winsTies: reader.flag(), backlogMax: reader.u64() },
+        kind,
+        epoch: reader.u64(),
+        peer: decodeUtf8(reader.bytes8()),
+        winsTies: reader.flag(),
+        backlogMax: reader.u64(),
         emptyAt: reader.flag() ? revision(reader.u64()) : undefined,
       };
     case 'offer':
@@ -192,8 +215,11 @@ function readAction(reader: ByteReader): ActiveAction {
       return { kind };
     case 'merge':
       return {
-        ...{ kind, ...step(), isFirst: reader.flag() },
-        ...{ syncedAt: reader.u64(), part: reader.bytes32() },
+        kind,
+        ...step(),
+        isFirst: reader.flag(),
+        syncedAt: reader.u64(),
+        part: reader.bytes32(),
       };
     case 'report':
       return { kind, ...step(), problem: decodeUtf8(reader.bytes16()) };

@@ -128,7 +128,11 @@ test.each(SEEDS)('both regions end with the last write of each key, seed %i', (s
           wrote(each, [key]);
         }
       },
-      ...[fetch, fetch, deliver, deliver, () => [fetch(), deliver()]],
+      fetch,
+      fetch,
+      deliver,
+      deliver,
+      () => [fetch(), deliver()],
       () => side.clock(Math.max(side.machine.logTime + pick([0, 1]), peer.machine.logTime)),
       () => pick([() => side.compact(), () => side.restart(), () => side.compareReplicas()])(),
     ])();

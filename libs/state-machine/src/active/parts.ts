@@ -59,8 +59,11 @@ export function encodePart(part: Part): Uint8Array {
 export function decodePart(bytes: Uint8Array): Part {
   const reader = new ByteReader(bytes);
   return {
-    ...{ epoch: reader.u64(), peerEpoch: reader.u64(), isSeed: reader.flag() },
-    ...{ acknowledged: reader.u64(), next: readActivePosition(reader) },
+    epoch: reader.u64(),
+    peerEpoch: reader.u64(),
+    isSeed: reader.flag(),
+    acknowledged: reader.u64(),
+    next: readActivePosition(reader),
     stamps: reader.list(reader.u16(), () => reader.u64()),
     items: decodeMirrorItems(bytes.subarray(bytes.length - reader.remaining)),
   };

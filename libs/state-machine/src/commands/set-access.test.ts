@@ -7,7 +7,9 @@ import type { SetAccessCommand } from './set-access.ts';
 const set = (replaces: number, text: string, allowedBy = replaces): SetAccessCommand => ({
   kind: 'set-access',
   ...write,
-  ...{ replaces, allowedBy, document: encodeUtf8(text) },
+  replaces,
+  allowedBy,
+  document: encodeUtf8(text),
 });
 
 let machine: TestMachine;

@@ -26,9 +26,19 @@ export function stateOf(machine: TestMachine, name: string) {
 
 export function indexQuery(name: string, more: Partial<IndexQuery> = {}): IndexQuery {
   return {
-    ...{ kind: 'index', namespace: 'default', name, equal: [], from: undefined, to: undefined },
-    ...{ reverse: false, keysOnly: false, limit: 1_000, bytesMax: 1_000_000 },
-    ...{ at: undefined, resumeAt: undefined, ...more },
+    kind: 'index',
+    namespace: 'default',
+    name,
+    equal: [],
+    from: undefined,
+    to: undefined,
+    reverse: false,
+    keysOnly: false,
+    limit: 1_000,
+    bytesMax: 1_000_000,
+    at: undefined,
+    resumeAt: undefined,
+    ...more,
   };
 }
 

@@ -122,12 +122,18 @@ test('a value that a JSON index cannot read is refused, and an index of tags tak
   const zipped = { ...more, contentEncoding: 'gzip' };
   expect(
     machine.run([
-      ...[put('u1', 'x'), user('u1', 'm', zipped), chunked('u1')],
-      ...[put('a', 'x', zipped), chunked('b')],
+      put('u1', 'x'),
+      user('u1', 'm', zipped),
+      chunked('u1'),
+      put('a', 'x', zipped),
+      chunked('b'),
     ]),
   ).toMatchObject([
-    ...[refused(/index mail .* not JSON/), refused(/compressed/), refused(/larger than/)],
-    ...[WRITTEN, WRITTEN],
+    refused(/index mail .* not JSON/),
+    refused(/compressed/),
+    refused(/larger than/),
+    WRITTEN,
+    WRITTEN,
   ]);
   machine.run([del('b')]);
   expect(found(machine, indexQuery('team', { equal: ['x'] }))).toEqual(['a']);

@@ -238,7 +238,12 @@ class World {
     const [from, to] = [encodeUtf8(key), encodeUtf8(`${key}9`)];
     const oldest = revision(Math.max(1, this.steady.machine.revision - dice.below(30)));
     return dice.pick<Command>([
-      ...[transaction, transaction, transaction, del(key), adding, adding],
+      transaction,
+      transaction,
+      transaction,
+      del(key),
+      adding,
+      adding,
       dice.oneIn(3) ? removeIndex(name) : adding,
       { kind: 'delete-range', ...write, from, to, notAfter: undefined },
       { ...del(key), kind: 'set-ttl', ttlMs: dice.pick([undefined, 1_000]) },

@@ -185,8 +185,11 @@ function readItem(reader: ByteReader): MirrorItem {
       return { kind };
     case 'progress':
       return {
-        ...{ kind, sourceRevision: revision(reader.u64()), syncedAt: reader.u64() },
-        ...{ drained: reader.u64(), problem: decodeUtf8(reader.bytes16()) },
+        kind,
+        sourceRevision: revision(reader.u64()),
+        syncedAt: reader.u64(),
+        drained: reader.u64(),
+        problem: decodeUtf8(reader.bytes16()),
       };
     case 'access':
       return { kind, document: reader.bytes32() };

@@ -62,8 +62,13 @@ export const mirrorApply: WriteType<MirrorApplyCommand> = {
   bytesMax: ({ items }) => onKeyBytesMax(LONGEST_KEY, []) + items.length,
   encode: (writer, { turn, step, items }) => void writer.u64(turn).u64(step).bytes32(items),
   decode: (reader, origin) => ({
-    ...{ kind: 'mirror-apply', ...origin, idempotencyKey: undefined, digest: 0 },
-    ...{ turn: reader.u64(), step: reader.u64(), items: reader.bytes32() },
+    kind: 'mirror-apply',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
+    turn: reader.u64(),
+    step: reader.u64(),
+    items: reader.bytes32(),
   }),
   invalidReason: () => undefined,
   apply(keyspace, { turn, step, items }) {

@@ -79,7 +79,10 @@ export const mirrorControl: WriteType<MirrorControlCommand> = {
   bytesMax: () => onKeyBytesMax(FIELDS_MAX, []),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({
-    ...{ kind: 'mirror-control', ...origin, idempotencyKey: undefined, digest: 0 },
+    kind: 'mirror-control',
+    ...origin,
+    idempotencyKey: undefined,
+    digest: 0,
     action: readAction(reader),
   }),
   invalidReason({ action }) {
@@ -174,8 +177,13 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
     return undefined;
   }
   become(keyspace, {
-    ...{ role: 'primary', source, sourceLineage, sourceRevision, syncedAt },
-    ...{ cursor: copy === undefined ? cursor : revision(0), isForced: how.kind !== 'drained' },
+    role: 'primary',
+    source,
+    sourceLineage,
+    sourceRevision,
+    syncedAt,
+    cursor: copy === undefined ? cursor : revision(0),
+    isForced: how.kind !== 'drained',
   });
   return undefined;
 }
@@ -217,10 +225,14 @@ function readAction(reader: ByteReader): MirrorAction {
   switch (kind) {
     case 'follow':
       return {
-        ...{ kind, role: reader.flag() ? 'edge' : 'standby' },
-        ...{ source: decodeUtf8(reader.bytes8()), sourceLineage: reader.u64() },
-        ...{ namespace: decodeUtf8(reader.bytes8()), prefix: reader.bytes16() },
-        ...{ base: revision(reader.u64()), discards: reader.flag() },
+        kind,
+        role: reader.flag() ? 'edge' : 'standby',
+        source: decodeUtf8(reader.bytes8()),
+        sourceLineage: reader.u64(),
+        namespace: decodeUtf8(reader.bytes8()),
+        prefix: reader.bytes16(),
+        base: revision(reader.u64()),
+        discards: reader.flag(),
       };
     case 'claim':
       return { kind, holder: decodeUtf8(reader.bytes8()) };

@@ -79,11 +79,27 @@ interface Copy {
 }
 
 export const NO_MIRROR: MirrorState = {
-  ...{ role: 'primary', lineage: 0, changedAt: logTimeMs(0), changedRevision: revision(0) },
-  ...{ turn: 0, step: 0, holder: '', claimExpiresAt: logTimeMs(0), source: '', sourceLineage: 0 },
-  ...{ namespace: '', prefix: new Uint8Array(0), cursor: revision(0), sourceRevision: revision(0) },
-  ...{ syncedAt: 0, drained: 0, isForced: false, problem: '' },
-  ...{ copy: undefined, stagedParts: 0, upload: undefined },
+  role: 'primary',
+  lineage: 0,
+  changedAt: logTimeMs(0),
+  changedRevision: revision(0),
+  turn: 0,
+  step: 0,
+  holder: '',
+  claimExpiresAt: logTimeMs(0),
+  source: '',
+  sourceLineage: 0,
+  namespace: '',
+  prefix: new Uint8Array(0),
+  cursor: revision(0),
+  sourceRevision: revision(0),
+  syncedAt: 0,
+  drained: 0,
+  isForced: false,
+  problem: '',
+  copy: undefined,
+  stagedParts: 0,
+  upload: undefined,
 };
 
 export class MirrorTable {

@@ -17,7 +17,10 @@ const BASE = revision(2 ** 44);
 const NOTHING = new Uint8Array(0);
 const FOLLOW = {
   ...({ kind: 'follow', role: 'standby', source: 'a', sourceLineage: 0 } as const),
-  ...{ namespace: '', prefix: NOTHING, base: BASE, discards: false },
+  namespace: '',
+  prefix: NOTHING,
+  base: BASE,
+  discards: false,
 };
 const FORCE = { kind: 'promote', how: { kind: 'forced' } } as const;
 const REFUSED = { code: RejectCode.conditionFailed };
@@ -27,10 +30,15 @@ const control = (action: MirrorAction): Command => ({ kind: 'mirror-control', ..
 const commit = (at: number): MirrorItem => ({ kind: 'commit', revision: revision(at) });
 const at = (key: string) => ({ namespace: 'default', key: encodeUtf8(key) });
 const contentOf = (value: string, expiresAt?: number) => ({
-  ...{ value: encodeUtf8(value), contentType: 'text/plain', tags: [], expiresAt },
+  value: encodeUtf8(value),
+  contentType: 'text/plain',
+  tags: [],
+  expiresAt,
 });
 const set = (key: string, value: string, expiresAt?: number): MirrorItem => ({
-  ...{ kind: 'put', ...at(key), content: contentOf(value, expiresAt) },
+  kind: 'put',
+  ...at(key),
+  content: contentOf(value, expiresAt),
 });
 
 class Store extends TestMachine {
@@ -159,7 +167,11 @@ test('expiry is absolute, chunks become one value, and a quota refuses nothing',
     bytes: encodeUtf8(text),
   });
   const large = (key: string, expiresAt?: number): MirrorItem => ({
-    ...{ kind: 'put-chunks', ...at(key), content: contentOf('', expiresAt), bytes: 4, checksum: 7 },
+    kind: 'put-chunks',
+    ...at(key),
+    content: contentOf('', expiresAt),
+    bytes: 4,
+    checksum: 7,
   });
   store.step({ kind: 'definition', id: quotaId('default'), body });
   store.clock(1_000);

@@ -6,22 +6,18 @@ import type { RangeQuery } from './range.ts';
 
 const NONE = new Uint8Array(0);
 const ALL: RangeQuery = {
-  ...{
-    kind: 'range',
-    namespace: 'default',
-    prefix: NONE,
-    from: NONE,
-    to: undefined,
-    reverse: false,
-  },
-  ...{
-    give: 'count',
-    delimiter: undefined,
-    limit: 5,
-    bytesMax: 1e6,
-    at: undefined,
-    resumeAt: undefined,
-  },
+  kind: 'range',
+  namespace: 'default',
+  prefix: NONE,
+  from: NONE,
+  to: undefined,
+  reverse: false,
+  give: 'count',
+  delimiter: undefined,
+  limit: 5,
+  bytesMax: 1e6,
+  at: undefined,
+  resumeAt: undefined,
 };
 const name = (n: number): string => String(n).padStart(4, '0');
 

@@ -101,7 +101,9 @@ test('what belongs to clients of the old cluster goes, and counters follow', () 
   machine.clock(NOW);
   expect(machine.text('large')).toBe('onetwo');
   expect(machine.machine).toMatchObject({
-    ...{ revision: FIRST, leases: 0, statistics: { keys: 2, bytes: 16 } },
+    revision: FIRST,
+    leases: 0,
+    statistics: { keys: 2, bytes: 16 },
     staged: { uploads: 0, bytes: 0, chunks: 2 },
     quotas: [{ keys: 2, bytes: 16 }],
   });
@@ -119,7 +121,8 @@ test('a store of the first level keeps all history from now on, and takes the ne
   machine.run([put('a', '')], { stamp: 100 * NOW });
   restore();
   expect(machine.machine).toMatchObject({
-    ...{ featureLevel: FEATURE_LEVEL, logTime: NOW },
+    featureLevel: FEATURE_LEVEL,
+    logTime: NOW,
     retained: { ageMs: 0, revisions: 0, oldest: FIRST },
   });
 });

@@ -73,8 +73,11 @@ export function newAuthority(name: string, nowMs: number): KeyPair {
   const usages = KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign;
   const subject = commonName(name);
   const cert = signed(privateKey, {
-    ...{ subject, issuer: subject, publicKey },
-    ...{ fromMs: nowMs - CLOCKS_MS, toMs: nowMs + AUTHORITY_DAYS * DAY_MS },
+    subject,
+    issuer: subject,
+    publicKey,
+    fromMs: nowMs - CLOCKS_MS,
+    toMs: nowMs + AUTHORITY_DAYS * DAY_MS,
     extensions: [
       // It signs certificates of processes, and no further authorities.
       extension(id_ce_basicConstraints, new BasicConstraints({ cA: true, pathLenConstraint: 0 })),
@@ -136,7 +139,9 @@ function signed(key: KeyObject, content: Content): string {
     version: Version.v3,
     serialNumber: serialNumber(),
     signature: algorithm,
-    ...{ subject, issuer, subjectPublicKeyInfo },
+    subject,
+    issuer,
+    subjectPublicKeyInfo,
     validity: new Validity({ notBefore: new Date(fromMs), notAfter: new Date(toMs) }),
     extensions: new Extensions([
       ...extensions,

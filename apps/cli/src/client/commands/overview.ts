@@ -43,7 +43,10 @@ export function statusRow(reply: Status): Row {
   const { cluster, cluster_id, version, feature_level, revision, history } = reply;
   const healthy = members.filter((each) => healthOf(each) === 'ok');
   return {
-    ...{ cluster, cluster_id, version, feature_level },
+    cluster,
+    cluster_id,
+    version,
+    feature_level,
     ...(reply.upgrade_pending?.length && { upgrade_pending: reply.upgrade_pending.join(', ') }),
     ...(reply.open_gateways?.length && {
       open_gateways: `${reply.open_gateways.join(', ')} (no credentials needed there)`,
@@ -54,24 +57,39 @@ export function statusRow(reply: Status): Row {
     leader: leader || 'none, so nothing is written',
     healthy: `${healthy.length} of ${members.length} members`,
     ...(reply.backups && { backups: backupsOf(reply.backups) }),
-    ...{ term, commit_index, revision, oldest_revision: history?.oldest },
+    term,
+    commit_index,
+    revision,
+    oldest_revision: history?.oldest,
     members: byNode(members).map((each) => ({
-      ...{ node: each.node, role: each.role, state: each.raft_state },
-      ...{ log_index: each.log?.last_index, applied_index: each.storage?.applied_index },
-      ...{ keys: each.storage?.keys, data: size(each.storage?.bytes), health: healthOf(each) },
+      node: each.node,
+      role: each.role,
+      state: each.raft_state,
+      log_index: each.log?.last_index,
+      applied_index: each.storage?.applied_index,
+      keys: each.storage?.keys,
+      data: size(each.storage?.bytes),
+      health: healthOf(each),
     })),
     capacity: byNode(reply.capacity).map((each) => {
       const { node, resource, level, used, limit, used_percent, warning_in_days } = each;
       const shown = resource === 'storage' ? size : rate;
       return {
-        ...{ node, resource, level, used: shown(used), limit: shown(limit) },
-        ...{ used_percent, warning_in_days },
+        node,
+        resource,
+        level,
+        used: shown(used),
+        limit: shown(limit),
+        used_percent,
+        warning_in_days,
       };
     }),
     ...(reply.tuning?.length && {
       tuning: byNode(reply.tuning).map((each) => ({
-        ...{ node: each.node, pool: size(each.pool_bytes) },
-        ...{ block_cache: size(each.block_cache_bytes), writes: size(each.write_bytes) },
+        node: each.node,
+        pool: size(each.pool_bytes),
+        block_cache: size(each.block_cache_bytes),
+        writes: size(each.write_bytes),
       })),
     }),
     ...(reply.active?.length && { active_active: reply.active.map(activeRow) }),
@@ -82,13 +100,20 @@ export function statusRow(reply: Status): Row {
 /** Why each field is named: an unset one keeps its column. */
 function metricsRow({ gateway, at, operations = [], nodes }: ReplyOf<'Metrics'>): Row {
   return {
-    ...{ gateway, at },
+    gateway,
+    at,
     ...(operations.length > 0 && { operations }),
     nodes: byNode(nodes).map((each) => ({
-      ...{ node: each.node, elections: each.elections, log_lag: each.log_lag },
-      ...{ commit_p99_us: each.commit_p99_us, fsync_p99_us: each.fsync_p99_us },
-      ...{ apply_lag: each.apply_lag, writes: each.writes, reads: each.reads },
-      ...{ cache_hit_percent: each.cache_hit_percent, cpu_percent: each.cpu_percent },
+      node: each.node,
+      elections: each.elections,
+      log_lag: each.log_lag,
+      commit_p99_us: each.commit_p99_us,
+      fsync_p99_us: each.fsync_p99_us,
+      apply_lag: each.apply_lag,
+      writes: each.writes,
+      reads: each.reads,
+      cache_hit_percent: each.cache_hit_percent,
+      cpu_percent: each.cpu_percent,
       memory: size(each.memory_bytes),
     })),
   };
@@ -102,7 +127,8 @@ function backupsOf({ running, node, standby = [] }: NonNullable<Status['backups'
 function healthOf({ raft_state: state, healthy = false, storage }: Member): string {
   if (!state && !storage) return 'does not answer';
   const faults = faultsOf({
-    ...{ raft_state: state ?? null, healthy },
+    raft_state: state ?? null,
+    healthy,
     storage: storage ? { healthy: storage.healthy === true } : null,
   });
   return faults.join('; ') || 'ok';

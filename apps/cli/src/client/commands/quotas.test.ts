@@ -37,7 +37,9 @@ test('0 keys is a limit, and a quota needs one', async () => {
 test('a row has the usage beside each limit', () => {
   const quota = { namespace: 'shop', bytes: 2_048, used_keys: 3, used_bytes: 1_536 };
   expect(quotaRow({ ...quota, used_percent: 75 })).toEqual({
-    ...{ namespace: 'shop', keys: '3' },
-    ...{ bytes: '1.5 KB of 2 KB', used: '75 %' },
+    namespace: 'shop',
+    keys: '3',
+    bytes: '1.5 KB of 2 KB',
+    used: '75 %',
   });
 });

@@ -27,7 +27,10 @@ const add: ClientCommand = {
   async run(session, given) {
     const [name = '', destination = ''] = given.words;
     const { sink = {} } = await session.kv.call('SinkAdd', {
-      ...{ name, destination, ...rangeOf(session, given), snapshot: given.has('snapshot') },
+      name,
+      destination,
+      ...rangeOf(session, given),
+      snapshot: given.has('snapshot'),
       after: given.text('after') ?? '',
       on_gap: given.text('on-gap') ?? '',
       reader: given.text('reader') ?? '',
@@ -93,11 +96,9 @@ const changes: ClientCommand = {
       ...(sink === undefined || given.has('namespace') || given.has('prefix')
         ? rangeOf(session, given)
         : {}),
-      ...{
-        after: given.text('after') ?? '',
-        sink: sink ?? '',
-        limit: given.number('limit', 1) ?? 0,
-      },
+      after: given.text('after') ?? '',
+      sink: sink ?? '',
+      limit: given.number('limit', 1) ?? 0,
       ...(seconds > 0 && { wait_seconds: seconds }),
       ...(given.has('large-value') && { large_value: true }),
     };
@@ -107,7 +108,11 @@ const changes: ClientCommand = {
 };
 
 export const sinkCommands: readonly ClientCommand[] = [
-  ...[add, list, ofOne('sink get', 'SinkGet'), ofOne('sink pause', 'SinkPause'), resume],
+  add,
+  list,
+  ofOne('sink get', 'SinkGet'),
+  ofOne('sink pause', 'SinkPause'),
+  resume,
   changes,
 ];
 

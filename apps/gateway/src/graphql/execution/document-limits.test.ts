@@ -128,7 +128,9 @@ test('each type, field and argument says what it is', async () => {
     .filter(({ name }) => !name.startsWith('__'))
     .flatMap((type): readonly Described[] => [
       type,
-      ...[...(type.inputFields ?? []), ...(type.enumValues ?? []), ...(type.fields ?? [])],
+      ...(type.inputFields ?? []),
+      ...(type.enumValues ?? []),
+      ...(type.fields ?? []),
       ...(type.fields ?? []).flatMap(({ args }) => args),
     ]);
   expect(described.length).toBeGreaterThan(100);

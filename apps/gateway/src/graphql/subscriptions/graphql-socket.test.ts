@@ -104,8 +104,14 @@ test('each revision is an event, with all that is asked of it', async () => {
       revision: 2,
       events: [
         {
-          ...{ ...common, type: 'PUT', value: 'bmV3', text: 'new', contentType: 'text/plain' },
-          ...{ version: 2, createRevision: 1, modRevision: 2 },
+          ...common,
+          type: 'PUT',
+          value: 'bmV3',
+          text: 'new',
+          contentType: 'text/plain',
+          version: 2,
+          createRevision: 1,
+          modRevision: 2,
           expiresAt: '2026-01-02T03:05:05.678Z',
           tags: [{ name: 'team', value: 'blue' }],
           previous: { text: 'old', version: 1 },
@@ -116,7 +122,12 @@ test('each revision is an event, with all that is asked of it', async () => {
       revision: 3,
       events: [
         {
-          ...{ ...common, ...none, type: 'DELETE', modRevision: 3, expiresAt: null, tags: [] },
+          ...common,
+          ...none,
+          type: 'DELETE',
+          modRevision: 3,
+          expiresAt: null,
+          tags: [],
           previous: { text: 'new', version: 2 },
         },
       ],

@@ -15,12 +15,25 @@ const key = mostly<unknown>(
 const value = fc.constantFrom('1', '', 'a\n"b"', 'ü', 'v'.repeat(1100));
 const more = mostly<object>(
   fc.constant({}),
-  ...[{ ttl_seconds: 60 }, { ttl_seconds: -1 }, { lease: 7 }, { by: 1 }, { by: 0.5 }],
-  ...[{ tags: { b: '1', a: '2' } }, { tags: {} }, { tags: { A: '' } }, { content_type: 'a/b' }],
-  ...[{ value: '/w==', encoding: 'base64' }, { encoding: 'hex' }, { content_encoding: 'br' }],
-  ...[{ conditions: [{ if_exists: true, if_value_match: '1' }] }, { conditions: [{}] }],
-  ...[{ conditions: [{ if_version_match: 0 }, { if_revision_match: 1 }] }],
-  ...[{ vaule: 'x' }, { namespace: 'other' }, { type: 'take' }, { type: undefined }],
+  { ttl_seconds: 60 },
+  { ttl_seconds: -1 },
+  { lease: 7 },
+  { by: 1 },
+  { by: 0.5 },
+  { tags: { b: '1', a: '2' } },
+  { tags: {} },
+  { tags: { A: '' } },
+  { content_type: 'a/b' },
+  { value: '/w==', encoding: 'base64' },
+  { encoding: 'hex' },
+  { content_encoding: 'br' },
+  { conditions: [{ if_exists: true, if_value_match: '1' }] },
+  { conditions: [{}] },
+  { conditions: [{ if_version_match: 0 }, { if_revision_match: 1 }] },
+  { vaule: 'x' },
+  { namespace: 'other' },
+  { type: 'take' },
+  { type: undefined },
 );
 const operation = fc
   .tuple(
@@ -64,10 +77,15 @@ const spoil = mostly<(text: string) => string>(
 const query = mostly(fc.constant(''), '?namespace=other', '?timeout=2s', '?timeout=0', '?x=1', '/');
 const headers = mostly<Record<string, string>>(
   fc.constantFrom({}, { 'content-type': 'application/json' }, { accept: '*/*' }),
-  ...[{ 'content-type': 'json' }, { 'content-type': 'Text/Plain; charset=UTF-8' }],
-  ...[{ accept: 'text/html' }, { 'content-encoding': 'gzip' }, { 'if-match': '*' }],
-  ...[{ 'idempotency-key': 'once' }, { 'content-md5': '1B2M2Y8AsgTpgAmY7PhCfg==' }],
-  ...[{ 'sec-fetch-site': 'same-site' }, { 'sec-fetch-site': 'same-origin' }],
+  { 'content-type': 'json' },
+  { 'content-type': 'Text/Plain; charset=UTF-8' },
+  { accept: 'text/html' },
+  { 'content-encoding': 'gzip' },
+  { 'if-match': '*' },
+  { 'idempotency-key': 'once' },
+  { 'content-md5': '1B2M2Y8AsgTpgAmY7PhCfg==' },
+  { 'sec-fetch-site': 'same-site' },
+  { 'sec-fetch-site': 'same-origin' },
 );
 
 export const postedJson = fc

@@ -28,7 +28,9 @@ export type AnswerHeader = keyof typeof HEADERS;
 
 /** Header fields that a response may lack. */
 const AT_TIMES: ReadonlySet<AnswerHeader> = new Set([
-  ...(['KV-Expires-At', 'KV-Tags-Omitted', 'Retry-After'] as const),
+  'KV-Expires-At',
+  'KV-Tags-Omitted',
+  'Retry-After',
 ]);
 
 export const headerComponents = Object.fromEntries(

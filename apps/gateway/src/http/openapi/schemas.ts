@@ -32,7 +32,11 @@ const ALWAYS_THERE: Readonly<Record<string, readonly string[]>> = {
 
 /** Responses that show unknown fields as null instead of leaving them out. */
 const WITH_NULLS: ReadonlySet<string> = new Set([
-  ...['StatusResponse', 'GroupStatus', 'MemberStatus', 'Members', 'Member'],
+  'StatusResponse',
+  'GroupStatus',
+  'MemberStatus',
+  'Members',
+  'Member',
 ]);
 
 /** Their fields that are left out all the same. */

@@ -128,7 +128,10 @@ test('a connection has so many subscriptions, and one more when one of them has 
   await client.next(SUBSCRIPTIONS_MAX);
   const more = { op: 'subscribe', id: 'more' };
   expect(await client.ask(more)).toMatchObject({
-    ...{ op: 'error', id: 'more', code: 'INVALID_ARGUMENT', limit: SUBSCRIPTIONS_MAX },
+    op: 'error',
+    id: 'more',
+    code: 'INVALID_ARGUMENT',
+    limit: SUBSCRIPTIONS_MAX,
   });
   await put('k999', 'v');
   await client.next(1, SUBSCRIPTIONS_MAX + 1);

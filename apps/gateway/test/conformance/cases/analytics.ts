@@ -12,7 +12,8 @@ export const usage: OperationCases = {
       {
         ask: { delimiter: '/', limit: 2 },
         reply: {
-          ...{ keys: 4, bytes: 400_014 },
+          keys: 4,
+          bytes: 400_014,
           groups: [
             { name: 'b', keys: 1, bytes: 400_001 },
             { name: 'a/', folder: true, keys: 2, bytes: 12 },
@@ -48,7 +49,10 @@ export const aggregate: OperationCases = {
       {
         ask: { prefix: 'o/', field: '/total', group_by: '/land' },
         reply: {
-          ...{ count: 3, sum: 4.5, min: -4, max: 7 },
+          count: 3,
+          sum: 4.5,
+          min: -4,
+          max: 7,
           groups: [
             { group: '"de"', count: 2, sum: -2.5, min: -4, max: 1.5 },
             { group: '1', count: 1, sum: 7 },

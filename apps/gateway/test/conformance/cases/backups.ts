@@ -72,8 +72,14 @@ export const restore: OperationCases = {
         ask: {},
         reply: {
           restore: {
-            ...{ since: TIME, phase: 'done', done: 3, of: 3, new_revision: 9 },
-            ...{ keys: 3, expired_keys: 2, leased_keys: 1 },
+            since: TIME,
+            phase: 'done',
+            done: 3,
+            of: 3,
+            new_revision: 9,
+            keys: 3,
+            expired_keys: 2,
+            leased_keys: 1,
           },
         },
       },

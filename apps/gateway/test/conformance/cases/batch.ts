@@ -30,8 +30,14 @@ export const batchPut: OperationCases = {
           revision: 3,
           results: [
             {
-              ...{ key: 'b', status: 'ok', version: 1, mod_revision: 2, create_revision: 2 },
-              ...{ created_at: NOW, updated_at: NOW, expires_at: '2026-01-02T03:05:05.678Z' },
+              key: 'b',
+              status: 'ok',
+              version: 1,
+              mod_revision: 2,
+              create_revision: 2,
+              created_at: NOW,
+              updated_at: NOW,
+              expires_at: '2026-01-02T03:05:05.678Z',
             },
             { key: 'a', status: 'error', code: 'CONDITION_FAILED' },
             { status: 'error', code: 'INVALID_ARGUMENT' },
@@ -152,8 +158,11 @@ export const batchGet: OperationCases = {
           results: [
             { status: 'ok', value: 'v' },
             ...many(12, (i) => ({
-              ...{ key: `v${i}`, status: 'ok', omitted_bytes: LARGE.length },
-              ...{ mod_revision: i + 1, checksum: LARGE_CHECKSUM },
+              key: `v${i}`,
+              status: 'ok',
+              omitted_bytes: LARGE.length,
+              mod_revision: i + 1,
+              checksum: LARGE_CHECKSUM,
             })),
           ],
         },

@@ -54,8 +54,11 @@ export const leaseGet: OperationCases = {
       {
         ask: { lease },
         reply: {
-          ...{ lease, ttl_seconds: 10, expires_at: '2026-01-02T03:04:15.678Z' },
-          ...{ keys: ['a/é', 'b'], revision: 4 },
+          lease,
+          ttl_seconds: 10,
+          expires_at: '2026-01-02T03:04:15.678Z',
+          keys: ['a/é', 'b'],
+          revision: 4,
         },
       },
       { ask: { lease, namespace: 'other' }, reply: 'LEASE_NOT_FOUND' },

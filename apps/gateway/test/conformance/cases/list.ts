@@ -26,8 +26,13 @@ export const list: OperationCases = {
           entries: [
             { key: 'B', value: '/wA=', version: 1, mod_revision: 3, checksum: 'crc32c:52825351' },
             {
-              ...{ key: 'a', namespace: 'default', content_type: 'x/y', tags: { team: 'a b' } },
-              ...{ version: 1, create_revision: 2, mod_revision: 2 },
+              key: 'a',
+              namespace: 'default',
+              content_type: 'x/y',
+              tags: { team: 'a b' },
+              version: 1,
+              create_revision: 2,
+              mod_revision: 2,
               created_at: '2026-01-02T03:04:05.678Z',
               updated_at: '2026-01-02T03:04:05.678Z',
               expires_at: '2026-01-02T03:05:05.678Z',
@@ -46,8 +51,13 @@ export const list: OperationCases = {
           revision: 2,
           entries: [
             {
-              ...{ key: 'a', omitted_bytes: LARGE.length, content_type: 'text/plain', version: 1 },
-              ...{ mod_revision: 1, tags: { team: 'x' }, checksum: LARGE_CHECKSUM },
+              key: 'a',
+              omitted_bytes: LARGE.length,
+              content_type: 'text/plain',
+              version: 1,
+              mod_revision: 1,
+              tags: { team: 'x' },
+              checksum: LARGE_CHECKSUM,
             },
             { key: 'b', value: 'small' },
           ],

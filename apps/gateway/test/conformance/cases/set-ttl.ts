@@ -9,7 +9,11 @@ export const setTtl: OperationCases = {
       {
         ask: { key: 'a/b', ttl_seconds: 60 },
         reply: {
-          ...{ key: 'a/b', namespace: 'default', version: 2, revision: 2, create_revision: 1 },
+          key: 'a/b',
+          namespace: 'default',
+          version: 2,
+          revision: 2,
+          create_revision: 1,
           expires_at: '2026-01-02T03:05:05.678Z',
         },
       },

@@ -66,7 +66,8 @@ export const transaction: OperationCases = {
           ],
         },
         reply: {
-          ...{ succeeded: true, revision: 2 },
+          succeeded: true,
+          revision: 2,
           results: [
             { type: 'put', key: 'b', version: 1 },
             { type: 'delete', key: 'a', existed: true },

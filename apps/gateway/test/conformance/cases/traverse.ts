@@ -6,7 +6,11 @@ const edge = (from: string, to: string, kind = 'knows') => ({
 });
 const GRAPH = [
   { index: 'out', prefix: 'e/', fields: ['/from', '/kind'] },
-  ...[edge('a', 'b'), edge('a', 'c', 'owes'), edge('b', 'd'), edge('c', 'd'), edge('d', 'a')],
+  edge('a', 'b'),
+  edge('a', 'c', 'owes'),
+  edge('b', 'd'),
+  edge('c', 'd'),
+  edge('d', 'a'),
 ];
 const ask = { index: 'out', start: ['a'], follow: '/to' };
 const ids = (names: string) => Array.from(names, (id) => ({ id }));
@@ -59,7 +63,8 @@ export const traverse: OperationCases = {
       {
         ask: { ...ask, follow: '/too' },
         reply: {
-          ...{ nodes: ids('a'), skipped_edges: 2 },
+          nodes: ids('a'),
+          skipped_edges: 2,
           warning: expect.stringContaining('"e/ab": /too is missing') as string,
         },
       },

@@ -40,8 +40,10 @@ export class Queue {
     this.#context = context;
     this.#oldestFirst = {
       ...blank(m.RangeRequest),
-      ...{ key: suffixed(name, '/'), range_end: suffixed(name, '0') },
-      ...{ sort_order: m.SortOrder.ASCEND, sort_target: m.SortTarget.CREATE },
+      key: suffixed(name, '/'),
+      range_end: suffixed(name, '0'),
+      sort_order: m.SortOrder.ASCEND,
+      sort_target: m.SortTarget.CREATE,
     };
   }
 

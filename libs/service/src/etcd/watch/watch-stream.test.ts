@@ -14,9 +14,16 @@ const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
 const LIMITS = { batchEvents: 3, waitingBytes: 2_000, fragmentBytes: 700, responseBytes: 10_000 };
 const NOTHING = Buffer.alloc(0);
 const CREATE: CreateRequest = {
-  ...{ kind: 'create', id: 0n, key: Buffer.from('a'), rangeEnd: Buffer.of(0), startRevision: 0 },
-  ...{ withPuts: true, withDeletes: true, withPrevious: true },
-  ...{ withProgress: false, allowsFragments: false },
+  kind: 'create',
+  id: 0n,
+  key: Buffer.from('a'),
+  rangeEnd: Buffer.of(0),
+  startRevision: 0,
+  withPuts: true,
+  withDeletes: true,
+  withPrevious: true,
+  withProgress: false,
+  allowsFragments: false,
 };
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -221,14 +228,15 @@ test('every event comes once, in order and complete, and progress is true', asyn
         store.write([...new Set([dice.pick(KEYS), ...dice.list(6, () => dice.pick(KEYS))])]);
       if (dice.oneIn(30)) {
         create({
-          ...{
-            ...CREATE,
-            key: Buffer.from(dice.pick(KEYS)),
-            rangeEnd: dice.pick([NOTHING, Buffer.of(0)]),
-          },
+          ...CREATE,
+          key: Buffer.from(dice.pick(KEYS)),
+          rangeEnd: dice.pick([NOTHING, Buffer.of(0)]),
           startRevision: dice.oneIn(2) ? 0 : 1 + dice.below(store.log.length + 4),
-          ...{ withPuts: !dice.oneIn(6), withDeletes: !dice.oneIn(6), withPrevious: dice.oneIn(2) },
-          ...{ withProgress: dice.oneIn(2), allowsFragments: dice.oneIn(2) },
+          withPuts: !dice.oneIn(6),
+          withDeletes: !dice.oneIn(6),
+          withPrevious: dice.oneIn(2),
+          withProgress: dice.oneIn(2),
+          allowsFragments: dice.oneIn(2),
         });
       }
       if (dice.oneIn(40)) stream.receive({ kind: 'cancel', id: BigInt(dice.below(12)) });
