@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
 import { longTest } from '@kvstore/testing';
+import { freePort } from '../support/free-port.ts';
 import { largeValue, MIB } from '../support/large-value.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -20,7 +21,8 @@ let kv: KvClient;
 
 beforeAll(async () => {
   directory = temporaryDirectory();
-  node = await NodeProcess.start({ dataDir: directory.path });
+  const env = { KVSTORE_HTTP_PORT: String(await freePort()) };
+  node = await NodeProcess.start({ dataDir: directory.path, env });
   kv = new KvClient(node.rest);
 });
 afterAll(() => {
