@@ -1,4 +1,4 @@
-# Adds an audit log to docker-compose.yml. docs/audit.md has the options.
+# Adds an audit log to docker-compose.yml. docs/operate/audit.md has the options.
 #   docker compose -f docker-compose.yml -f docker-compose.audit.yml up --build
 # Each gateway writes a file of its own, such as audit.gateway-1.log, into the volume `audit`.
 x-audited: &audited

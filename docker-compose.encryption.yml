@@ -1,4 +1,4 @@
-# Adds encryption at rest to docker-compose.yml: see docs/encryption.md.
+# Adds encryption at rest to docker-compose.yml: see docs/operate/encryption.md.
 #   openssl rand -base64 32 > encryption.key
 #   openssl rand -base64 32 > backup.key
 #   export COMPOSE_FILE=docker-compose.yml:docker-compose.encryption.yml

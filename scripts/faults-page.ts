@@ -1,4 +1,4 @@
-/** docs/faults.md: what an operator sees of each fault, and the fields of log lines. */
+/** docs/operate/faults.md: what an operator sees of each fault, and the fields of log lines. */
 import { logFields } from '@kvstore/lifecycle/logs';
 import { faultRows } from '../test/e2e/fault-rows.ts';
 
@@ -13,7 +13,7 @@ ${generated}
 
 For each fault, the first line that reports it, the log that has the line, and a metric. A test injects all of them into a real
 cluster and waits for both. Words in capitals are placeholders. What a fault costs clients is in
-[chaos](chaos.md); which metrics to monitor, in [the runbook](runbook.md).
+[chaos](../internals/chaos.md); which metrics to monitor, in [the runbook](runbook.md).
 
 \`npm run cluster\` reports on its terminal when a process exits, and keeps the log of each process in
 \`data/logs\`. The field \`remedy\` of a line says what to do; a line of the level \`info\` needs nothing to be done.

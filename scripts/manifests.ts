@@ -6,7 +6,7 @@ import { join } from 'node:path';
 const DEPLOY = join(import.meta.dirname, '../deploy');
 const TEMPLATES = ['config', 'certificates', 'services', 'nodes'];
 const HEADER =
-  '# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.\n';
+  '# Rendered from deploy/helm by `npm run manifests`. docs/operate/kubernetes.md has the steps.\n';
 const FOUNDING =
   '# Pods on empty volumes wait until you run `kvstore init`: see "Plain manifests" there.\n';
 const NAMESPACE = 'apiVersion: v1\nkind: Namespace\nmetadata:\n  name: kvstore\n---\n';

@@ -109,7 +109,7 @@ ${GENERATED}
 
 Prometheus text on the metrics port, path \`/metrics\`. In a cluster each process has its own port: \`npm run cluster -- status\`
 lists them, and [a file for Prometheus](cluster.md#prometheus) names them. Under \`npm start\` one port has all metrics but those of
-NATS, \`kvstore_bus_…\` and \`kvstore_event_log_…\`. What to alert on: [the runbook](../runbook.md).
+NATS, \`kvstore_bus_…\` and \`kvstore_event_log_…\`. What to alert on: [the runbook](../operate/runbook.md).
 
 The label \`lane\` is one of the two connections of a process to NATS: \`control\` for votes and heartbeats, \`data\` for the rest.
 In a node, \`nodejs_…\` metrics of its other threads have the label \`thread\`: \`consensus\` or \`backup\`.
@@ -157,7 +157,7 @@ export const referencePages: Readonly<Record<string, () => string | Promise<stri
   'docs/reference/errors.md': errorsPage,
   'docs/reference/configuration.md': configurationPage,
   'docs/reference/metrics.md': metricsPage,
-  'docs/faults.md': () => faultsPage(GENERATED, table),
+  'docs/operate/faults.md': () => faultsPage(GENERATED, table),
   'schema.graphql': graphqlSchema,
 };
 

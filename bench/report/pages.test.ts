@@ -5,7 +5,7 @@ import { type Work, works } from '../load/works.ts';
 import { type Run, writePages } from './pages.ts';
 import type { Row, Side } from './pair-summary.ts';
 
-const PAGES = ['README.md', 'docs/benchmarks.md'];
+const PAGES = ['README.md', 'docs/internals/benchmarks.md'];
 const origin = { commit: 'abc1234', args: ['--rounds', '2', '--write'] };
 
 function side(perSecond: number): Side {
@@ -47,7 +47,7 @@ const squeezed = (name: string): string => read(name).replaceAll(/ +/g, ' ');
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'kv-pages-'));
-  mkdirSync(join(root, 'docs'));
+  mkdirSync(join(root, 'docs/internals'), { recursive: true });
   for (const name of PAGES) {
     writeFileSync(join(root, name), readFileSync(join(import.meta.dirname, '../..', name)));
   }
@@ -56,7 +56,7 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 test('both pages get every workload of the run, the lost ones too', () => {
   writePages(run, origin, root);
-  const page = squeezed('docs/benchmarks.md');
+  const page = squeezed('docs/internals/benchmarks.md');
   expect(page).toContain('| `rest-put` | 2,000 | 1,000 | 2.00 (2.00–2.00) | 0.5 / 1.0 |');
   expect(page).toContain('| `grpc-put` | 3,000 | 4,000 | 0.75 (0.75–0.75) |');
   expect(page).toContain('| `rest-get-1` | 250 | 500 | 0.50 (0.50–0.50) | 4.0 / 2.0 |');
@@ -68,8 +68,8 @@ test('both pages get every workload of the run, the lost ones too', () => {
 test('the page names the command, commit, machine, versions and warnings', () => {
   writePages({ ...run, warnings: ['3 requests failed'] }, origin, root);
   const facts = ['peers --rounds 2 --write', 'abc1234', 'Some CPU', 'v24.0.0', 'etcd 3.5.0'];
-  for (const fact of facts) expect(read('docs/benchmarks.md')).toContain(fact);
-  expect(read('docs/benchmarks.md')).toContain('Warning: 3 requests failed');
+  for (const fact of facts) expect(read('docs/internals/benchmarks.md')).toContain(fact);
+  expect(read('docs/internals/benchmarks.md')).toContain('Warning: 3 requests failed');
   expect(read('README.md')).toContain('in a run with warnings');
 });
 
@@ -85,7 +85,9 @@ test('a run replaces the figures of the last one, and nothing around them', () =
 test('the projection is replaced by a run that has one, and by no other', () => {
   writePages({ ...run, projection: 'THE TABLE' }, origin, root);
   writePages(run, { ...origin, commit: 'def5678' }, root);
-  expect(read('docs/benchmarks.md')).toMatch(/<!-- projection -->\s+THE TABLE\s+.*`abc1234`/);
+  expect(read('docs/internals/benchmarks.md')).toMatch(
+    /<!-- projection -->\s+THE TABLE\s+.*`abc1234`/,
+  );
 });
 
 test('when a page lacks its markers, neither page is changed', () => {

@@ -1,5 +1,5 @@
 /**
- * `bench -- peers --write`: puts the figures of one run into docs/benchmarks.md and the README,
+ * `bench -- peers --write`: puts the figures of one run into docs/internals/benchmarks.md and the README,
  * between the markers that each of them has. The rest of both pages is written by hand.
  */
 import { execFileSync } from 'node:child_process';
@@ -38,8 +38,8 @@ export function originOf(args: readonly string[]): Origin {
 
 export function writePages(run: Run, origin: Origin, root = ROOT): void {
   const blocks = [
-    ['docs/benchmarks.md', 'figures', fullTable(run, origin)],
-    ['docs/benchmarks.md', 'projection', projection(run, origin)],
+    ['docs/internals/benchmarks.md', 'figures', fullTable(run, origin)],
+    ['docs/internals/benchmarks.md', 'projection', projection(run, origin)],
     ['README.md', 'figures', headline(run)],
   ] as const;
   const changed = new Map<string, string>();
@@ -116,7 +116,7 @@ function headline({ rows, machine, warnings }: Run): string {
   ]);
   const caveat = warnings.length === 0 ? '' : ', in a run with warnings';
   return [
-    `Requests a second, KVStore / etcd: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/benchmarks.md)).`,
+    `Requests a second, KVStore / etcd: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/internals/benchmarks.md)).`,
     '',
     markdownTable(['operation', 'REST', 'gRPC', 'GraphQL'], lines),
   ].join('\n');

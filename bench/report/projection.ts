@@ -1,6 +1,6 @@
 /**
  * What clusters of the specification's size would serve, projected from the CPU that a request costs
- * each thread of three nodes. Pure. docs/benchmarks.md states the assumptions.
+ * each thread of three nodes. Pure. docs/internals/benchmarks.md states the assumptions.
  */
 import type { Breakdown, Share } from '../measure/threads.ts';
 import { sum } from '../measure/statistics.ts';

@@ -1,4 +1,4 @@
-# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.
+# Rendered from deploy/helm by `npm run manifests`. docs/operate/kubernetes.md has the steps.
 # Pods on empty volumes wait until you run `kvstore init`: see "Plain manifests" there.
 apiVersion: v1
 kind: Namespace

@@ -1,4 +1,4 @@
-# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.
+# Rendered from deploy/helm by `npm run manifests`. docs/operate/kubernetes.md has the steps.
 # A CA of the cluster's own, and one certificate for all nodes. cert-manager renews it; the nodes reload it without a restart.
 apiVersion: cert-manager.io/v1
 kind: Certificate

@@ -1,4 +1,4 @@
-# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.
+# Rendered from deploy/helm by `npm run manifests`. docs/operate/kubernetes.md has the steps.
 # A name for each pod. Nodes have to find each other before any of them is ready.
 apiVersion: v1
 kind: Service

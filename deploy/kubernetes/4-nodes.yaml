@@ -1,4 +1,4 @@
-# Rendered from deploy/helm by `npm run manifests`. docs/kubernetes.md has the steps.
+# Rendered from deploy/helm by `npm run manifests`. docs/operate/kubernetes.md has the steps.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

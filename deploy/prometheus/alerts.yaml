@@ -10,7 +10,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The cluster has no leader, so nothing is written.'
-          runbook: docs/runbook.md#kvstorenoleader
+          runbook: docs/operate/runbook.md#kvstorenoleader
 
       - alert: KVStoreOtherStore
         expr: |
@@ -18,7 +18,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} hears a second store with the name of its cluster.'
-          runbook: docs/runbook.md#kvstoreotherstore
+          runbook: docs/operate/runbook.md#kvstoreotherstore
 
       - alert: KVStoreHighErrorRate
         expr: |
@@ -28,7 +28,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests.'
-          runbook: docs/runbook.md#kvstorehigherrorrate
+          runbook: docs/operate/runbook.md#kvstorehigherrorrate
 
       - alert: KVStoreDiskFull
         expr: |
@@ -37,7 +37,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The disk of {{ $labels.instance }} takes no more data.'
-          runbook: docs/runbook.md#kvstorediskfull
+          runbook: docs/operate/runbook.md#kvstorediskfull
 
       - alert: KVStoreCapacityCritical
         expr: |
@@ -46,7 +46,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has reached the critical threshold of {{ $labels.resource }}.'
-          runbook: docs/runbook.md#kvstorecapacitycritical
+          runbook: docs/operate/runbook.md#kvstorecapacitycritical
 
       - alert: KVStoreCapacityWarning
         expr: |
@@ -55,7 +55,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has reached the warning threshold of {{ $labels.resource }}.'
-          runbook: docs/runbook.md#kvstorecapacitywarning
+          runbook: docs/operate/runbook.md#kvstorecapacitywarning
 
       - alert: KVStoreQuotaNearlyFull
         expr: |
@@ -65,7 +65,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The namespace {{ $labels.kv_namespace }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
-          runbook: docs/runbook.md#kvstorequotanearlyfull
+          runbook: docs/operate/runbook.md#kvstorequotanearlyfull
 
       - alert: KVStoreWitnessLost
         expr: min by (job, cluster) (kvstore_gateway_failover_witness_ok) == 0
@@ -73,7 +73,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The witness cannot decide a failover.'
-          runbook: docs/runbook.md#kvstorewitnesslost
+          runbook: docs/operate/runbook.md#kvstorewitnesslost
 
       - alert: KVStorePrimaryFenced
         expr: |
@@ -83,7 +83,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} of the primary refuses requests: it reaches neither its standby nor the witness.'
-          runbook: docs/runbook.md#kvstoreprimaryfenced
+          runbook: docs/operate/runbook.md#kvstoreprimaryfenced
 
       - alert: KVStoreSinkFails
         expr: max by (job, cluster, sink) (kvstore_gateway_sink_failing) == 1
@@ -91,7 +91,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The sink {{ $labels.sink }} cannot deliver.'
-          runbook: docs/runbook.md#kvstoresinkfails
+          runbook: docs/operate/runbook.md#kvstoresinkfails
 
       - alert: KVStoreSinkLags
         expr: |
@@ -101,14 +101,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The sink {{ $labels.sink }} is {{ $value | humanizeDuration }} behind.'
-          runbook: docs/runbook.md#kvstoresinklags
+          runbook: docs/operate/runbook.md#kvstoresinklags
 
       - alert: KVStoreSinkLost
         expr: max by (job, cluster, sink) (kvstore_storage_sink_lost) == 1
         labels: { severity: critical }
         annotations:
           summary: 'The sink {{ $labels.sink }} has missed changes.'
-          runbook: docs/runbook.md#kvstoresinklost
+          runbook: docs/operate/runbook.md#kvstoresinklost
 
       - alert: KVStoreSinkNeedsResync
         expr: min by (job, cluster, sink) (kvstore_storage_sink_needs_resync) == 1
@@ -116,7 +116,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The sink {{ $labels.sink }} delivers nothing since a promotion or a restore.'
-          runbook: docs/runbook.md#kvstoresinkneedsresync
+          runbook: docs/operate/runbook.md#kvstoresinkneedsresync
 
       - alert: KVStoreTwoPrimaries
         expr: max by (job, cluster) (kvstore_gateway_mirror_two_primaries) == 1
@@ -124,7 +124,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Both regions take writes, and their data diverges.'
-          runbook: docs/runbook.md#kvstoretwoprimaries
+          runbook: docs/operate/runbook.md#kvstoretwoprimaries
 
       - alert: KVStoreMirrorLags
         expr: min by (job, cluster) (kvstore_gateway_mirror_age_seconds) > 30
@@ -132,7 +132,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The mirror is {{ $value | humanizeDuration }} behind its source.'
-          runbook: docs/runbook.md#kvstoremirrorlags
+          runbook: docs/operate/runbook.md#kvstoremirrorlags
 
       - alert: KVStoreHighLatency
         expr: |
@@ -142,7 +142,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'One request in twenty takes {{ $value | humanizeDuration }} or more at {{ $labels.instance }}.'
-          runbook: docs/runbook.md#kvstorehighlatency
+          runbook: docs/operate/runbook.md#kvstorehighlatency
 
       - alert: KVStoreSlowDisk
         expr: |
@@ -151,7 +151,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a write.'
-          runbook: docs/runbook.md#kvstoreslowdisk
+          runbook: docs/operate/runbook.md#kvstoreslowdisk
 
       - alert: KVStoreLeaderElection
         expr: |
@@ -160,7 +160,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A leader was elected.'
-          runbook: docs/runbook.md#kvstoreleaderelection
+          runbook: docs/operate/runbook.md#kvstoreleaderelection
 
       - alert: KVStoreProcessDown
         expr: |
@@ -169,7 +169,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} does not answer.'
-          runbook: docs/runbook.md#kvstoreprocessdown
+          runbook: docs/operate/runbook.md#kvstoreprocessdown
 
       - alert: KVStoreRestarts
         expr: |
@@ -177,7 +177,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has started {{ $value }} times within 15 minutes.'
-          runbook: docs/runbook.md#kvstorerestarts
+          runbook: docs/operate/runbook.md#kvstorerestarts
 
       - alert: KVStoreMemberSilent
         expr: |
@@ -186,7 +186,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The leader hears nothing of the {{ $labels.part }} of {{ $labels.member }}.'
-          runbook: docs/runbook.md#kvstoremembersilent
+          runbook: docs/operate/runbook.md#kvstoremembersilent
 
       - alert: KVStoreFollowerLags
         expr: |
@@ -195,7 +195,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.follower }} lacks {{ $value }} entries of the log.'
-          runbook: docs/runbook.md#kvstorefollowerlags
+          runbook: docs/operate/runbook.md#kvstorefollowerlags
 
       - alert: KVStoreDataDamaged
         expr: |
@@ -204,7 +204,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} had damaged data, and is rebuilt from the others.'
-          runbook: docs/runbook.md#kvstoredatadamaged
+          runbook: docs/operate/runbook.md#kvstoredatadamaged
 
       - alert: KVStoreClockSkew
         expr: |
@@ -213,7 +213,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The clock of {{ $labels.member }} is off by {{ $value | humanizeDuration }}.'
-          runbook: docs/runbook.md#kvstoreclockskew
+          runbook: docs/operate/runbook.md#kvstoreclockskew
 
       - alert: KVStoreOpenFiles
         expr: |
@@ -222,7 +222,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.'
-          runbook: docs/runbook.md#kvstoreopenfiles
+          runbook: docs/operate/runbook.md#kvstoreopenfiles
 
       - alert: KVStoreBackupNotRestorable
         expr: |
@@ -231,7 +231,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The newest backup or its log cannot be restored from one of the destinations.'
-          runbook: docs/runbook.md#kvstorebackupnotrestorable
+          runbook: docs/operate/runbook.md#kvstorebackupnotrestorable
 
       - alert: KVStoreBackupFails
         expr: |
@@ -239,7 +239,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A backup, its verification or the archive of the log has failed.'
-          runbook: docs/runbook.md#kvstorebackupfails
+          runbook: docs/operate/runbook.md#kvstorebackupfails
 
       - alert: KVStoreBackupTooOld
         expr: |
@@ -248,7 +248,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The newest backup is {{ $value | humanizeDuration }} old.'
-          runbook: docs/runbook.md#kvstorebackuptooold
+          runbook: docs/operate/runbook.md#kvstorebackuptooold
 
       - alert: KVStoreBackupLogLags
         expr: |
@@ -257,7 +257,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Writes have waited {{ $value | humanizeDuration }} to be copied to the backups.'
-          runbook: docs/runbook.md#kvstorebackuploglags
+          runbook: docs/operate/runbook.md#kvstorebackuploglags
 
       - alert: KVStoreBackupPlaceLost
         expr: |
@@ -266,7 +266,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} cannot use the place of its backups.'
-          runbook: docs/runbook.md#kvstorebackupplacelost
+          runbook: docs/operate/runbook.md#kvstorebackupplacelost
 
       - alert: KVStoreBackupCopyFails
         expr: |
@@ -275,7 +275,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Copying the backups to their second destination fails, or is more than an hour behind.'
-          runbook: docs/runbook.md#kvstorebackupcopyfails
+          runbook: docs/operate/runbook.md#kvstorebackupcopyfails
 
       - alert: KVStoreBackupForked
         expr: |
@@ -283,7 +283,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A copied or put-back data directory has begun another history of backups.'
-          runbook: docs/runbook.md#kvstorebackupforked
+          runbook: docs/operate/runbook.md#kvstorebackupforked
 
       - alert: KVStoreBackupStopped
         expr: |
@@ -293,7 +293,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The cluster had a backup service, and none runs now.'
-          runbook: docs/runbook.md#kvstorebackupstopped
+          runbook: docs/operate/runbook.md#kvstorebackupstopped
 
       - alert: KVStoreMasterKeyUnavailable
         expr: |
@@ -302,7 +302,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot use its master key, and could not restart.'
-          runbook: docs/runbook.md#kvstoremasterkeyunavailable
+          runbook: docs/operate/runbook.md#kvstoremasterkeyunavailable
 
       - alert: KVStoreMasterKeysDiffer
         expr: |
@@ -311,7 +311,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Some member lacks the master key of another one.'
-          runbook: docs/runbook.md#kvstoremasterkeysdiffer
+          runbook: docs/operate/runbook.md#kvstoremasterkeysdiffer
 
       - alert: KVStoreCertificateEnds
         expr: |
@@ -320,7 +320,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.'
-          runbook: docs/runbook.md#kvstorecertificateends
+          runbook: docs/operate/runbook.md#kvstorecertificateends
 
       - alert: KVStoreGatewayOpen
         expr: |
@@ -329,7 +329,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Anyone may read and change everything through {{ $labels.gateway }} at {{ $labels.instance }}.'
-          runbook: docs/runbook.md#kvstoregatewayopen
+          runbook: docs/operate/runbook.md#kvstoregatewayopen
 
       - alert: KVStoreAuditFails
         expr: |
@@ -338,7 +338,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Audit records of {{ $labels.gateway }} do not reach the destination {{ $labels.destination }}.'
-          runbook: docs/runbook.md#kvstoreauditfails
+          runbook: docs/operate/runbook.md#kvstoreauditfails
 
       - alert: KVStoreAuditDropped
         expr: |
@@ -346,4 +346,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.gateway }} has dropped audit records for the destination {{ $labels.destination }}.'
-          runbook: docs/runbook.md#kvstoreauditdropped
+          runbook: docs/operate/runbook.md#kvstoreauditdropped

@@ -1,4 +1,4 @@
-/** What docs/kubernetes.md does with the chart, on a real control plane and under a writer. */
+/** What docs/operate/kubernetes.md does with the chart, on a real control plane and under a writer. */
 import { randomBytes } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** What docs/kubernetes.md does with the pods of the plain manifests, without Kubernetes. */
+/** What docs/operate/kubernetes.md does with the pods of the plain manifests, without Kubernetes. */
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -99,7 +99,7 @@ const VALUES = {
       'delete pvc/data-kvstore-0 pvc/data-kvstore-1 pod/kvstore-0 pod/kvstore-1',
     );
     await release.setSpec({ replicas: 1 });
-    expect(await release.untilState('NoMajority')).toContain('docs/recovery.md');
+    expect(await release.untilState('NoMajority')).toContain('docs/operate/recovery.md');
     expect(release.events).not.toContain('stop kvstore-2');
   });
 

@@ -1,4 +1,4 @@
-/** Active-active with real processes: the commands of docs/regions.md, a partition, a kill, and restores. */
+/** Active-active with real processes: the commands of docs/operate/regions.md, a partition, a kill, and restores. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -68,7 +68,7 @@ test('two regions converge after a partition and a kill, and a restore of everyt
     const functions = `east() { ${cli} ${east.url}; }; west() { ${cli} ${west.url}; }`;
     return (await promisify(execFile)('bash', ['-ec', `${functions}\n${code}`])).stdout;
   };
-  const page = blocksOf(readFileSync(join(root, 'docs/regions.md'), 'utf8'));
+  const page = blocksOf(readFileSync(join(root, 'docs/operate/regions.md'), 'utf8'));
   const commands = page.find(({ heading }) => heading === 'Active-active')?.code ?? 'false';
   expect(await shell(commands)).toContain('carts');
   await settled();

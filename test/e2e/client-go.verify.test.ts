@@ -93,7 +93,7 @@ describe('on a node', () => {
   });
 
   withGo('the program of the manual', async () => {
-    const code = codeOf('docs/other-languages.md', 'Go', 'go');
+    const code = codeOf('docs/build/other-languages.md', 'Go', 'go');
     const program = join(directory.path, 'main.go');
     writeFileSync(program, code.replace('127.0.0.1:9090', node.grpc));
     expect((await go('run', program)).trim().split('\n')).toEqual([

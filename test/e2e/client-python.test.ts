@@ -36,7 +36,7 @@ const environment = () => ({
 });
 
 withPython('the program of the manual', async () => {
-  const code = codeOf('docs/other-languages.md', 'Python', 'python');
+  const code = codeOf('docs/build/other-languages.md', 'Python', 'python');
   const words = ['-c', code.replace('http://127.0.0.1:8080', node.rest)];
   const { stdout } = await run(python, words, { env: environment() });
   expect(stdout.trim().split('\n')).toEqual([
@@ -49,10 +49,10 @@ withPython('the program of the manual', async () => {
 withPython.each(['Updates, history and listings in Python', 'Locks and leases in Python'])(
   'the program of "%s" prints what the manual says',
   async (heading) => {
-    const code = codeOf('docs/other-languages.md', heading, 'python');
+    const code = codeOf('docs/build/other-languages.md', heading, 'python');
     const words = ['-c', code.replace('http://127.0.0.1:8080', node.rest)];
     const { stdout } = await run(python, words, { env: environment() });
-    expect(stdout).toBe(codeOf('docs/other-languages.md', heading, 'text'));
+    expect(stdout).toBe(codeOf('docs/build/other-languages.md', heading, 'text'));
   },
 );
 

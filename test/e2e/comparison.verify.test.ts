@@ -127,7 +127,7 @@ test('without a majority none serves, until an operator has chosen', async () =>
     body: 'not written',
   });
   expect(await refused.json()).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
-  // As docs/recovery.md says.
+  // As docs/operate/recovery.md says.
   await cluster.command('stop', chosen);
   const marker = join(rootOf(chosen), 'storage/g0.fenced');
   expect(existsSync(marker)).toBe(true);

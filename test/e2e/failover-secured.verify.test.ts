@@ -1,4 +1,4 @@
-/** A failover with TLS on every link, the roles of docs/regions.md, and encryption. It is set up in the order of that page. */
+/** A failover with TLS on every link, the roles of docs/operate/regions.md, and encryption. It is set up in the order of that page. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -54,7 +54,7 @@ async function createUsers(region: Region, { caFile }: Authority): Promise<void>
     KVSTORE_USER: 'ann',
     KVSTORE_PASSWORD: PASSWORD,
   };
-  const commands = codeOf('docs/regions.md', 'Credentials and TLS', 'sh');
+  const commands = codeOf('docs/operate/regions.md', 'Credentials and TLS', 'sh');
   await promisify(execFile)('bash', ['-ec', kvstore + commands], { cwd, env });
 }
 

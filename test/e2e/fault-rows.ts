@@ -1,6 +1,6 @@
 /**
  * What an operator sees of each fault: the first line of a log that tells it, and the metric. `faults.verify.test.ts` brings
- * every one about on a real cluster; docs/faults.md is generated from the same rows.
+ * every one about on a real cluster; docs/operate/faults.md is generated from the same rows.
  *
  * In a line, a word in capitals stands for what differs, and … for more text.
  */

@@ -1,4 +1,4 @@
-/** Every fault of docs/faults.md on a real cluster: the line and the metric that the page names tell it. */
+/** Every fault of docs/operate/faults.md on a real cluster: the line and the metric that the page names tell it. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, needsLinux } from '@kvstore/testing';

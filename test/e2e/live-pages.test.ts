@@ -1,4 +1,4 @@
-/** `examples/feature-flags` and the programs of `docs/live-data.md`, in a browser and against a real node. */
+/** `examples/feature-flags` and the programs of `docs/build/live-data.md`, in a browser and against a real node. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -14,7 +14,7 @@ import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const manual = (heading: string, language = 'ts'): string =>
-  codeOf('docs/live-data.md', heading, language);
+  codeOf('docs/build/live-data.md', heading, language);
 const VIEW = manual('A live view');
 const WITHOUT_LOOP = VIEW.slice(0, VIEW.indexOf('for await'));
 const PROGRAMS = {

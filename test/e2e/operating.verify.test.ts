@@ -1,4 +1,4 @@
-/** Every command of docs/operating.md, word for word and in its order. Only the ports are free ones. */
+/** Every command of docs/operate/operating.md, word for word and in its order. Only the ports are free ones. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ afterAll(async () => {
 });
 
 test('the first half hour', async () => {
-  const [start, ...steps] = blocksOf(readFileSync(join(root, 'docs/operating.md'), 'utf8'));
+  const [start, ...steps] = blocksOf(readFileSync(join(root, 'docs/operate/operating.md'), 'utf8'));
   mkdirSync(join(cwd, 'bin'));
   const program = `#!/bin/sh\nexec '${process.execPath}' '${root}/dist/cli/main.js' "$@"\n`;
   writeFileSync(join(cwd, 'bin/kvstore'), program, { mode: 0o755 });

@@ -1,4 +1,4 @@
-/** The commands of docs/regions.md, word for word. Only the ports are free ones. */
+/** The commands of docs/operate/regions.md, word for word. Only the ports are free ones. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { blocksOf, codeOf } from '../support/quick-start.ts';
 import { startRegions } from '../support/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-const PAGE = 'docs/regions.md';
+const PAGE = 'docs/operate/regions.md';
 const CLI = join(root, 'dist/cli/main.js');
 const directory = temporaryDirectory();
 const cwd = directory.path;

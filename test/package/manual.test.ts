@@ -19,7 +19,9 @@ test('every relative link of a packed page leads to one of the "files" of packag
 
 test('every page that a message names is packed', () => {
   const pages = namedPages();
-  expect(pages).toEqual(expect.arrayContaining(['docs/security.md', 'docs/runbook.md']));
+  expect(pages).toEqual(
+    expect.arrayContaining(['docs/operate/security.md', 'docs/operate/runbook.md']),
+  );
   expect(pages.filter((page) => !files.includes(page))).toEqual([]);
 });
 

@@ -8,7 +8,7 @@ import { freePort } from './free-port.ts';
 
 export const hasVault = spawnSync('which', ['vault']).status === 0;
 
-/** The policy of docs/encryption.md. */
+/** The policy of docs/operate/encryption.md. */
 const POLICY = ['encrypt', 'decrypt']
   .map((verb) => `path "transit/${verb}/kvstore" { capabilities = ["update"] }`)
   .join('\n');

@@ -55,7 +55,7 @@ export class RemoteStore implements Store {
           )
         : waiting(
             'NoMajority',
-            `No majority of the nodes can be reached: ${cause}. Check the pods. If most volumes are lost, see ${manualPage('recovery')}.`,
+            `No majority of the nodes can be reached: ${cause}. Check the pods. If most volumes are lost, see ${manualPage('operate/recovery')}.`,
           );
     }
   }

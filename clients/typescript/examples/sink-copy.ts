@@ -1,4 +1,4 @@
-/** A receiver that keeps a copy of a sink's range, by the rules of docs/sinks.md. */
+/** A receiver that keeps a copy of a sink's range, by the rules of docs/build/sinks.md. */
 
 export interface CloudEvent {
   readonly id: string;

@@ -1,4 +1,4 @@
-# The values of the chart. docs/kubernetes.md has the steps.
+# The values of the chart. docs/operate/kubernetes.md has the steps.
 
 # There is no public image: build it with `docker build`, and push it to your registry.
 image:
@@ -25,7 +25,7 @@ maintenance: false
 # The node from which `kvstore recover` has made the cluster. It takes the place of the founders, and stays set.
 recovered: ''
 
-# Grows, shrinks, repairs and upgrades the cluster: docs/operator.md. Apply ../kvstorecluster-crd.yaml first.
+# Grows, shrinks, repairs and upgrades the cluster: docs/operate/operator.md. Apply ../kvstorecluster-crd.yaml first.
 operator:
   enabled: false
   # 0 pauses it. Several are safe.

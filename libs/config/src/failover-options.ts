@@ -13,7 +13,7 @@ export function failoverFault(config: Config): { message: string; remedy: string
     failoverCertFile: cert,
     failoverKeyFile: key,
   } = config;
-  const fault = (message: string, remedy = `See ${manualPage('regions')}.`) => ({
+  const fault = (message: string, remedy = `See ${manualPage('operate/regions')}.`) => ({
     message,
     remedy,
   });

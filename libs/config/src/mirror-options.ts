@@ -6,7 +6,7 @@ import type { Config } from './config-table.ts';
 export function mirrorFault(config: Config): { message: string; remedy: string } | undefined {
   const { follow, followNamespace, prefix, mirrorPeer, mirrorTokenFile, mirrorUser } = config;
   const { mirrorPasswordFile, mirrorCaFile, mirrorCertFile, mirrorKeyFile } = config;
-  const fault = (message: string, remedy = `See ${manualPage('regions')}.`) => ({
+  const fault = (message: string, remedy = `See ${manualPage('operate/regions')}.`) => ({
     message,
     remedy,
   });

@@ -140,7 +140,7 @@ export class PeerMonitor {
     if (isPrimary || (state.cursor === 0 && copied > 0))
       must(await demote(client, TIMEOUT_MS, copied));
     if (isPrimary) {
-      const remedy = `run kvstore mirror status, and see ${manualPage('regions')}`;
+      const remedy = `run kvstore mirror status, and see ${manualPage('operate/regions')}`;
       log.event('error', 'this store is demoted, because the other region was promoted', {
         remedy,
       });

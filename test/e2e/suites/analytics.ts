@@ -8,7 +8,7 @@ import type { Store } from '../../support/store.ts';
 import { testExamplesOf } from './examples.ts';
 
 export function testAnalytics(store: Store): void {
-  testExamplesOf('docs/analytics.md', store);
+  testExamplesOf('docs/build/analytics.md', store);
 
   test('top covers each gateway once, and names one that does not answer', async () => {
     const down = `http://127.0.0.1:${await freePort()}`;

@@ -22,16 +22,16 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   indexes: testIndexes,
   'leases and locks': testLeases,
   analytics: testAnalytics,
-  'imports of CSV': (store) => testExamplesOf('docs/csv.md', store),
-  'time series': (store) => testExamplesOf('docs/series.md', store),
+  'imports of CSV': (store) => testExamplesOf('docs/build/csv.md', store),
+  'time series': (store) => testExamplesOf('docs/build/series.md', store),
   'the client in TypeScript': testClient,
   'merge patches': testPatches,
   'its collections': testCollections,
   'its recipes': testRecipes,
   'its large values': testLargeValues,
   'its sessions': testSessions,
-  schemas: (store) => testExamplesOf('docs/schemas.md', store),
-  graphs: (store) => testExamplesOf('docs/graphs.md', store),
+  schemas: (store) => testExamplesOf('docs/build/schemas.md', store),
+  graphs: (store) => testExamplesOf('docs/build/graphs.md', store),
 };
 
 /** Each suite begins with no keys. */

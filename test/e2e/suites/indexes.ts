@@ -1,4 +1,4 @@
-/** The examples of `docs/indexes.md`, word for word. */
+/** The examples of `docs/build/indexes.md`, word for word. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
@@ -7,7 +7,7 @@ import { root } from '../../support/node-process.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 
-const MANUAL = 'docs/indexes.md';
+const MANUAL = 'docs/build/indexes.md';
 const run = promisify(execFile);
 
 export function testIndexes(store: Store): void {

@@ -23,7 +23,7 @@ export function testRecipes(store: Store): void {
 
   /** `more`: what a user would write below it. */
   function wordsFor(heading: string, more = ''): readonly string[] {
-    const source = codeOf('docs/client.md', heading, 'ts')
+    const source = codeOf('docs/build/client.md', heading, 'ts')
       .replaceAll('http://127.0.0.1:8080', store.rest)
       .replaceAll("'kvstore/client", "'@kvstore/client");
     const { code } = transformSync(source, { loader: 'ts' });

@@ -60,7 +60,7 @@ export function runGate(
   { firstSeed, record, only }: GateOptions,
   write: (line: string) => void,
 ): boolean {
-  // The table of docs/simulation.md.
+  // The table of docs/internals/simulation.md.
   const tell = ({ id, title, options = [] }: Mutant, verdict: string, seeds: number): void => {
     const needs = options.length === 0 ? '' : ` (with \`${options.join(' ')}\`)`;
     write(`| ${id.padEnd(3)} | ${title}${needs} | ${verdict} | ${seeds} |`);

@@ -3,7 +3,7 @@
  * lock's fencing revision. At times a client stands still for longer than its lease lives, and goes on without knowing.
  *
  * A request without an answer is repeated at another gateway, and may be carried out late. So whoever has repeated a request about
- * a lock gives the lock up by ending the lease, as `docs/leases-and-locks.md` says.
+ * a lock gives the lock up by ending the lease, as `docs/build/leases-and-locks.md` says.
  */
 import type { Failure } from '@kvstore/contract';
 import { encodeUtf8 } from '@kvstore/std';

@@ -1,4 +1,4 @@
-/** Exit codes: `docs/command-line.md` has the same table. */
+/** Exit codes: `docs/reference/command-line.md` has the same table. */
 import { KvError, type KvErrorCode } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
 import { CommandError } from '../command-error.ts';

@@ -2,17 +2,19 @@ import { docs } from './docs.ts';
 
 test('without a page, docs names the folder and lists the pages with their titles', () => {
   expect(docs([])).toMatch(/^The manual is in \/.*\/docs\. /);
-  expect(docs([])).toMatch(/^ {2}command-line +Command line$/m);
+  expect(docs([])).toMatch(/^ {2}reference\/command-line +Command line$/m);
 });
 
-test.each(['command-line', 'docs/command-line.md', 'docs/command-line.md#options'])(
-  'docs %s prints the page',
-  (page) => expect(docs([page])).toMatch(/^# Command line\n/),
-);
+test.each([
+  'command-line',
+  'docs/command-line.md',
+  'docs/reference/command-line.md',
+  'docs/reference/command-line.md#options',
+])('docs %s prints the page', (page) => expect(docs([page])).toMatch(/^# Command line\n/));
 
 test.each([
   ['securty', 'the nearest is security'],
-  ['rest', 'the nearest is reference/rest'],
+  ['build/rest', 'the nearest is rest'],
   ['../README', 'the manual has no page'],
   ['security audit', 'audit'],
 ])('docs %s is refused', (line, message) => {

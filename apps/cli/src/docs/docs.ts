@@ -1,6 +1,6 @@
 /** `kvstore docs [PAGE]` prints the manual that is installed with the program. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asksForHelp, checkWords, readArguments, UsageError } from '@kvstore/config';
 import { nearestName } from '@kvstore/std';
@@ -48,13 +48,16 @@ function contents(folder: string): string {
   return `The manual is in ${folder}. kvstore docs PAGE prints a page.\n\n${lines.join('')}`;
 }
 
-/** Also accepts the links of alerts, such as `docs/runbook.md#kvstorenoleader`. */
+/** The folder of a page may be left out. Also accepts the links of alerts, such as `docs/operate/runbook.md#kvstorenoleader`. */
 function findPage(folder: string, given: string): string {
   const name = given.replace(/^docs\//, '').replace(/(\.md)?(#.*)?$/, '');
   const names = pageNames(folder);
   if (names.includes(name)) return name;
   if (names.includes(name.toLowerCase())) return name.toLowerCase();
-  const nearest = names.find((each) => each.endsWith(`/${name}`)) ?? nearestName(name, names);
+  const inFolder = names.find((each) => basename(each) === name);
+  if (inFolder !== undefined) return inFolder;
+  const shortNames = names.map((each) => basename(each));
+  const nearest = nearestName(basename(name), shortNames);
   const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
   throw new UsageError(`the manual has no page ${given}${hint}. kvstore docs lists them`);
 }

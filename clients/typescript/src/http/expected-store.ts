@@ -4,7 +4,7 @@
  *
  * A gateway reports the id of its store, then those of the regions that it mirrors or has mirrored.
  * Two reports that share an id are related. Released gateways report nothing and serve every request.
- * The clients for Go and Python follow the same rules (`docs/client.md`).
+ * The clients for Go and Python follow the same rules (`docs/build/client.md`).
  */
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';

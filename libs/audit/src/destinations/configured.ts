@@ -59,7 +59,7 @@ export function configuredDestinations(
   }
   return list.map((mapping, index) => {
     const origin = `entry ${index + 1} of audit.destinations`;
-    const fields = new Fields(mapping, origin, manualPage('audit'), surroundings);
+    const fields = new Fields(mapping, origin, manualPage('operate/audit'), surroundings);
     const type = fields.choice('type', ['file', 'syslog', 'webhook']);
     fields.allowOnly(['type', 'format', 'queue_size', ...TYPES[type].fields]);
     fields.choice('format', ['json'], 'json');

@@ -66,7 +66,7 @@ export function takeSdkVariables(
   variables.reject(
     variables.takeRest().filter(({ name, value }) => SATISFIED[name]?.test(value) !== true),
     'not supported: the store uses OpenTelemetry only to export traces by OTLP',
-    `see ${manualPage('monitoring')} for the supported variables`,
+    `see ${manualPage('operate/monitoring')} for the supported variables`,
   );
   return accepted;
 }

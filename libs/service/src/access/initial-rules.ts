@@ -90,7 +90,7 @@ function withoutDefaults<Item extends object>(item: Item): Item {
 
 function refused(
   message: string,
-  remedy = `See ${manualPage('security')} for the form.`,
+  remedy = `See ${manualPage('operate/security')} for the form.`,
 ): StartError {
   return new StartError('CONFIGURATION', message, remedy);
 }

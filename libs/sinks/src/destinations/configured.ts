@@ -20,7 +20,7 @@ export async function configuredDestinations(
   const destinations = new Map<string, Destination>();
   const entries = list.map((mapping, index) => {
     const origin = `entry ${index + 1} of sinks.destinations`;
-    return new Fields(mapping, origin, manualPage('sinks'), { env, exists: existsSync });
+    return new Fields(mapping, origin, manualPage('build/sinks'), { env, exists: existsSync });
   });
   for (const fields of entries) {
     const type = await TYPES[typeOf(fields)]();
