@@ -26,8 +26,8 @@ import {
   yamlPath,
   type Config,
   type ConfigField,
-  type OptionRow,
 } from './config-table.ts';
+import type { OptionRow } from './option-row.ts';
 import { Invalid, path as pathType } from './option-type.ts';
 import { type OtelSettings, readOtelSettings } from './otel/tracing-options.ts';
 import { pathValue, type PathSources } from './path-value.ts';

@@ -1,0 +1,47 @@
+/** The options of the audit log. */
+import { optionalRow, row, secretRow, within } from '../option-row.ts';
+import { auditEvents, documents, interval, oneOf } from '../option-type.ts';
+
+export const auditOptions = {
+  auditEnabled: {
+    ...optionalRow(
+      'audit_enabled',
+      oneOf(['true', 'false']),
+      'Whether a gateway keeps an audit log; unset: if it has destinations.',
+    ),
+    ...within('audit', 'enabled'),
+  },
+  auditEvents: {
+    ...row(
+      'audit_events',
+      auditEvents,
+      'authentication_failure,authorization_failure,admin_operations',
+      'Kinds of event that the audit log records. `data_access` adds every request about keys.',
+    ),
+    ...within('audit', 'events'),
+  },
+  auditDestinations: {
+    ...optionalRow(
+      'audit_destinations',
+      documents,
+      'Where audit records go: a list of `{type: file, path}`, `{type: syslog, address}` and `{type: webhook, url, headers}`.',
+    ),
+    ...within('audit', 'destinations'),
+  },
+  auditKey: {
+    ...secretRow(
+      'audit_key',
+      'Key of the HMAC of audit records, which `kvstore audit verify` needs; unset: the cluster secret.',
+    ),
+    ...within('audit', 'key'),
+  },
+  auditAnchorInterval: {
+    ...row(
+      'audit_anchor_interval',
+      interval,
+      '1m',
+      'How often the last audit record is noted in the store. Only the removal of later records can go unnoticed.',
+    ),
+    ...within('audit', 'anchor_interval'),
+  },
+} as const;

@@ -1,0 +1,129 @@
+/** The options of authentication: tokens, users, JWT and LDAP. */
+import { optionalRow, row, within } from '../option-row.ts';
+import { documents, oneOf, path, text } from '../option-type.ts';
+
+export const authOptions = {
+  authTokenFile: optionalRow(
+    'auth_token_file',
+    path,
+    'File with the token that every request to the gateway has to send, at least 16 characters; with two, one a line, both are accepted. It is reloaded when it changes. Unset and without users, every process that reaches a port may do everything.',
+  ),
+  roles: optionalRow(
+    'roles',
+    documents,
+    'Roles that the store begins with, as a list. Afterwards `kvstore role` changes them.',
+  ),
+  users: optionalRow(
+    'users',
+    documents,
+    'Users that the store begins with, as a list. Afterwards `kvstore user` changes them.',
+  ),
+  jwtIssuer: {
+    ...optionalRow(
+      'jwt_issuer',
+      text('issuer'),
+      'Issuer (`iss`) of the tokens by which users with `auth_method: jwt` are known; unset: no JWT is accepted.',
+    ),
+    ...within('jwt', 'issuer'),
+  },
+  jwtAudience: {
+    ...optionalRow(
+      'jwt_audience',
+      text('audience'),
+      'Audience (`aud`) that these tokens must name.',
+    ),
+    ...within('jwt', 'audience'),
+  },
+  jwtAudienceClaim: {
+    ...optionalRow(
+      'jwt_audience_claim',
+      oneOf(['aud', 'client_id']),
+      'Claim that must equal the audience: `client_id` for access tokens without `aud`, such as those of Amazon Cognito. Unset: `aud`.',
+    ),
+    ...within('jwt', 'audience_claim'),
+  },
+  jwtKeys: {
+    ...optionalRow(
+      'jwt_keys',
+      text('file|url'),
+      'Public keys of the issuer (JWKS): a file, which is reloaded when it changes, or an https address.',
+    ),
+    ...within('jwt', 'keys'),
+  },
+  jwtUserClaim: {
+    ...row('jwt_user_claim', text('claim'), 'sub', 'Claim of these tokens that has the username.'),
+    ...within('jwt', 'user_claim'),
+  },
+  jwtGroupRoles: {
+    ...optionalRow(
+      'jwt_group_roles',
+      documents,
+      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`. With it, every request needs credentials. Unset: only users log in.',
+    ),
+    ...within('jwt', 'group_roles'),
+  },
+  jwtGroupsClaim: {
+    ...optionalRow(
+      'jwt_groups_claim',
+      text('claim'),
+      'Claim that has these groups, such as `roles`, `cognito:groups` or `realm_access.roles`. Unset: `groups`.',
+    ),
+    ...within('jwt', 'groups_claim'),
+  },
+  jwtCaFile: {
+    ...optionalRow(
+      'jwt_ca_file',
+      path,
+      'CA certificate of the server that has the keys; unset: those that Node.js knows.',
+    ),
+    ...within('jwt', 'ca_file'),
+  },
+  ldapUrl: {
+    ...optionalRow(
+      'ldap_url',
+      text('url'),
+      'Directory that checks the passwords of users with `auth_method: ldap`, such as ldaps://ldap.example.org, or ldap://ldap.example.org with StartTLS.',
+    ),
+    ...within('ldap', 'url'),
+  },
+  ldapUserDn: {
+    ...optionalRow(
+      'ldap_user_dn',
+      text('dn'),
+      'Entry of a user there, such as `uid={username},ou=people,dc=example,dc=org`, or a logon name of Active Directory: `{username}@example.org`, `EXAMPLE\\{username}`.',
+    ),
+    ...within('ldap', 'user_dn'),
+  },
+  ldapGroupRoles: {
+    ...optionalRow(
+      'ldap_group_roles',
+      documents,
+      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN. With it, every request needs credentials. Unset: only users log in.',
+    ),
+    ...within('ldap', 'group_roles'),
+  },
+  ldapUserBase: {
+    ...optionalRow(
+      'ldap_user_base',
+      text('dn'),
+      'Entry that all users are below, such as `dc=example,dc=org`. Needed for `ldap.group_roles` where `ldap.user_dn` is a logon name.',
+    ),
+    ...within('ldap', 'user_base'),
+  },
+  ldapStartTls: {
+    ...optionalRow(
+      'ldap_start_tls',
+      oneOf(['true', 'false']),
+      'Whether a connection to `ldap://` is encrypted with StartTLS; unset: yes, unless the directory is on this machine. `false` is refused for other machines.',
+    ),
+    ...within('ldap', 'start_tls'),
+  },
+  ldapCaFile: {
+    ...optionalRow(
+      'ldap_ca_file',
+      path,
+      'CA certificate of the directory; unset: those that Node.js knows.',
+    ),
+    ...within('ldap', 'ca_file'),
+  },
+} as const;

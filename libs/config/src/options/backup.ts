@@ -1,0 +1,196 @@
+/** The options of backups and their copies. */
+import { optionalRow, type OptionRow, row, secretRow, within } from '../option-row.ts';
+import {
+  integer,
+  name,
+  oneOf,
+  path,
+  secretOrNone,
+  share,
+  text,
+  type OptionType,
+} from '../option-type.ts';
+
+export const backupOptions = {
+  backupName: {
+    ...row('backup_name', name, 'backup-1', 'Name of the backup service; a cluster has one.'),
+    ...within('backup', 'name'),
+  },
+  backupNode: {
+    ...optionalRow(
+      'backup_node',
+      name,
+      'For nodes with `peers` that share their configuration: the one that runs the backup service while it is a member. Unset: any node that has a backup destination, while the others stand by.',
+    ),
+    ...within('backup', 'node'),
+  },
+  backupSchedule: {
+    ...row(
+      'backup_schedule',
+      text('cron'),
+      '0 2 * * *',
+      'When backups are made: minute, hour, day, month and weekday. The first one is made at once.',
+    ),
+    ...within('backup', 'schedule'),
+  },
+  backupTimeZone: {
+    ...row(
+      'backup_time_zone',
+      text('zone'),
+      'UTC',
+      'Time zone of the schedule, and of the days of the retention, such as Europe/Berlin.',
+    ),
+    ...within('backup', 'time_zone'),
+  },
+  backupDaily: retentionRow('daily', '7', 'days'),
+  backupWeekly: retentionRow('weekly', '4', 'weeks'),
+  backupMonthly: retentionRow('monthly', '12', 'months'),
+  backupType: {
+    ...optionalRow(
+      'backup_type',
+      oneOf(['folder', 's3']),
+      'Where backups are kept; unset: a folder if one is named, S3 if a bucket is, else there are no backups.',
+    ),
+    ...within('backup.storage', 'type'),
+  },
+  backupFolder: {
+    ...optionalRow(
+      'backup_folder',
+      path,
+      'An existing folder for backups, best on another disk or machine than the data.',
+    ),
+    ...within('backup.storage', 'folder'),
+  },
+  backupBucket: {
+    ...optionalRow('backup_bucket', text('name'), 'An existing bucket for backups in S3.'),
+    ...within('backup.storage', 'bucket'),
+  },
+  backupPrefix: {
+    ...optionalRow(
+      'backup_prefix',
+      text('path'),
+      'Where in the bucket, such as backups/production; unset: at its root.',
+    ),
+    ...within('backup.storage', 'prefix'),
+  },
+  backupEndpoint: {
+    ...optionalRow(
+      'backup_endpoint',
+      text('url'),
+      'Address of an S3 server that is not Amazon’s; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
+    ),
+    ...within('backup.storage', 'endpoint'),
+  },
+  backupRegion: {
+    ...optionalRow(
+      'backup_region',
+      text('region'),
+      'Region of the bucket; unset: AWS_REGION, or that of the AWS profile.',
+    ),
+    ...within('backup.storage', 'region'),
+  },
+  backupEncryption: {
+    ...optionalRow(
+      'backup_encryption',
+      oneOf(['none', 'AES256']),
+      'Whether backups are encrypted before they leave this process; unset: if there is a key.',
+    ),
+    ...within('backup.storage', 'encryption'),
+  },
+  backupKey: {
+    ...secretRow(
+      'backup_key',
+      'Key of the backups: 32 random bytes in base64, as `openssl rand -base64 32` makes them. Without it they cannot be restored, so keep it elsewhere, too.',
+    ),
+    ...within('backup.storage', 'key'),
+  },
+  backupKeyAlso: {
+    ...secretRow(
+      'backup_key_also',
+      'An earlier key, for backups that were made with it; an empty file: none.',
+    ),
+    type: secretOrNone,
+    ...within('backup.storage', 'key_also'),
+  },
+  backupCompression: {
+    ...row('backup_compression', oneOf(['zstd']), 'zstd', 'How backups are compressed.'),
+    ...within('backup.storage', 'compression'),
+  },
+  backupCopyFolder: copyRow(
+    'folder',
+    path,
+    'An existing folder to which backups and the archived log are copied.',
+  ),
+  backupCopyBucket: copyRow(
+    'bucket',
+    text('name'),
+    'An existing bucket to which backups and the archived log are copied.',
+  ),
+  backupCopyPrefix: copyRow('prefix', text('path'), 'Where in that bucket; unset: at its root.'),
+  backupCopyEndpoint: copyRow(
+    'endpoint',
+    text('url'),
+    'Address of its S3 server; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
+  ),
+  backupCopyRegion: copyRow(
+    'region',
+    text('region'),
+    'Its region; unset: AWS_REGION, or that of the AWS profile.',
+  ),
+  backupCopyAccessKeyId: copyRow(
+    'access_key_id',
+    text('id'),
+    'Access key for that bucket; unset: the credentials of the environment.',
+  ),
+  backupCopySecretAccessKey: {
+    ...secretRow('backup_copy_secret_access_key', 'The secret of that access key.'),
+    ...within('backup.copy_to', 'secret_access_key'),
+    // Its length is the choice of the server.
+    type: text('secret'),
+  },
+  backupCopyDaily: copyRetentionRow('daily'),
+  backupCopyWeekly: copyRetentionRow('weekly'),
+  backupCopyMonthly: copyRetentionRow('monthly'),
+  backupVerify: {
+    ...row(
+      'backup_verify',
+      oneOf(['true', 'false']),
+      'true',
+      'Whether each backup is restored into a folder below data_dir and compared with the cluster.',
+    ),
+    ...within('backup.verification', 'enabled'),
+  },
+  backupSampleRate: {
+    ...row(
+      'backup_sample_rate',
+      share,
+      '0.1',
+      'Fraction of the keys that a verification compares with the cluster.',
+    ),
+    ...within('backup.verification', 'sample_rate'),
+  },
+} as const;
+
+function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, of: string) {
+  return {
+    ...row(
+      `backup_${period}`,
+      integer('integer', 0, 10_000),
+      count,
+      `The last backup is kept of so many ${of} that have one. The newest backup always stays.`,
+    ),
+    ...within('backup.retention', period),
+  };
+}
+
+function copyRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
+  return { ...optionalRow(`backup_copy_${name}`, type, doc), ...within('backup.copy_to', name) };
+}
+
+function copyRetentionRow(period: 'daily' | 'weekly' | 'monthly') {
+  const doc = `Like backup_${period}, for the copy; unset: the same.`;
+  return {
+    ...copyRow(period, integer('integer', 0, 10_000), doc),
+    ...within('backup.copy_to.retention', period),
+  };
+}

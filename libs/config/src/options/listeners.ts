@@ -1,0 +1,30 @@
+/** The options of the addresses that a gateway listens on, and of the origins and proxies that it trusts. */
+import { optionalRow, row } from '../option-row.ts';
+import { host, networks, origins, port, proxyHeaders } from '../option-type.ts';
+
+export const listenerOptions = {
+  host: row(
+    'host',
+    host,
+    '127.0.0.1',
+    'Address or name that all ports are bound to; `::` and `0.0.0.0` are all of this machine.',
+  ),
+  httpPort: row('http_port', port, '8080', 'Port of the REST API; 0 takes a free one.'),
+  corsOrigins: optionalRow(
+    'cors_origins',
+    origins,
+    'Origins whose pages may use the REST API from a browser, comma-separated; `*`: all, but not on administrative routes. Unset: none.',
+  ),
+  trustedProxies: optionalRow(
+    'trusted_proxies',
+    networks,
+    'Addresses or CIDR ranges of the proxies whose `trusted_proxy_headers` a gateway believes, comma-separated. Unset: none.',
+  ),
+  trustedProxyHeaders: row(
+    'trusted_proxy_headers',
+    proxyHeaders,
+    'x-forwarded-for',
+    'What these proxies set: `x-forwarded-for` names the address of a client, and `x-forwarded-client-cert` logs it in by its SPIFFE ID. List only headers that they never pass on unchanged from a client.',
+  ),
+  grpcPort: row('grpc_port', port, '9090', 'Port of the gRPC API; 0 takes a free one.'),
+} as const;

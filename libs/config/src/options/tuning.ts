@@ -1,0 +1,93 @@
+/** The options of batches, caches and compaction. */
+import { badgerRow, GiB, KiB, MiB, row } from '../option-row.ts';
+import { byteSize, integer, oneOf } from '../option-type.ts';
+
+export const tuningOptions = {
+  writeBatchSize: {
+    ...row(
+      'write_batch_size',
+      integer('integer', 1, 512),
+      '512',
+      'Most writes that a gateway proposes as one batch, up to 512. Batches grow with the load up to this.',
+    ),
+    section: 'batching',
+  },
+  writeBatchBytes: {
+    ...row(
+      'write_batch_bytes',
+      byteSize(KiB, 256 * KiB),
+      '256KB',
+      'Largest size of such a batch, from 1KB to 256KB; a larger write is a batch of its own.',
+    ),
+    section: 'batching',
+  },
+  readBatchSize: {
+    ...row(
+      'read_batch_size',
+      integer('integer', 1, 512),
+      '512',
+      'Most gets that a gateway sends to a storage in one message, up to 512.',
+    ),
+    section: 'batching',
+  },
+  tuning: row(
+    'tuning',
+    oneOf(['off', 'auto']),
+    'off',
+    'With `auto`, memtables and the block cache share their memory, which moves to where the load needs it. Sizes that are set stay.',
+  ),
+  memtableSize: badgerRow(
+    'memtable_size',
+    byteSize(MiB, 1024 * MiB),
+    '64MB',
+    'Size at which a memtable is sealed and flushed, less by itself where memory is short; of several members each seals at another part of it, 60 to 100 %.',
+  ),
+  numMemtables: badgerRow(
+    'num_memtables',
+    integer('integer', 1, 64),
+    '5',
+    'Sealed memtables that may wait for their flush before writes wait too; fewer by itself where memory is short.',
+  ),
+  blockCacheSize: badgerRow(
+    'block_cache_size',
+    byteSize(0, 64 * 1024 * MiB),
+    '256MB',
+    'Memory for decoded blocks of segments; less by itself where memory is short.',
+  ),
+  indexCacheSize: badgerRow(
+    'index_cache_size',
+    byteSize(0, 64 * 1024 * MiB),
+    '128MB',
+    'Memory for the block indexes and filters of segments; less by itself where memory is short.',
+  ),
+  numLevelZeroTables: badgerRow(
+    'num_level_zero_tables',
+    integer('integer', 1, 64),
+    '5',
+    'Segments that flushes have written before they are merged into the next level.',
+  ),
+  levelSizeMultiplier: badgerRow(
+    'level_size_multiplier',
+    integer('integer', 2, 100),
+    '10',
+    'How many times larger a level may be than the one above it.',
+  ),
+  numCompactors: badgerRow(
+    'num_compactors',
+    integer('integer', 1, 16),
+    '4',
+    'Threads that work on a large compaction at a time, each on its own range of keys: 1 to 16. Unless it is set, there is at most one for every two cores and every 2 GB of memory.',
+  ),
+  valueThreshold: badgerRow(
+    'value_threshold',
+    byteSize(0, 1024 * MiB),
+    '1024',
+    'Size from which a value is stored in a value file, so that compactions do not copy it.',
+  ),
+  valueLogFileSize: badgerRow(
+    'value_log_file_size',
+    byteSize(MiB, 1024 * GiB),
+    '1GB',
+    'Size at which a merge begins another value file, at most `memtable_size`; a flush writes one.',
+  ),
+} as const;
