@@ -9,7 +9,7 @@ import {
   typeOf,
 } from './checks.ts';
 import type { JsonEntry } from './entry.ts';
-import { KvError } from './errors.ts';
+import { lacksField } from './earlier-release.ts';
 import type { ReplyOf, RequestOf } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import type { Call } from './lease.ts';
@@ -135,10 +135,7 @@ async function queryPart(
   try {
     return await call('IndexQuery', { ...request, prefix }, options);
   } catch (error) {
-    const isUnknown =
-      KvError.is(error, 'INVALID_ARGUMENT') &&
-      error.message.includes('Unknown query parameter "prefix"');
-    if (!isUnknown) throw error;
+    if (!lacksField(error, 'prefix')) throw error;
     return call('IndexQuery', request, options);
   }
 }

@@ -16,7 +16,7 @@ import {
 import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from './duration.ts';
 import type { SampleInput, SeriesAggregate } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
-import { KvError } from './errors.ts';
+import { lacksField } from './earlier-release.ts';
 import { CALL_RULES } from './options.ts';
 import { SampleClock } from './sample-clock.ts';
 import { warnOnce } from './warnings.ts';
@@ -114,8 +114,7 @@ export class Series {
     const { revision = 0 } = await this.#kv
       .call('SeriesAppend', request, call)
       .catch((error: unknown) => {
-        if (!KvError.is(error, 'INVALID_ARGUMENT') || !error.message.includes('keep_others'))
-          throw error;
+        if (!lacksField(error, 'keep_others')) throw error;
         warnOnce(
           'a gateway of version 0.2.0 lets a sample without a time replace that of another client in the same millisecond: upgrade it',
         );
